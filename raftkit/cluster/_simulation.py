@@ -21,19 +21,10 @@ class Simulation:
         world: Where the servers run.
         seed: Names the harness's random streams.
         deviations: How many choices of who runs next are the seed's; None for all.
-        before_world: Called each time before the world runs: its code may never return.
     """
 
-    def __init__(
-        self,
-        world: World,
-        seed: str,
-        *,
-        deviations: int | None = None,
-        before_world: Callable[[], None] = lambda: None,
-    ) -> None:
+    def __init__(self, world: World, seed: str, *, deviations: int | None = None) -> None:
         self.world = world
-        self._before_world = before_world
         self.kernel = Kernel(f"{seed}/harness", on_error=self._on_error)
         if deviations is not None:
             self.kernel.bound_deviations(deviations)
@@ -64,7 +55,6 @@ class Simulation:
                 return
             if kernel.now_ns >= limit_ns:
                 raise _out_of_time(limit_ns)
-            self._before_world()
             until_ns = due_ns if due_ns < limit_ns else limit_ns
             idle = world.run_until(until_ns)
             if idle.outputs:

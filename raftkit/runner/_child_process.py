@@ -13,7 +13,8 @@ from pathlib import Path
 from typing import Any
 
 from raftkit.processes.frames import FrameReader, MalformedFrame, encode
-from raftkit.runner._messages import DUMP_SIGNAL, FromChild, InvalidBytes, ToChild
+from raftkit.runner._messages import DUMP_SIGNAL, FromChild, InvalidBytes, RunCommand, ToChild
+from raftkit.trace.line_buffer import ChildLines
 
 MOST_STACK_BYTES = 2**20
 OUTPUT_TAIL_BYTES = 8192
@@ -49,7 +50,9 @@ class Process:
         request_read, self._requests = os.pipe()
         self._replies, reply_write = os.pipe()
         self._faults = tempfile.TemporaryFile()  # noqa: SIM115 — closed in end()
-        given = (request_read, reply_write, self._faults.fileno())
+        self._lines = ChildLines()
+        self._trace_file = ""
+        given = (request_read, reply_write, self._faults.fileno(), self._lines.descriptor)
         module = os.environ.get(CHILD_MODULE, "raftkit.runner.child")
         # -P: a file in the current folder, say queue.py, must not hide a module that we import.
         self._popen = subprocess.Popen(
@@ -89,6 +92,7 @@ class Process:
 
     def send(self, frame: ToChild) -> None:
         """Hand over a request; a child that is gone shows when we listen."""
+        self._trace_file = frame.request.trace_file if isinstance(frame, RunCommand) else ""
         with contextlib.suppress(BrokenPipeError):
             os.write(self._requests, encode(frame))
 
@@ -186,6 +190,8 @@ class Process:
         self._faults.seek(0)
         self.fault_text = self.fault_text or self._faults.read().decode("utf-8", "replace")
         self._faults.close()
+        self._lines.rescue(self._trace_file)
+        self._lines.close()
         self._selector.close()
         os.close(self._replies)
         assert self._popen.stdout is not None

@@ -24,7 +24,7 @@ class SecondLife:
 
     def __init__(self, request: RunRequest, test: Test, first: Cluster) -> None:
         seed = f"{request.seed}/{test.id}/second life"
-        self.trace = Trace(at_once=False)  # nobody reads its lines
+        self.trace = Trace()
         world = make_world(request, test, seed, None)
         self._simulation = simulation = Simulation(world, seed)
         progress.progress = lambda: world.progress() + simulation.kernel.steps + startup_progress()

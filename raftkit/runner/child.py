@@ -42,6 +42,7 @@ from raftkit.runner._messages import (
     ToChild,
 )
 from raftkit.runner.request import ADDRESS_FACTOR, LogEvent, RunRequest
+from raftkit.trace.line_buffer import share_with_parent
 
 BEAT_SECONDS = 0.5
 """How often the child looks whether its test moves."""
@@ -226,8 +227,9 @@ def _load() -> tuple[RunCase, CheckImplementation]:
 
 
 def main(load: Callable[[], tuple[RunCase, CheckImplementation]] = _load) -> None:
-    """Serve on the descriptors named on the command line: requests, replies, faults."""
-    requests, replies, faults = (int(text) for text in sys.argv[1:4])
+    """Serve on the descriptors named on the command line: requests, replies, faults, lines of traces."""
+    requests, replies, faults, lines = (int(text) for text in sys.argv[1:5])
+    share_with_parent(lines)
     for descriptor in (requests, replies, faults):
         os.set_inheritable(descriptor, False)  # not for processes that an implementation starts
     _prepare(faults)

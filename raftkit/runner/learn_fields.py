@@ -128,7 +128,7 @@ def observe(request: RunRequest, test: Test) -> list[Event]:
         if len(events) == MOST_EVENTS:
             raise RunFailed(too_many_events(MOST_EVENTS), Verdict.TIMED_OUT)
 
-    trace = Trace(at_once=False)  # nobody reads its lines
+    trace = Trace()
     trace.subscribe(note)
     options = ClusterOptions(servers=test.servers, snapshots=test.takes_snapshots)
     cluster = Cluster(simulation, SEED, trace, options)
