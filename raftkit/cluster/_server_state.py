@@ -2,6 +2,8 @@
 
 from dataclasses import dataclass
 
+import msgspec
+
 from raftkit.cluster._service import Service
 from raftkit.simulator import Task
 
@@ -31,16 +33,13 @@ class ServerState:
         return self.runs and self.incarnation == incarnation
 
 
-class PendingQuery:
+class PendingQuery(msgspec.Struct, frozen=True):
     """A question that a task of the harness waits for."""
 
-    __slots__ = ("server", "since_ns", "task", "what")
-
-    def __init__(self, server: int, what: str, task: Task, since_ns: int) -> None:
-        self.server = server
-        self.what = what
-        self.task = task
-        self.since_ns = since_ns
+    server: int
+    what: str
+    task: Task
+    since_ns: int
 
     def __str__(self) -> str:
         return f"{self.what} of server {self.server}"

@@ -105,7 +105,7 @@ class Service:
 
     def _apply(self, index: int, command: Any) -> None:
         cluster = self._cluster
-        cluster.trace.emit(Applied(cluster.now_ns, self._server, self._incarnation, index, command))
+        cluster.trace.emit(Applied(cluster.kernel.now_ns, self._server, self._incarnation, index, command))
         cluster.record(self._server, self._incarnation, index, command, self.last_applied)
         self.last_applied = index
         self._log.append(command)

@@ -45,10 +45,7 @@ class Simulation:
         kernel, world = self.kernel, self.world
         test = kernel.spawn(main, name="test")
         while True:
-            due_ns = kernel.next_ns()
-            if due_ns == kernel.now_ns:  # the harness goes first
-                kernel.run_until(due_ns)
-                due_ns = kernel.next_ns()
+            due_ns = kernel.run_due()  # the harness goes first
             if self._error is not None:
                 raise self._error
             if test.done:

@@ -185,7 +185,8 @@ class Checks:
         elif not _same(known[1], command):
             raise different(index, known, (server, command))
         self.applied[server][index] = command
-        self.highest_applied = max(self.highest_applied, index)
+        if index > self.highest_applied:
+            self.highest_applied = index
 
     def remember(self, server: int, commands: list[Any]) -> None:
         """A service has taken a snapshot: ``commands`` from index 0. They are what some service has applied there."""

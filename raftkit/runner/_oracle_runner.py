@@ -82,7 +82,8 @@ class OracleRunner:
         self._subscribe(self.bites)
 
     def _subscribe(self, listener: ReadsEvents) -> None:
-        takers: dict[type[Event], Callable[[Any], None]] = dict.fromkeys(listener.reads, listener)
+        # Python calls a method faster than an object.
+        takers: dict[type[Event], Callable[[Any], None]] = dict.fromkeys(listener.reads, listener.__call__)
         if isinstance(listener, TakesByKind):
             takers = listener.takers
         for kind, taker in takers.items():

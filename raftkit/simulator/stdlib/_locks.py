@@ -180,8 +180,11 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
             if self.waiters:
                 wake_one(self.waiters)
 
-        def __exit__(self, *_: object) -> None:
-            self.release()
+        def __exit__(self, kind: object = None, error: object = None, traceback: object = None) -> None:
+            if self.owner is None or self.waiters or watch is not None:
+                self.release()
+            else:
+                self.owner = None
 
         def locked(self) -> bool:
             return self.owner is not None
@@ -315,7 +318,7 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
         def __enter__(self) -> bool:
             lock = self._lock
             lock.__enter__()
-            if isinstance(lock, Lock | RLock):
+            if isinstance(lock, (Lock, RLock)):
                 frame = _getframe(1)
                 lock.place = (frame.f_code, frame.f_lasti)
             return True

@@ -16,6 +16,7 @@ MAX_TEXT = 1_000_000
 """Characters of one random text."""
 
 _LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+_LETTER_OF_BYTE = bytes(ord(_LETTERS[byte % len(_LETTERS)]) for byte in range(256))
 
 
 class Rng(Protocol):
@@ -123,7 +124,7 @@ NAMES: dict[str, KnownName] = {
 def _random_string(rng: Rng, length: int) -> str:
     """Draw a text in one go: five thousand single draws would be felt."""
     bits = rng.getrandbits(8 * length).to_bytes(length, "little") if length else b""
-    return "".join(_LETTERS[byte % len(_LETTERS)] for byte in bits)
+    return bits.translate(_LETTER_OF_BYTE).decode()
 
 
 @dataclass(frozen=True, slots=True)

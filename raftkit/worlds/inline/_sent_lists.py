@@ -4,7 +4,7 @@ What was sent does not change with them. But a sender that reads its request aga
 entries that brought, finds more than it has sent.
 """
 
-from typing import Any, NamedTuple
+from typing import Any
 
 import msgspec
 
@@ -14,7 +14,7 @@ MOST = 8
 """Requests of a server that are remembered, the last ones to which a reply came."""
 
 
-class SentRequest(NamedTuple):
+class SentRequest(msgspec.Struct, frozen=True):
     """A request, and what was sent of it, as MessagePack."""
 
     target: int
