@@ -24,17 +24,18 @@ class LineBuffer:
 
     Args:
         for_file: Whether they will go to a file. A process writes one trace file at a time.
+        may_wait: Whether lines for a file may wait at all.
 
     Attributes:
         add: Takes a line. Raises ValueError if there is no room for it.
     """
 
-    def __init__(self, *, for_file: bool) -> None:
+    def __init__(self, *, for_file: bool, may_wait: bool) -> None:
         if not for_file:
             self._memory = mmap.mmap(-1, SIZE)
-        elif _shared is not None:
+        elif may_wait and _shared is not None:  # else no parent would rescue them
             self._memory = _shared
-        else:  # no parent would rescue the lines, so there is no room for any
+        else:  # no room for any line
             self._memory = mmap.mmap(-1, _PLACE.size)
         self.add = self._memory.write
         self.clear(0)

@@ -20,15 +20,21 @@ path = pathlib.Path(sys.argv[2])
 earlier = Trace(path.with_name("earlier"))
 earlier.emit(Warned(-1, "a line of the test before" * 100))
 earlier.close()
-trace = Trace(path)
+trace = Trace(path, is_slow={is_slow})
 for number in range({events}):
     trace.emit(Warned(number, "x" * {length}))
 os.kill(os.getpid(), signal.SIGKILL)
 """
 
 
-def kill_child(descriptor, path, events, length=10):
-    command = [sys.executable, "-c", CHILD.format(events=events, length=length), str(descriptor), str(path)]
+def kill_child(descriptor, path, events, length=10, is_slow=False):
+    command = [
+        sys.executable,
+        "-c",
+        CHILD.format(events=events, length=length, is_slow=is_slow),
+        str(descriptor),
+        str(path),
+    ]
     assert subprocess.run(command, pass_fds=[descriptor], check=False).returncode == -signal.SIGKILL
 
 
@@ -54,6 +60,12 @@ def test_lines_are_not_written_after_a_gap(tmp_path):
         path.write_bytes(b"")  # as if the disk had been full
         lines.rescue(str(path))
     assert path.read_bytes() == b""
+
+
+def test_a_slow_run_can_be_followed_line_by_line(tmp_path):
+    with closing(ChildLines()) as lines:
+        kill_child(lines.descriptor, tmp_path / "trace", 3, is_slow=True)
+    assert numbers(tmp_path / "trace") == [0, 1, 2]
 
 
 def test_without_shared_memory_each_line_is_written_at_once(tmp_path):
