@@ -8,10 +8,14 @@ implementation with other names has a class attribute::
 Its own name stands first. Traces then show the paper's. In a Go lab a line of its package raft says the same::
 
     //raftkit:names Ask=RequestVote Before=PrevLogIndex
+
+Where every log begins with entries of the library, ``rpc_first_index = 2`` or ``//raftkit:first_index 2`` says at which
+index messages have the first entry that a leader adds.
 """
 
 import difflib
 import re
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -32,12 +36,15 @@ PAPER_FIELDS = (
     "last_included_index",
     "last_included_term",
     "command",
+    "match_index",
 )
 """Fields of messages, and of the entries in them."""
 _KNOWN = (*PAPER_METHODS, *PAPER_FIELDS)
 _MOST = 100
-"""Names; the paper has sixteen."""
+"""Names; the paper has seventeen."""
 _DIRECTIVE = re.compile(r"^[ \t]*//raftkit:names\b(.*)$", re.MULTILINE)
+FIRST_INDEXES = range(1 << 32)
+_FIRST_INDEX = re.compile(r"^[ \t]*//raftkit:first_index\b(.*)$", re.MULTILINE)
 _IN_GO = {name.title().replace("_", ""): name for name in _KNOWN}
 
 
@@ -46,12 +53,30 @@ def rpc_names(cls: type) -> dict[str, str]:
     return dict(getattr(cls, "rpc_names", None) or {})
 
 
+def rpc_first_index(cls: type, *, file: str = "") -> int | None:
+    """The index of the first entry that a leader adds; None when the class does not say.
+
+    Raises:
+        ContractError: It is not an index.
+    """
+    index = getattr(cls, "rpc_first_index", None)
+    if index is None or (type(index) is int and index in FIRST_INDEXES):
+        return index
+    raise _not_an_index(f"{cls.__name__}.rpc_first_index", file, f"{index!r:.60}")
+
+
+def _not_an_index(what: str, where: str, found: str) -> ContractError:
+    wanted = f"the index of the first entry that a leader adds, from 0 to {FIRST_INDEXES[-1]}"
+    return ContractError(f"{what} is not an index", where=where, found=found, wanted=wanted)
+
+
 def check_names(cls: type, *, file: str) -> None:
     """Check that every name on the right is one of the paper's.
 
     Raises:
         ContractError: One is not, or ``rpc_names`` is no such dict.
     """
+    rpc_first_index(cls, file=file)
     names: Any = getattr(cls, "rpc_names", None)
     if names is None:
         return
@@ -84,19 +109,38 @@ def go_rpc_names(file: Path) -> dict[str, str]:
         ContractError: A line is not understood.
     """
     names: dict[str, str] = {}
+    for where, line in _comments(file, _DIRECTIVE):
+        for pair in line.split():
+            own, _, papers = pair.partition("=")
+            if not own or papers not in _IN_GO:
+                close = difflib.get_close_matches(papers, _IN_GO, n=1)
+                raise ContractError(
+                    f"//raftkit:names: {papers or pair!r} is not one of the paper's names",
+                    where=where,
+                    found=pair,
+                    wanted="YourName=PapersName; the paper's names are " + ", ".join(_IN_GO),
+                    advice=f"did you mean {close[0]}?" if close else "",
+                )
+            names[own] = _IN_GO[papers]
+    return names
+
+
+def go_first_index(file: Path) -> int | None:
+    """What the ``//raftkit:first_index`` line of a Go package says; None without one.
+
+    Raises:
+        ContractError: It is not an index.
+    """
+    for where, line in _comments(file, _FIRST_INDEX):
+        if not re.fullmatch("[0-9]{1,10}", line) or int(line) not in FIRST_INDEXES:
+            raise _not_an_index("the value after //raftkit:first_index", where, line[:60] or "nothing")
+        return int(line)
+    return None
+
+
+def _comments(file: Path, pattern: re.Pattern[str]) -> Iterator[tuple[str, str]]:
+    """Yield the place and the rest of each such comment in a Go package."""
     for path in sorted(file.parent.glob("*.go")):
         text = "" if path.name.endswith("_test.go") else path.read_text(encoding="utf-8", errors="replace")
-        for line in _DIRECTIVE.finditer(text):
-            for pair in line[1].split():
-                own, _, papers = pair.partition("=")
-                if not own or papers not in _IN_GO:
-                    close = difflib.get_close_matches(papers, _IN_GO, n=1)
-                    raise ContractError(
-                        f"//raftkit:names: {papers or pair!r} is not one of the paper's names",
-                        where=f"{path}:{text.count(chr(10), 0, line.start()) + 1}",
-                        found=pair,
-                        wanted="YourName=PapersName; the paper's names are " + ", ".join(_IN_GO),
-                        advice=f"did you mean {close[0]}?" if close else "",
-                    )
-                names[own] = _IN_GO[papers]
-    return names
+        for line in pattern.finditer(text):
+            yield f"{path}:{text.count(chr(10), 0, line.start()) + 1}", line[1].strip()

@@ -14,7 +14,7 @@ from raftkit.cluster import Cluster, ClusterOptions, Simulation
 from raftkit.cluster.clients import Workload
 from raftkit.cluster.faults import FaultInjector
 from raftkit.cluster.network import NameTranslator
-from raftkit.contract import go_rpc_names, locate
+from raftkit.contract import go_first_index, go_rpc_names, locate
 from raftkit.errors import RunFailed
 from raftkit.message_meanings import learn
 from raftkit.model import LEARNING_SCHEDULE, SECOND, OracleSet, RunMode, Verdict
@@ -100,7 +100,7 @@ def names_of(implementation: str, lessons: Lessons | None = None) -> NameTransla
     """What an implementation's messages are called: as its files say, and then as was learned."""
     names, location = NameTranslator(lessons), locate(implementation)
     if location.is_go:  # one in Python says it when it is loaded
-        names.tell(go_rpc_names(location.path))
+        names.tell(go_rpc_names(location.path), go_first_index(location.path))
     return names
 
 

@@ -45,14 +45,16 @@ class Warned(Event, frozen=True, tag="warned"):
     text: str
 
 
-class ServerCreated(Event, frozen=True, tag="server_created"):
+class ServerCreated(Event, frozen=True, tag="server_created", omit_defaults=True):
     """A server has started: its constructor has returned. ``state_bytes`` and ``snapshot_bytes`` are the sizes
-    of the data that the server had saved before."""
+    of the data that the server had saved before. ``first_index`` is there only if the implementation declares
+    where its log begins."""
 
     server: int
     incarnation: int
     state_bytes: int
     snapshot_bytes: int
+    first_index: int | None = None
 
 
 class ServerCrashed(Event, frozen=True, tag="server_crashed"):

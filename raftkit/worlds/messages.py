@@ -133,11 +133,15 @@ class TakeApply(_Message, frozen=True, tag="TakeApply", gc=False):
 
 
 class NamesGiven(_Message, frozen=True, tag="NamesGiven", gc=False):
-    """What the paper calls the methods and fields of a server's messages, by the names that it has for them."""
+    """What the paper calls the methods and fields of a server's messages, by the names that it has for them.
+
+    ``first_index`` is that of the first entry that a leader adds, if the server says it.
+    """
 
     server: int
     incarnation: int
     names: dict[str, str]
+    first_index: int | None = None
 
 
 class RpcRequest(_Message, frozen=True, tag="RpcRequest", gc=False):

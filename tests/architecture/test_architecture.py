@@ -83,6 +83,7 @@ STANDS_IN = {
     "simulator/stdlib/_threading.py",
     "simulator/stdlib/_asyncio.py",
     "contract/adapter.py",
+    "contract/_adapter_base.py",
 }
 """Files that import the real thing in order to stand in its place; the adapter runs inside of servers, in their time."""
 ALLOWED = {
@@ -93,7 +94,8 @@ ALLOWED = {
 they refuse."""
 OWN_NAMES = {
     "simulator/stdlib/_threading.py": {"threading.Thread"},
-    "contract/adapter.py": {"threading.Thread", "time.sleep", "time.time_ns"},
+    "contract/adapter.py": {"threading.Thread", "threading.Lock", "time.sleep"},
+    "contract/_adapter_base.py": {"time.time_ns"},
 }
 """Calls of the stand-in under the real one's name."""
 

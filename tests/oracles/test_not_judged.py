@@ -13,7 +13,7 @@ from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
 from raftkit.trace import RpcReplied, RpcSent
-from raftkit.trace.messages import field, kind_of
+from raftkit.trace.messages import conflict_hints, field, kind_of
 
 ROOT = Path(__file__).parents[2]
 REFERENCE = (ROOT / "impls/reference/raft.py").read_text()
@@ -125,6 +125,7 @@ def test_every_name_of_the_paper_is_known_to_those_who_read_messages() -> None:
         "last_included_index": "included_index",
         "last_included_term": "included_term",
     }
+    assert conflict_hints({meanings.pop("match_index"): 1}, accepted=True) == (1,)
     assert [field({name: 1}, meaning) for name, meaning in meanings.items()] == [1] * len(meanings)
 
 

@@ -1,6 +1,7 @@
 """Libraries under the contract, by the adapter that raftkit brings: one of ours, and PySyncObj where it is installed."""
 
 import importlib.util
+import shutil
 import subprocess
 import sys
 from collections.abc import Callable
@@ -12,6 +13,7 @@ from raftkit.contract.adapter import Adapter
 from raftkit.model import Result, Verdict
 
 ROOT = Path(__file__).parents[2]
+LIBRARY = Path(__file__).parent / "library"
 PYSYNCOBJ = ROOT / "impls/guests/pysyncobj"
 
 
@@ -20,13 +22,52 @@ PYSYNCOBJ = ROOT / "impls/guests/pysyncobj"
 )
 def test_a_library_without_threads_and_clock_passes(run_lab: Callable[..., Result], test: str) -> None:
     """Its answers are messages of their own, and it begins each term with an empty entry."""
-    result = run_lab(Path(__file__).parent / "library", test)
+    result = run_lab(LIBRARY, test)
     assert result.verdict is Verdict.PASSED, result.reason
 
 
 def test_the_checks_can_read_all(run_lab: Callable[..., Result]) -> None:
     """Votes reach them as replies, and they find the service's commands among the library's own entries."""
-    assert run_lab(Path(__file__).parent / "library", "TestBasicAgree2B").not_judged == ()
+    assert run_lab(LIBRARY, "TestBasicAgree2B").not_judged == ()
+
+
+@pytest.mark.parametrize("adapter", ["with_asyncio.py", "with_late_replies.py"])
+@pytest.mark.parametrize("test", ["TestFailAgree2B", "TestSnapshotInstallUnCrash2D"])
+def test_declared_replies_may_come_later(run_lab: Callable[..., Result], adapter: str, test: str) -> None:
+    result = run_lab(LIBRARY / adapter, test)
+    assert result.verdict is Verdict.PASSED, result.reason
+    assert result.not_judged == ()
+
+
+def changed_library(folder: Path, file: str, old: str, new: str) -> Path:
+    copy = shutil.copytree(LIBRARY, folder / "library")
+    text = (copy / file).read_text()
+    assert old in text
+    (copy / file).write_text(text.replace(old, new))
+    return copy
+
+
+@pytest.mark.parametrize("adapter", ["with_asyncio.py", "with_late_replies.py"])
+def test_checks_see_a_bug_in_declared_replies(
+    run_lab: Callable[..., Result], adapter: str, tmp_path: Path
+) -> None:
+    """The leader commits what one follower of four has."""
+    library = changed_library(tmp_path, "steps.py", "[len(self.others) // 2]", "[-2]")
+    assert run_lab(library / adapter, "TestFailNoAgree2B").failure.kind == "CommittedWithoutMajority"
+
+
+def test_late_replies_that_are_not_declared_cannot_be_read(
+    run_lab: Callable[..., Result], tmp_path: Path
+) -> None:
+    library = changed_library(tmp_path, "with_asyncio.py", "replies:", "unused:")
+    result = run_lab(library / "with_asyncio.py", "TestBasicAgree2B")
+    assert result.verdict is Verdict.PASSED, result.reason
+    assert result.not_judged
+
+
+def test_a_reply_of_an_unknown_kind_is_refused() -> None:
+    with pytest.raises(ValueError, match=r"Raft.replies names 'voet': add it to Raft.kinds"):
+        type("Raft", (Adapter,), {"replies": {"request_vote": "voet"}})
 
 
 class Nothing(Adapter):
@@ -43,6 +84,19 @@ def test_a_message_that_another_has_overtaken_is_granted_nothing() -> None:
     server.kill()
     late = {"sender": 1, "kind": "request_vote", "stamp": (0, 0)}
     assert server.request_vote(late) == {"vote_granted": False, "success": False}
+
+
+def test_a_request_that_the_node_ignores_gets_the_refusal() -> None:
+    settings = {"kinds": ("request_vote", "vote"), "replies": {"request_vote": "vote"}, "reply_seconds": 0.01}
+    server = type("Raft", (Nothing,), {**settings, "refusal": lambda self, kind: {"no": kind}})(
+        [0, 1], 0, None, None
+    )
+    try:
+        assert server.request_vote({"sender": 1, "kind": "request_vote", "stamp": (1, 1)}) == {
+            "no": "request_vote"
+        }
+    finally:
+        server.kill()
 
 
 @pytest.mark.skipif(importlib.util.find_spec("pysyncobj") is None, reason="PySyncObj is not installed")

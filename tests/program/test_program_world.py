@@ -199,6 +199,7 @@ WRONG = {
     "number-too-long": ('{"type":"apply","index":1,"command":99999999999999999999999}', "WrongMessage"),
     "index-too-large": ('{"type":"apply","index":9000000000000000000,"command":1}', "WrongMessage"),
     "name-unknown": ('{"type":"names","names":{"ask":"judge"}}', "WrongMessage"),
+    "first-index-negative": ('{"type":"names","names":{},"first_index":-1}', "WrongMessage"),
     "done-twice": (f"{DONE}\n{DONE}", "SpokeUnasked"),
 }
 

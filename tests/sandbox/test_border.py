@@ -50,11 +50,13 @@ TRUE = [
     Answer(10, 0, encode((1, 2, True))),
     Answer(11, 1, encode((1, False))),
     NamesGiven(0, 1, {"ask": "request_vote"}),
+    NamesGiven(0, 1, {}, 2),
     raised("busy"),
 ]
 FALSE = [
     pytest.param(NamesGiven(0, 1, {"ask": "judge"}), id="name-that-is-none-of-the-papers"),
     pytest.param(NamesGiven(0, 1, {"a" * 2_000: "term"}), id="name-without-end"),
+    pytest.param(NamesGiven(0, 1, {}, -1), id="first-index-negative"),
     pytest.param(RpcRequest(1, 3, 1, 2, "vote", b"", b""), id="server-unknown"),
     pytest.param(RpcRequest(1, -1, 1, 2, "vote", b"", b""), id="server-negative"),
     pytest.param(RpcRequest(1, 0, 2, 2, "vote", b"", b""), id="incarnation-to-come"),

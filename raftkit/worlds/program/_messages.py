@@ -127,10 +127,11 @@ class Answer(_Output, frozen=True, kw_only=True, tag="answer", gc=False):
     index: int = -1
 
 
-class Names(_Output, frozen=True, kw_only=True, tag="names", gc=False):
+class Names(_Output, frozen=True, kw_only=True, tag="names", gc=False, omit_defaults=True):
     """What the paper calls the methods and fields of the messages, by the program's own names."""
 
     names: dict[str, str]
+    first_index: int | None = None
 
 
 class Done(_Output, frozen=True, kw_only=True, tag="done", gc=False):

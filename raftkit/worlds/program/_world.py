@@ -11,7 +11,7 @@ from typing import Any
 
 import msgspec
 
-from raftkit.contract import PAPER_FIELDS, PAPER_METHODS
+from raftkit.contract import FIRST_INDEXES, PAPER_FIELDS, PAPER_METHODS
 from raftkit.model import Verdict
 from raftkit.simulator import NEVER, TRUE_RATE, DriftingClock
 from raftkit.text import shorten
@@ -337,7 +337,9 @@ class ProgramWorld:
                 f"gave a name for {min(unknown)}, but {min(unknown)} is not one of the paper's names",
                 ", ".join(PAPER_METHODS + PAPER_FIELDS),
             )
-        self._outputs.append(NamesGiven(self._server, self._incarnation, output.names))
+        if (output.first_index or 0) not in FIRST_INDEXES:
+            raise _wrong(output, "gave a first_index that is out of range", f"0 to {FIRST_INDEXES[-1]}")
+        self._outputs.append(NamesGiven(self._server, self._incarnation, output.names, output.first_index))
 
     def _answer(self, call: int, value: Any) -> None:
         if not self._is_over:

@@ -11,7 +11,7 @@ from typing import Any
 
 import msgspec
 
-from raftkit.contract import PAPER_FIELDS, PAPER_METHODS
+from raftkit.contract import FIRST_INDEXES, PAPER_FIELDS, PAPER_METHODS
 from raftkit.model import Verdict
 from raftkit.worlds.messages import (
     Answer,
@@ -118,6 +118,8 @@ class OutputValidator:
 
     def _names(self, output: NamesGiven) -> None:
         self._from(output, output.server, output.incarnation)
+        if (output.first_index or 0) not in FIRST_INDEXES:
+            raise InvalidOutput(f"a first index of {output.first_index}")
         for own, papers in output.names.items():
             if papers not in PAPER_METHODS + PAPER_FIELDS or len(own) > LONGEST_NAME:
                 raise InvalidOutput(f"a name {own[:60]!r} for {papers[:60]!r}")
