@@ -21,15 +21,24 @@ class Entry:
     command: Any
 
 
+@dataclass(slots=True)
+class Slotted:
+    term: int
+    command: Any
+
+
 Pair = namedtuple("Pair", "term command")
 KINDS = {
     "dataclass": Entry,
+    "slots": Slotted,
     "namedtuple": Pair,
     "tuple": lambda term, command: (term, command),
     "dict": lambda term, command: {"term": term, "command": command},
 }
 SHAPES = {
     "tuple": lambda term, log: (term, None, log),
+    "list": lambda term, log: [term, None, log],
+    "log in a list": lambda term, log: [term, log, None],
     "longer tuple": lambda term, log: (term, 2, 3, True, log),
     "dict": lambda term, log: {"term": term, "voted_for": 1, "log": log},
     "log in a tuple": lambda term, log: (term, None, log, 0, term - 1),
@@ -55,7 +64,7 @@ def test_the_bytes_are_pickles_own(kind, shape):
             log = log[len(log) // 3 :]
         elif chance < 0.16:
             log = list(log)
-        elif chance < 0.2 and kind == "dataclass":
+        elif chance < 0.2 and kind in ("dataclass", "slots"):
             random.choice(log).command = "changed"
         else:
             for _ in range(random.choice([1, 1, 30])):
@@ -66,14 +75,15 @@ def test_the_bytes_are_pickles_own(kind, shape):
 
 
 @pytest.mark.parametrize("shape", [shape for shape in SHAPES if "before" not in shape])
-def test_a_log_that_grows_is_not_written_anew(shape, monkeypatch):
+@pytest.mark.parametrize("entry", [Entry, Slotted])
+def test_a_log_that_grows_is_not_written_anew(entry, shape, monkeypatch):
     """Else the memory would be for nothing."""
     written = []
     once = _Written.__init__
     monkeypatch.setattr(_Written, "__init__", lambda self, *rest: (written.append(1), once(self, *rest))[1])
-    memory, log = PickleMemory(), [Entry(1, 0)]
+    memory, log = PickleMemory(), [entry(1, 0)]
     for index in range(900):
-        log.append(Entry(1, index))
+        log.append(entry(1, index))
         state = SHAPES[shape](1, log)
         assert memory.dumps(state) == pickle.dumps(state)
     assert len(written) == 1

@@ -1,6 +1,6 @@
 """``pickle`` for those who write their whole log at each save: what has not changed since the last time is copied.
 
-An ordinary first Raft pickles a tuple or a dict of a few numbers and its log. One entry is new, a thousand are
+An ordinary first Raft pickles a tuple, a list or a dict of a few numbers and its log. One entry is new, a thousand are
 written. Here ``dumps`` remembers the bytes of that list. While its items are the same objects, and hold what they held,
 only those behind them are pickled, by a pickler that knows what the others have brought. To look costs a tenth of
 pickling objects, and half of pickling tuples.
@@ -13,7 +13,7 @@ import copyreg
 import io
 import pickle
 from itertools import chain
-from operator import is_
+from operator import attrgetter, is_
 from typing import Any
 
 SHORTEST = 32
@@ -77,7 +77,7 @@ class PickleMemory:
 
 def _log_of(obj: Any) -> list[Any] | None:
     """The long list in a value that has nothing but numbers beside it."""
-    if type(obj) is tuple:
+    if type(obj) in (tuple, list) and len(obj) < SHORTEST:
         values = obj
     elif type(obj) is dict and all(type(key) is str for key in obj):
         values = tuple(obj.values())
@@ -92,8 +92,8 @@ def _log_of(obj: Any) -> list[Any] | None:
 def _around(obj: Any, log: list[Any], protocol: int) -> tuple[bytes, bytes]:
     """What a pickle of the value has before the items of its log and behind them."""
     small: Any
-    if type(obj) is tuple:
-        small = tuple([_PLACEHOLDER] if value is log else value for value in obj)
+    if type(obj) is not dict:
+        small = type(obj)([_PLACEHOLDER] if value is log else value for value in obj)
     else:
         small = {key: [_PLACEHOLDER] if value is log else value for key, value in obj.items()}
     before, _, behind = pickle.dumps(small, protocol)[_HEAD + _FRAME_HEAD :].rpartition(_PLACEHOLDER_BYTES)
@@ -118,6 +118,7 @@ class _Written:
         data: bytes,
     ) -> None:
         self._protocol = protocol
+        self._container = type(obj)
         self._keys = tuple(obj) if type(obj) is dict else ()
         keys = iter(self._keys)
         self._later_keys = frozenset(keys if any(obj[key] is log for key in keys) else ())
@@ -128,6 +129,8 @@ class _Written:
         self._items: list[Any] = []
         self._records: list[dict[str, Any]] = []  # what the items hold, by name
         self._copies: list[dict[str, Any]] = []  # the same, as it was
+        self._slots: dict[str, list[Any]] = {name: [] for name in _slots_of(self._kind)}
+        """What the items held in each of their slots."""
         self._note(log)
         frames = _frames(data)
         before, behind = _around(obj, log, protocol)
@@ -160,6 +163,7 @@ class _Written:
         before, behind = _around(obj, log, protocol)
         if (
             protocol != self._protocol
+            or type(obj) is not self._container
             or len(keys) != len(self._keys)
             or not all(map(is_, keys, self._keys))
             or len(log) < known
@@ -198,6 +202,12 @@ class _Written:
         records: list[dict[str, Any]] = []
         if issubclass(self._kind, tuple):  # it stays as it is
             held = list(chain.from_iterable(items))
+        elif self._slots:
+            held = [*self._slots]
+            for name, values in self._slots.items():
+                new = [getattr(item, name, ...) for item in items]  # an empty slot is not fixed
+                values += new
+                held += new
         else:
             records = items if self._kind is dict else list(map(vars, items))
             held = list(chain.from_iterable(map(dict.values, records)))
@@ -210,6 +220,12 @@ class _Written:
         self._copies += map(dict.copy, records)
 
     def _is_unchanged(self, log: list[Any]) -> bool:
+        try:
+            for name, values in self._slots.items():
+                if list(map(attrgetter(name), self._items)) != values:
+                    return False
+        except AttributeError:
+            return False
         return all(map(is_, self._items, log)) and self._records == self._copies
 
 
@@ -218,15 +234,14 @@ def _is_plain(kind: type) -> bool:
     is_named_tuple = kind.__bases__ == (tuple,) and hasattr(kind, "_fields")
     if kind in (tuple, dict) or is_named_tuple:
         return True
-    return bool(kind.__dictoffset__) and kind not in copyreg.dispatch_table and _is_pickled_as_usual(kind)
+    has_one_place = bool(kind.__dictoffset__) != bool(_slots_of(kind))
+    is_usual = all(getattr(kind, name, None) is getattr(object, name, None) for name in _SPECIAL)
+    return has_one_place and is_usual and kind not in copyreg.dispatch_table
 
 
-def _is_pickled_as_usual(kind: type) -> bool:
-    """Whether an object of the class is pickled as its class and its ``__dict__``."""
-    has_slots = any(vars(base).get("__slots__") for base in kind.__mro__)
-    return not has_slots and all(
-        getattr(kind, name, None) is getattr(object, name, None) for name in _SPECIAL
-    )
+def _slots_of(kind: type) -> list[str]:
+    """The names of a class's slots: pickle has noted them there when it wrote the first object."""
+    return vars(kind).get("__slotnames__") or []
 
 
 def _frames(data: bytes) -> list[bytes]:
