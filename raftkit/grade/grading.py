@@ -3,13 +3,11 @@
 import platform
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import partial
 from pathlib import Path
 
 import msgspec
 
 import raftkit
-from raftkit.grade.execution.counted_runs import counted_runs
 from raftkit.grade.execution.evidence import (
     TRACES,
     Evidence,
@@ -172,16 +170,27 @@ class Grading:
 
     def _runs(self) -> Iterator[GradingTask]:
         for key, prepared in self._prepared.items():
-            for test, seed in self._missing(prepared):
+            for test, seed in self._needed(prepared):
                 task = self._task(prepared)
                 folder = trace_folder(evidence_folder(self.folder, key), test, seed)
                 yield msgspec.structs.replace(task, test=test.test, seed=seed, folder=str(folder))
 
+    def _needed(self, prepared: UnpackedSubmission) -> Iterator[tuple[GradedTest, int]]:
+        """Missing runs, but not those that wait for others. These get a second look when all others have begun."""
+        later = []
+        for test, seed in self._missing(prepared):
+            if test.deciding_seeds and seed not in test.deciding_seeds:
+                later.append((test, seed))
+            else:
+                yield test, seed
+        for test, seed in later:
+            counted = self._marks.counted(prepared, test)
+            if seed in counted.missing and seed not in counted.waiting:
+                yield test, seed
+
     def _missing(self, prepared: UnpackedSubmission) -> Iterator[tuple[GradedTest, int]]:
-        key, digest = prepared.submission.key, prepared.digest
         for test in self.rubric.tests:
-            find = partial(self._journal.find, key, digest, key_of(test.test))
-            for seed in counted_runs(test, find).missing:
+            for seed in self._marks.counted(prepared, test).missing:
                 if refusal(prepared, self._journal) or prepared.unreadable:
                     return
                 yield test, seed
@@ -211,7 +220,8 @@ class Grading:
                 settle = self._evidence.set_aside if outcome.unjudged else self._evidence.keep
                 settle(evidence_folder(self.folder, task.student), test, prepared, result)
             self._journal.note(outcome, prepared.digest, key_of(test.test))
-            more = 0 if left > 1 else len(list(self._missing(prepared)))
+            if left <= 1 or (test.deciding_seeds and self._marks.counted(prepared, test).is_lost):
+                more = len(list(self._missing(prepared))) - max(0, left - 1)  # below 0 if runs are not needed
             self._left[task.student] = max(0, left - 1) + more
             self.total += more
         self.done += left + more - self._left[task.student]

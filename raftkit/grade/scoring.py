@@ -9,7 +9,7 @@ from typing import Any
 
 import msgspec
 
-from raftkit.grade.execution.counted_runs import counted_runs
+from raftkit.grade.execution.counted_runs import CountedRuns, counted_runs
 from raftkit.grade.execution.evidence import (
     evidence_folder,
     failure_of,
@@ -110,11 +110,12 @@ class Grader:
 
     def _student(self, prepared: UnpackedSubmission, person: Person) -> StudentGrade:
         tests, refused = self._rubric.tests, refusal(prepared, self._journal)
-        every = [() if refused else tuple(self._runs(prepared, test)) for test in tests]
+        counted = [CountedRuns() if refused else self.counted(prepared, test) for test in tests]
+        every = [tuple(self._runs(prepared, *each)) for each in zip(tests, counted, strict=True)]
         is_zero = refused and has_cost_all(prepared, self._journal)
         points = [
-            (Fraction(0) if is_zero else None) if refused else test_points(test, runs)
-            for test, runs in zip(tests, every, strict=True)
+            Fraction(0) if is_zero or each.is_lost else test_points(test, runs)
+            for test, each, runs in zip(tests, counted, every, strict=True)
         ]
         parts = part_grades(self._rubric, points)
         known = [part.points for part in parts if part.points is not None]
@@ -132,9 +133,14 @@ class Grader:
             **_identity(person),
         )
 
-    def _runs(self, prepared: UnpackedSubmission, test: GradedTest) -> Iterator[RunGrade]:
+    def counted(self, prepared: UnpackedSubmission, test: GradedTest) -> CountedRuns:
+        """What is known of a test, and what is still to be run."""
         find = partial(self._journal.find, prepared.submission.key, prepared.digest, key_of(test.test))
-        counted = counted_runs(test, find)
+        return counted_runs(test, find)
+
+    def _runs(
+        self, prepared: UnpackedSubmission, test: GradedTest, counted: CountedRuns
+    ) -> Iterator[RunGrade]:
         for line in counted.lines:
             run = self._run(prepared, test, line)
             yield msgspec.structs.replace(run, instead_of=counted.instead_of.get(line.seed))

@@ -16,6 +16,8 @@ RUBRIC = "title: Lab 2\nseeds: 4\nparts: {TestInitialElection2A: 10, TestReElect
 END = {
     "passes": (Verdict.PASSED, "", ""),
     "fails": (Verdict.FAILED, "NoLeader", ""),
+    "votes twice": (Verdict.FAILED, "VotedTwice", ""),
+    "loses its term": (Verdict.FAILED, "TermWentBack", ""),
     "starves": (Verdict.ERROR, "Starved", "Starved: no processor; twice"),
     "breaks raftkit": (Verdict.ERROR, "HarnessFault", "HarnessFault: raftkit's own code failed; twice"),
     "does nothing": (Verdict.VACUOUS, "Vacuous", ""),

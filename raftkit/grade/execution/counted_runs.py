@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from raftkit.grade.execution.journal import JournalEntry
 from raftkit.grade.rubric import GradedTest
 from raftkit.model import Verdict
+from raftkit.oracles import SAFETY_FAILURES
 
 
 @dataclass(frozen=True, slots=True)
@@ -16,11 +17,15 @@ class CountedRuns:
         lines: The runs that count, as far as they are known.
         missing: Seeds that are still to be run.
         instead_of: Of a run with another seed the rubric's seed in whose place it counts.
+        waiting: Missing seeds that may not be needed: the runs before them will tell.
+        is_lost: Whether the first runs have lost all points, so that no others are made.
     """
 
     lines: list[JournalEntry] = field(default_factory=list)
     missing: list[int] = field(default_factory=list)
     instead_of: dict[int, int] = field(default_factory=dict)
+    waiting: tuple[int, ...] = ()
+    is_lost: bool = False
 
 
 def counted_runs(test: GradedTest, find: Callable[[int], JournalEntry | None]) -> CountedRuns:
@@ -32,6 +37,12 @@ def counted_runs(test: GradedTest, find: Callable[[int], JournalEntry | None]) -
     found = {seed: find(seed) for seed in test.seeds}
     known = [line for line in found.values() if line is not None]
     missing = [seed for seed, line in found.items() if line is None]
+    first = test.deciding_seeds if missing else ()
+    deciding = [line for line in known if line.seed in first]
+    if first and _break_one_rule(deciding):
+        if len(deciding) == len(first):
+            return CountedRuns(known, is_lost=True)
+        return CountedRuns(known, missing, waiting=test.seeds[len(first) :])
     vacuous = [line.seed for line in known if _is_vacuous(line)]
     if missing or not vacuous:
         return CountedRuns(known, missing)
@@ -46,6 +57,12 @@ def counted_runs(test: GradedTest, find: Callable[[int], JournalEntry | None]) -
     instead_of = {line.seed: seed for line, seed in zip(others, vacuous, strict=False)}
     kept = [line for line in known if line.seed not in instead_of.values()]
     return CountedRuns([*kept, *others], missing, instead_of)
+
+
+def _break_one_rule(lines: list[JournalEntry]) -> bool:
+    """Whether all of these runs, if there are any, fail by the same breach of safety."""
+    kinds = {line.broke.kind if line.broke and not line.unjudged else "" for line in lines}
+    return len(kinds) <= 1 and kinds <= SAFETY_FAILURES
 
 
 def _is_vacuous(line: JournalEntry) -> bool:

@@ -42,6 +42,8 @@ ALL_MUST_PASS = PointsFor(((Fraction(1), Fraction(1)),))
 PASS_RATE = PointsFor()
 LEAST_OTHERS = 3
 """Other seeds that a test may take at least; else as many as it has."""
+LEAST_DECIDING = 3
+"""Runs that are always made, so that a student sees that a failure is not rare."""
 
 
 def _percent(share: Fraction) -> str:
@@ -65,6 +67,15 @@ class GradedTest:
     seeds: tuple[int, ...]
     points_for: PointsFor
     sees: Visibility
+
+    @property
+    def deciding_seeds(self) -> tuple[int, ...]:
+        """The first seeds: if all of them fail, the others cannot earn any points. Empty if every run matters."""
+        runs = len(self.seeds)
+        for failed in range(LEAST_DECIDING, runs):
+            if not self.points_for.share(runs - failed, runs):
+                return self.seeds[:failed]
+        return ()
 
     @property
     def other_seeds(self) -> tuple[int, ...]:
