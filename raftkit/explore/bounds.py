@@ -2,10 +2,10 @@
 
 import math
 from dataclasses import dataclass
-from itertools import permutations
+from itertools import permutations, product
 from typing import TYPE_CHECKING, ClassVar
 
-from raftkit.model import MS
+from raftkit.model import MS, TIMEOUT_LENGTHS
 from raftkit.text import pluralize
 
 if TYPE_CHECKING:  # the command line reads this file, and is to answer at once
@@ -66,9 +66,9 @@ class Bounds:
         return list(permutations(range(self.servers)))
 
     @property
-    def most_together(self) -> int:
-        """How many servers may time out at the same moment; only in runs without a fault."""
-        return self.servers
+    def first_timeouts(self) -> list[tuple[str, ...]]:
+        """How long the first timeout of each server is: every way; only in runs without a fault."""
+        return list(product(TIMEOUT_LENGTHS, repeat=self.servers))
 
     @property
     def late_ms(self) -> int:
@@ -102,8 +102,9 @@ class Bounds:
     def __str__(self) -> str:
         return (
             f"{self.servers} servers, {pluralize(self.commands * self.at_once, 'command')}, "
-            f"{'snapshots, ' if self.service != 'plain' else ''}any server may time out first, "
-            f"or several at the same moment, {self.faults_text}"
+            f"{'snapshots, ' if self.service != 'plain' else ''}servers time out in any fixed order, "
+            f"{self.faults_text}; without faults, also all {len(self.first_timeouts)} combinations of shortest, "
+            "middle and longest first timeouts"
         )
 
 
@@ -147,9 +148,9 @@ class TestSteps(Bounds):
         return [(0, second, *(each for each in others if each != second)) for second in others] or [(0,)]
 
     @property
-    def most_together(self) -> int:
-        """Server 0 times out alone."""
-        return 1
+    def first_timeouts(self) -> list[tuple[str, ...]]:
+        """None but those of the orders: server 0 times out alone."""
+        return []
 
     @property
     def ends_ms(self) -> int:

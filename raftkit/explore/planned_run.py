@@ -40,20 +40,19 @@ class Story(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         order: Who times out first, second and so on.
-        together: How many of the first ones time out at the same moment, the first time.
+        first: How long the first timeout of each server is; empty if the order decides that, too.
         strikes: What goes wrong, in order of time.
     """
 
     order: tuple[int, ...]
-    together: int = 1
+    first: tuple[str, ...] = ()
     strikes: tuple[Strike, ...] = ()
 
     @property
     def key(self) -> str:
         """Tells it from all others of the same bounds."""
         strikes = (f"{strike.kind} {strike.target}" for strike in self.strikes)
-        together = [f"{self.together} together"] if self.together > 1 else []
-        return ", ".join([" ".join(map(str, self.order)), *together, *strikes])
+        return ", ".join([" ".join(map(str, self.order)), *self.first, *strikes])
 
     def followed_by(self, strikes: Sequence[Strike]) -> list["Story"]:
         """Return this story with one strike more, for each that comes after its last one."""
@@ -65,9 +64,9 @@ class Story(msgspec.Struct, frozen=True, kw_only=True):
     def lines(self, bounds: Bounds) -> list[str]:
         """Tell it in sentences."""
         timeouts = f"Election timeouts, shortest first: {', '.join(f'S{server}' for server in self.order)}."
-        if self.together > 1:
-            first = " and ".join(f"S{server}" for server in self.order[: self.together])
-            timeouts += f" But the first time, {first} time out at the same moment."
+        if self.first:
+            first = ", ".join(f"S{server} {length}" for server, length in enumerate(self.first))
+            timeouts += f" But the first timeouts are: {first}."
         faults = (f"At t={seconds(strike.at_ns)}, {strike.text}." for strike in self.strikes)
         return [timeouts, *bounds.setting, *faults]
 
@@ -83,7 +82,7 @@ class Story(msgspec.Struct, frozen=True, kw_only=True):
         for number in range(1, bounds.commands + 1):
             steps += [pause, {"start": _command(number, bounds)}]
         steps += [{"sleep": f"{2 * bounds.pace_ms}ms"}, "heal", "check_liveness"]
-        return _suite(self.order, bounds.ends_ms, steps, bounds.service, self.together)
+        return _suite(self.order, bounds.ends_ms, steps, bounds.service, self.first)
 
 
 def _test_with(faults: list[Tree], bounds: TestSteps, order: tuple[int, ...]) -> dict[str, Tree]:
@@ -122,19 +121,23 @@ def silent_tree(servers: int) -> dict[str, Tree]:
 
 
 def _suite(
-    order: tuple[int, ...], until_ms: int, steps: list[Tree], service: str = "plain", together: int = 1
+    order: tuple[int, ...],
+    until_ms: int,
+    steps: list[Tree],
+    service: str = "plain",
+    first: Sequence[str] = (),
 ) -> dict[str, Tree]:
     body: dict[str, Tree] = {
         "servers": str(len(order)),
         "network": "steady",
         **({} if service == "plain" else {"service": service}),
         "deviations": "0",
-        "timeouts": _timeouts(order, until_ms, together),
+        "timeouts": _timeouts(order, until_ms, first),
         "steps": steps,
     }
     return {"part": PART, "tests": {TEST: body}}
 
 
-def _timeouts(order: tuple[int, ...], until_ms: int, together: int = 1) -> dict[str, Tree]:
-    first: dict[str, Tree] = {"together": f"{together}"} if together > 1 else {}
-    return {"order": [str(server) for server in order], **first, "for": f"{until_ms}ms"}
+def _timeouts(order: tuple[int, ...], until_ms: int, first: Sequence[str] = ()) -> dict[str, Tree]:
+    lengths: dict[str, Tree] = {"first": [*first]} if first else {}
+    return {"order": [str(server) for server in order], **lengths, "for": f"{until_ms}ms"}

@@ -87,11 +87,9 @@ class Exploration:
         """
         self._runner.submit(self._check).result()
         self._bounds = replace(self._bounds, pace_ms=self._pace_ms())
-        stories = [
-            Story(order=order, together=together)
-            for together in range(1, self._bounds.most_together + 1)
-            for order in self._bounds.orders
-        ]
+        orders = self._bounds.orders
+        stories = [Story(order=order) for order in orders]
+        stories += [Story(order=orders[0], first=first) for first in self._bounds.first_timeouts]
         for faults in range(self._bounds.faults + 1):
             runs_before = self.runs
             self.faults, self.in_level, self.of_level = faults, 0, len(stories)
@@ -117,7 +115,7 @@ class Exploration:
             stories = [
                 later
                 for number, story in enumerate(stories)
-                if story.together == 1
+                if not story.first
                 for later in story.followed_by(strikes[number])
             ]
         return None

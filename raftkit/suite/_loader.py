@@ -5,7 +5,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, get_args
 
-from raftkit.model import SCHEDULE
+from raftkit.model import SCHEDULE, TIMEOUT_LENGTHS
 from raftkit.oracles import FACTS, ORACLES
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import read_plagues
@@ -99,7 +99,7 @@ class _SuiteReader:
 
     def timeouts(self, node: YamlNode, servers: int) -> TimeoutOrder:
         """Read who times out first, and until when that holds."""
-        fields = split_mapping(node, ("order", "together", "for"), "`timeouts`", required=("order", "for"))
+        fields = split_mapping(node, ("order", "first", "for"), "`timeouts`", required=("order", "for"))
         order = fields["order"]
         items = (
             [item.text for item in order.items if isinstance(item, Scalar)]
@@ -111,15 +111,17 @@ class _SuiteReader:
                 f"`order` must be a list with each of the {servers} servers once",
                 advice=f"order: [{', '.join(map(str, range(servers)))}]",
             )
-        together = _whole_number(fields["together"]) if "together" in fields else 1
-        if not 1 <= together <= servers:
-            raise fields["together"].place.error(f"expected a number from 1 to {servers}, found {together}")
+        first = words(fields["first"], tuple(TIMEOUT_LENGTHS)) if "first" in fields else ()
+        if first and len(first) != servers:
+            raise fields["first"].place.error(
+                f"expected one word for each of the {servers} servers, found {len(first)}"
+            )
         lasts = TIMEOUTS_LAST.read(fields["for"], self).constant(servers)
         if not isinstance(lasts, Duration):
             raise fields["for"].place.error(
                 f"expected a duration such as 3s, found {describe(fields['for'])}"
             )
-        return TimeoutOrder(servers=tuple(map(int, items)), together=together, until_ns=lasts.ns)
+        return TimeoutOrder(servers=tuple(map(int, items)), first=first, until_ns=lasts.ns)
 
     def steps(self, node: YamlNode) -> tuple[Step, ...]:
         """Read a list of steps."""

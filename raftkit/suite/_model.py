@@ -26,12 +26,12 @@ class TimeoutOrder:
 
     Attributes:
         servers: All servers, in this order.
-        together: How many of the first ones time out at the same moment, once.
+        first: How long the first timeout of each server is; empty if the order decides that, too.
         until_ns: The moment.
     """
 
     servers: tuple[int, ...]
-    together: int = 1
+    first: tuple[str, ...] = ()
     until_ns: int
 
 

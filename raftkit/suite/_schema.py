@@ -7,7 +7,7 @@ The schema knows shapes and words; whether a variable exists and an expression m
 import json
 from typing import Any, get_args
 
-from raftkit.model import SCHEDULE
+from raftkit.model import SCHEDULE, TIMEOUT_LENGTHS
 from raftkit.oracles import FACTS, ORACLES, describe_oracle, explain_fact
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import PAUSE
@@ -115,10 +115,10 @@ def _test() -> Schema:
                             },
                             "All servers, in the order in which they time out.",
                         ),
-                        "together": _described(
-                            {"type": "integer", "minimum": 1},
-                            "How many of the first servers time out for the first time at the same moment. "
-                            "Default: 1.",
+                        "first": _described(
+                            {"type": "array", "items": {"enum": list(TIMEOUT_LENGTHS)}},
+                            "The length of the first timeout of server 0, of server 1, and so on. "
+                            "Then `order` applies only to later timeouts.",
                         ),
                         "for": _described(
                             _TEXT,

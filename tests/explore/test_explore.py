@@ -105,7 +105,7 @@ def test_two_candidates_at_the_same_moment_need_no_fault(
     mutant = f"{impls_dir()}/mutants/votes_twice.py"
     assert run(["explore", "2A", "--faults", "0", "--impl", mutant, "-j", "1"]) == 1
     told = capsys.readouterr().out
-    assert "But the first time, S0 and S1 time out at the same moment." in " ".join(told.split())
+    assert "But the first timeouts are: S0 shortest, S1 shortest, S2 " in " ".join(told.split())
     assert "VotedTwice: " in told
     assert run(["test", "explored.yaml", "--impl", mutant]) == 1
 
@@ -141,8 +141,9 @@ def test_nothing_breaks_the_reference(
     assert told
     assert int(told[1]) > 2
     assert (
-        told[2] == "2 servers, 0 commands, any server may time out first, or several at the same moment, "
-        "at most 1 fault in each run (lost messages)"
+        told[2] == "2 servers, 0 commands, servers time out in any fixed order, "
+        "at most 1 fault in each run (lost messages); without faults, also all 9 combinations of shortest, "
+        "middle and longest first timeouts"
     )
     (journal,) = tmp_path.glob(".raftkit/explore/*.jsonl")
     lines = journal.read_bytes()

@@ -83,9 +83,9 @@ def test_a_malformed_file_is_refused_at_its_place(text: bytes, line: int, column
         ),
         pytest.param("servers: 1\n    timeouts: {order: [0], for: 1}", "a duration", id="timeouts-for"),
         pytest.param(
-            "servers: 2\n    timeouts: {order: [0, 1], together: 3, for: 1s}",
-            "expected a number from 1 to 2, found 3",
-            id="timeouts-together",
+            "servers: 2\n    timeouts: {order: [0, 1], first: [middle], for: 1s}",
+            "expected one word for each of the 2 servers, found 1",
+            id="timeouts-first",
         ),
         pytest.param("servers: 3\n    service: snapshoting", "did you mean `snapshotting`?", id="service"),
         pytest.param("servers: 3\n    cost: -1", "expected a cost", id="negative-cost"),
