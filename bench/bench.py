@@ -17,10 +17,10 @@ import re
 import signal
 import subprocess
 import sys
-import sysconfig
 import tempfile
 import time
 from collections import Counter
+from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
 from types import FrameType
@@ -28,10 +28,12 @@ from types import FrameType
 from page import write_section
 
 import raftkit
+from raftkit.cli.doctor import python_build
 from raftkit.model import Limits, Result
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import Test, find_tests, suites_dir
+from raftkit.trace.line_buffer import ChildLines, share_with_parent
 
 ROOT = Path(raftkit.__file__).parent
 SAMPLE_SECONDS = 0.001
@@ -209,13 +211,6 @@ def end_to_end(names: list[str], implementation: Path, seed: int) -> tuple[float
     return wall, cpu
 
 
-def _python_build() -> str:
-    """How Python was built: without optimisation everything takes a seventh longer."""
-    return (
-        "with" if "--enable-optimizations" in (sysconfig.get_config_var("CONFIG_ARGS") or "") else "without"
-    )
-
-
 def main() -> None:
     """Measure, print, and write the page."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else "")
@@ -225,11 +220,12 @@ def main() -> None:
     parser.add_argument("--out", type=Path, default=ROOT.parent / "docs" / "bench.md")
     options = parser.parse_args()
     tests = find_tests(options.names, suites_dir=suites_dir())
-    with tempfile.TemporaryDirectory() as folder:
+    with tempfile.TemporaryDirectory() as folder, closing(ChildLines()) as buffer:
+        share_with_parent(os.dup(buffer.descriptor))  # as in the processes that run tests
         rows = [measure(test, options.impl, options.seed, Path(folder)) for test in tests]
         tracing = tracing_costs(tests, options.impl, options.seed, Path(folder))
     lines = [
-        f"Written by `make bench` with Python {platform.python_version()} (built {_python_build()} optimisation), "
+        f"Written by `make bench` with Python {platform.python_version()} ({python_build()}), "
         f"seed {options.seed}, {options.impl.parent.name}/{options.impl.name}, {os.cpu_count()} shared cores.",
         "`make bench` also prints these figures for each test. The last three columns show where the CPU",
         "time goes: to the code under test, to `raftkit/simulator`, or to the rest of raftkit.",

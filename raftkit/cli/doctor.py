@@ -5,6 +5,7 @@ import os
 import platform
 import shutil
 import sys
+import sysconfig
 import tempfile
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -54,7 +55,17 @@ def _python() -> list[Finding]:
     version = platform.python_version()
     if sys.version_info < OLDEST_PYTHON:
         return [Finding("Python", FindingStatus.BROKEN, version, "install Python 3.11 or newer")]
-    return [Finding("Python", FindingStatus.OK, f"{version} ({platform.python_implementation()})")]
+    return [
+        Finding(
+            "Python", FindingStatus.OK, f"{version} ({platform.python_implementation()}, {python_build()})"
+        )
+    ]
+
+
+def python_build() -> str:
+    """How Python was built: without optimisation, tests take about a seventh longer."""
+    is_optimised = "--enable-optimizations" in (sysconfig.get_config_var("CONFIG_ARGS") or "")
+    return f"built {'with' if is_optimised else 'without'} optimisation"
 
 
 def _packages() -> list[Finding]:
