@@ -73,6 +73,26 @@ def test_servers_may_take_their_time_to_start(tmp_path: Path) -> None:
     assert result.verdict is Verdict.PASSED, result.reason
 
 
+@pytest.mark.parametrize(
+    ("heartbeat", "timeouts"), [(0.05, (0.15, 0.3)), (0.1, (0.25, 0.4)), (0.15, (1.0, 1.5))]
+)
+@pytest.mark.parametrize("test", ["TestSlowRepairChaos", "TestLostHeartbeatChaos"])
+def test_other_timeouts_than_the_references_pass(tmp_path: Path, test, heartbeat, timeouts) -> None:
+    """The paper's own are the first."""
+    settings = f"HEARTBEAT_SECONDS, ELECTION_TIMEOUT_SECONDS = {heartbeat}, {timeouts}\n"
+    (tmp_path / "raft.py").write_text((IMPLS / "reference/raft.py").read_text() + settings)
+    result = run(SCENARIOS[test], str(tmp_path), mode=USUAL_MODE)
+    assert result.verdict is Verdict.PASSED, result.reason
+    assert not any("lost heartbeat" in remark.summary for remark in result.remarks)
+
+
+def test_a_timeout_shorter_than_two_heartbeats_is_a_remark() -> None:
+    """The lab's own tests accept it."""
+    result = run(SCENARIOS["TestLostHeartbeatChaos"], "mutants/has_no_patience.py", mode=USUAL_MODE)
+    assert result.verdict is Verdict.PASSED, result.reason
+    assert any("lost heartbeat" in remark.summary for remark in result.remarks)
+
+
 @pytest.mark.parametrize("test", [name for name, test in SCENARIOS.items() if "chaos/figures" in test.suite])
 def test_so_does_one_in_asyncio_style(test: str) -> None:
     """What is choreographed does not hang on who leads how soon."""

@@ -141,6 +141,11 @@ def leadership_transferred(event: Event, history: RunState) -> bool:
     return history.transfers.shows(event, history.leader)
 
 
+def election_had_reason(event: Event, history: RunState) -> bool:
+    """after a restart, a server got no messages and became a candidate; or a leader transferred its leadership"""
+    return history.elections.shows(event, history.leader)
+
+
 def commands_in_flight(event: Event, history: RunState) -> bool:
     """a leader accepted a command before the one before it was applied
 
@@ -215,6 +220,7 @@ FACTS: dict[str, Fact] = {
     "term_opened": term_opened,
     "vote_refused_beforehand": vote_refused_beforehand,
     "leadership_transferred": leadership_transferred,
+    "election_had_reason": election_had_reason,
     "commands_in_flight": commands_in_flight,
     "entry_overwritten": entry_overwritten,
     "messages_lost": messages_lost,

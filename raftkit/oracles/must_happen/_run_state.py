@@ -2,7 +2,7 @@
 
 from collections.abc import Collection
 
-from raftkit.oracles.must_happen._sound_designs import PreVotes, TermsOpened, Transfers
+from raftkit.oracles.must_happen._sound_designs import ElectionsAfterRestart, PreVotes, TermsOpened, Transfers
 from raftkit.trace import (
     Applied,
     Connected,
@@ -41,6 +41,7 @@ class RunState:
         self.openings = TermsOpened()
         self.pre_votes = PreVotes()
         self.transfers = Transfers()
+        self.elections = ElectionsAfterRestart()
 
     def note(self, event: Event) -> None:
         """Take in an event, after the facts have seen it."""

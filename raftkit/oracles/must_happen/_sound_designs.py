@@ -7,7 +7,7 @@ something that is sent: what only does not happen is no sign of a design, but ma
 from collections.abc import Mapping
 
 from raftkit.model import MS, SECOND
-from raftkit.trace import Event, RpcDelivered, RpcReplied, RpcSent
+from raftkit.trace import Event, RpcDelivered, RpcReplied, RpcSent, ServerCreated
 from raftkit.trace.messages import (
     AppendRequest,
     MessageKind,
@@ -21,6 +21,10 @@ from raftkit.trace.messages import (
 
 AT_ONCE_NS = 50 * MS
 """So long a server may take to do what a message tells it."""
+SILENCE_NS = 145 * MS
+"""A little less than the shortest election timeout in the paper (Raft §5.2)."""
+LATE_NS = 100 * MS
+"""A request for votes may leave so long after its timeout has ended."""
 
 
 class TermsOpened:
@@ -130,3 +134,32 @@ class Transfers:
         if type(event) is not RpcSent or parse_vote_request(event) is None:
             return False
         return event.at_ns <= self._prompted.get(event.source, -SECOND) + AT_ONCE_NS
+
+
+class ElectionsAfterRestart:
+    """A leader may wait for a slow reply, or try a server that was down only rarely. Then that server must time out."""
+
+    def __init__(self) -> None:
+        self._transfers = Transfers()
+        self._has_restarted = False  # since the last election
+        self._heard: dict[int, int] = {}  # when a request last reached a server
+        self._silence_ended: dict[int, int] = {}
+
+    def shows(self, event: Event, leader: int | None) -> bool:
+        """Whether the first candidate after a restart had heard nobody, or any candidate was told to stand."""
+        if type(event) is ServerCreated:
+            self._heard[event.server] = event.at_ns
+            self._has_restarted = event.incarnation > 1
+        elif type(event) is RpcDelivered:
+            self._end_silence(event.target, event.at_ns)
+        elif type(event) is RpcSent and self._has_restarted and parse_vote_request(event):
+            self._has_restarted = False
+            self._end_silence(event.source, event.at_ns)
+            if event.at_ns <= self._silence_ended.get(event.source, -SECOND) + LATE_NS:
+                return True
+        return self._transfers.shows(event, leader)
+
+    def _end_silence(self, server: int, at_ns: int) -> None:
+        if at_ns - self._heard.get(server, 0) >= SILENCE_NS:
+            self._silence_ended[server] = at_ns
+        self._heard[server] = at_ns
