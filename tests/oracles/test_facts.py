@@ -121,9 +121,9 @@ CASES = {
         [leads(0, 1), RpcDelivered(1, 1, 0, 1, "heartbeat"), RpcDelivered(100 * MS, 2, 0, 1, "heartbeat"), stands(120)],
     ),
     "election_had_reason": (
-        [ServerCreated(1, 1, 2, 5, 0), RpcDelivered(100 * MS, 1, 0, 1, "append_entries"), stands(300)],
+        [ServerCreated(1, 1, 2, 5, 0), RpcReplied(100 * MS, 1, 0, 1, "append_entries", 1, {}), stands(300)],
         # only the first election counts: it has made the leader step down
-        [ServerCreated(1, 1, 2, 5, 0), RpcDelivered(100 * MS, 1, 0, 1, "append_entries"), stands(200), stands(900)],
+        [ServerCreated(1, 1, 2, 5, 0), RpcReplied(100 * MS, 1, 0, 1, "append_entries", 1, {}), stands(200), stands(900)],
     ),
     "entry_overwritten": (
         [accepted(0, 1, "x"), accepted(1, 1, "y", term=2), applied(1, 1, "y")],

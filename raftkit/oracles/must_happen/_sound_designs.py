@@ -142,7 +142,7 @@ class ElectionsAfterRestart:
     def __init__(self) -> None:
         self._transfers = Transfers()
         self._has_restarted = False  # since the last election
-        self._heard: dict[int, int] = {}  # when a request last reached a server
+        self._heard: dict[int, int] = {}  # when a server last handled a request
         self._silence_ended: dict[int, int] = {}
 
     def shows(self, event: Event, leader: int | None) -> bool:
@@ -150,7 +150,7 @@ class ElectionsAfterRestart:
         if type(event) is ServerCreated:
             self._heard[event.server] = event.at_ns
             self._has_restarted = event.incarnation > 1
-        elif type(event) is RpcDelivered:
+        elif type(event) is RpcReplied:
             self._end_silence(event.target, event.at_ns)
         elif type(event) is RpcSent and self._has_restarted and parse_vote_request(event):
             self._has_restarted = False
