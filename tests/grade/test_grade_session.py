@@ -35,7 +35,7 @@ def test_a_look_tells_who_handed_in_what_and_leaves_nothing(
     told = capsys.readouterr().out
     assert "One, S 1001                 raft.py\n" in told
     assert "Six, S 1006                 nothing was submitted\n" in told
-    assert "no file to import has points for students who are not in roster.csv: threes, twos\n" in told
+    assert "these students are not in roster.csv, so the import files leave them out: threes, twos\n" in told
     assert "Lab 2 (78) allows up to 5 points, but the rubric gives up to 10" in told
     assert "the dates of submissions are unknown; these submissions count as not late, unless" in told
     assert not (folder / "grades").exists()

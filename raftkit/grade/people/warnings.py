@@ -23,7 +23,7 @@ def delivery_warnings(
     if roster is None:
         return
     if strangers := roster.strangers(delivery.submissions):
-        yield f"no file to import has points for students who are not in {roster.path.name}: {_names(strangers)}"
+        yield f"these students are not in {roster.path.name}, so the import files leave them out: {_names(strangers)}"
     if roster.is_github:
         return
     if not roster.grade_heading:

@@ -108,12 +108,12 @@ class SetClockWrong(OutageStep):
     behind: Expression | None = value(DURATION, "How far the time of day jumps back.", optional=True)
     fast: Expression | None = value(
         CHANCE,
-        "By how much clocks and timers run too fast. With 10%, they gain 100 ms in each second.",
+        "How much faster the clocks and timers run. With 10%, they gain 100 ms in each second.",
         optional=True,
     )
     slow: Expression | None = value(
         CHANCE,
-        "By how much clocks and timers run too slow. With 10%, they lose 100 ms in each second. The value "
+        "How much slower the clocks and timers run. With 10%, they lose 100 ms in each second. The value "
         "must be below 100%.",
         optional=True,
     )

@@ -144,7 +144,7 @@ def looped(dump: CrashDump, limits: Limits) -> RunFailed:
     return RunFailed.of(
         "BusyLoop",
         f"a goroutine loops without ever waiting for anything{where}",
-        expected="a loop that waits for something calls time.Sleep, or waits on a channel or a sync.Cond",
+        expected="the loop calls time.Sleep, or waits on a channel or a sync.Cond",
         observed=f"in {limits.idle_seconds:g} s of real time, no virtual time passed; the stack below shows where",
         advice="add time.Sleep(10 * time.Millisecond) to the loop, or wait on a sync.Cond; without a change, this code "
         "runs only with --clock real, as slowly as the lab's own tests",

@@ -134,7 +134,7 @@ def _understood(line: bytes) -> Any:
             "wrote a line on stdout that is not a message",
             _text(line),
             "JSON objects on stdout, one on each line, and everything else on stderr",
-            "print texts for people on stderr: raftkit puts them into the trace",
+            "print debug output to stderr: raftkit adds it to the trace",
         )
     raise Nonsense(
         "WrongMessage",
