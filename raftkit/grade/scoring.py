@@ -136,7 +136,9 @@ class Grader:
     def counted(self, prepared: UnpackedSubmission, test: GradedTest) -> CountedRuns:
         """What is known of a test, and what is still to be run."""
         find = partial(self._journal.find, prepared.submission.key, prepared.digest, key_of(test.test))
-        return counted_runs(test, find)
+        look = self._journal.find(prepared.submission.key, prepared.digest)
+        # A grading that version 1 began goes on as it did, with all runs.
+        return counted_runs(test, find, may_skip=look is None or look.checks > 1)
 
     def _runs(
         self, prepared: UnpackedSubmission, test: GradedTest, counted: CountedRuns
