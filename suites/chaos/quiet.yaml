@@ -87,36 +87,13 @@ tests:
           - agree: {command: random, servers: 2}
 
       # it takes more than an election timeout to tell it what it lacks, and it hears its leader all the time
+      # only its replies are slow: a late first request would let a correct follower time out
       - delay: {from: behind, to: leader, by: 900ms}
       - check_terms: {save: term}
       - restart: behind
       - sleep: 5s
       - check_terms: {save: later}
       - check: {that: later == term, text: a follower that is being repaired stands for election, unless: election_had_reason}
-
-  TestLostHeartbeatChaos:
-    title: one heartbeat is lost now and then
-    source: Raft §5.6
-    servers: 3
-    must_happen: [applied_everywhere]
-    must_bite: any
-    steps:
-      - agree: {command: random, servers: all, retry: true}
-      - let: {elections: 0}
-      - repeat: 20
-        steps:
-          - check_one_leader: {save: leader}
-          - drop: {from: leader, to: leader + 1, reply: false, count: 1}
-          - drop: {from: leader, to: leader + 2, reply: false, count: 1}
-          - sleep: 400ms
-          - if: current_leader != leader
-            steps:
-              - let: {elections: elections + 1}
-          - heal
-      - remark:
-          when: elections >= 7
-          text: followers start an election after only one lost heartbeat; make the election timeout longer
-      - check_liveness
 
   TestUnheardFollowerChaos:
     title: a follower hears nothing, and the leader soon knows that
@@ -169,3 +146,27 @@ tests:
           - if: taker == current_leader       # a new one commits what it found with its first command
             steps:
               - check_committed: {index: index, servers: all}
+
+  TestLostHeartbeatChaos:
+    title: one heartbeat is lost now and then
+    source: Raft §5.6
+    servers: 3
+    must_happen: [applied_everywhere]
+    must_bite: any
+    steps:
+      - agree: {command: random, servers: all, retry: true}
+      - let: {elections: 0}
+      - repeat: 20
+        steps:
+          - check_one_leader: {save: leader}
+          - drop: {from: leader, to: leader + 1, reply: false, count: 1}
+          - drop: {from: leader, to: leader + 2, reply: false, count: 1}
+          - sleep: 400ms
+          - if: current_leader != leader
+            steps:
+              - let: {elections: elections + 1}
+          - heal
+      - remark:
+          when: elections >= 7
+          text: followers start an election after only one lost heartbeat; make the election timeout longer
+      - check_liveness
