@@ -86,7 +86,7 @@ class ResultOrder:
             summary=reason,
             expected=f"all tests of a run together take at most {limit} of virtual time",
             observed=f"{before / SECOND:.1f} s for the tests before this one, {result.lab_seconds:.1f} s for this one",
-            advice="compare each test's time with the lab's instructions: are elections or agreement slow?",
+            advice="find the slowest tests: does it take too long to elect a leader, or to commit a command?",
         )
         return replace(
             result,

@@ -50,8 +50,8 @@ COMMIT = PaperRule(
     "A leader commits an entry when it knows that a majority of the servers has the entry. It counts servers "
     "only for entries of its own term. Even if an older entry is on a majority of the servers, a new leader "
     "whose last entry has a later term can overwrite it.",
-    "Check match_index. It must be what a successful reply proves: prev_log_index plus the number of entries, "
-    "both from the request of this reply. Entries that were sent after this request do not count.",
+    "Check match_index. After a successful reply, it must be prev_log_index plus the number of entries. "
+    "Take both values from the request that this reply answers. Do not count entries that were sent later.",
 )
 _SAFETY = PaperRule(
     "Raft §5.4.3, Figure 3 (State Machine Safety)",
