@@ -99,7 +99,10 @@ class Process:
     def listen(self, timeout_seconds: float) -> list[Any]:
         """Return the frames that came, after waiting for them at most so long."""
         frames: list[Any] = []
-        for key, _ in self._selector.select(timeout_seconds):
+        ready = self._selector.select(timeout_seconds)
+        if not ready:  # somebody may follow the trace of a test that hangs
+            self._lines.write_to(self._trace_file)
+        for key, _ in ready:
             descriptor = key.fd
             data = self._read(descriptor)
             if not data:
@@ -190,7 +193,7 @@ class Process:
         self._faults.seek(0)
         self.fault_text = self.fault_text or self._faults.read().decode("utf-8", "replace")
         self._faults.close()
-        self._lines.rescue(self._trace_file)
+        self._lines.write_to(self._trace_file)
         self._lines.close()
         self._selector.close()
         os.close(self._replies)

@@ -1,8 +1,8 @@
 """Lines of a trace that are not in its file yet.
 
 A process that runs tests may be killed at any moment, and the last events say where it was. But writing each line by
-itself costs a tenth of a run. So the lines wait in memory that the parent process shares. If the child dies, the parent
-adds them to the file.
+itself costs a tenth of a run. So the lines wait in memory that the parent process shares. The parent adds them to
+the file while it waits for the child, and after the child has died.
 
 The memory begins with the place of the lines in the file, so they may be written twice. Zeros follow the last line.
 """
@@ -24,18 +24,17 @@ class LineBuffer:
 
     Args:
         for_file: Whether they will go to a file. A process writes one trace file at a time.
-        may_wait: Whether lines for a file may wait at all.
 
     Attributes:
         add: Takes a line. Raises ValueError if there is no room for it.
     """
 
-    def __init__(self, *, for_file: bool, may_wait: bool) -> None:
+    def __init__(self, *, for_file: bool) -> None:
         if not for_file:
             self._memory = mmap.mmap(-1, SIZE)
-        elif may_wait and _shared is not None:  # else no parent would rescue them
+        elif _shared is not None:
             self._memory = _shared
-        else:  # no room for any line
+        else:  # no parent would write the lines, so there is no room for any
             self._memory = mmap.mmap(-1, _PLACE.size)
         self.add = self._memory.write
         self.clear(0)
@@ -70,16 +69,18 @@ class ChildLines:
             self._file.write(bytes(SIZE))
         self.descriptor = self._file.fileno()
 
-    def rescue(self, trace_file: str) -> None:
-        """Write the complete lines to the child's trace file. The child must have ended."""
-        with contextlib.suppress(OSError, struct.error):
-            memory = os.pread(self.descriptor, SIZE, 0)
-            (place,) = _PLACE.unpack_from(memory)
-            lines, end, _ = memory[_PLACE.size :].partition(b"\0")[0].rpartition(b"\n")
-            if end and place <= os.path.getsize(trace_file):
-                with open(trace_file, "r+b") as file:
-                    file.seek(place)
-                    file.write(lines + end)
+    def write_to(self, trace_file: str) -> None:
+        """Write the complete lines to the child's trace file. The child may still be running."""
+        with contextlib.suppress(OSError, struct.error), open(trace_file, "r+b") as file:
+            place = self._place()
+            lines, end, _ = os.pread(self.descriptor, SIZE, _PLACE.size).partition(b"\0")[0].rpartition(b"\n")
+            has_moved_on = place != self._place()  # then these may be later lines
+            if not has_moved_on and place <= os.fstat(file.fileno()).st_size:
+                file.seek(place)
+                file.write(lines + end)
+
+    def _place(self) -> int:
+        return int(_PLACE.unpack(os.pread(self.descriptor, _PLACE.size, 0))[0])
 
     def close(self) -> None:
         """Give the memory back."""

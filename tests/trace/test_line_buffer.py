@@ -3,6 +3,7 @@
 import signal
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import closing
 
 import pytest
@@ -20,18 +21,18 @@ path = pathlib.Path(sys.argv[2])
 earlier = Trace(path.with_name("earlier"))
 earlier.emit(Warned(-1, "a line of the test before" * 100))
 earlier.close()
-trace = Trace(path, is_slow={is_slow})
+trace = Trace(path)
 for number in range({events}):
     trace.emit(Warned(number, "x" * {length}))
 os.kill(os.getpid(), signal.SIGKILL)
 """
 
 
-def kill_child(descriptor, path, events, length=10, is_slow=False):
+def kill_child(descriptor, path, events, length=10):
     command = [
         sys.executable,
         "-c",
-        CHILD.format(events=events, length=length, is_slow=is_slow),
+        CHILD.format(events=events, length=length),
         str(descriptor),
         str(path),
     ]
@@ -48,8 +49,8 @@ def test_the_parent_writes_the_missing_lines_once(tmp_path, events, length):
     with closing(ChildLines()) as lines:
         kill_child(lines.descriptor, path, events, length)
         assert path.read_bytes().count(b"\n") < events
-        lines.rescue(str(path))
-        lines.rescue(str(path))
+        lines.write_to(str(path))
+        lines.write_to(str(path))
     assert numbers(path) == list(range(events))
 
 
@@ -58,14 +59,19 @@ def test_lines_are_not_written_after_a_gap(tmp_path):
     with closing(ChildLines()) as lines:
         kill_child(lines.descriptor, path, 5_000)
         path.write_bytes(b"")  # as if the disk had been full
-        lines.rescue(str(path))
+        lines.write_to(str(path))
     assert path.read_bytes() == b""
 
 
-def test_a_slow_run_can_be_followed_line_by_line(tmp_path):
-    with closing(ChildLines()) as lines:
-        kill_child(lines.descriptor, tmp_path / "trace", 3, is_slow=True)
-    assert numbers(tmp_path / "trace") == [0, 1, 2]
+def test_the_parent_may_write_while_the_child_runs(tmp_path):
+    path = tmp_path / "trace"
+    with closing(ChildLines()) as lines, ThreadPoolExecutor() as pool:
+        child = pool.submit(kill_child, lines.descriptor, path, 200_000)
+        while wait([child], timeout=0.001).not_done:
+            lines.write_to(str(path))
+        child.result()
+        lines.write_to(str(path))
+    assert numbers(path) == list(range(200_000))
 
 
 def test_without_shared_memory_each_line_is_written_at_once(tmp_path):
