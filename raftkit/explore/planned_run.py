@@ -63,12 +63,16 @@ class Story(msgspec.Struct, frozen=True, kw_only=True):
 
     def lines(self, bounds: Bounds) -> list[str]:
         """Tell it in sentences."""
-        timeouts = f"Election timeouts, shortest first: {', '.join(f'S{server}' for server in self.order)}."
+        order = ", ".join(f"S{server}" for server in self.order)
+        timeouts = [f"Election timeouts, shortest first: {order}."]
         if self.first:
-            first = ", ".join(f"S{server} {length}" for server, length in enumerate(self.first))
-            timeouts += f" But the first timeouts are: {first}."
+            first = ", ".join(f"S{server} its {length}" for server, length in enumerate(self.first))
+            timeouts = [
+                f"The servers start with these election timeouts: {first}.",
+                f"Later timeouts, shortest first: {order}.",
+            ]
         faults = (f"At t={seconds(strike.at_ns)}, {strike.text}." for strike in self.strikes)
-        return [timeouts, *bounds.setting, *faults]
+        return [*timeouts, *bounds.setting, *faults]
 
     def tree(self, bounds: Bounds) -> dict[str, Tree]:
         """Return its suite.

@@ -105,7 +105,9 @@ def test_two_candidates_at_the_same_moment_need_no_fault(
     mutant = f"{impls_dir()}/mutants/votes_twice.py"
     assert run(["explore", "2A", "--faults", "0", "--impl", mutant, "-j", "1"]) == 1
     told = capsys.readouterr().out
-    assert "But the first timeouts are: S0 shortest, S1 shortest, S2 " in " ".join(told.split())
+    assert "start with these election timeouts: S0 its shortest, S1 its shortest, S2 " in " ".join(
+        told.split()
+    )
     assert "VotedTwice: " in told
     assert run(["test", "explored.yaml", "--impl", mutant]) == 1
 
