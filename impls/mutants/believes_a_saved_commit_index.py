@@ -4,7 +4,7 @@ Written by somebody who wants a server to be ready at once. The leader has commi
 may have had others at these indexes.
 """
 # breaks: safety | Raft §5.3, Figure 2: commit_index is volatile, and never beyond what the leader vouches for
-# caught: lab - | oracles - | storm - | chaos 1 TestCrashBeforeRepairChaos
+# caught: lab - | oracles - | storm 14 TestCrashStorm | chaos 1 TestCrashBeforeRepairChaos
 
 import msgspec
 from reference import AppendEntriesArgs, AppendEntriesReply, Entry, Log

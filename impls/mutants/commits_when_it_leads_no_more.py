@@ -4,7 +4,7 @@ Written by somebody who has heard that a commit may come later. What followers h
 that this server has been given since.
 """
 # breaks: safety | Raft §5.3, Figure 2: a leader commits what it has replicated
-# caught: lab - | oracles - | storm - | chaos -
+# caught: lab - | oracles - | storm - | chaos - | race -
 
 import threading
 

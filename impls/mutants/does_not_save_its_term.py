@@ -3,7 +3,7 @@
 Written by somebody who counts saves, since they are slow.
 """
 # breaks: safety | Raft §5.1, Figure 2: persistent state
-# caught: lab - | oracles 1 TestPersist12C | storm - | chaos 1 TestSplitVotesChaos
+# caught: lab - | oracles 1 TestPersist12C | storm 8 TestSnapshotCrashStorm | chaos 1 TestSplitVotesChaos
 # expect: TestSnapshotAllCrash2D seed 1 failed: acted in term
 
 from reference import FOLLOWER, LEADER

@@ -3,7 +3,7 @@
 Written by somebody whose messages have always arrived within a millisecond.
 """
 # breaks: liveness | Raft §5.6: broadcast time << election timeout
-# caught: lab - | oracles - | storm - | chaos 1 TestLostHeartbeatChaos
+# caught: lab 11 TestFigure8Unreliable2C | oracles 11 TestFigure8Unreliable2C | storm - | chaos 1 TestLostHeartbeatChaos
 # expect: TestSlowLink2N seed 3 failed: has cost the leader its office
 # expect: TestDrift2N seed 1 failed: has cost the leader its office
 

@@ -3,7 +3,7 @@
 Written by somebody who has one function that makes a follower, and clears the vote in it. Another candidate of the same term gets it then.
 """
 # breaks: safety | Raft §5.2, Figure 2: one vote in a term
-# caught: lab - | oracles - | storm 2 TestSnapshotCrashStorm | chaos 1 TestLostQuorumChaos
+# caught: lab - | oracles 10 TestManyElections2A | storm 2 TestSnapshotCrashStorm | chaos 1 TestLostQuorumChaos
 
 import threading
 import time

@@ -4,7 +4,7 @@ term.
 Written by somebody who keeps what is longer than the snapshot. It cannot follow it, and is never replaced.
 """
 # breaks: safety | Raft §7, Figure 13: rules 6 and 7
-# caught: lab 1 TestSnapshotInstallUnreliable2D | oracles 1 TestSnapshotInstallUnreliable2D | storm - | chaos 1 TestDivergentLogAndSnapshotChaos
+# caught: lab 1 TestSnapshotInstallUnreliable2D | oracles 1 TestSnapshotInstallUnreliable2D | storm 11 TestSnapshotStorm | chaos 1 TestDivergentLogAndSnapshotChaos
 
 from reference import Raft as Reference
 

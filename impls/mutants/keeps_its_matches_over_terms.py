@@ -3,7 +3,7 @@
 Written by somebody who fills ``match_index`` once, in the constructor. Since then another leader may have replaced these entries.
 """
 # breaks: safety | Raft §5.3, Figure 2: match_index begins at 0 after each election
-# caught: lab - | oracles - | storm 3 TestMinorityStorm | chaos 1 TestLateAcknowledgementsChaos
+# caught: lab 5 TestFigure8Unreliable2C | oracles 5 TestFigure8Unreliable2C | storm 3 TestMinorityStorm | chaos 1 TestLateAcknowledgementsChaos
 
 from reference import LEADER
 from reference import Raft as Reference

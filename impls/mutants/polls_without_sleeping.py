@@ -3,7 +3,7 @@
 Written by somebody who has not met conditions yet, on a machine with cores to spare.
 """
 # breaks: performance | the lab: loops that wait must not burn CPU
-# caught: lab 1 TestInitialElection2A | oracles 1 TestInitialElection2A | storm - | chaos 1 TestManyCandidatesChaos
+# caught: lab 1 TestInitialElection2A | oracles 1 TestInitialElection2A | storm 8 TestSnapshotCrashStorm | chaos 1 TestManyCandidatesChaos
 
 from reference import Raft as Reference
 

@@ -4,7 +4,7 @@ that they hear.
 Written by somebody who resets the timer where new entries are appended.
 """
 # breaks: liveness | Raft §5.2, Figure 2: heartbeats prevent elections
-# caught: lab - | oracles - | storm - | chaos 1 TestFigure7Chaos
+# caught: lab 5 TestFigure8Unreliable2C | oracles 5 TestFigure8Unreliable2C | storm - | chaos 1 TestFigure7Chaos
 
 from reference import Entry
 from reference import Raft as Reference
