@@ -11,12 +11,13 @@ shared:
     parameters: [wanted, others]
     steps:
       - {repeat: 1, steps: [{clock: {servers: others, slow: 80%}}, {cut: {from: others, to: others}}]}
-      - repeat: 200
+      - let: {leader: current_leader}
+      - repeat: 500
         steps:
-          - if: current_leader != wanted
-            steps: [{sleep: 50ms}]
+          - if: leader != wanted      # then ask no more: a leader that no majority answers may step down soon
+            steps: [{sleep: 20ms}, {let: {leader: current_leader}}]
       - check:
-          that: current_leader == wanted
+          that: leader == wanted
           text: the only server that has a reason to stand does not win
           unless: term_opened         # then no entry of an old term is ever left alone
 

@@ -47,6 +47,17 @@ tests:
       - heal
       - check_liveness
 
+      # with election timeouts above a second, only a longer partition replaces a leader
+      - check_one_leader: {save: old}
+      - let: {others: [old + 2, old + 3, old + 4]}
+      - delay: {reply: true, from: old + 1, to: old, by: 1s..3s}
+      - cut: {from: [old, old + 1], to: others}
+      - start: {server: old, command: random, times: 3}
+      - check_majority: others
+      - heal
+      - sleep: 3s
+      - check_liveness
+
   TestSlowAnswersChaos:
     title: entries arrive at the leader while acknowledgements are on their way
     source: Raft §5.3

@@ -268,6 +268,10 @@ tests:
             steps:
               - if: current_leader != p
                 steps: [{sleep: 10ms}]
+          - repeat: 200                           # for election timeouts above a second
+            steps:
+              - if: current_leader == none
+                steps: [{sleep: 10ms}]
 
           # L is gone, and P, which no majority answers, may give up its office, but not forget its vote
           - disconnect: l

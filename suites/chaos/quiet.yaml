@@ -141,11 +141,11 @@ tests:
           - check_one_leader: {save: leader}
           - start: {server: leader, command: random, times: 40}
           - sleep: 100us..900us
-          - start: {server: leader, command: random, save_accepted_by: taker, save_index: index}
+          - start: {server: leader, command: random, save_accepted_by: taker, save_index: index, save_term: term}
           - sleep: 300ms
           - if: taker == current_leader       # a new one commits what it found with its first command
             steps:
-              - check_committed: {index: index, servers: all}
+              - wait_committed: {index: index, servers: all, start_term: term}
 
   TestLostHeartbeatChaos:
     title: one heartbeat is lost now and then

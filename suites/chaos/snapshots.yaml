@@ -3,6 +3,14 @@
 
 part: chaos
 title: snapshots
+shared:
+  # Two messages with entries are late, and the following ones are lost.
+  # Both faults are in one line, for the second may have no effect: some leaders go on with a snapshot at once.
+  keep_behind:
+    parameters: [leader, late]
+    steps:
+      - {repeat: 1, steps: [{delay: {rpc: append_entries, reply: false, from: leader, to: late, by: 250ms, count: 2}}, {sleep: 115ms}, {drop: {rpc: append_entries, reply: false, from: leader, to: late, for: 300ms}}]}
+
 tests:
   TestEmptyLogChaos:
     title: logs that are wholly in the snapshot, and a candidate that has nothing
@@ -84,11 +92,9 @@ tests:
           # two followers have the next entry, and hear only later that it is committed
           - start: {server: leader, command: random}
           - sleep: 5ms
-          - delay: {rpc: append_entries, reply: false, from: leader, to: late, by: 250ms, count: 2}
-          - sleep: 115ms
+          - {use: keep_behind, with: {leader: leader, late: late}}
 
           # meanwhile the leader has compacted away what they lack
-          - drop: {rpc: append_entries, reply: false, from: leader, to: late, for: 300ms}
           - delay: {rpc: install_snapshot, reply: false, from: leader, to: late, by: 150ms, for: 300ms}
           - start: {server: leader, command: random, times: 18}
           - sleep: 120ms
@@ -117,11 +123,9 @@ tests:
           # a follower has nine entries, and hears only later that they are committed
           - start: {server: leader, command: random, times: 9}
           - sleep: 5ms
-          - delay: {rpc: append_entries, reply: false, from: leader, to: late, by: 250ms, count: 2}
-          - sleep: 115ms
+          - {use: keep_behind, with: {leader: leader, late: late}}
 
           # meanwhile the leader has compacted away what it lacks
-          - drop: {rpc: append_entries, reply: false, from: leader, to: late, for: 300ms}
           - delay: {rpc: install_snapshot, reply: false, from: leader, to: late, by: 150ms, for: 300ms}
           - start: {server: leader, command: random, times: 18}
           - sleep: 120ms

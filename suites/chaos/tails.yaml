@@ -9,12 +9,13 @@ shared:
     parameters: [wanted, others]
     steps:
       - {repeat: 1, steps: [{clock: {servers: others, slow: 80%}}, {cut: {from: others, to: others}}]}
-      - repeat: 200
+      - let: {leader: current_leader}
+      - repeat: 500
         steps:
-          - if: current_leader != wanted
-            steps: [{sleep: 50ms}]
+          - if: leader != wanted      # then ask no more: a leader that no majority answers may step down soon
+            steps: [{sleep: 20ms}, {let: {leader: current_leader}}]
       - check:
-          that: current_leader == wanted
+          that: leader == wanted
           text: the only server that has a reason to stand does not win
           unless: term_opened
 
@@ -30,17 +31,15 @@ tests:
       - let: {b: a + 1, c: a + 2}
       - sleep: 300ms
 
-      # A gives an entry to B and commits it, which B does not learn any more; and A has another that nobody gets
+      # A commits an entry with B, and has another that nobody gets. After its restart, B does not know what is committed.
       - disconnect: c
-      - delay: {reply: true, from: b, to: a, by: 200ms}
       - start: {server: a, command: random, expect: {accepted: true, index: last + 1}}
-      - sleep: 150ms
-      - cut: {from: a, to: b, one_way: true}
       - wait_committed: {index: last + 1, servers: 1}
+      - disconnect: a
       - start: {server: a, command: random, expect: {accepted: true, index: last + 2}}
       - sleep: 50ms
       - crash: a
-      - heal
+      - restart: b
 
       # B leads by the vote of C, and puts an entry of its own where A has that last one
       - drop: {rpc: append_entries, from: b, to: c}

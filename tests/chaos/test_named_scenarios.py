@@ -10,6 +10,7 @@ from raftkit.runner.run_test import run_test
 from raftkit.suite import Test, find_tests, suites_dir
 
 IMPLS = Path(__file__).parents[2] / "impls"
+POLLING = Path(__file__).with_name("polls_its_timers.py")
 PROMPT = RunMode()
 """Computing takes no time."""
 SCENARIOS = {test.id: test for test in find_tests(["chaos"], suites_dir=suites_dir())}
@@ -84,6 +85,35 @@ def test_other_timeouts_than_the_references_pass(tmp_path: Path, test, heartbeat
     result = run(SCENARIOS[test], str(tmp_path), mode=USUAL_MODE)
     assert result.verdict is Verdict.PASSED, result.reason
     assert not any("lost heartbeat" in remark.summary for remark in result.remarks)
+
+
+@pytest.mark.parametrize(
+    ("heartbeat", "timeouts", "test"),
+    [
+        (0.2, (0.7, 1.0), "TestBurstChaos"),
+        (0.2, (0.7, 1.0), "TestTwoSnapshotsChaos"),
+        (0.2, (1.0, 2.0), "TestLateAcknowledgementsChaos"),
+        (0.2, (1.0, 2.0), "TestLostQuorumChaos"),
+    ],
+)
+def test_a_raft_that_polls_passes_with_slow_heartbeats(tmp_path: Path, heartbeat, timeouts, test) -> None:
+    """A scenario must not count on the reference's speed."""
+    settings = f"HEARTBEAT_SECONDS, ELECTION_TIMEOUT_SECONDS = {heartbeat}, {timeouts}\n"
+    (tmp_path / "raft.py").write_text(POLLING.read_text() + settings)
+    for seed in (1, 2, 3, 4):
+        result = run(SCENARIOS[test], str(tmp_path), seed, USUAL_MODE)
+        assert result.verdict is Verdict.PASSED, f"seed {seed}: {result.reason}"
+
+
+@pytest.mark.parametrize("test", ["TestAgreeingPartChaos", "TestHalfReplacedTailChaos"])
+def test_a_leader_may_step_down_after_the_papers_shortest_timeout(tmp_path: Path, test) -> None:
+    """These scenarios leave a leader without a majority, and CheckQuorum soon notices that."""
+    settings = "HEARTBEAT_SECONDS, ELECTION_TIMEOUT_SECONDS = 0.05, (0.15, 0.3)\n"
+    (tmp_path / "reference.py").write_text((IMPLS / "reference/raft.py").read_text() + settings)
+    (tmp_path / "raft.py").write_text((IMPLS / "sound/stands_only_if_it_can_win.py").read_text())
+    for seed in (1, 4):
+        result = run(SCENARIOS[test], str(tmp_path), seed, USUAL_MODE)
+        assert result.verdict is Verdict.PASSED, f"seed {seed}: {result.reason}"
 
 
 def test_a_timeout_shorter_than_two_heartbeats_is_a_remark() -> None:
