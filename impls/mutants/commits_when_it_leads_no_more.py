@@ -5,6 +5,7 @@ that this server has been given since.
 """
 # breaks: safety | Raft §5.3, Figure 2: a leader commits what it has replicated
 # caught: lab - | oracles - | storm - | chaos - | race -
+# missed: its thread must be late while a new leader replaces the very entry that a majority had: no test aims at that
 
 import threading
 
