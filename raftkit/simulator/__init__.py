@@ -6,6 +6,7 @@ source: everything follows from a seed.
 
 from raftkit.model import Instrumentation
 from raftkit.simulator._audit_hook import RefusedOperation, guard, install_guard, unguard
+from raftkit.simulator._chance import changeable_chance, random_stream
 from raftkit.simulator._clock_drift import TRUE_RATE, DriftingClock
 from raftkit.simulator._kernel import NEVER, TIMED_OUT, Kernel, Task, TaskKilled, leaked_task_count
 from raftkit.simulator._module_space import ModuleSpace
@@ -31,11 +32,13 @@ __all__ = [
     "RefusedOperation",
     "Task",
     "TaskKilled",
+    "changeable_chance",
     "compile_source",
     "forget_code",
     "guard",
     "install_guard",
     "leaked_task_count",
     "make_locks",
+    "random_stream",
     "unguard",
 ]

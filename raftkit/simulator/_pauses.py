@@ -10,7 +10,8 @@ That some threads are late and others are not is what counts: if each were late,
 
 from collections.abc import Callable
 from math import log
-from random import Random
+
+from raftkit.simulator._chance import on_chance_change, random_stream
 
 MS = 1_000_000
 LATE_STARTS = 0.3
@@ -37,7 +38,7 @@ class Pauses:
     """
 
     def __init__(self, seed: str) -> None:
-        self._random = Random(f"{seed}/pauses")
+        self._random = random_stream(f"{seed}/pauses")
         self.at_start = self._of(LATE_STARTS)
         self.at_wake = self._of(LATE_WAKES)
         self.at_lock = self._of(SLOW_LOCKS)
@@ -62,6 +63,11 @@ class Pauses:
                 return int(random.uniform(*LONG_MS) * MS)
             return int(SHORTEST_MS * 2 ** random.uniform(0, DOUBLINGS) * MS)
 
+        def redraw() -> None:
+            nonlocal left
+            left = int(log(1 - random.random()) * scale)
+
+        on_chance_change(redraw)
         return draw
 
 

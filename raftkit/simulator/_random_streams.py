@@ -10,6 +10,7 @@ from collections.abc import Callable
 from random import Random
 
 from raftkit.model import MS
+from raftkit.simulator._chance import follow_seed
 
 WIDEST = 1 << 30
 """Whole numbers from a wider range are no timeouts but names, which must differ."""
@@ -80,6 +81,7 @@ class BoundedRandom(Random):
 
     def __init__(self, seed: str, most: int) -> None:
         super().__init__(seed)
+        follow_seed(self)
         self._left = most
 
     def random(self) -> float:

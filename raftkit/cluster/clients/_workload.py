@@ -2,7 +2,6 @@
 
 from dataclasses import dataclass
 from functools import partial
-from random import Random
 
 from raftkit.cluster import Cluster, ClusterTask
 from raftkit.cluster.clients._client import Client, RequestRouter
@@ -22,6 +21,7 @@ from raftkit.linearizability import (
     headline,
 )
 from raftkit.model import Failure, Verdict
+from raftkit.simulator import random_stream
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -72,7 +72,7 @@ class Workload:
         self._cluster.trace.subscribe(self._recorder, *self._recorder.reads)
         past_the_log = None if self._options.reads_through_log else replicas
         for number in range(clients):
-            rng = Random(f"{self._seed}/workload/client {number}")
+            rng = random_stream(f"{self._seed}/workload/client {number}")
             client = Client(number, self._cluster, desk, past_the_log, rng)
             work = partial(client.work, lambda: self._is_stopping, partial(requests.draw, rng=rng))
             self._tasks.append(self._cluster.spawn(work, name=f"client {number}"))

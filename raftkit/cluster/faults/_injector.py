@@ -8,6 +8,7 @@ from raftkit.cluster import Cluster
 from raftkit.cluster.faults._fault import End, Fault
 from raftkit.cluster.network import Link
 from raftkit.model import MS
+from raftkit.simulator import random_stream
 from raftkit.trace import FaultBegan, FaultBit, FaultEnded
 
 NOBODY_NS = 50 * MS
@@ -57,7 +58,7 @@ class FaultInjector:
                 sorted(fault.links),
             )
         )
-        random = Random(f"{self._seed}/fault/{number}")
+        random = random_stream(f"{self._seed}/fault/{number}")
         opened.end = fault.begin(cluster, random, lambda text: self._bite(number, opened, text))
         if lasts_ns is not None:
             cluster.spawn(self._end_after, number, lasts_ns, name=f"end of fault {number}")
@@ -104,7 +105,7 @@ class FaultInjector:
             line: Of the suite.
             name: Names the schedule's random stream.
         """
-        random = Random(f"{self._seed}/nemesis/{name}")
+        random = random_stream(f"{self._seed}/nemesis/{name}")
         self._coming[name] = line
         self._cluster.spawn(self._plague, make, pause_ns, line, random, name, name=f"nemesis {name}")
 

@@ -17,6 +17,7 @@ from random import Random
 
 from raftkit.cluster.network._message_faults import DeliveryPlan
 from raftkit.model import MS
+from raftkit.simulator import random_stream
 
 LATENCY_US = (50, 500)
 """A delivery that nothing delays, microseconds."""
@@ -62,7 +63,7 @@ class Weather:
     """
 
     def __init__(self, seed: str) -> None:
-        self._random = Random(f"{seed}/weather")
+        self._random = random_stream(f"{seed}/weather")
 
     def request(self, fate: DeliveryPlan, *, unreliable: bool) -> DeliveryPlan:
         """The fate of a request."""
