@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
+from raftkit.cli.options import parse_jobs, parse_option
 from raftkit.exit_codes import Exit
 
 if TYPE_CHECKING:
@@ -70,6 +71,23 @@ def replay(
             metavar="N", help="With --break-at or --break-before-failure: stop in the code of this server."
         ),
     ] = None,
+    when_decided: Annotated[
+        bool,
+        typer.Option(
+            "--when-decided",
+            help="Also find the moment after which chance could no longer prevent the failure. This runs the test "
+            "about 100 times. Only for Python.",
+        ),
+    ] = False,
+    jobs: Annotated[
+        str,
+        typer.Option(
+            "--jobs",
+            "-j",
+            metavar="N",
+            help="With --when-decided: how many runs at the same time. Default: one for each core, at most 4.",
+        ),
+    ] = "",
 ) -> int:
     """Run a failure again with its seed, limits and suite, and compare every event.
 
@@ -85,10 +103,20 @@ def replay(
     spec = locate(impl, impls=impls_dir()).spec if impl else ""
     debugger_for = None
     if break_at is not None or break_on or break_before_failure:
+        if when_decided:
+            raise typer.BadParameter("this option does not work with a debugger", param_hint="--when-decided")
         debugger_for = _debugger_maker(break_at, break_on or [], break_before_failure, server)
+    if jobs and not when_decided:
+        raise typer.BadParameter("this option works only with --when-decided", param_hint="--jobs")
+    workers = parse_option("--jobs", parse_jobs, jobs)
+    found, plan = find_run(run), None
+    if when_decided:
+        from raftkit.when_decided.session import plan_search, show_when_decided
+
+        plan = plan_search(found, named=impl or "", spec=spec, unlocked=no_isolate)
     with interrupt_on_signals():
         done = run_again(
-            find_run(run),
+            found,
             implementation_named=impl or "",
             spec=spec,
             unlocked=no_isolate,
@@ -97,6 +125,13 @@ def replay(
     screen = open_screen()
     for line in _replay_lines(done):
         screen.line(line, _STYLES.get(line.partition("  ")[0], ""))
+    if plan is not None and not done.is_repeated:
+        screen.line(
+            "--when-decided needs a failure that repeats: run the test again, and use its new failure"
+        )
+    elif plan is not None and not screen.is_broken:
+        with interrupt_on_signals():
+            show_when_decided(found, plan, screen, workers)
     return Exit.PASSED if done.is_repeated else Exit.FAILED
 
 

@@ -1,5 +1,7 @@
 """``raftkit test``: run tests against an implementation."""
 
+import sys
+from contextlib import suppress
 from pathlib import Path
 from typing import Annotated
 
@@ -175,6 +177,7 @@ def run_tests(
     for option, path in (("--json", json), ("--junit", junit)):
         check_writable(option, path)
     _check_folder("--trace", trace)
+    workers = 1 if verbose else parse_option("--jobs", parse_jobs, jobs or "")
     return run_session(
         Options(
             names=names,
@@ -182,7 +185,7 @@ def run_tests(
             implementation=impl,
             seeds=chosen,
             limits=limits,
-            jobs=1 if verbose else parse_option("--jobs", parse_jobs, jobs or ""),
+            jobs=workers,
             trace_dir=trace,
             json=json,
             junit=junit,
@@ -192,8 +195,20 @@ def run_tests(
             mode=mode,
             quiet=quiet,
             verbose=verbose,
+            on_single_failure=None if quiet else lambda folder: _say_when_decided(folder, workers),
         )
     )
+
+
+def _say_when_decided(folder: Path, jobs: int | None) -> None:
+    """Only for a person at a terminal, who has the verdict already: a script should not wait for it."""
+    from raftkit.report.terminal import is_terminal, open_screen
+
+    if is_terminal(sys.stdout):
+        with suppress(KeyboardInterrupt):  # it ends the search, and leaves the exit code as it is
+            from raftkit.when_decided.session import show_if_cheap
+
+            show_if_cheap(folder, open_screen(), jobs)
 
 
 def _check_folder(option: str, path: Path | None) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 
@@ -11,9 +12,11 @@ from raftkit.errors import NoSuchRun
 from raftkit.model import Failure, Result, Verdict
 from raftkit.past_runs.history import RUN_NAME, RunReport, SavedRun, TestReport
 from raftkit.past_runs.store import is_under_way
-from raftkit.report.failure_layout import failure_text, relative_path
+from raftkit.report.decided import load_decided
+from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text, relative_path
 from raftkit.report.reported_result import ReportedResult, repeat_stored
 from raftkit.report.server_names import short_headline
+from raftkit.runner.recipe import Recipe
 from raftkit.text import sanitize_line
 
 _HEADINGS = ("run", "when", "verdict", "passed", "virtual s", "seed", "first failure")
@@ -119,6 +122,24 @@ def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
         raise NoSuchRun(f"{run.case} of run {run.id} has no failure to show", advice="raftkit runs show")
     yield f"{sanitize_line(test.id)}  seed {test.seed}  {sanitize_line(test.title)}"
     yield from failure_text(_record(run, test), width).split("\n")
+    if decided := load_decided(run.path / run.case):
+        yield from decided_lines(decided, width)
+    elif _is_worth_a_search(test):
+        folder = relative_path(str(run.path / run.case))
+        yield f"  {'more':<{LABEL_WIDTH}} {sanitize_line(shlex.join(['raftkit', 'replay', folder, '--when-decided']))}"
+
+
+def _is_worth_a_search(test: TestReport) -> bool:
+    """Whether no cause is known, and ``--when-decided`` can work."""
+    result = _result(test)
+    explanation = result.failure.explanation if result.failure else None
+    if result.verdict.is_inconclusive or explanation is None or explanation.broken_by:
+        return False
+    try:
+        recipe = msgspec.convert(test.recipe, Recipe)
+    except msgspec.ValidationError:
+        return False
+    return not recipe.mode.isolate and recipe.implementation.spec.partition(":")[0].endswith(".py")
 
 
 def _test_text(run: SavedRun, test: TestReport) -> Iterator[str]:

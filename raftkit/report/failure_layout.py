@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from textwrap import fill, wrap
 
 from raftkit.model import Clock, ExplanationStep, Failure, FailureLocation, seconds
+from raftkit.report.decided import NOT_THE_BUG, Decided, finding, steps
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.server_names import short_headline, short_server_names
 from raftkit.text import sanitize_line, sanitize_lines
@@ -38,7 +39,7 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
           trace      .raftkit/runs/last/TestReElection2A-8675309/trace.jsonl   picture: report.html in the same folder
           try        compare voted_for of S1 before and after its restart at t=2.301s
     """
-    room = PROSE_WIDTH if width is None else max(NARROWEST, min(PROSE_WIDTH, width - len(_GAP)))
+    room = _room(width)
     result = record.result
     failure = result.failure or Failure(kind=result.verdict.value, summary=result.reason)
     blamed = failure.explanation.broken_by if failure.explanation is not None else ""
@@ -60,6 +61,26 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
         lines += [f"    {line}".rstrip() for line in details.rstrip().split("\n")]
     lines += _story(failure, room, width)
     return "\n".join(lines)
+
+
+def decided_lines(decided: Decided, width: int | None = None, *, in_full: bool = True) -> list[str]:
+    """Return the block that says when chance decided a failure; ``in_full`` adds the events of that moment."""
+    room = _room(width)
+    lines = _row("decided", _prose(finding(decided), room)).split("\n")
+    if not decided.events:
+        return lines
+    for step in steps(decided) if in_full else ():
+        if step.at_ns is None:
+            lines.append(f"{' ' * (TIME_WIDTH + 5)}{step.text}")
+        else:
+            lines += _moment_lines(step, room, width)
+    more = "" if in_full else " `raftkit why` shows the events."
+    return [*lines, *_row("note", _prose(NOT_THE_BUG + more, room)).split("\n")]
+
+
+def _room(width: int | None) -> int:
+    """Characters for the text of a row."""
+    return PROSE_WIDTH if width is None else max(NARROWEST, min(PROSE_WIDTH, width - len(_GAP)))
 
 
 def _story(failure: Failure, room: int, width: int | None) -> list[str]:

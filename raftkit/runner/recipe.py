@@ -85,6 +85,7 @@ class SavedFailure(msgspec.Struct, kw_only=True):
     title: str = ""
     servers: int = 0
     lab_seconds: float = 0.0
+    cpu_seconds: float = 0.0
     reason: str = ""
     repeat: str = ""
     trace_digest: str = ""

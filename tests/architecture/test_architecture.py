@@ -39,7 +39,7 @@ ROOMS_UPWARDS = (
         "worlds",
     ),
     *("cluster", "suite", "runner", "past_runs", "chaos", "batch", "pytest_plugin"),
-    *("stress", "bisect", "shrink", "explore", "gotest", "zoo", "grade", "cli"),
+    *("stress", "bisect", "shrink", "when_decided", "explore", "gotest", "zoo", "grade", "cli"),
 )
 """Each may import those before it; ``errors`` and ``model`` know each other."""
 BLIND = {

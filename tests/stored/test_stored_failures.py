@@ -117,3 +117,9 @@ def test_the_script_beside_a_failure_runs_its_command_where_it_ran(lab: Path) ->
     )  # fmt: skip
     command = "test weather.yaml::TestCalm --impl forgets_its_log.py --seed 14 --race -q"
     assert done.stdout == f"{lab.resolve()}\n{command}\n"
+
+
+def test_the_moment_of_an_old_failure_is_searched(said: Command) -> None:
+    """By the schedule of that time."""
+    told = said("replay", "last/TestCalm-13", "--when-decided", "-j", "1")
+    assert "This test fails whatever chance does: 20 of 20 runs" in told

@@ -1,5 +1,6 @@
 """The page as people use it: with eyes, mouse, keyboard, fingers, and without colour or sight."""
 
+import json
 import re
 from typing import Any
 
@@ -613,3 +614,19 @@ def test_a_damaged_page_says_so(browser, report, tmp_path):
     page.wait_for_selector(".broken")
     assert "cannot be shown" in page.inner_text("body")
     page.close()
+
+
+def test_the_moment_at_which_it_was_decided_leads_into_the_timeline(example, report, tmp_path, open_page):
+    """Its texts are an implementation's, and stay text. A page without a search says nothing of one."""
+    events = [{"text": "<img src=x>", "at_ns": line * MS, "line": line} for line in (5, 6)]
+    ends = {"before": {"line": 5, "runs": 20, "failed": 1}, "after": {"line": 6, "runs": 20, "failed": 19}}
+    (tmp_path / "decided.json").write_text(json.dumps(ends | {"events": events}))
+    (tmp_path / "result.json").write_text(json.dumps(FAILED))
+    write_report(example, tmp_path / "result.json", tmp_path / "report.html")
+    page = open_page(tmp_path / "report.html")
+
+    assert "1 of 20 runs fail; from just after, 19 of 20. This shows when" in page.inner_text("#answer")
+    assert "<img src=x>\nfrom here (line 6), 19 of 20 runs fail" in page.inner_text("#decided")
+    page.locator("#decided button").last.click()
+    assert selected(page) == 5
+    assert "decided" not in open_page(report).inner_text("body").lower()

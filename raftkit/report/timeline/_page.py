@@ -21,6 +21,7 @@ import msgspec
 from raftkit.errors import RaftkitError
 from raftkit.model import Failure
 from raftkit.paths import suites_dir
+from raftkit.report.decided import NOT_THE_BUG, finding, load_decided, steps
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.reported_result import repeat_stored
 from raftkit.report.server_names import short_headline, short_server_names
@@ -49,6 +50,13 @@ def write_report(trace: Path, result: Mapping[str, Any] | Path | None, out: Path
         OSError: The page cannot be written.
     """
     shown = _shown(result)
+    if isinstance(result, Path) and (decided := load_decided(result.parent)):
+        note = NOT_THE_BUG if decided.events else ""
+        shown["decided"] = {
+            "finding": finding(decided),
+            "steps": msgspec.to_builtins(steps(decided)),
+            "note": note,
+        }
     head, tail = _around_the_trace(shown, packed_past(trace, shown))
     temporary = out.with_name(f".{out.name}.{os.getpid()}.tmp")
     try:

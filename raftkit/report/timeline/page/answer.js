@@ -36,6 +36,7 @@ function reason({ result }) {
   const cause = answer?.text || failure?.explanation?.broken_by || failure?.observed;
   return el("div", { class: "reason" },
     ...part(answer?.label === "seen" ? "what was seen" : "cause", cause && el("p", { class: "cause" }, visible(cause))),
+    ...part("when it was decided", result.decided && el("p", {}, visible(`${result.decided.finding} ${result.decided.note}`))),
     ...part("in your code", answer?.code && el("p", { class: "code" }, visible(answer.code))),
     ...part("try", failure?.advice && el("p", {}, visible(failure.advice))),
     repeat ? copyable(visible(repeat)) : null);

@@ -49,6 +49,7 @@
  * @property {string[]} [warnings]
  * @property {Failure} [failure]
  * @property {{label: string, text: string, code: string}} [answer]  As the console says it.
+ * @property {{finding: string, steps: {text: string, at_ns: number | null, line: number}[], note: string}} [decided]  When chance decided it.
  */
 
 /** @returns {Result} */

@@ -2,6 +2,7 @@
  * The failure, explained as on the console: what, where, expected and observed, how to repeat it, what to try.
  */
 
+import { decidedSection } from "./decided.js";
 import { el } from "./dom.js";
 import { micros, moment, visible, visibleLines } from "./text.js";
 
@@ -35,6 +36,7 @@ export function failureContent(app) {
     el("dl", { class: "rows" }, ...seen.flat()),
     failure?.details ? details(failure.details) : null,
     explanation?.moments?.length ? story(app, explanation) : null,
+    decidedSection(app),
     pastOnly(app),
     el("dl", { class: "rows" }, ...help.flat()),
     result.repeat ? copyable(visible(result.repeat)) : null,
