@@ -23,8 +23,8 @@ from raftkit.when_decided.continuations import Continuations, TooExpensive, has_
 from raftkit.when_decided.key_events import key_events
 from raftkit.when_decided.search import SAMPLE, search
 
-UNASKED_SECONDS = 8
-UNASKED_EVENTS = 140_000
+UNASKED_SECONDS = 7
+UNASKED_EVENTS = 100_000
 """What a search may use that nobody has asked for; the reference makes so many events in that time, on one core."""
 START_SECONDS = 0.04
 """Of a failed run's processor time, this much went into loading the code and explaining the failure."""
@@ -72,16 +72,22 @@ def show_when_decided(run: SavedRun, plan: ReplayPlan, screen: Screen, jobs: int
 
 
 def show_if_cheap(folder: Path, screen: Screen, jobs: int | None) -> None:
-    """The same for a failure without a known cause that has just happened; say nothing if that is not cheap."""
+    """The same for a failure without a known cause that has just happened; only if that is cheap."""
     run = SavedRun(folder.parent, folder.name)
-    with suppress(RaftkitError, OSError, TooExpensive):
+    with suppress(RaftkitError, OSError):
         plan = plan_search(run)
         if not (events := _unasked_events(run, plan)):
             return
         with closing(Continuations(plan, jobs or cores(), events)) as continuations:
             if not continuations.repeats(plan.kept.trace_digest):
                 return
-            decided = _search(run.trace, continuations, screen)
+            try:
+                decided = _search(run.trace, continuations, screen)
+            except TooExpensive:
+                screen.line(
+                    "to find when the failure was decided takes longer: raftkit replay --when-decided"
+                )
+                return
         _keep(folder, decided)
         for line in ["", *decided_lines(decided, screen.width, in_full=False)]:
             screen.line(line)

@@ -141,6 +141,20 @@ def test_no_search_starts_by_itself_where_it_is_not_needed_or_not_cheap(
     assert not capsys.readouterr().out
 
 
+def test_a_search_that_started_by_itself_says_so_when_it_gives_up(
+    copy: Callable[..., Path], capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def without_cause(result: Any) -> None:
+        result["failure"]["explanation"]["broken_by"] = ""
+        result["cpu_seconds"] = 0
+
+    monkeypatch.setattr("raftkit.when_decided.session.UNASKED_EVENTS", 8000)
+    folder = copy(RARE, without_cause)
+    show_if_cheap(folder, PlainScreen(sys.stdout), 1)
+    assert capsys.readouterr().out.endswith("takes longer: raftkit replay --when-decided\n")
+    assert not (folder / "decided.json").exists()
+
+
 def test_a_single_failure_without_a_cause_is_searched_in_a_terminal(failed: Path, tmp_path: Path) -> None:
     """The recorded time is left out of it, so that a busy machine does not fail this test."""
     code = f"import raftkit.when_decided.session as s; s.START_SECONDS = 999; {COMMAND[-1]}"
