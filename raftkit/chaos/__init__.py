@@ -15,6 +15,7 @@ from raftkit.chaos._scenario import (
     ChaosOptions,
     DurationRange,
     FaultSpec,
+    HarshSeeds,
     Scenario,
 )
 from raftkit.chaos._to_yaml import TEST, suite_text
@@ -29,6 +30,7 @@ __all__ = [
     "ChaosOptions",
     "DurationRange",
     "FaultSpec",
+    "HarshSeeds",
     "Scenario",
     "draw_scenario",
     "draw_suite",

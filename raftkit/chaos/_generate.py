@@ -3,30 +3,47 @@
 Each part is drawn from a stream of its own: who fixes one of them, such as ``--servers 5``, leaves the others as they
 are. Nemeses are drawn as a *swarm* (Groce and others, "Swarm Testing", 2012): each seed switches most of them off,
 since one fault can keep another from ever having an effect.
+
+A *harsh* scenario has more nemeses, and their faults begin and end faster. It is asked for by an option, never by the
+seed alone: a command that was printed before there were harsh scenarios must still draw what it drew.
 """
 
 from collections.abc import Collection, Sequence
+from dataclasses import replace
 from random import Random
 
 from raftkit.chaos._fault_types import NEMESES
-from raftkit.chaos._scenario import SERVICES, WORKLOADS, ChaosOptions, FaultSpec, Scenario, WorkloadSpec
+from raftkit.chaos._scenario import (
+    SERVICES,
+    WORKLOADS,
+    ChaosOptions,
+    DurationRange,
+    FaultSpec,
+    HarshSeeds,
+    Scenario,
+    WorkloadSpec,
+)
 from raftkit.chaos._to_yaml import suite_text
 
 SIZES = ((2, 1), (3, 6), (4, 3), (5, 6), (6, 2), (7, 2))
 """Sizes of clusters, with weights: odd ones are what people run, even ones have majorities of their own kind."""
 HOW_MANY = ((1, 3), (2, 4), (3, 3), (4, 2))
 """How many nemeses are on, with weights."""
+HOW_MANY_HARSH = ((2, 1), (3, 1), (4, 1), (5, 1))
+HARSH_SPEED = 3
+"""In a harsh scenario, faults and the pauses between them are so many times shorter."""
 WEATHER_MS = (6_000, 12_000)
 CALM_MS = (500, 2_000)
 
 
 def draw_suite(options: ChaosOptions, seed: int) -> str:
     """Draw a scenario, and write it as a suite of one test."""
-    return suite_text(draw_scenario(options, seed), options)
+    return suite_text(draw_scenario(options, seed), options.of_seed(seed))
 
 
 def draw_scenario(options: ChaosOptions, seed: int) -> Scenario:
     """Draw what the options leave open."""
+    options = options.of_seed(seed)
     servers = options.servers or _size(options, _stream(seed, "servers"))
     times = _stream(seed, "times")
     return Scenario(
@@ -37,6 +54,7 @@ def draw_scenario(options: ChaosOptions, seed: int) -> Scenario:
         weather=_weather(options, seed, servers),
         weather_ms=times.randint(*WEATHER_MS) // 100 * 100,
         calm_ms=times.randint(*CALM_MS) // 100 * 100,
+        is_harsh=options.harsh is HarshSeeds.ALL,
     )
 
 
@@ -54,20 +72,33 @@ def _load(options: ChaosOptions, random: Random) -> WorkloadSpec:
 
 
 def _weather(options: ChaosOptions, seed: int, servers: int) -> tuple[tuple[str, tuple[FaultSpec, ...]], ...]:
-    on = options.nemeses or _swarm(_stream(seed, "swarm"), servers, options.without)
+    how_many, speed = (HOW_MANY_HARSH, HARSH_SPEED) if options.harsh is HarshSeeds.ALL else (HOW_MANY, 1)
+    on = options.nemeses or _swarm(_stream(seed, "swarm"), servers, options.without, how_many)
     return tuple(
-        (name, nemesis.draw(_stream(seed, f"nemesis {name}"), servers))
+        (
+            name,
+            tuple(_faster(fault, speed) for fault in nemesis.draw(_stream(seed, f"nemesis {name}"), servers)),
+        )
         for name, nemesis in NEMESES.items()
         if name in on
     )
 
 
-def _swarm(random: Random, servers: int, without: Collection[str]) -> list[str]:
+def _faster(fault: FaultSpec, speed: int) -> FaultSpec:
+    def shorter(span: DurationRange | None) -> DurationRange | None:
+        return span and DurationRange(span.low_ms // speed, span.high_ms // speed)
+
+    return replace(fault, lasts=shorter(fault.lasts), pause=shorter(fault.pause))
+
+
+def _swarm(
+    random: Random, servers: int, without: Collection[str], how_many: Sequence[tuple[int, int]]
+) -> list[str]:
     """Draw until there is one that may be on: seeds that drew none of the others keep their scenario."""
     known = [name for name, nemesis in NEMESES.items() if nemesis.least <= servers]
     on: list[str] = []
     while not on and not set(known) <= set(without):
-        on = [name for name in random.sample(known, _weighted(random, HOW_MANY)) if name not in without]
+        on = [name for name in random.sample(known, _weighted(random, how_many)) if name not in without]
     return on
 
 

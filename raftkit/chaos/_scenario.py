@@ -1,6 +1,7 @@
 """What a scenario is: plain data, before it is written as a suite."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from enum import StrEnum
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +56,7 @@ class Scenario:
         weather: The nemeses that are on, each with the troubles that it brings.
         weather_ms: How long the first act lasts.
         calm_ms: How long clients go on in the second, once all is well again.
+        is_harsh: Whether it has more faults at once, which begin and end faster.
     """
 
     seed: int
@@ -64,6 +66,7 @@ class Scenario:
     weather: tuple[tuple[str, tuple[FaultSpec, ...]], ...]
     weather_ms: int
     calm_ms: int
+    is_harsh: bool = False
 
 
 # -- What people may fix of a scenario; the rest is drawn
@@ -80,6 +83,14 @@ LEAST_SERVERS, MOST_SERVERS = 2, 9
 """One server alone agrees with itself whatever the weather; larger clusters cost seconds, and show nothing more."""
 
 
+class HarshSeeds(StrEnum):
+    """Which seeds draw a harsh scenario."""
+
+    NONE = "none"
+    ODD = "odd"
+    ALL = "all"
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ChaosOptions:
     """What every scenario of a run has in common; what is left open is drawn for each seed.
@@ -90,6 +101,7 @@ class ChaosOptions:
         service: One of ``SERVICES``; empty draws.
         nemeses: The nemeses that are on, all of them; none draws some of all there are.
         without: The nemeses that are never drawn.
+        harsh: Which seeds draw a harsh scenario. Saved runs that do not say it have none.
     """
 
     servers: int = 0
@@ -97,11 +109,19 @@ class ChaosOptions:
     service: str = ""
     nemeses: tuple[str, ...] = ()
     without: tuple[str, ...] = ()
+    harsh: HarshSeeds = HarshSeeds.NONE
+
+    def of_seed(self, seed: int) -> "ChaosOptions":
+        """The options that draw the same for this one seed, and that a command line can say."""
+        if self.harsh is not HarshSeeds.ODD:
+            return self
+        return replace(self, harsh=HarshSeeds.ALL if seed % 2 else HarshSeeds.NONE)
 
     def arguments(self) -> list[str]:
         """What a command line says to fix the same."""
         words = [] if not self.servers else ["--servers", str(self.servers)]
         words += ["--workload", self.workload] if self.workload else []
         words += ["--service", self.service] if self.service else []
+        words += ["--harsh"] if self.harsh is HarshSeeds.ALL else []
         words += ["--nemesis", ",".join(self.nemeses)] if self.nemeses else []
         return words + (["--without", ",".join(self.without)] if self.without else [])

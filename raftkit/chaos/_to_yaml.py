@@ -28,7 +28,8 @@ def _lines(scenario: Scenario, options: ChaosOptions) -> Iterator[str]:
     yield "title: a random scenario"
     yield "tests:"
     yield f"  {TEST}:"
-    yield f"    title: {scenario.load.workload} on {scenario.servers} servers; {', '.join(on) or 'no faults'}"
+    faults = (", ".join(on) or "no faults") + ("; harsh" if scenario.is_harsh else "")
+    yield f"    title: {scenario.load.workload} on {scenario.servers} servers; {faults}"
     yield f"    servers: {scenario.servers}"
     yield f"    service: {scenario.service}"
     if scenario.weather:

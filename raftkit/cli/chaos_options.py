@@ -5,7 +5,7 @@ from typing import Annotated
 
 import typer
 
-from raftkit.chaos import LEAST_SERVERS, MOST_SERVERS, NEMESES, SERVICES, WORKLOADS, ChaosOptions
+from raftkit.chaos import LEAST_SERVERS, MOST_SERVERS, NEMESES, SERVICES, WORKLOADS, ChaosOptions, HarshSeeds
 from raftkit.cli.options import parse_option, whole_number
 
 ServersOption = Annotated[
@@ -46,9 +46,12 @@ WithoutOption = Annotated[
         help="Never choose these faults. For a Go lab, clock is never chosen, and freeze is chosen only with --apart.",
     ),
 ]
+HARSH = "Choose two to five kinds of faults, and make faults and the pauses between them a third as long."
 
 
-def read_chaos_options(servers: str, workload: str, service: str, nemesis: str, without: str) -> ChaosOptions:
+def read_chaos_options(
+    servers: str, workload: str, service: str, nemesis: str, without: str, harsh: bool
+) -> ChaosOptions:
     """Understand these options.
 
     Raises:
@@ -60,6 +63,7 @@ def read_chaos_options(servers: str, workload: str, service: str, nemesis: str, 
         service=parse_option("--service", _one_of(SERVICES), service) or "",
         nemeses=parse_option("--nemesis", _some_nemeses, nemesis) or (),
         without=parse_option("--without", _some_nemeses, without) or (),
+        harsh=HarshSeeds.ALL if harsh else HarshSeeds.NONE,
     )
     if options.nemeses and options.without:
         raise typer.BadParameter("use only one of --nemesis and --without", param_hint="--without")

@@ -57,5 +57,5 @@ def repeat_run(asked: BatchSpec, tested: PlannedTest, implementation: Implementa
     options = run_options(asked.limits, asked.mode)
     if tested.chaos is None:
         return repeat_command([tested.command], implementation.named, seed, options)
-    drawing = [*tested.chaos.arguments(), "--impl", implementation.named, "--seeds", str(seed)]
+    drawing = [*tested.chaos.of_seed(seed).arguments(), "--impl", implementation.named, "--seeds", str(seed)]
     return shlex.join(["raftkit", "chaos", *drawing, *options])

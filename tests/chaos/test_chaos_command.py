@@ -5,10 +5,15 @@ import shutil
 import subprocess
 from pathlib import Path
 
+import msgspec
 import pytest
 from raftkit_command import run_raftkit
 
-from raftkit.chaos import ChaosOptions, draw_suite
+from raftkit.batch.spec import load_spec
+from raftkit.chaos import ChaosOptions, HarshSeeds, draw_suite
+from raftkit.cli.commands import run
+from raftkit.stress.chaos_suites import repeat_run
+from raftkit.stress.session import StressOptions
 
 ROOT = Path(__file__).parents[2]
 MUTANTS = ROOT / "impls" / "mutants"
@@ -78,15 +83,55 @@ def test_the_scenario_is_an_ordinary_suite(hunt: tuple[Path, str]) -> None:
 def test_a_run_goes_on_with_the_options_that_it_began_with(tmp_path: Path) -> None:
     """More seeds of the same two servers; what is missing says by which command it is made."""
     fair = ("--servers", "2", "--nemesis", "lossy", "--workload", "append", "--impl", "reference")
-    done = raftkit(tmp_path, "chaos", "-n", "1", "-j1", *fair, "-o", "hunt")
+    done = raftkit(tmp_path, "chaos", "-n", "1", "-j1", *fair, "-o", "hunt", "--keep", "all")
     assert done.returncode == 0, done.stdout + done.stderr
     done = raftkit(tmp_path, "chaos", "--resume", "hunt", "-n", "2", "-j1")
     assert done.returncode == 0, done.stdout + done.stderr
     assert "PASS  2 runs" in done.stdout
     asked = json.loads((tmp_path / "hunt" / "stress.json").read_text())
     assert asked["tests"][0]["chaos"] == {
-        "servers": 2, "workload": "append", "service": "", "nemeses": ["lossy"], "without": [],
+        "servers": 2, "workload": "append", "service": "", "nemeses": ["lossy"], "without": [], "harsh": "odd",
     }  # fmt: skip
+    for suite in (tmp_path / "hunt").glob("*/suite.yaml"):
+        seed = int(suite.parent.name.rpartition("-")[2])
+        assert ("; harsh\n" in suite.read_text()) is (seed % 2 == 1)
+    assert len(list((tmp_path / "hunt").glob("*/suite.yaml"))) == 2
+
+
+@pytest.mark.parametrize(
+    ("arguments", "harsh"),
+    [
+        ([], "odd"),
+        (["--no-harsh"], "none"),
+        (["--schedule", "1"], "none"),
+        (["--seeds", "1..9"], "none"),
+        (["--seeds", "1..9", "--harsh"], "all"),
+    ],
+)
+def test_scenarios_are_harsh_only_where_no_older_command_can_mean_another(
+    monkeypatch: pytest.MonkeyPatch, arguments: list[str], harsh: str
+) -> None:
+    """A command that repeats a failure names its seed."""
+    asked: list[StressOptions] = []
+    monkeypatch.setattr("raftkit.stress.session.run_stress", asked.append)
+    assert run(["chaos", *arguments]) == 0
+    assert asked[0].chaos is not None
+    assert asked[0].chaos.harsh == harsh
+
+
+@pytest.mark.parametrize(("seed", "option"), [(7, "--harsh "), (8, "")])
+def test_the_commands_that_repeat_and_show_a_run_draw_its_scenario(
+    hunt: tuple[Path, str], seed: int, option: str
+) -> None:
+    """Also where only some seeds of the run were harsh."""
+    asked, options = load_spec(hunt[0] / "hunt"), ChaosOptions(harsh=HarshSeeds.ODD)
+    tested = msgspec.structs.replace(asked.tests[0], chaos=options)
+    assert (
+        repeat_run(asked, tested, asked.versions[0], seed)
+        == f"raftkit chaos {option}--impl {WRONG} --seeds {seed}"
+    )
+    suite = draw_suite(options, seed)
+    assert raftkit(hunt[0], *suite.partition("\n")[0].partition(": raftkit ")[2].split()).stdout == suite
 
 
 @pytest.mark.parametrize(
@@ -101,6 +146,7 @@ def test_a_run_goes_on_with_the_options_that_it_began_with(tmp_path: Path) -> No
         (["hunt"], "add --resume"),
         (["5"], "write --seeds 5"),
         (["--resume", "--servers", "3"], "a continued run keeps its tests"),
+        (["--resume", "--no-harsh"], "a continued run keeps its scenarios"),
         (["--seeds", "1", "-n", "5"], "use only one of --seeds and -n"),
     ],
 )

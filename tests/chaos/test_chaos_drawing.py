@@ -2,12 +2,13 @@
 
 import re
 from collections import Counter
+from hashlib import sha256
 from pathlib import Path
 
 import pytest
 
-from raftkit.chaos import NEMESES, SERVICES, WORKLOADS, ChaosOptions, draw_scenario, draw_suite
-from raftkit.model import Limits, Verdict
+from raftkit.chaos import NEMESES, SERVICES, WORKLOADS, ChaosOptions, HarshSeeds, draw_scenario, draw_suite
+from raftkit.model import USUAL_MODE, Limits, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import describe_test, load_suite
@@ -105,3 +106,51 @@ def test_each_nemesis_bites_and_a_sound_implementation_comes_through(nemesis: st
     result = run_test(request)
     assert result.verdict is Verdict.PASSED, result.reason
     assert re.fullmatch(rf"\w+ on {result.servers} servers; {nemesis}", result.title)
+
+
+def test_seeds_draw_the_scenarios_of_version_1():
+    """Commands that were printed then must keep their meaning. Comments and titles may change."""
+    lines = [line for seed in SEEDS for line in draw_suite(ChaosOptions(), seed).splitlines(keepends=True)]
+    text = "".join(line for line in lines if not line.lstrip().startswith(("#", "title:")))
+    assert (
+        sha256(text.encode()).hexdigest()
+        == "5a6f53930632dcda47dec9b9338c3de13c59e8a6583926b7a6bec41de616e7b4"
+    )
+
+
+def test_a_harsh_scenario_has_two_to_five_nemeses_and_loads():
+    """Its title says that it is harsh."""
+    options = ChaosOptions(harsh=HarshSeeds.ALL)
+    assert {len(draw_scenario(options, seed).weather) for seed in SEEDS} == {2, 3, 4, 5}
+    assert all(loaded(options, seed).title.endswith("; harsh") for seed in SEEDS[:100])
+
+
+def test_harsh_faults_and_pauses_are_a_third_as_long_and_never_take_no_time():
+    """All else about them stays."""
+    for seed in SEEDS[:50]:
+        usual, harsh = (
+            [fault for _, faults in draw_scenario(options, seed).weather for fault in faults]
+            for options in (
+                ChaosOptions(nemeses=tuple(NEMESES), harsh=how) for how in (HarshSeeds.NONE, HarshSeeds.ALL)
+            )
+        )
+        for one, other in zip(usual, harsh, strict=True):
+            assert (one.step, one.fields) == (other.step, other.fields)
+            for long, short in ((one.lasts, other.lasts), (one.pause, other.pause)):
+                assert long is short is None or 0 < short.low_ms <= short.high_ms == long.high_ms // 3
+
+
+@pytest.mark.parametrize("seed", [1, 2])
+def test_the_reference_passes_harsh_scenarios(tmp_path, seed):
+    """Faults that follow each other fast must leave something to judge."""
+    suite = tmp_path / "harsh.yaml"
+    suite.write_text(draw_suite(ChaosOptions(servers=3, harsh=HarshSeeds.ALL), seed))
+    request = RunRequest(
+        suite=str(suite),
+        test="TestChaos",
+        implementation=str(REFERENCE),
+        seed=seed,
+        limits=Limits(),
+        mode=USUAL_MODE,
+    )
+    assert run_test(request).verdict is Verdict.PASSED

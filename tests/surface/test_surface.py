@@ -8,8 +8,13 @@ from surface import surface
 from surface_json import Tree
 
 V1 = Path(__file__).with_name("v1.yaml")
-SINCE_V1 = {"raftkit linearizable": {"arguments": {"1": {}}, "--initial": {"value": {}}}}
-"""Commands that came later."""
+SINCE_V1 = {
+    "raftkit linearizable": {"arguments": {"1": {}}, "--initial": {"value": {}}},
+    "raftkit replay": {"--when-decided": {}, "--jobs": {"value": {}}},
+    "raftkit chaos": {"--harsh": {}, "--no-harsh": {}},
+    "raftkit chaos show": {"--harsh": {}},
+}
+"""Commands and options that came later."""
 
 
 def gone(before: Tree, now: Tree, *place: str) -> Iterator[str]:
