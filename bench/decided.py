@@ -2,7 +2,7 @@
 
     python bench/decided.py [JOBS [MUTANT ...]]
 
-It takes five minutes on one core. *Cause* is the time that the failure's cause names, which is the bug's own act.
+It takes five minutes on one core. *Cause* is the time that the failure's cause names, near the bug's own act.
 *Shared* is the part of all events that only repeats the failed run: a fork of the process could save that part.
 """
 
