@@ -150,7 +150,7 @@ def silence_stream(stream: TextIO) -> None:
     _silenced.add(descriptor)
 
 
-_LABEL = re.compile(r"\s*(?:\S+\s\s+|warning: )?")
+_LABEL = re.compile(r"\s*(?:\S+(?: ×)?\s\s+|warning: )?")
 """What stands in front of a row's text."""
 
 

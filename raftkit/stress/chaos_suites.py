@@ -8,9 +8,11 @@ from pathlib import Path
 from raftkit.batch.spec import BatchSpec, PlannedTest
 from raftkit.chaos import TEST, ChaosOptions, draw_suite
 from raftkit.model import CHAOS, Result
+from raftkit.past_runs.test_names import test_name
 from raftkit.pytest_plugin.options import run_options
 from raftkit.report.reported_result import repeat_command
 from raftkit.runner.recipe import SUITE_COPY, Implementation
+from raftkit.suite import suites_dir
 
 COST = 40.0
 """A drawn scenario takes about 0.6 seconds of processor time, an ordinary test of the lab 0.015."""
@@ -56,6 +58,8 @@ def repeat_run(asked: BatchSpec, tested: PlannedTest, implementation: Implementa
     """Return the command that makes a run again."""
     options = run_options(asked.limits, asked.mode)
     if tested.chaos is None:
-        return repeat_command([tested.command], implementation.named, seed, options)
+        is_bundled = Path(tested.suite).is_relative_to(suites_dir())
+        name = test_name(tested.suite, tested.id) if is_bundled else tested.command
+        return repeat_command([name], implementation.named, seed, options)
     drawing = [*tested.chaos.of_seed(seed).arguments(), "--impl", implementation.named, "--seeds", str(seed)]
     return shlex.join(["raftkit", "chaos", *drawing, *options])

@@ -325,7 +325,7 @@ def run_pytest(arguments: list[str], plugins: list[object]) -> int:
 def finish(book: RunProgress, rounds: Rounds, json: Path | None) -> int:
     """Say what it came to, write it down, and return the exit code."""
     book.write_run(book.verdict)
-    say(summary_lines(book))
+    say(summary_lines(book, open_screen().width))
     draw_pictures(book)
     if rounds.changed:
         say(

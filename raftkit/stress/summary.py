@@ -12,6 +12,7 @@ from raftkit.past_runs.history import RUNS
 from raftkit.report.console import WORDS
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.server_names import short_headline
+from raftkit.report.terminal import fit
 from raftkit.report.totals import RunVerdict
 from raftkit.stress.chaos_suites import repeat_run
 from raftkit.stress.failure_groups import Count, Group
@@ -73,21 +74,22 @@ Line = tuple[str, str]
 """A text and its style."""
 
 
-def summary_lines(book: RunProgress) -> Iterator[Line]:
-    """Yield the lines."""
+def summary_lines(book: RunProgress, width: int | None = None) -> Iterator[Line]:
+    """Yield the lines, for a screen of this width."""
     tally = book.tally
     if book.done:
-        yield from counts_table((test, count) for test, count in tally.tests.items() if count.done)
+        yield from counts_table(((test, count) for test, count in tally.tests.items() if count.done), width)
         yield "", ""
     groups = tally.groups
     for group in groups[:GROUPS_TOLD]:
-        yield from _group(book, group)
+        yield from _group(book, group, width)
     if len(groups) > GROUPS_TOLD:
         yield f"and {pluralize(len(groups) - GROUPS_TOLD, 'other kind')} of failure; --json lists all", ""
     if groups:
         yield "", ""
-    yield sentence(tally.all.rate), "bold"
-    for text in (*_inconclusive(tally.all), *tally.unjudged.lines(), *tally.remarks.lines()):
+    yield fit(sentence(tally.all.rate), width), "bold"
+    open_runs = (fit(text, width) for text in _inconclusive(tally.all))
+    for text in (*open_runs, *tally.unjudged.lines(), *tally.remarks.lines()):
         yield text, "yellow"
     verdict = book.verdict
     names = sanitize_line(title_of(book.asked.versions[0].named))
@@ -105,23 +107,32 @@ def last_lines(book: RunProgress, word: str, names: str, style: str) -> Iterator
     yield f"{word}  {runs}  {names}  seeds {book.asked.seeds}  {wall} real, {format_duration(cpu)} CPU", style
 
 
-def counts_table(found: Iterable[tuple[str, Count]]) -> Iterator[Line]:
-    """Yield a table of tests: how often each ran and failed, how long it took; a last row for all of them."""
+def counts_table(found: Iterable[tuple[str, Count]], width: int | None = None) -> list[Line]:
+    """Return a table of tests: how often each ran and failed, how long it took; a last row for all of them.
+
+    The times are left out if a screen of this width has no room for them.
+    """
     counts = list(found)
     if len(counts) > 1:
         counts.append(("all", Count.sum(count for _, count in counts)))
+    table = list(_rows(counts, with_times=True))
+    if width is None or all(len(text) <= width for text, _ in table):
+        return table
+    return list(_rows(counts, with_times=False))
+
+
+def _rows(counts: list[tuple[str, Count]], *, with_times: bool) -> Iterator[Line]:
     width = max(4, *(len(sanitize_line(name)) for name, _ in counts))
     has_open = any(count.vacuous or count.errors for _, count in counts)
     open_heading = f"{'vacuous':>9}{'errors':>8}" if has_open else ""
-    yield (
-        f"{'test':<{width}}{'runs':>9}{'failed':>8}{open_heading}{'mean virtual s':>16}{'slowest':>9}   failure rate",
-        "dim",
-    )
+    times_heading = f"{'mean virtual s':>16}{'slowest':>9}" if with_times else ""
+    yield f"{'test':<{width}}{'runs':>9}{'failed':>8}{open_heading}{times_heading}   failure rate", "dim"
     for name, count in counts:
         open_cells = f"{format_count(count.vacuous):>9}{format_count(count.errors):>8}" if has_open else ""
+        times = f"{count.mean_lab_seconds:>16.1f}{count.slowest_ns / 1e9:>9.1f}" if with_times else ""
         text = (
             f"{sanitize_line(name):<{width}}{format_count(count.done):>9}{format_count(count.failed):>8}{open_cells}"
-            f"{count.mean_lab_seconds:>16.1f}{count.slowest_ns / 1e9:>9.1f}   {rate_text(count.rate, gap='  ')}"
+            f"{times}   {rate_text(count.rate, gap='  ')}"
         )
         yield text, "red" if count.failed else ""
 
@@ -152,10 +163,10 @@ def _name_in_shell(folder: Path) -> str:
     return shlex.quote(folder.name if is_usual else relative_path(str(folder)))
 
 
-def _group(book: RunProgress, group: Group) -> Iterator[Line]:
+def _group(book: RunProgress, group: Group, width: int | None) -> Iterator[Line]:
     style = "yellow" if group.verdict.is_inconclusive else "red"
-    yield f"{format_count(group.count):>5} ×  {failure_title(group.broke)}", style
-    yield f"         in       {tests_of(group)}", ""
+    yield fit(f"{format_count(group.count):>5} ×  {failure_title(group.broke)}", width), style
+    yield fit(f"         in       {tests_of(group)}", width), ""
     yield f"         repeat   {repeat_command(book, group.first[0].test, group.first[0].seed)}", ""
     if group.kept:
         yield f"         look     raftkit logs {run_name(book)}/{group.kept[0].folder}", ""

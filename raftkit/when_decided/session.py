@@ -84,9 +84,7 @@ def show_if_cheap(folder: Path, screen: Screen, jobs: int | None) -> None:
             try:
                 decided = _search(run.trace, continuations, screen)
             except TooExpensive:
-                screen.line(
-                    "to find when the failure was decided takes longer: raftkit replay --when-decided"
-                )
+                screen.line("the search needs more time; to run it in full: raftkit replay --when-decided")
                 return
         _keep(folder, decided)
         for line in ["", *decided_lines(decided, screen.width, in_full=False)]:

@@ -8,11 +8,14 @@ from stress_fakes import asked, entry
 from raftkit.batch.journal import JOURNAL_FILE, Journal
 from raftkit.model import NotJudged, Verdict
 from raftkit.report.totals import RunVerdict
+from raftkit.stress.chaos_suites import repeat_run
 from raftkit.stress.failure_groups import Tally
 from raftkit.stress.json_report import stress_report
 from raftkit.stress.live_view import PlainView, rows
 from raftkit.stress.progress import RunProgress
+from raftkit.stress.session import name_tests
 from raftkit.stress.summary import summary_lines
+from raftkit.suite import find_tests, suites_dir
 from raftkit.text import format_duration
 
 
@@ -116,6 +119,24 @@ def test_the_ending_has_the_rate_the_groups_and_a_seed_of_each(book):
     assert "repeat   raftkit test Test0 --impl v0.py --seed 103" in text
     assert "1 of 10 failed: a failure rate of 10 %, between 0.25 % and 45 % at 95 % confidence" in text
     assert "30 runs left; to continue: raftkit stress --resume" in text
+
+
+def test_a_narrow_screen_gets_no_broken_rows(book):
+    """The table gives up its times, and sentences are folded; only commands stay whole."""
+    put(book, *(entry(seed, Verdict.FAILED if seed == 103 else Verdict.PASSED) for seed in range(100, 110)))
+    wide, narrow = ("\n".join(line for line, _ in summary_lines(book, width)) for width in (100, 60))
+    assert "mean virtual s" in wide
+    assert "mean virtual s" not in narrow
+    assert "10 %  (0.25 % to 45 %)" in narrow
+    before_the_end = narrow.partition("30 runs left")[0].split("\n")
+    assert [line for line in before_the_end if len(line) > 60 and "raftkit " not in line] == []
+
+
+def test_a_scenario_of_raftkit_is_repeated_by_its_short_name(book):
+    """The path of an installed suite is long, and wrong on another machine."""
+    [scenario] = name_tests(find_tests(["TestBurstChaos"], suites_dir=suites_dir()))
+    command = repeat_run(book.asked, scenario, book.asked.versions[0], 3)
+    assert command == "raftkit test chaos/quiet::TestBurstChaos --impl v0.py --seed 3"
 
 
 def test_plain_output_tells_what_is_new_at_once_and_progress_now_and_then(book):

@@ -151,7 +151,7 @@ def test_a_search_that_started_by_itself_says_so_when_it_gives_up(
     monkeypatch.setattr("raftkit.when_decided.session.UNASKED_EVENTS", 8000)
     folder = copy(RARE, without_cause)
     show_if_cheap(folder, PlainScreen(sys.stdout), 1)
-    assert capsys.readouterr().out.endswith("takes longer: raftkit replay --when-decided\n")
+    assert capsys.readouterr().out.endswith("to run it in full: raftkit replay --when-decided\n")
     assert not (folder / "decided.json").exists()
 
 
