@@ -76,7 +76,7 @@ def replay(
         typer.Option(
             "--when-decided",
             help="Also find the moment after which chance could no longer prevent the failure. This runs the test "
-            "about 100 times. Only for Python.",
+            "about 150 times. Only for Python.",
         ),
     ] = False,
     jobs: Annotated[
