@@ -69,6 +69,7 @@ class Run:
         self.last_index = 0
         self._at_ns: list[int] = []
         self._states: dict[int, list[State]] = defaultdict(list)
+        self._reached: dict[int, list[int]] = defaultdict(list)  # when a request or a reply arrived, in ns
         self._started: dict[int, _Heights] = defaultdict(_Heights)
         self._applied: dict[int, _Heights] = defaultdict(_Heights)
         self._compacted: dict[int, _Heights] = defaultdict(_Heights)
@@ -80,10 +81,12 @@ class Run:
                     calls[event.call] = Call(event.source, event.target, event.method, event.args, moment)
                 case RpcDelivered():
                     calls[event.call].delivered = moment
+                    self._reached[event.target].append(event.at_ns)
                 case RpcReplied():
                     calls[event.call].reply, calls[event.call].replied = event.reply, moment
                 case RpcAnswered():
                     calls[event.call].answered = moment
+                    self._reached[event.source].append(event.at_ns)
                 case StateRead():
                     self._know(event.server, State(moment, event.term, event.leader))
                 case Started(accepted=True):
@@ -121,6 +124,11 @@ class Run:
             if passed_ns >= pause_ns:
                 return state if passed_ns <= PROMPT_NS else None
         return None
+
+    def was_reached(self, server: int, first: int, last: int) -> bool:
+        """Whether a message arrived at a server between two moments, or just before them."""
+        times = self._reached[server]
+        return bisect_left(times, self._at_ns[first] - SETTLED_NS) < bisect_right(times, self._at_ns[last])
 
     def is_from_candidate(self, call: Call) -> bool:
         """Whether a call was surely sent by a server that did not lead: before anybody had led."""

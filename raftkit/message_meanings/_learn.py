@@ -83,8 +83,11 @@ class _Study:
         raise NotImplementedError
 
     def _term(self, call: Call) -> Collection[int] | None:
+        """A request may leave just when its sender hears of a newer term: then it shows nothing."""
         state = self.run.after(call.source, call.sent)
-        return None if state is None else {state.term}
+        if state is None or (not state.leads and self.run.was_reached(call.source, call.sent, state.moment)):
+            return None
+        return {state.term}
 
     def _reply_term(self, call: Call) -> Collection[int] | None:
         """Some answer with the term in which the request has found them."""

@@ -31,6 +31,14 @@ tests:
       - agree: {command: 700010, servers: 2, retry: true}
       - connect: second
       - agree: {command: 700011, servers: all, retry: true}
+      # So far it was luck whether a vote was refused. Now only a server that lacks an entry can ask for one.
+      - check_one_leader: {save: third}
+      - disconnect: third + 1
+      - agree: {command: 700012, servers: 2, retry: true}
+      - disconnect: third
+      - drop: {from: third + 2, reply: false}
+      - connect: third + 1
+      - sleep: 5s
 
   TestSnapshots:
     title: snapshots for who has missed entries, in two terms

@@ -13,6 +13,17 @@ from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
 from raftkit.trace.messages import REQUEST_FIELDS, MessageKind
 
+IN_TURNS = """
+import time
+
+
+def wait_in_turns(self):
+    self._election_at = time.monotonic() + (1.0, 1.8, 1.4)[self._me]
+
+
+Raft._postpone_election = wait_in_turns
+"""
+
 
 def run(file: Path, test: str, mode: RunMode = USUAL_MODE) -> Result:
     suite = str(suites_dir() / f"{test[-2:]}.yaml")
@@ -83,3 +94,11 @@ def test_a_vote_is_one_though_a_field_names_the_kind_of_message(tmp_path: Path) 
     shape = Shape(**kinds, methods=SHAPES["one-method"].methods)
     result = run(write(tmp_path, shape, "does_not_save_its_vote"), "TestPersist12C")
     assert result.reason.startswith("VoteNotSaved")
+
+
+def test_votes_are_understood_though_no_election_is_ever_lost(tmp_path: Path) -> None:
+    """Only a refusal shows which field is the vote. With these timeouts, none comes by itself."""
+    file = write(tmp_path, SHAPES["strange-names"])
+    file.write_text(file.read_text() + IN_TURNS)
+    result = run(file, "TestPersist12C")
+    assert (result.verdict, result.not_judged) == (Verdict.PASSED, ())
