@@ -144,8 +144,8 @@ def _columns(options: LogsOptions, servers: int, width: int | None) -> tuple[int
     needed, room = least_width(len(there)), width or _terminal_width()
     if needed > room:
         print(
-            f"raftkit logs: {len(there)} columns need {needed} characters, but a line has only {room}. So this is "
-            "a list; to get columns, choose fewer servers, such as --server 0-2",
+            f"raftkit logs: {len(there)} columns need {needed} characters, but a line has only {room}. So raftkit "
+            "shows a list instead. To get columns, choose fewer servers, such as --server 0-2",
             file=sys.stderr,
         )
         return ()

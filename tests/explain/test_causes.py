@@ -37,7 +37,7 @@ from raftkit.trace import (
         ("believes_leader_commit", "TestRejoin2B", ": it used leader_commit=2 of an AppendEntries from S2, though it refused that message; so it "),
         ("appends_again", "TestUnreliableAgree2C", " there; so it applied"),
         ("commits_what_it_does_not_have", "TestFailAgree2B", " in an AppendEntries that "),
-        ("skips_its_log_after_a_restart", "TestPersist12C", ", and applied index 2 first, not index 1"),
+        ("skips_its_log_after_a_restart", "TestPersist12C", "index 1; but it began with index 2"),
         ("answers_heartbeats_blindly", "TestFailAgree2B", "though its log has no entry after index 1"),
         ("next_index_only_grows", "TestFailAgree2B", " does not move next_index back"),
         ("wedges_at_a_failure", "TestRejoin2B", "has sent S1 only heartbeats since t="),

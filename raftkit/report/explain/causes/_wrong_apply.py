@@ -131,7 +131,7 @@ def out_of_order(events: Sequence[Event], last: Applied, observed: str = "") -> 
                 "pass the snapshot to each save, even if only the log has changed",
             )
         return Cause(
-            f"{restarted} without a snapshot, and applied index {index} first, not index 1",
+            f"{restarted} without a snapshot, so it must begin with index 1; but it began with index {index}",
             "after a restart, set last_applied to the snapshot's last index, or to 0",
         )
     if index > applied + 1 and waiting[0] > applied:
