@@ -98,9 +98,9 @@ def bisect(
 ) -> int:
     """Run two versions with the same seeds, and show which failures are fixed and which are new.
 
-    If a seed fails with OLD and passes with NEW, the bug may still be there, and other seeds may show it. To find
-    out, use --neighbourhood. The exit code is 1 if NEW fails significantly more often, or if a test fails only with
-    NEW.
+    If a seed fails with OLD and passes with NEW, the bug may still be there, and other seeds may show it. To check
+    whether the bug is gone, use --neighbourhood. The exit code is 1 if NEW fails significantly more often than OLD,
+    or if a test fails only with NEW.
     """
     from raftkit.bisect.session import BisectOptions, run_bisect
 

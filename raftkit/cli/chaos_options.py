@@ -27,26 +27,30 @@ ServiceOption = Annotated[
     str,
     typer.Option(
         metavar="NAME",
-        help="Whether the service takes snapshots: plain (no), snapshotting (yes) or staggered (yes, each "
-        "server at different indexes). Default: random.",
+        help="The kind of service: plain (takes no snapshots), snapshotting (takes snapshots) or "
+        "staggered (takes snapshots at different indexes on each server). Default: random.",
     ),
 ]
 NemesisOption = Annotated[
     str,
     typer.Option(
         metavar="NAMES",
-        help="Use exactly these faults in every run. Default: each seed chooses some of these: "
-        f"{', '.join(NEMESES)}. docs/commands.md says what they do.",
+        help="Use exactly these faults in every run. By default, each seed chooses some of the following faults: "
+        f"{', '.join(NEMESES)}. docs/commands.md says what each fault does.",
     ),
 ]
 WithoutOption = Annotated[
     str,
     typer.Option(
         metavar="NAMES",
-        help="Never choose these faults. For a Go lab, clock is never chosen, and freeze is chosen only with --apart.",
+        help="Never choose these faults. For a Go lab, raftkit never chooses the fault clock, and it "
+        "chooses the fault freeze only with --apart.",
     ),
 ]
-HARSH = "Choose two to five kinds of faults, and make faults and the pauses between them a third as long."
+HARSH = (
+    "Make the scenario harsh: it has two to five kinds of faults. The faults and the pauses between "
+    "them last only a third of the usual time."
+)
 
 
 def read_chaos_options(

@@ -23,8 +23,8 @@ Every command and option, as `raftkit COMMAND --help` shows them. This page is m
 | the reference | the correct Raft that comes with raftkit |
 | suite | a YAML file with tests |
 | seed | a number that determines all random choices |
-| run | what one command did (`raftkit runs` lists the ids of all runs, and `last` means the newest run); \
-also one test with one seed |
+| run | what one command did. `raftkit runs` lists the ids of all runs, and `last` means the newest run. \
+One test with one seed is also called a run |
 | trace | a file with every event of a test |
 """
 

@@ -17,8 +17,8 @@ def explore(
         str,
         typer.Argument(
             metavar="NAME",
-            help="What to try: 2A (elections), 2B (also commands), 2C (also crashes) or 2D (also snapshots). Or a "
-            "test, such as TestRejoin2B.",
+            help="What to try: 2A (elections), 2B (also commands), 2C (also crashes) or 2D (also "
+            "snapshots). You can also name a test, such as TestRejoin2B.",
         ),
     ] = "2C",
     impl: ImplOption = None,
@@ -34,8 +34,8 @@ def explore(
         str,
         typer.Option(
             metavar="N",
-            help="How many commands the clients send in a run; for 2D, how many groups of ten commands. "
-            "Default: 2, or 0 for 2A. Do not use this option with a test.",
+            help="How many commands the clients send in a run. For 2D, they send N groups of ten "
+            "commands. Default: 2, or 0 for 2A. Do not use this option with a test.",
         ),
     ] = "",
     faults: Annotated[
@@ -45,9 +45,9 @@ def explore(
         str,
         typer.Option(
             metavar="KINDS",
-            help="Try only these faults, such as late,crash. A message can be lost, late or sent twice "
-            "(lost, late, twice), and a server can crash or be cut off (crash, cut). Default: all; "
-            "for 2A and 2B, all except crash.",
+            help="Try only these faults, such as late,crash. The faults of messages are lost, late and "
+            "twice (the message is sent twice). The faults of servers are crash and cut (the server "
+            "is cut off). Default: all faults. For 2A and 2B, the default leaves out crash.",
         ),
     ] = "",
     jobs: JobsOption = "",
@@ -67,8 +67,8 @@ def explore(
     The runs cover every order in which servers can time out, and every place where a fault can happen. Runs without
     faults come first, then runs with one fault, and so on. The first run that fails is saved as a suite.
 
-    If you name a test, raftkit adds faults to the steps of this test. Then a run fails only if it breaks Raft's safety
-    rules, or if the code itself has an error. So a correct Raft always passes.
+    If you name a test, raftkit adds faults to the steps of this test. In that case, a run fails only if it breaks
+    Raft's safety rules, or if the code itself has an error. So a correct Raft always passes.
     """
     from raftkit.explore.session import ExploreOptions, run_explore
     from raftkit.suite import part_named

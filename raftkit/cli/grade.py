@@ -46,14 +46,16 @@ def grade(
         str,
         typer.Option(
             metavar="K/N",
-            help="Grade only part K of N, if several people share the work: one uses 1/2, the other 2/2.",
+            help="Split the submissions into N parts, and grade only part K. If two people share the "
+            "work, the first person uses 1/2, and the second uses 2/2.",
         ),
     ] = "1/1",
     join: Annotated[
         list[Path] | None,
         typer.Option(
             metavar="DIR",
-            help="Also use the results in DIR, the --out folder of another grading. Can be repeated.",
+            help="Also use the results in DIR, which is the --out folder of another grading. You can "
+            "give this option several times.",
             show_default=False,
         ),
     ] = None,
@@ -61,7 +63,7 @@ def grade(
         Path | None,
         typer.Option(
             metavar="FILE",
-            help="The gradebook that your course system exports, as CSV. Default: roster.csv, in "
+            help="The gradebook that your course system exports, as CSV. Default: the file roster.csv in "
             "SUBMISSIONS or next to the rubric.",
             show_default=False,
         ),
@@ -76,7 +78,8 @@ def grade(
         bool,
         typer.Option(
             "--trust",
-            help="Do not isolate submissions. They can then do everything that you can, such as delete your files.",
+            help="Do not isolate submissions. Their code can then do everything that you can do. For "
+            "example, it can delete your files.",
         ),
     ] = False,
     trust_go: Annotated[

@@ -28,9 +28,9 @@ def linearizable(
 ) -> int:
     """Check whether a history is linearizable.
 
-    A history says which operations the clients called, when, and with which results. It is a file of JSON lines, a
-    table in CSV, or Jepsen's history.edn. The clients use one register, several registers with keys, or lists to
-    which they append. docs/linearizability.md has examples.
+    A history lists the operations that the clients called, with the time and the result of each operation. A
+    history is a file of JSON lines, a table in CSV, or Jepsen's history.edn. The clients use one register, several
+    registers with keys, or lists to which they append. docs/linearizability.md has examples.
     """
     from raftkit.linearizability import HistoryVerdict, check
     from raftkit.linearizability.formats import read_history

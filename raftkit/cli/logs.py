@@ -26,8 +26,9 @@ def logs(
             metavar="N",
             min=0,
             max=1000,
-            help="Show the first N servers, each in a column of its own. With 0, show a list. Default: columns for "
-            "all servers if the terminal is wide enough, else a list.",
+            help="Show the first N servers, each in a column of its own. With 0, show a list. By "
+            "default, all servers have a column. If the terminal is too narrow for that, the "
+            "default is a list.",
         ),
     ] = None,
     ignore: Annotated[
@@ -57,21 +58,23 @@ def logs(
         str, typer.Option(metavar="REGEX", help="Show only lines that match this regular expression.")
     ] = "",
     follow: Annotated[
-        bool, typer.Option("--follow", "-f", help="Wait for new lines, and show them when they are written.")
+        bool,
+        typer.Option("--follow", "-f", help="Wait for new lines, and show them as soon as they are written."),
     ] = False,
     color: Annotated[
         bool | None,
         typer.Option(
             "--color/--no-color",
-            help="Use colours or not. Default: colours if the output is a terminal and NO_COLOR is not set.",
+            help="Turn colours on or off. By default, they are on if the output is a terminal and "
+            "NO_COLOR is not set.",
         ),
     ] = None,
     pager: Annotated[
         bool,
         typer.Option(
             "--pager/--no-pager",
-            help="Use a pager or not. The pager is $RAFTKIT_PAGER, $PAGER or 'less'. "
-            "Default: a pager if the output is a terminal.",
+            help="Turn the pager on or off. The pager is $RAFTKIT_PAGER, $PAGER or 'less'. By default, "
+            "it is on if the output is a terminal.",
         ),
     ] = True,
     width: Annotated[
@@ -88,11 +91,12 @@ def logs(
 
     The command reads raftkit's traces. It also reads logs of Go labs with lines such as "008258 VOTE S0 -> S1 ...".
 
-    Each line has a topic. Lines from your own code have the topic that your code gives them. Lines from raftkit have
-    these topics: VOTE for RequestVote, LOG1 for AppendEntries with entries, BEAT for AppendEntries without entries
-    (heartbeats), SNAP for snapshots, RPCS for other RPCs, LEAD for a new leader, TERM for any other change of role or
-    term, CLNT for a command from a client, CMIT for an applied command, PERS for a save, ERRO for an exception, and
-    TEST for steps and faults. A lost message has two topics: DROP, and the usual topic of the message.
+    Each line has a topic. Lines from your own code have the topic that your code gives them. Lines from raftkit
+    have the following topics. VOTE means RequestVote, and SNAP means a snapshot. LOG1 means AppendEntries with
+    entries, and BEAT means AppendEntries without entries (a heartbeat). RPCS means any other RPC. LEAD means a new
+    leader, and TERM means any other change of role or term. CLNT means a command from a client, and CMIT means an
+    applied command. PERS means a save, ERRO means an exception, and TEST means a step or a fault. A lost message
+    has two topics: DROP, and the usual topic of the message.
     """
     from raftkit.past_runs.log_session import LogsOptions, show_logs
     from raftkit.report.log_view import LogFilter

@@ -11,7 +11,7 @@ import typer
 def new(
     folder: Annotated[Path, typer.Argument(metavar="DIR", help="The new folder.")],
     go: Annotated[
-        bool, typer.Option("--go", help="Make a Go module with the lab's packages instead of a Python file.")
+        bool, typer.Option("--go", help="Instead of a Python file, make a Go module with the lab's packages.")
     ] = False,
 ) -> None:
     """Make a folder with an unfinished Raft, for you to complete."""

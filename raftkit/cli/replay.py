@@ -43,7 +43,8 @@ def replay(
         bool,
         typer.Option(
             "--no-isolate",
-            help="Do not isolate the code, even if it was isolated before. Only for code that you trust.",
+            help="Do not isolate the code, even if it was isolated before. Use this option only for code "
+            "that you trust.",
         ),
     ] = False,
     break_at: Annotated[
@@ -75,8 +76,8 @@ def replay(
         bool,
         typer.Option(
             "--when-decided",
-            help="Also find the moment after which chance could no longer prevent the failure. This runs the test "
-            "about 150 times. Only for Python.",
+            help="Also find the moment at which the failure became almost certain. For this search, "
+            "raftkit runs the test about 150 times. The option works only for Python.",
         ),
     ] = False,
     jobs: Annotated[
@@ -85,7 +86,8 @@ def replay(
             "--jobs",
             "-j",
             metavar="N",
-            help="With --when-decided: how many runs at the same time. Default: one for each core, at most 4.",
+            help="With --when-decided: how many tests to run at the same time. Default: one for each "
+            "core, but at most 4.",
         ),
     ] = "",
 ) -> int:

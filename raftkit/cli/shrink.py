@@ -26,16 +26,17 @@ def shrink(
         str,
         typer.Option(
             metavar="NAME",
-            help="Shrink this test, such as TestFigure82C or my.yaml::TestMine, instead of a saved failure. "
-            "Needs --seed.",
+            help="Shrink this test instead of a saved failure. Examples are TestFigure82C and "
+            "my.yaml::TestMine. You must also give --seed.",
         ),
     ] = "",
     impl: Annotated[
         str | None,
         typer.Option(
             metavar="SPEC",
-            help="Test another implementation. Default: the implementation that failed. With --test: the Raft in the "
-            "current folder, or raftkit's reference if there is none.",
+            help="Test another implementation. Default: the implementation that failed. With --test, the "
+            "default is the Raft in the current folder. If that folder has no Raft, raftkit tests "
+            "its reference.",
         ),
     ] = None,
     seed: Annotated[
@@ -66,8 +67,9 @@ def shrink(
 ) -> int:
     """Make a smaller test that fails in the same way, and save it as a suite.
 
-    The smaller test has fewer faults, steps and servers, and shorter times. If raftkit's reference passes the original
-    test, it also passes the smaller one. After Ctrl-C, or when the time is over, the smallest test so far is saved.
+    The smaller test has fewer faults, steps and servers, and shorter times. If raftkit's reference passes the
+    original test, the reference also passes the smaller test. After Ctrl-C, or when the time is over, raftkit saves
+    the smallest test that it has found.
     """
     from raftkit.shrink.session import ShrinkOptions, run_shrink
 

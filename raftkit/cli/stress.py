@@ -47,8 +47,8 @@ def stress(
         typer.Argument(
             metavar="NAMES",
             autocompletion=complete_tests,
-            help="Parts (2A), tests (TestFigure82C) or files (my.yaml). Default: 2A to 2D. With --resume: "
-            "the run to continue.",
+            help="Parts (2A), tests (TestFigure82C) or files (my.yaml). Default: 2A to 2D. With "
+            "--resume, give the run that you want to continue.",
         ),
     ] = None,
     impl: ImplOption = None,
@@ -74,7 +74,8 @@ def stress(
     resume: Annotated[
         bool,
         typer.Option(
-            "--resume", help="Continue the last run, or the run whose id or folder you give as NAMES."
+            "--resume",
+            help="Continue the last run. To continue another run, give its id or its folder as NAMES.",
         ),
     ] = False,
     output: OutputOption = None,
@@ -95,8 +96,8 @@ def stress(
 ) -> int:
     """Run tests with many seeds on all cores, and show how often each test fails.
 
-    Failures with the same cause are shown as one group, with a command that repeats one of them. After Ctrl-C or a
-    crash, continue with raftkit stress --resume.
+    Failures with the same cause are shown as one group. Each group has a command that repeats one of its failures.
+    After Ctrl-C or a crash, continue with raftkit stress --resume.
     """
     from raftkit.stress.session import StressOptions, run_stress
 

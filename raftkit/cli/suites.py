@@ -25,7 +25,7 @@ def suites(context: typer.Context) -> None:
 
 @app.command("list", short_help="List all suites and their tests.")
 def list_suites() -> None:
-    """List all suites, and the name, number of servers and title of each test."""
+    """List all suites. For each test, show its name, its number of servers and its title."""
     from raftkit.suite import load_suite, suites_dir
     from raftkit.text import pluralize
 
@@ -38,7 +38,10 @@ def list_suites() -> None:
 
 @app.command()
 def check(
-    files: Annotated[list[Path], typer.Argument(metavar="FILE", help="Suites to check, as YAML files.")],
+    files: Annotated[
+        list[Path],
+        typer.Argument(metavar="FILE", help="The YAML files of the suites that you want to check."),
+    ],
 ) -> int:
     """Check suites for mistakes, without running them."""
     from raftkit.errors import SuiteError

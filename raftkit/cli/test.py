@@ -35,8 +35,8 @@ def run_tests(
         typer.Argument(
             metavar="NAMES",
             autocompletion=complete_tests,
-            help="Parts (2A), tests (TestFigure82C) or files (my.yaml, my.yaml::TestX). Default: 2A to 2D, "
-            "then storm, which has many faults.",
+            help="Parts (2A), tests (TestFigure82C) or files (my.yaml, my.yaml::TestX). Default: 2A to "
+            "2D, and then the storm tests, which have many faults.",
         ),
     ] = None,
     impl: ImplOption = None,
@@ -78,8 +78,9 @@ def run_tests(
         Profile,
         typer.Option(
             metavar="WHICH",
-            help="Which tests to run: lab (all) or library (all, except tests that limit the number of messages "
-            "or the time to repair a log).",
+            help="Which tests to run: lab or library. With lab, all tests run. With library, raftkit "
+            "leaves out the tests that limit the number of messages, and the tests that limit the "
+            "time for repairing a log.",
         ),
     ] = Profile.LAB,
     fail_fast: Annotated[bool, typer.Option("--fail-fast", "-x", help="Stop at the first failure.")] = False,
@@ -87,7 +88,7 @@ def run_tests(
         bool,
         typer.Option(
             "--no-storm",
-            help="Do not run the storm tests. By default, they run after 2A to 2D if you give no NAMES.",
+            help="Do not run the storm tests. If you give no NAMES, they normally run after 2A to 2D.",
         ),
     ] = False,
     isolate: Annotated[
@@ -123,7 +124,7 @@ def run_tests(
     """Run tests on an implementation of Raft.
 
     Time is virtual, so the lab's tests take seconds instead of six minutes. The same seed repeats a run exactly.
-    Failures are saved in .raftkit/runs/last, each with the command that repeats it.
+    Each failure is saved in .raftkit/runs/last, with a command that repeats the failure.
     """
     from raftkit.pytest_plugin.session import Options, run_session
 

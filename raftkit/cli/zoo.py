@@ -41,8 +41,8 @@ def zoo(
         Path | None,
         typer.Option(
             metavar="FILE",
-            help="Put the results into FILE, which an earlier run wrote with --json. FILE keeps its other results, "
-            "except those of mutants whose code has changed.",
+            help="Put the results into FILE, which an earlier run wrote with --json. The other results "
+            "in FILE stay. But if the code of a mutant has changed, its old results are removed.",
         ),
     ] = None,
     headers: Annotated[
@@ -61,8 +61,8 @@ def zoo(
 ) -> int:
     """Run the suites on mutants, and show which suites find the bugs.
 
-    A mutant is a Raft with one bug. Each mutant runs with one seed after the other until a test fails. After Ctrl-C or
-    a crash, continue with raftkit zoo --resume.
+    A mutant is a Raft with one bug. For each mutant, raftkit tries the seeds one by one, until a test fails. After
+    Ctrl-C or a crash, continue with raftkit zoo --resume.
     """
     from raftkit.zoo.session import ZooOptions, run_zoo
 

@@ -84,24 +84,28 @@ def _test() -> Schema:
             ),
             "network": _described(
                 {"enum": list(get_args(NetworkKind))},
-                "The network at the beginning: reliable or unreliable, as in the step `network`, or steady "
-                "(reliable, and each message takes 275 µs). Default: reliable.",
+                "The network at the beginning: reliable, unreliable or steady. The step `network` "
+                "explains the first two. A steady network is reliable, and each message takes 275 "
+                "µs. Default: reliable.",
             ),
             "service": _described(
                 {"enum": list(get_args(ServiceKind))},
-                "What the service does: plain (takes no snapshots), snapshotting (takes a snapshot every ten "
-                "entries), staggered (the same, but at different indexes on each server) or slow (like staggered, "
-                "but one server at a time has a slow service, which waits 250 ms after some entries). Default: plain.",
+                "What the service does. With `plain`, it takes no snapshots. With `snapshotting`, "
+                "it takes a snapshot every ten entries. With `staggered`, it also takes a snapshot "
+                "every ten entries, but at different indexes on each server. `slow` is like "
+                "`staggered`, but the service of one server waits 250 ms after some entries. The "
+                "slow server changes during the test. Default: plain.",
             ),
             "cost": _described(
                 cost,
-                "How much processor time the test needs: 2 means twice as much as an ordinary test. If several "
-                "tests run at the same time, those with a high cost start first. Default: 1.",
+                "How much processor time the test needs: 2 means twice as much as an ordinary test. "
+                "If several tests run at the same time, the tests with a high cost start first. "
+                "Default: 1.",
             ),
             "deviations": _described(
                 {"type": "integer", "minimum": 0},
-                "How many times the seed decides which thread runs next. After that, threads run in the "
-                "order in which they become ready. Default: no limit.",
+                "How many times the seed decides which thread runs next. After these decisions, "
+                "threads run in the order in which they become ready. Default: no limit.",
             ),
             "timeouts": _described(
                 _object(
@@ -128,14 +132,15 @@ def _test() -> Schema:
                     },
                     required=["order", "for"],
                 ),
-                "The order in which servers time out, such as {order: [2, 0, 1], for: 3s}. To get this "
-                "order, the first server always gets the lowest random numbers, and the last server the "
-                "highest. Default: random.",
+                "The order in which servers time out, such as {order: [2, 0, 1], for: 3s}. To get "
+                "this order, raftkit always gives the lowest random numbers to the first server in "
+                "the list. The last server gets the highest numbers. Default: random.",
             ),
             "schedule": _described(
                 {"type": "integer", "minimum": 1, "maximum": SCHEDULE},
-                "The version of the rules for making a run from a seed. 1: code takes no time. 2: threads "
-                "are sometimes late. Default: the --schedule of the run, or 1 if the test has the field `deviations`.",
+                "The version of the rules that turn a seed into a run. In version 1, code takes no "
+                "time. In version 2, threads are sometimes late. Default: the value of the option "
+                "--schedule. If the test has the field `deviations`, the default is 1.",
             ),
             "background": _described(
                 {"type": "array", "minItems": 1, "items": {"$ref": "#/$defs/fault"}},
@@ -144,12 +149,13 @@ def _test() -> Schema:
             ),
             "must_bite": _described(
                 {"enum": list(get_args(Share))},
-                "Which faults must have an effect: each (all of them) or any (at least one). Otherwise the test "
-                "proves nothing: it is vacuous. Default: each.",
+                "With `each`, every fault must have an effect. With `any`, at least one fault must "
+                "have an effect. Otherwise the test proves nothing: it is vacuous. Default: `each`.",
             ),
             "must_happen": _described(
                 {"type": "array", "minItems": 1, "items": _facts()},
-                "Facts that must happen during the test. Otherwise the test proves nothing: it is vacuous.",
+                "Facts that must happen during the test. If one of them does not happen, the test "
+                "proves nothing: it is vacuous.",
             ),
             "ruled_out_by": _described(
                 {"type": "array", "minItems": 1, "items": _facts()},
@@ -159,13 +165,15 @@ def _test() -> Schema:
             ),
             "not_judged_by": _described(
                 {"type": "array", "minItems": 1, "items": _oracles()},
-                "Oracles that do not check this test, because even a correct implementation breaks their rules here.",
+                "Oracles that do not check this test, because even a correct implementation breaks "
+                "their rules in this test.",
             ),
             "judged_by": _described(
                 {"enum": list(get_args(Judgement))},
-                "What can make the test fail: all (every check) or safety (only Raft's safety rules, and errors in the "
-                "code itself, such as exceptions and deadlocks). With `judged_by: safety`, a test that fails for "
-                "another reason is *vacuous* instead of *failed*. Default: all.",
+                "What can make the test fail. With `all`, every check can make it fail. With "
+                "`safety`, it fails only if a safety rule of Raft is broken, or if the code itself "
+                "has an error, such as an exception or a deadlock. If any other check fails, the "
+                "result is then *vacuous* instead of *failed*. Default: `all`.",
             ),
             "steps": _described(_STEPS, "The steps of the test, in order."),
         },

@@ -15,9 +15,9 @@ class Event(msgspec.Struct, frozen=True, tag_field="event", gc=False):
 
 
 class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
-    """The first event, with the settings of the run. If ``deviations`` is missing, the seed makes all choices of
-    the scheduler. ``schedule`` is the version of the rules for making a run from a seed. If it is missing, the run
-    used version 1: code takes no time."""
+    """The first event, with the settings of the run. If there is no field ``deviations``, the seed always decides
+    which thread runs next. ``schedule`` is the version of the rules that turn a seed into a run. If there is no
+    field ``schedule``, the run used version 1, in which code takes no time."""
 
     __test__ = False
     schema_version: int
@@ -46,9 +46,9 @@ class Warned(Event, frozen=True, tag="warned"):
 
 
 class ServerCreated(Event, frozen=True, tag="server_created", omit_defaults=True):
-    """A server has started: its constructor has returned. ``state_bytes`` and ``snapshot_bytes`` are the sizes
-    of the data that the server had saved before. ``first_index`` is there only if the implementation declares
-    where its log begins."""
+    """A server has started: its constructor has returned. ``state_bytes`` and ``snapshot_bytes`` are the sizes of
+    the data that the server had saved before. The event has the field ``first_index`` only if the implementation
+    declares where its log begins."""
 
     server: int
     incarnation: int
@@ -84,8 +84,8 @@ class NetworkChanged(Event, frozen=True, tag="network_changed"):
 
 
 class FaultBegan(Event, frozen=True, tag="fault_began", omit_defaults=True):
-    """A fault begins. ``fault`` is its number, and ``line`` is its line in the suite. It affects these
-    ``servers`` and cuts these ``links``, each from one server to another."""
+    """A fault begins. ``fault`` is its number, and ``line`` is its line in the suite. ``servers`` lists the servers
+    that the fault affects. ``links`` lists the links that it cuts. Each link goes from one server to another."""
 
     fault: int
     kind: str
@@ -110,7 +110,7 @@ class FaultEnded(Event, frozen=True, tag="fault_ended"):
 
 
 class RpcSent(Event, frozen=True, tag="rpc_sent"):
-    """A server sends a request, which calls the handler ``method`` of another server."""
+    """A server sends a request to another server. ``method`` is the name of the handler that the request calls."""
 
     call: int
     source: int
@@ -121,7 +121,8 @@ class RpcSent(Event, frozen=True, tag="rpc_sent"):
 
 
 class RpcDelivered(Event, frozen=True, tag="rpc_delivered", omit_defaults=True):
-    """The request has arrived, and the handler starts. ``copy`` is true for a repeated request."""
+    """The request has arrived, and the handler starts. ``copy`` is true if the network has duplicated a request and
+    this is the copy."""
 
     call: int
     source: int
@@ -131,7 +132,7 @@ class RpcDelivered(Event, frozen=True, tag="rpc_delivered", omit_defaults=True):
 
 
 class RpcReplied(Event, frozen=True, tag="rpc_replied", omit_defaults=True):
-    """The handler has returned. Its reply is sent, unless the request was a ``copy``."""
+    """The handler has returned. Its reply is sent, unless ``copy`` is true."""
 
     call: int
     source: int
@@ -143,8 +144,8 @@ class RpcReplied(Event, frozen=True, tag="rpc_replied", omit_defaults=True):
 
 
 class RpcDelayed(Event, frozen=True, tag="rpc_delayed", omit_defaults=True):
-    """A message is late, and arrives at ``until_ns``. Later messages can arrive first. ``held`` is ``request``
-    if a request is late, and missing if a reply is late. ``why`` is the reason."""
+    """A message is late, and arrives at ``until_ns``. Later messages can arrive first. If a request is late,
+    ``held`` is ``request``. If a reply is late, there is no field ``held``. ``why`` is the reason for the delay."""
 
     call: int
     until_ns: int
@@ -163,7 +164,8 @@ class RpcDuplicated(Event, frozen=True, tag="rpc_duplicated"):
 
 
 class RpcDropped(Event, frozen=True, tag="rpc_dropped"):
-    """The network lost a message. ``lost`` is ``request`` or ``reply``, and ``why`` is the reason."""
+    """The network lost a message. The field ``lost`` says which message: ``request`` or ``reply``. The field
+    ``why`` gives the reason."""
 
     call: int
     source: int
@@ -183,7 +185,7 @@ class RpcAnswered(Event, frozen=True, tag="rpc_answered"):
 
 
 class RpcFailed(Event, frozen=True, tag="rpc_failed"):
-    """The caller learned that the call failed. ``why`` is the reason."""
+    """The caller learned that the call failed. The field ``why`` gives the reason."""
 
     call: int
     source: int
@@ -207,8 +209,8 @@ class SaveFailed(Event, frozen=True, tag="save_failed"):
 
 
 class Started(Event, frozen=True, tag="started"):
-    """The test or a client gave a command to a server. ``accepted`` is true if the server leads and took the
-    command."""
+    """The test or a client gave a command to a server. ``accepted`` is true if the server is the leader and
+    accepted the command."""
 
     server: int
     command: Any
@@ -218,7 +220,8 @@ class Started(Event, frozen=True, tag="started"):
 
 
 class StateRead(Event, frozen=True, tag="state_read"):
-    """The test asked a server for its ``term``, and whether it is the ``leader``."""
+    """The test asked a server for its state. ``term`` is the server's term. ``leader`` is true if the server said
+    that it leads."""
 
     server: int
     term: int
@@ -261,8 +264,8 @@ class Restored(Event, frozen=True, tag="restored"):
 
 
 class OperationCalled(Event, frozen=True, tag="operation_called"):
-    """A client of ``start_workload`` sends a request. ``kind`` is the operation, such as ``get``. ``expected``
-    is the value that ``compare_and_set`` needs to find."""
+    """A client of ``start_workload`` sends a request. ``kind`` is the operation, such as ``get``. For
+    ``compare_and_set``, the field ``expected`` is the value that the key must have before the operation."""
 
     client: int
     operation: int
@@ -273,8 +276,8 @@ class OperationCalled(Event, frozen=True, tag="operation_called"):
 
 
 class OperationReturned(Event, frozen=True, tag="operation_returned"):
-    """A request has ended. ``outcome`` is ``ok`` if the client got an answer, ``fail`` if no server accepted the
-    request, and ``info`` if the client does not know what happened."""
+    """A request has ended. If the client got an answer, ``outcome`` is ``ok``. If no server accepted the request,
+    ``outcome`` is ``fail``. If the client does not know what happened, ``outcome`` is ``info``."""
 
     client: int
     operation: int
@@ -292,8 +295,9 @@ class Logged(Event, frozen=True, tag="logged"):
 
 
 class LockOverCall(Event, frozen=True, tag="lock_over_call"):
-    """The thread ``holder`` held a ``lock`` while it waited. ``over`` is what it waited for, such as a
-    reply. Meanwhile, the thread ``waiter`` waited ``waited_ns`` nanoseconds for the lock."""
+    """A thread held a lock while it waited for something, such as a reply. ``holder`` names this thread, and the
+    field ``over`` says what it waited for. Meanwhile, a second thread waited for the lock. ``waiter`` names the
+    second thread, and ``waited_ns`` says how many nanoseconds it waited."""
 
     server: int
     lock: str
@@ -306,7 +310,7 @@ class LockOverCall(Event, frozen=True, tag="lock_over_call"):
 
 
 class Raised(Event, frozen=True, tag="raised"):
-    """The code of a server raised an exception of the type ``kind``."""
+    """The code of a server raised an exception. ``kind`` is the type of the exception."""
 
     server: int
     kind: str
@@ -314,8 +318,8 @@ class Raised(Event, frozen=True, tag="raised"):
 
 
 class RanOn(Event, frozen=True, tag="ran_on"):
-    """A thread still runs, although ``kill()`` was called on its server. This is checked only after a test has
-    passed."""
+    """A thread still runs, although ``kill()`` was called on its server. raftkit looks for such threads only after
+    a test has passed."""
 
     server: int
     thread: str

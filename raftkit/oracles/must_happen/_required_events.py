@@ -123,26 +123,33 @@ def caught_up(event: Event, history: RunState) -> bool:
 def term_opened(event: Event, history: RunState) -> bool:
     """a leader began its term with an entry of its own, not of a client
 
-    a new leader first added its own entry to the log, not a client's command
+    the first entry that a new leader added to its log was its own entry, not a client's command
     """
     return type(event) is RpcSent and history.openings.shows(event, history.accepted, history.accepted_in)
 
 
 def vote_refused_beforehand(event: Event, history: RunState) -> bool:
-    """a server asked for votes before it became a candidate (PreVote), and did not get enough"""
+    """a server asked for votes before it became a candidate (PreVote), and did not get enough
+
+    a server asked for votes before it became a candidate (PreVote), and did not get enough votes
+    """
     return history.pre_votes.shows(event)
 
 
 def leadership_transferred(event: Event, history: RunState) -> bool:
     """a server became a candidate at once, because its leader told it to (leadership transfer)
 
-    a leader told another server to become a candidate without delay (leadership transfer)
+    a leader told another server to become a candidate, and that server did so immediately (leadership transfer)
     """
     return history.transfers.shows(event, history.leader)
 
 
 def election_had_reason(event: Event, history: RunState) -> bool:
-    """after a restart, a server got no messages and became a candidate; or a leader transferred its leadership"""
+    """after a restart, a server got no messages and became a candidate; or a leader transferred its leadership
+
+    a server became a candidate for one of two reasons: it got no messages after a restart, or a leader transferred
+    its leadership to this server
+    """
     return history.elections.shows(event, history.leader)
 
 
@@ -177,7 +184,7 @@ def messages_lost(event: Event, history: RunState) -> bool:
 def replies_reordered(event: Event, history: RunState) -> bool:
     """a reply was held back long enough to be overtaken
 
-    a reply came so late that replies to later requests could arrive before it
+    because of `long_reordering`, a reply came so late that replies to later requests could arrive before it
     """
     return type(event) is RpcDelayed and not event.why
 
@@ -203,7 +210,7 @@ def snapshot_taken(event: Event, history: RunState) -> bool:
 def snapshot_installed(event: Event, history: RunState) -> bool:
     """a service got a snapshot from its Raft instead of entries
 
-    a service got a snapshot in place of the entries
+    a service got a snapshot from its Raft, instead of the entries that the snapshot covers
     """
     return type(event) is SnapshotApplied and event.index > 0
 

@@ -103,7 +103,8 @@ NAMES: dict[str, KnownName] = {
     ),
     "rpcs": KnownName(
         ValueKind.NUMBER,
-        "how many RPCs have reached servers so far; when a server restarts, its count starts again at 0",
+        "how many RPCs have reached servers so far; when a server restarts, the count for that "
+        "server starts again at 0",
         lambda c: c.rpcs_received(),
     ),
     "bytes_sent": KnownName(
@@ -111,7 +112,8 @@ NAMES: dict[str, KnownName] = {
     ),
     "current_leader": KnownName(
         ValueKind.SERVER,
-        "the running server that says that it leads, or `none`; if several say so, the one with the highest term",
+        "the running server that says that it leads. If several servers say so, it is the server "
+        "with the highest term. If no server says so, it is `none`",
         _current_leader,
     ),
     "terms": KnownName(ValueKind.LIST, "the terms of the running servers; each term is listed once", _terms),

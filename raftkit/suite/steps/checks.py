@@ -134,15 +134,15 @@ class CheckCommitted(Step):
 @step("check_liveness", main="within")
 @dataclass(frozen=True, kw_only=True)
 class CheckLiveness(Step):
-    """Check that the cluster works after all faults: it elects a leader and commits a command, and all servers
-    catch up."""
+    """Check that the cluster works after all faults have ended. It must elect a leader and commit a command, and
+    all servers must catch up."""
 
     within: Expression = value(
         DURATION,
-        "How long the cluster may take to elect a leader and commit the command. If there are still elections at "
-        "the end of this time, the limit is twice as long. After that, the other "
-        "servers have 7 s more to catch up, because an RPC to a server that was cut off may need so long to "
-        "fail.",
+        "How long the cluster may take to elect a leader and commit the command. If there are still "
+        "elections at the end of this time, the limit is doubled. After the limit, the other "
+        "servers have 7 more seconds to catch up. They need this time because an RPC to a "
+        "disconnected server can take 7 s to fail.",
         default="5s",
     )
     command: Expression = value(COMMAND, "The command to commit.", default="random")
@@ -166,15 +166,16 @@ class CheckLiveness(Step):
 @step("check_majority", main="servers")
 @dataclass(frozen=True, kw_only=True)
 class CheckMajority(Step):
-    """Check that a majority of the servers works, even if its links to the other servers are cut: it has a leader,
-    and it commits a command."""
+    """Check that a majority of the servers has a leader and commits a command. The majority must do so even if its
+    links to the other servers are cut."""
 
     servers: Expression = value(
         SERVERS, "The servers of the majority. The links between these servers must not be cut."
     )
     within: Expression = value(
         DURATION,
-        "How long this may take. If there are still elections at the end of this time, the limit is six times as long.",
+        "How long the majority may take to elect a leader and commit the command. If there are "
+        "still elections at the end of this time, the limit is multiplied by six.",
         default="10s",
     )
     command: Expression = value(COMMAND, "The command to commit.", default="random")
@@ -216,12 +217,13 @@ def _hears(context: Context) -> dict[int, list[int]]:
 class CheckStep(Step):
     """Check that a condition holds."""
 
-    that: Expression = value(TRUTH, "What must hold.")
-    text: str | None = declared(TextSpec(doc="The message if the check fails."), optional=True)
+    that: Expression = value(TRUTH, "The condition that must hold.")
+    text: str | None = declared(TextSpec(doc="The message that is shown if the check fails."), optional=True)
     unless: str | None = declared(
         WordSpec(
-            doc="A fact. If the check fails after this fact has happened, the result is *not applicable* instead of "
-            "*failed*: even a correct implementation can then fail this check.",
+            doc="A fact. If the check fails after this fact has happened, the result is *not "
+            "applicable* instead of *failed*. Name a fact after which even a correct implementation "
+            "can fail this check.",
             words=tuple(FACTS),
         ),
         optional=True,

@@ -73,8 +73,8 @@ class _Answer:
 @step("agree")
 @dataclass(frozen=True, kw_only=True)
 class Agree(Step):
-    """Send a command to one connected server after the other, until one accepts it. Then wait until enough
-    servers have applied it."""
+    """Send a command to the connected servers, one by one, until a server accepts it. Then wait until enough
+    servers have applied the command."""
 
     command: Expression = value(COMMAND, "The command.")
     servers: Expression = value(
@@ -118,16 +118,18 @@ class Agree(Step):
 @step("start")
 @dataclass(frozen=True, kw_only=True)
 class StartStep(Step):
-    """Call `start()` on servers with a command, without waiting until it is committed. Only a leader accepts the
-    command."""
+    """Give a command to servers by calling `start()`. Do not wait until the command is committed. Only a leader
+    accepts the command."""
 
     server: Expression = value(SERVERS, "One server, or several, such as `each_alive`.")
-    command: Expression = value(COMMAND, "The command. `random` and ranges give a new command for each call.")
+    command: Expression = value(
+        COMMAND, "The command. With `random` or with a range, each call gets a new command."
+    )
     times: Expression = value(NUMBER, "How many commands each server gets.", default="1")
     expect: Expected | None = declared(
         GroupSpec(
-            doc="What each answer must say: whether the command is accepted (`accepted: true`), and its log "
-            "index (`index: 4`).",
+            doc="What each call of `start()` must return. `accepted: true` means that the server must "
+            "accept the command. `index: 4` means that the command must get the log index 4.",
             of=Expected,
         ),
         optional=True,
@@ -137,20 +139,23 @@ class StartStep(Step):
     )
     save_index: Saved | None = saves(
         ValueKind.NUMBER,
-        "Variable for the log index that `start()` returned. With several servers, this is the index from "
-        "the last server that accepted the command. If none accepted the command, it is the index from the last "
-        "server.",
+        "Variable for the log index that `start()` returned. With several servers, this is the "
+        "index from the last server that accepted the command. If no server accepted the command, "
+        "the variable gets the index from the last server that was called.",
     )
     save_term: Saved | None = saves(
         ValueKind.NUMBER,
-        "Variable for the term that `start()` returned, together with the index in `save_index`.",
+        "Variable for the term that `start()` returned. The term comes from the same call as the "
+        "index in `save_index`.",
     )
     save_accepted: Saved | None = saves(
         ValueKind.TRUTH,
         "Variable for the result: `true` if a server accepted the command, otherwise `false`.",
     )
     save_accepted_by: Saved | None = saves(
-        ValueKind.SERVER, "Variable for the last server that accepted the command, or `none`."
+        ValueKind.SERVER,
+        "Variable for the last server that accepted the command. If no server accepted it, the "
+        "variable gets `none`.",
     )
 
     def check(self, scope: Scope) -> None:
@@ -232,7 +237,9 @@ class WaitCommitted(Step):
     index: Expression = value(NUMBER, "The log index.")
     servers: Expression = value(NUMBER, "How many servers must have applied the entry.")
     start_term: Expression | None = value(
-        NUMBER, "A term. If any server is in a later term, stop waiting and save `none`.", optional=True
+        NUMBER,
+        "If any server is in a later term than this one, the step stops waiting and saves `none`.",
+        optional=True,
     )
     command: Expression | None = value(COMMAND, "The command that must be at this index.", optional=True)
     save: Saved | None = saves(

@@ -17,7 +17,7 @@ from raftkit.suite.steps._counts import share_of, steps_field
 @step("if", main="condition", beside=True)
 @dataclass(frozen=True, kw_only=True)
 class If(Step):
-    """Run steps if a condition holds, and other steps if not."""
+    """Run steps if a condition holds. Otherwise, run other steps."""
 
     condition: Expression = value(TRUTH, "The condition.")
     steps: tuple[Step, ...] = steps_field("The steps to run if the condition holds.")
@@ -46,7 +46,7 @@ class If(Step):
 @step("chance", main="chance", beside=True)
 @dataclass(frozen=True, kw_only=True)
 class Chance(Step):
-    """Run steps with a certain probability, and other steps otherwise."""
+    """Run steps with a given probability. Otherwise, run other steps."""
 
     chance: Expression = value(CHANCE, "The probability. The seed decides which steps run.")
     steps: tuple[Step, ...] = steps_field("The steps to run with this probability.")
@@ -111,7 +111,11 @@ class Choose(Step):
     """Run one of several lists of steps, chosen at random. The probabilities add up to 100%."""
 
     options: tuple[Option, ...] = declared(
-        GroupSpec(doc="The lists of `steps`, each with its probability as `chance`.", of=Option, many=True)
+        GroupSpec(
+            doc="The options. Each option has a list of `steps`, and its probability in the field `chance`.",
+            of=Option,
+            many=True,
+        )
     )
 
     def check(self, scope: Scope) -> None:
@@ -159,7 +163,8 @@ class Use(Step):
     shared: Shared = declared(SharedSpec(doc="The name of the shared steps."))
     with_: tuple[tuple[Saved, Expression], ...] | None = declared(
         AssignmentsSpec(
-            doc="A value for each parameter. For a range, the parameter gets one random value from it.",
+            doc="A value for each parameter. If a value is a range, the parameter gets one random value "
+            "from that range.",
             want=VALUE,
         ),
         optional=True,

@@ -33,29 +33,31 @@ _LOST = {
 @step("partition", main="shape")
 @dataclass(frozen=True, kw_only=True)
 class Partition(FaultStep):
-    """Split the network into parts. Messages between the parts are lost, even those that were sent before
-    the split. The caller learns of the loss within 7 s."""
+    """Split the network into parts. Messages between the parts are lost, even if they were sent before the split.
+    Within 7 s, the caller learns that its RPC has failed."""
 
     shape: str = declared(
         WordSpec(
-            doc="How to split the network. `isolate`: one server is alone. `minority` and `majority`: a "
-            "group of this size is cut off from the others. `halves`: there are two halves. `bridge`: "
-            "there are two halves, but one server reaches both. `ring`: each server reaches a different "
-            "majority.",
+            doc="How to split the network. With `isolate`, one server is alone. With `minority` or "
+            "`majority`, a minority or a majority of the servers is cut off from the other servers. "
+            "With `halves`, there are two halves. With `bridge`, there are two halves, but one "
+            "server reaches both halves. With `ring`, each server reaches a different majority.",
             words=tuple(SHAPES),
             for_lists="to name the servers, write cut: {from: [0, 1], to: [2, 3, 4]}",
         )
     )
     around: Expression | None = value(
         MAYBE_SERVER,
-        "The server that is alone (`isolate`), that is in the group (`minority` and `majority`), or that reaches "
-        "both halves (`bridge`). Default: a random server. With `none`, nothing happens.",
+        "A server with a special place in the shape. With `isolate`, this server is alone. With "
+        "`minority` or `majority`, it is in the group that is cut off. With `bridge`, it reaches "
+        "both halves. Default: a random server. With `none`, nothing happens.",
         optional=True,
     )
     lost: str = declared(
         WordSpec(
-            doc="Which messages are lost. `both`: all messages between the two sides. `sent`: only messages "
-            "from the side of the `around` server. `received`: only messages to that side.",
+            doc="Which messages are lost. With `both`, all messages between the two sides are lost. The "
+            "server in `around` is on one of the sides. With `sent`, only messages from its side "
+            "are lost. With `received`, only messages to its side are lost.",
             words=tuple(_LOST),
             default="both",
         )
@@ -103,8 +105,8 @@ class Cut(FaultStep):
     to: Expression = value(MAYBE_SERVERS, "The second group.")
     one_way: Expression = value(
         TRUTH,
-        "With `true`, only messages from the first group to the second are lost, both requests and replies. "
-        "With `false`, messages in both directions are lost.",
+        "With `true`, only requests and replies that go from the first group to the second group "
+        "are lost. With `false`, messages in both directions are lost.",
         default="false",
     )
 
@@ -140,14 +142,15 @@ class Cut(FaultStep):
 @step("heal", main="faults")
 @dataclass(frozen=True, kw_only=True)
 class Heal(Step):
-    """End all faults, or all faults of one kind. Without a kind, this step also stops the faults under
-    `background:` for the rest of the test. With a kind, they can happen again."""
+    """End all faults, or all faults of one kind. If you name no kind, this step also stops the faults under
+    `background:` for the rest of the test. If you name a kind, the faults under `background:` can happen again."""
 
     faults: str | None = declared(
         WordSpec(
-            doc="The kind of fault to end. `partition` also ends `cut`. `crash` ends the earlier `crash` "
-            "steps that have `when`: they crash no more servers. If such a step also has `for`, the server that it "
-            "has crashed restarts now. Default: all kinds.",
+            doc="The kind of fault to end. The kind `partition` also ends the faults of the step `cut`. "
+            "The kind `crash` ends the earlier `crash` steps that have `when`, so these steps crash "
+            "no more servers. If such a step has `for` and has already crashed a server, that "
+            "server restarts now. Default: all kinds.",
             words=(
                 "partition",
                 "drop",

@@ -31,30 +31,44 @@ class AimedStep(FaultStep):
 
     rpc: str | None = declared(
         WordSpec(
-            doc="Only messages of this RPC, even if the implementation uses another name for it.",
+            doc="The fault affects only messages of this RPC, even if the implementation uses another "
+            "name for the RPC.",
             words=tuple(RPCS),
         ),
         optional=True,
     )
     reply: Expression | None = value(
-        TRUTH, "With `true`, only replies. With `false`, only requests. Default: both.", optional=True
+        TRUTH,
+        "With `true`, the fault affects only replies. With `false`, it affects only requests. "
+        "Default: requests and replies.",
+        optional=True,
     )
-    from_: Expression | None = value(MAYBE_SERVERS, "Only messages that these servers send.", optional=True)
-    to: Expression | None = value(MAYBE_SERVERS, "Only messages to these servers.", optional=True)
+    from_: Expression | None = value(
+        MAYBE_SERVERS, "The fault affects only messages that these servers send.", optional=True
+    )
+    to: Expression | None = value(
+        MAYBE_SERVERS, "The fault affects only messages to these servers.", optional=True
+    )
     around: Expression | None = value(
-        MAYBE_SERVERS, "Only messages that these servers send or receive.", optional=True
+        MAYBE_SERVERS, "The fault affects only messages that these servers send or receive.", optional=True
     )
     term: Expression | None = value(
-        NUMBER, "Only requests of this term, and the replies to them.", optional=True
+        NUMBER,
+        "The fault affects only requests of this term, and the replies to these requests.",
+        optional=True,
     )
     chance: Expression | None = value(
-        CHANCE, "Only this share of the messages, chosen at random.", optional=True
+        CHANCE,
+        "The fault affects only this percentage of the messages. They are chosen at random.",
+        optional=True,
     )
     count: Expression | None = value(
-        NUMBER, "Only the first messages: 3 means the first three.", optional=True
+        NUMBER, "The fault affects only the first messages: 3 means the first three.", optional=True
     )
     nth: Expression | None = value(
-        NUMBER, "Only one message: 3 means the third one after the fault has begun.", optional=True
+        NUMBER,
+        "The fault affects only one message: 3 means the third message after the fault has begun.",
+        optional=True,
     )
 
     def check(self, scope: Scope) -> None:
@@ -122,8 +136,8 @@ class AimedStep(FaultStep):
 @step("drop")
 @dataclass(frozen=True, kw_only=True)
 class DropMessages(AimedStep):
-    """Lose messages: all of them, or only those that the other fields describe. The caller learns of the loss
-    within 26 ms."""
+    """Make the network lose messages: all messages, or only the messages that the fields describe. Within 26 ms,
+    the caller learns that its RPC has failed."""
 
     def strike(self, context: Context, aim: MessageFilter) -> Fault:
         """Lose them."""
@@ -137,14 +151,14 @@ class DropMessages(AimedStep):
 @step("delay")
 @dataclass(frozen=True, kw_only=True)
 class DelayMessages(AimedStep):
-    """Delay messages: all of them, or only those that the other fields describe. Later messages can arrive first."""
+    """Delay all messages, or only the messages that the fields describe. Later messages can arrive first."""
 
     by: Expression = value(DURATIONS, "How much later each message arrives.")
     spread: str = declared(
         WordSpec(
             doc="How delays are chosen from a range. With `even`, all delays are equally likely. With "
-            "`long_tail`, most delays are short: half of them are in the lowest 6% of the range, and only one "
-            "in ten is in the highest 35%.",
+            "`long_tail`, most delays are short. For a range of 0 to 100 ms, half of the delays are "
+            "below 6 ms. Only one in ten is above 65 ms.",
             words=("even", "long_tail"),
             default="even",
         )

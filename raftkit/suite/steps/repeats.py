@@ -105,7 +105,9 @@ class Attempts(Step):
 
     times: Expression = value(NUMBER, "The largest number of attempts.")
     pause: Expression = value(DURATION, "How long to wait between two attempts.", default="3s")
-    or_fail: str = declared(TextSpec(doc="The message if no attempt reaches the end of its steps."))
+    or_fail: str = declared(
+        TextSpec(doc="The message that is shown if no attempt reaches the end of its steps.")
+    )
     steps: tuple[Step, ...] = steps_field("The steps of each attempt.")
 
     def check(self, scope: Scope) -> None:

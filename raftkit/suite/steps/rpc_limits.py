@@ -16,7 +16,7 @@ class _CheckTraffic(Step):
 
     since: Expression = value(
         NUMBER,
-        "The count that the earlier step saved. With `0`, the check covers the whole test.",
+        "The count that an earlier `let` step saved. With `0`, the check covers the whole test.",
         default="0",
     )
     at_least: Expression = value(NUMBER, "The smallest number that is allowed.", default="0")
@@ -93,8 +93,8 @@ class CheckBytes(_CheckTraffic):
 @step("check_saved_state")
 @dataclass(frozen=True, kw_only=True)
 class CheckSavedState(Step):
-    """Check that no server has a large saved Raft state. After a snapshot, a server must remove old entries from
-    its log."""
+    """Check that the saved Raft state of every server is small enough. After a snapshot, a server must remove old
+    entries from its log."""
 
     bytes_below: Expression = value(NUMBER, "The saved state must have fewer bytes than this.")
 

@@ -47,7 +47,8 @@ class DownStep(OutageStep):
 @step("freeze", main="servers")
 @dataclass(frozen=True, kw_only=True)
 class FreezeStep(OutageStep):
-    """Pause servers, as if their processes were stopped. Their clocks continue, and messages to them wait."""
+    """Pause servers, as if their processes were stopped. The clocks of these servers continue to run. Messages to
+    these servers wait until the pause ends."""
 
     def make(self, context: Context) -> Fault | None:
         """Name them."""
@@ -62,15 +63,20 @@ class FreezeStep(OutageStep):
 @step("disk_error")
 @dataclass(frozen=True, kw_only=True)
 class DiskErrorStep(OutageStep):
-    """Make saves fail: they raise OSError, and nothing is saved. If a server crashes because of this, it restarts
-    when the fault ends."""
+    """Make servers fail to save their state: each failed save raises OSError, and nothing is saved. If a server
+    crashes because of this error, it restarts when the fault ends."""
 
     nth: Expression | None = value(
         NUMBER,
-        "Only one save of each server fails: 3 means the third one after the fault has begun. Default: see `chance`.",
+        "Only one save of each server fails: 3 means the third save after the fault has begun. "
+        "Without this field, `chance` decides which saves fail.",
         optional=True,
     )
-    chance: Expression = value(CHANCE, "The share of saves that fail, if there is no `nth`.", default="100%")
+    chance: Expression = value(
+        CHANCE,
+        "The percentage of saves that fail. This field is used only if there is no `nth`.",
+        default="100%",
+    )
 
     def check(self, scope: Scope) -> None:
         """Refuse a chance that is none."""

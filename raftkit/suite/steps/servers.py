@@ -60,32 +60,36 @@ class Connect(Step):
 @step("crash", main="servers")
 @dataclass(frozen=True, kw_only=True)
 class Crash(FaultStep):
-    """Crash servers. They lose everything that they have not saved. With `when`, only one server crashes: the
-    first that reaches a certain point."""
+    """Crash servers. They lose everything that they have not saved. With `when`, only one server crashes: the first
+    server that reaches a certain point in its work."""
 
     servers: Expression = value(
         MAYBE_SERVERS,
-        "Which servers. With `when`, only one of them crashes: the first that reaches the point.",
+        "Which servers. With `when`, only one of them crashes: the first server that reaches the "
+        "point that `when` names.",
     )
     when: str | None = declared(
         WordSpec(
-            doc="The point at which a server crashes. `before_save`: when it begins to save, before "
-            "anything is saved. `after_save`: directly after a save. `before_reply`: in a handler, after a "
-            "save and before the reply. `during_apply`: when it applies an entry, before the service gets it.",
+            doc="The point at which a server crashes. With `before_save`, it crashes when it begins to "
+            "save, so nothing is saved. With `after_save`, it crashes directly after a save. With "
+            "`before_reply`, it crashes in a handler, after a save and before the reply. With "
+            "`during_apply`, it crashes while it applies an entry, before the service gets the "
+            "entry.",
             words=tuple(WHENS),
         ),
         optional=True,
     )
     nth: Expression | None = value(
         NUMBER,
-        "Only with `when`. With `nth: 3`, the crash comes when these servers reach the point for the third time "
-        "in total. Default: 1.",
+        "This field needs `when`. With `nth: 3`, the crash happens the third time that a server "
+        "reaches the point. There is one count for all `servers` together. Default: 1.",
         optional=True,
     )
     for_: Expression | None = value(
         DURATION,
-        "Only with `when`: how long the fault lasts. At its end, the crashed server restarts. If no server has "
-        "crashed by then, this step crashes none. Without `for`, the crashed server stays down.",
+        "How long the fault lasts. This field needs `when`. When the fault ends, the crashed server "
+        "restarts. If no server has crashed by then, this step does not crash any server. Without "
+        "`for`, the crashed server stays down.",
         optional=True,
     )
 
@@ -145,8 +149,8 @@ class Crash(FaultStep):
 @step("restart", main="servers")
 @dataclass(frozen=True, kw_only=True)
 class Restart(Step):
-    """Restart servers with the data that they have saved, and connect them. If a server still runs, it crashes
-    first."""
+    """Restart servers with the data that they have saved, and connect them. If a server is still running, the step
+    crashes it first."""
 
     servers: Expression = value(SERVERS, "Which servers.")
     connect: Expression = value(TRUTH, "Whether to connect the servers.", default="true")
@@ -174,14 +178,16 @@ class NetworkStep(Step):
 
     condition: str | None = declared(
         WordSpec(
-            doc="Whether messages get lost. `reliable`: no. `unreliable`: 10% of the requests and 10% of "
-            "the replies are lost, and requests are up to 26 ms late.",
+            doc="A `reliable` network loses no messages. An `unreliable` network loses 10% of the "
+            "requests and 10% of the replies. It also delays requests by up to 26 ms.",
             words=("reliable", "unreliable"),
         ),
         optional=True,
     )
     long_reordering: Expression | None = value(
-        TRUTH, "Whether two thirds of the replies are 200 to 2200 ms late.", optional=True
+        TRUTH,
+        "With `true`, two out of three replies are late. Their delay is between 200 and 2200 ms.",
+        optional=True,
     )
 
     def check(self, scope: Scope) -> None:

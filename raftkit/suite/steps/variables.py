@@ -17,8 +17,8 @@ MAX_LIST = 100_000
 @step("let", main="variables")
 @dataclass(frozen=True, kw_only=True)
 class Let(Step):
-    """Set variables, in the order in which they are written. For a range, the variable gets one random value
-    from it."""
+    """Set variables, in the order in which they are written. If a value is a range, the variable gets one random
+    value from that range."""
 
     variables: tuple[tuple[Saved, Expression], ...] = declared(
         AssignmentsSpec(doc="Each variable with its value.", want=VALUE)

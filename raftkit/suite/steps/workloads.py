@@ -24,14 +24,15 @@ class StartWorkload(Step):
 
     model: str = declared(
         WordSpec(
-            doc="What each key holds. `register`: a text, with the operations get, put, append and "
-            "compare_and_set. `list_append`: a list, to which clients append.",
+            doc="What each key holds. With `register`, a key holds a text, and the operations are get, "
+            "put, append and compare_and_set. With `list_append`, a key holds a list, and clients "
+            "append to this list.",
             default="register",
             words=tuple(MODELS),
         )
     )
     clients: Expression = value(
-        NUMBER, "How many clients, 1 to 20. Each client has one request at a time.", default="3"
+        NUMBER, "How many clients, 1 to 20. Each client sends one request at a time.", default="3"
     )
     keys: Expression = value(
         NUMBER,
