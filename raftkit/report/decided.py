@@ -16,9 +16,7 @@ LOW_PERCENT, HIGH_PERCENT = 30, 80
 """Up to the first share of failures, most continuations pass; from the second on, most fail."""
 SHARP_LINES, SHARP_NS = 10, 10 * MS
 """So few lines of a trace are one moment, and so is this much time."""
-NOT_THE_BUG = (
-    "This shows when chance could no longer prevent the failure. The bug itself may be earlier or later."
-)
+NOT_THE_BUG = "This shows when the failure became almost certain. The bug itself may be earlier or later."
 
 
 class Rate(msgspec.Struct, frozen=True, kw_only=True):

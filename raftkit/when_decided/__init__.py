@@ -1,4 +1,4 @@
-"""``raftkit replay --when-decided``: the moment from which on chance could no longer prevent a failure.
+"""``raftkit replay --when-decided``: the moment at which a failure became almost certain.
 
 A failed run is made again many times, the same up to a line of its trace, and with other random numbers after it.
 ``search`` chooses the lines, ``continuations`` makes the runs, and ``session`` says when that is possible and keeps
