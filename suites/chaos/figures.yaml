@@ -82,7 +82,7 @@ tests:
       - cut: {from: s1, to: s4}
       - {use: elect, with: {wanted: s1, others: [s2, s3, s4]}}
       - sleep: 700ms
-      - check_not_committed: last + 1
+      - check_not_committed: {index: last + 1, unless: term_opened}     # an entry of S1's new term commits it
       - crash: s1
 
       # (d) S5 leads by the votes of S2, S3 and S4, whose entry is of an earlier term than its own

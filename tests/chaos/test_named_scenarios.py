@@ -26,6 +26,17 @@ class Raft(reference.Raft):
         super().__init__(*args)
 """
 
+COMMITTED_EARLY = """
+part: mine
+tests:
+  TestEarly:
+    servers: 3
+    steps:
+      - agree: {command: 7, servers: all, retry: true}
+      - sleep: 2s
+      - check_not_committed: {index: 1, unless: term_opened}
+"""
+
 CONVICTED = [
     ("commits_old_terms_by_counting", "TestFigure8Chaos", "CommittedOldTerm"),
     ("takes_a_compacted_log_for_an_empty_one", "TestEmptyLogChaos", "CheckFailed"),
@@ -114,6 +125,17 @@ def test_a_leader_may_step_down_after_the_papers_shortest_timeout(tmp_path: Path
     for seed in (1, 4):
         result = run(SCENARIOS[test], str(tmp_path), seed, USUAL_MODE)
         assert result.verdict is Verdict.PASSED, f"seed {seed}: {result.reason}"
+
+
+@pytest.mark.parametrize(
+    ("implementation", "verdict"),
+    [("../tests/sound/numbers_commands_alone.py", Verdict.NOT_APPLICABLE), ("reference", Verdict.FAILED)],
+)
+def test_a_leaders_own_entry_excuses_a_commit(tmp_path: Path, implementation, verdict) -> None:
+    """As in Figure 8, where such an entry rightly commits the old one."""
+    (tmp_path / "early.yaml").write_text(COMMITTED_EARLY)
+    [test] = find_tests([str(tmp_path / "early.yaml")], suites_dir=suites_dir())
+    assert run(test, implementation).verdict is verdict
 
 
 def test_a_timeout_shorter_than_two_heartbeats_is_a_remark() -> None:

@@ -14,6 +14,13 @@ from raftkit.suite.expressions import COMMAND, DURATION, NUMBER, SERVERS, TRUTH,
 from raftkit.suite.steps.commands import servers_words
 
 
+_UNLESS = WordSpec(
+    doc="A fact. If the check fails after this fact has happened, the result is *not applicable* instead of "
+    "*failed*. Name a fact after which even a correct implementation can fail this check.",
+    words=tuple(FACTS),
+)
+
+
 @step("check_one_leader")
 @dataclass(frozen=True, kw_only=True)
 class CheckOneLeader(Step):
@@ -78,6 +85,12 @@ class CheckNotCommitted(Step):
     """Check that no server has applied an entry at a log index."""
 
     index: Expression = value(NUMBER, "The log index.")
+    unless: str | None = declared(_UNLESS, optional=True)
+
+    @property
+    def excuse(self) -> str:
+        """The fact that it names."""
+        return self.unless or ""
 
     def run(self, context: Context) -> None:
         """Count the servers."""
@@ -90,6 +103,7 @@ class CheckNotCommitted(Step):
                 expected="no server has applied an entry at this index",
                 observed=f"{count} of {context.n} servers applied command {show(command)}",
                 advice="commit an entry only when a majority of ALL servers has it (Raft §5.3)",
+                unless=self.excuse,
             )
 
     def words(self, n: int | None) -> str:
@@ -219,15 +233,7 @@ class CheckStep(Step):
 
     that: Expression = value(TRUTH, "The condition that must hold.")
     text: str | None = declared(TextSpec(doc="The message that is shown if the check fails."), optional=True)
-    unless: str | None = declared(
-        WordSpec(
-            doc="A fact. If the check fails after this fact has happened, the result is *not "
-            "applicable* instead of *failed*. Name a fact after which even a correct implementation "
-            "can fail this check.",
-            words=tuple(FACTS),
-        ),
-        optional=True,
-    )
+    unless: str | None = declared(_UNLESS, optional=True)
 
     @property
     def excuse(self) -> str:
