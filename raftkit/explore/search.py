@@ -1,6 +1,5 @@
 """The search: all runs with no fault, then all with one, and so on, until one breaks the Raft."""
 
-import contextlib
 import itertools
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
@@ -16,8 +15,9 @@ from raftkit.explore.planned_run import Story, Strike, silent_tree
 from raftkit.model import Result, Verdict
 from raftkit.oracles import is_unsafe
 from raftkit.runner.request import RunRequest
+from raftkit.shrink.suite_tree import Tree
 from raftkit.shrink.tree_runner import TreeRunner
-from raftkit.trace import RpcSent, read_trace
+from raftkit.trace import Event, RpcSent, read_trace
 
 
 class DoneRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -125,13 +125,11 @@ class Exploration:
 
     def _pace_ms(self) -> int:
         """Measure the longest election timeout: when the last of servers that reach nobody calls the others."""
-        with self._trace_file() as trace:
-            request = replace(self._request, trace_file=str(trace))
-            self._runner.submit(self._runner.run, silent_tree(self._bounds.servers), request).result()
-            first: dict[int, int] = {}
-            for event in read_trace(trace):
-                if isinstance(event, RpcSent):
-                    first.setdefault(event.source, event.at_ns)
+        _, events = self._runner.submit(self._run_with_trace, silent_tree(self._bounds.servers)).result()
+        first: dict[int, int] = {}
+        for event in events:
+            if isinstance(event, RpcSent):
+                first.setdefault(event.source, event.at_ns)
         return pace_for(max(first.values())) if first else self._bounds.pace_ms
 
     def _try(self, _: object, item: tuple[int, Story]) -> tuple[int, DoneRun | BrokenRun]:
@@ -156,16 +154,19 @@ class Exploration:
         tree = story.tree(self._bounds)
         if not wants_strikes:
             return self._runner.run(tree, self._request), ()
-        with self._trace_file() as trace:
-            result = self._runner.run(tree, replace(self._request, trace_file=str(trace)))
-            return result, tuple(find_strikes(read_trace(trace), story, self._bounds))
+        result, events = self._run_with_trace(tree)
+        return result, tuple(find_strikes(events, story, self._bounds))
 
-    @contextlib.contextmanager
-    def _trace_file(self) -> Iterator[Path]:
-        """Give a file that is gone afterwards."""
+    def _run_with_trace(self, tree: Tree) -> tuple[Result, list[Event]]:
+        """Make a run, and once more if its process was lost: the runs to come follow from all of its events."""
         trace = self._runner.folder / f"{next(self._numbers)}.jsonl"
+        request = replace(self._request, trace_file=str(trace))
         try:
-            yield trace
+            result = self._runner.run(tree, request)
+            if not result.trace_digest:
+                result = self._runner.run(tree, request)
+            has_events = trace.exists() and trace.stat().st_size > 0
+            return result, list(read_trace(trace)) if has_events else []
         finally:
             trace.unlink(missing_ok=True)
 

@@ -6,11 +6,14 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from raftkit.cli.commands import run
+from raftkit.model import Verdict
+from raftkit.shrink.tree_runner import TreeRunner
 
 SEARCH = ["explore", "2A", "--servers", "2", "--only", "lost,late", "--impl", "reference", "-j", "1"]
 
@@ -63,3 +66,26 @@ def test_nothing_is_left_and_the_search_goes_on(
     wait_until(lambda: not any(map(is_alive, left)) and not folder.exists())
     assert run([*SEARCH, "--resume"]) == 0
     assert f"none of these {runs()} runs failed" in capsys.readouterr().out  # each was made once
+
+
+@pytest.mark.parametrize("lost", [1, 2], ids=["while-timeouts-are-measured", "in-the-search"])
+def test_a_worker_that_dies_before_its_first_event_changes_nothing(
+    tmp_path, monkeypatch, capsys, lost
+) -> None:
+    """Its trace is empty, so the faults that could be added to that run are not known yet."""
+    monkeypatch.chdir(tmp_path)
+    assert run(SEARCH) == 0
+    undisturbed = capsys.readouterr().out.partition("none of these ")[2].split()[0]
+    usual, traced = TreeRunner.run, []
+
+    def die_once(self, tree, request):
+        result = usual(self, tree, request)
+        traced.extend([request] if request.trace_file else [])
+        if not request.trace_file or len(traced) != lost:
+            return result
+        Path(request.trace_file).write_bytes(b"")
+        return replace(result, verdict=Verdict.ERROR, trace_digest="")
+
+    monkeypatch.setattr(TreeRunner, "run", die_once)
+    assert run(SEARCH) == 0
+    assert f"none of these {undisturbed} runs failed" in capsys.readouterr().out

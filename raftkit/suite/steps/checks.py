@@ -13,7 +13,6 @@ from raftkit.suite._step import Step, step
 from raftkit.suite.expressions import COMMAND, DURATION, NUMBER, SERVERS, TRUTH, Expression, ValueKind, show
 from raftkit.suite.steps.commands import servers_words
 
-
 _UNLESS = WordSpec(
     doc="A fact. If the check fails after this fact has happened, the result is *not applicable* instead of "
     "*failed*. Name a fact after which even a correct implementation can fail this check.",
