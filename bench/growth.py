@@ -92,7 +92,8 @@ def main() -> None:
     with closing(RunnerClient()) as child:
         rows = [row(child, name, options.rounds) for name in PAIRS]
     lines = [
-        f"Written by `python bench/growth.py`: CPU time on the reference, medians of {options.rounds} rounds.",
+        "`python bench/growth.py` writes this table. It shows the CPU time of runs with the reference Raft.",
+        f"Each number is the median of {options.rounds} rounds.",
         "",
         "| a run grows from | µs for each RPC (ratio) | µs for each event (ratio) |",
         "| --- | --: | --: |",
