@@ -45,8 +45,8 @@ def explore(
         str,
         typer.Option(
             metavar="KINDS",
-            help="Try only these faults, such as late,crash. The faults of messages are lost, late and "
-            "twice (the message is sent twice). The faults of servers are crash and cut (the server "
+            help="Try only these faults, such as late,crash. There are three faults for messages: lost, late "
+            "and twice. There are two faults for servers: crash and cut (the server "
             "is cut off). Default: all faults. For 2A and 2B, the default leaves out crash.",
         ),
     ] = "",
