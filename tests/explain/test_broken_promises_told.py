@@ -58,8 +58,8 @@ def test_a_refusal_that_removes_entries_is_told() -> None:
     """The saved state is shorter when it answers."""
     events = [*append(10, 4, 1, saved(10, 100)), *append(20, 8, 1, saved(20, 76), success=False)]
     assert cut_by_refusal(events, 1, 5).text == (
-        "S1 at t=0.020002s: it refused an AppendEntries from S0, and removed index 5, which it had acknowledged at "
-        "t=0.010002s"
+        "S1 at t=0.020002s: it refused an AppendEntries from S0, and removed index 5. It had acknowledged that entry "
+        "at t=0.010002s"
     )
 
 

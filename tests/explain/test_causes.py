@@ -33,18 +33,18 @@ from raftkit.trace import (
         ("truncates_always", "TestUnreliableAgree2C", "it accepted an AppendEntries that ends at index 15, and lost index 16"),
         ("keeps_its_vote_over_terms", "TestReElection2A", "  cause   No vote was granted in terms 2 to "),
         ("holds_lock_over_put", "TestSnapshotBasic2D", "holds a lock while it waits in apply_ch.put()"),
-        ("checks_no_term_at_prev", "TestRejoin2B", "with prev_log_index 2 and prev_log_term 2, but its own entry there has term 1; so"),
-        ("believes_leader_commit", "TestRejoin2B", ": it used leader_commit=2 of an AppendEntries from S2, though it refused that message; so it "),
-        ("appends_again", "TestUnreliableAgree2C", " there; so it applied"),
+        ("checks_no_term_at_prev", "TestRejoin2B", "with prev_log_index 2 and prev_log_term 2, but its own entry there has term 1. As a result,"),
+        ("believes_leader_commit", "TestRejoin2B", ": it used leader_commit=2 of an AppendEntries from S2, though it refused that message. As a result, S0 "),
+        ("appends_again", "TestUnreliableAgree2C", " there. As a result, S3 applied"),
         ("commits_what_it_does_not_have", "TestFailAgree2B", " in an AppendEntries that "),
-        ("skips_its_log_after_a_restart", "TestPersist12C", "index 1; but it began with index 2"),
+        ("skips_its_log_after_a_restart", "TestPersist12C", "index 1 first, but it began with index 2"),
         ("answers_heartbeats_blindly", "TestFailAgree2B", "though its log has no entry after index 1"),
         ("next_index_only_grows", "TestFailAgree2B", " does not move next_index back"),
         ("wedges_at_a_failure", "TestRejoin2B", "has sent S1 only heartbeats since t="),
         ("never_answers", "TestBasicAgree2B", "has not answered any AppendEntries since t="),
-        ("counts_what_was_sent", "TestConcurrentStarts2B", " has acknowledged only entries up to index "),
+        ("counts_what_was_sent", "TestConcurrentStarts2B", " acknowledged only entries up to index "),
         ("calls_without_pause", "TestRPCBytes2B", "of them immediately after the previous call had ended"),
-        ("sends_its_log_itself", "TestConcurrentStarts2B", " too early: the list that it sent to "),
+        ("sends_its_log_itself", "TestConcurrentStarts2B", " too early. The list that it sent to "),
         ("applies_only_the_newest", "TestConcurrentStarts2B", ": it skipped index "),
         ("applies_out_of_order", "TestCount2B", " ms later"),
         ("returns_the_next_index", "TestBasicAgree2B", ": start() returned index 2 for 100, but this command was applied at index 1"),
@@ -132,7 +132,7 @@ def test_a_librarys_own_entry_is_not_one_that_the_service_misses() -> None:
             Applied(10**9, 2, 1, 1, 11),
         ]
 
-    assert "index 2 is committed, but has not applied it itself" in cause_of_lag(events(11, 12)).text
+    assert "index 2 is committed. It has not applied this entry itself" in cause_of_lag(events(11, 12)).text
     assert not cause_of_lag(events(None, 11))
 
 

@@ -42,7 +42,7 @@ def test_split_votes_are_told():
     story = "\n".join(no_leader(*events))
     assert "there were elections in 3 terms" in story
     assert (
-        "In 3 terms, several servers became candidates within 30 ms, and the votes split (last in term 3)"
+        "In 3 terms, several servers became candidates within 30 ms, and the votes split (most recently in term 3)"
         in story
     )
 
@@ -64,7 +64,7 @@ def test_timers_that_stop_are_told():
     text, stood = no_leader(vote(1, SECOND, 0, 1, 1), later)
     assert stood == "S0 became a candidate in term 1; votes from S0"
     assert text.startswith(
-        "No server asked for a vote after t=1.000s, for 59.000s: election timers have stopped"
+        "No server asked for a vote in the 59.000s after t=1.000s: election timers have stopped"
     )
 
 

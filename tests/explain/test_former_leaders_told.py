@@ -32,7 +32,7 @@ def test_a_leader_that_goes_on_with_a_newer_reply() -> None:
     first = send(100, 1, 1)
     told = cause(send(100, 2, 1), first, *refuse(101, first, 2), send(103, 1, 2))
     assert told.text == (
-        "S0 at t=0.103s: it sent S1 AppendEntries in term 2, 2.0 ms after a reply from S1 with that term; it was leader only in term 1"
+        "S0 at t=0.103s: it sent S1 AppendEntries in term 2, but it was leader only in term 1. A reply from S1 with term 2 had arrived 2.0 ms earlier"
     )
     assert told.advice == "after a reply with a later term, become a follower and return; send only as leader"
 
@@ -40,7 +40,10 @@ def test_a_leader_that_goes_on_with_a_newer_reply() -> None:
 def test_a_thread_that_makes_its_message_too_late() -> None:
     """The others got that heartbeat in the old term."""
     told = cause(send(1, 2, 1), first := send(100, 1, 1), *refuse(101, first, 2), send(103, 2, 2))
-    assert "it sent S2 AppendEntries in term 2, 2.0 ms after a reply from S1 with that term" in told.text
+    assert (
+        "it sent S2 AppendEntries in term 2, but it was leader only in term 1. A reply from S1 with term 2 had arrived 2.0 ms earlier"
+        in told.text
+    )
     assert told.advice == "before a thread sends, it must test under the lock that this server still leads"
 
 

@@ -50,8 +50,8 @@ def told(events: list[Event]) -> tuple[str, str]:
 def test_a_follower_that_asks_for_what_it_refuses_is_named(key: str) -> None:
     """Whatever its field is called."""
     assert told(appends((8, 7), *[(6, 7)] * 6, key=key)) == (
-        "S1 has refused the entries after index 6 since t=0.002002s, and asks for index 7 "
-        f"({key}=7): so S0 sends the same entries again",
+        f"Since t=0.002002s, S1 has refused the entries after index 6. It asks for index 7 ({key}=7). Because of this "
+        "answer, S0 sends the same entries again",
         "when you refuse entries, ask for the entry at prev_log_index or for an earlier one",
     )
 
@@ -59,9 +59,9 @@ def test_a_follower_that_asks_for_what_it_refuses_is_named(key: str) -> None:
 def test_a_leader_that_takes_a_refusal_for_a_match_is_named() -> None:
     """It has gone back once."""
     assert told(appends((8, 7), *[(6, 2)] * 6)) == (
-        "S1 asks for conflict_index=2, but S0 goes back only to index 7, which an earlier refusal asked for. S0 may "
-        "treat that refusal as a match",
-        "only a success may raise match_index; after each refusal, go back as far as it asks",
+        "S1 asks for conflict_index=2, but S0 goes back only to index 7. That index came from an earlier refusal. "
+        "Perhaps S0 treats that refusal as if the logs matched",
+        "only a success may raise match_index; after each refusal, go back as far as the follower asks",
     )
 
 
@@ -89,8 +89,8 @@ def test_a_log_that_is_lost_at_a_restart_is_named() -> None:
     events = appends((0, 0), *[(1, 1)] * 6)
     restart = ServerCreated(events[5].at_ns + 1, 1, 2, 9, 0)
     assert told([*events[:6], restart, *events[6:]]) == (
-        "S1 at its restart, t=0.001003s: it had acknowledged index 1 at t=0.001002s, but since the restart, it has refused "
-        "AppendEntries after this index",
+        "S1 at its restart, t=0.001003s: it had acknowledged index 1 at t=0.001002s. Since the restart, it has "
+        "refused AppendEntries after this index",
         "save the log, current_term and voted_for, and read back all three",
     )
     assert "restart" not in told(events)[0]

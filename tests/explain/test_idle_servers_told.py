@@ -41,7 +41,7 @@ FREEZE = [FaultBegan(2, 1, "freeze", "", 9, [2]), FaultEnded(3 * SECOND, 1, 1)]
         ([], "S2: its threads in tick have ended, though kill() was not called"),
         (
             FREEZE,
-            "S2 stood still until t=3.000s. Now its threads in tick have ended, though kill() was not called",
+            "S2 was paused until t=3.000s. Now its threads in tick have ended, though kill() was not called",
         ),
         ([RpcSent(9, 1, 2, 0, "append_entries", 9, {"term": 1, "entries": []})], ""),
     ],

@@ -37,7 +37,7 @@ def run(followers: tuple[int, ...], refusals: list[Event], until_ms: int = 4000)
 
 def test_a_leader_that_keeps_its_voters_without_a_majority_is_told() -> None:
     assert cause_of_kept_leader(run((1,), [*refuse(3960), *refuse(3970)])).text == (
-        "S1 at t=3.970s: it did not vote for S2 in term 5, as it still hears S0, the leader of term 1. S0 gets no "
+        "S1 at t=3.970s: it did not vote for S2 in term 5, because it still hears S0, the leader of term 1. S0 gets no "
         "answers from a majority, but does not step down"
     )
 

@@ -40,7 +40,7 @@ def told(values: str, *, answered_ms: int) -> str:
 def test_an_answer_from_an_earlier_term_is_named_where_its_index_is_looked_for(values: str) -> None:
     assert (
         told(values, answered_ms=80)
-        == "S0 at t=0.080s: it used an answer from term 1 (up to index 21) in term 3"
+        == "S0 at t=0.080s: in term 3, it used an answer from term 1. That answer acknowledged entries up to index 21"
     )
 
 

@@ -65,7 +65,7 @@ def test_an_answer_without_a_save_may_mean_that_the_own_entry_was_kept() -> None
     new = append(20, 2, 2, 1, "new")
     kept = unsaved_answer([*HELD[:2], Persisted(10 * MS + 1500, 0, 9, None), HELD[2], *new], 0, 2).text
     assert (
-        "At index 2, its log had term 1, and the message had term 3: it did not replace its entry, or" in kept
+        "At index 2, its log had term 1, and the message had term 3. S0 did not replace its entry, or" in kept
     )
     assert unsaved_answer(new, 0, 2).text.endswith("before it had saved index 2")
 
@@ -137,7 +137,7 @@ def test_a_commit_index_behind_the_end_of_the_log_is_told_from_a_skipped_index()
     events = [*append(10, 1, 1, 0, "term 1", commit=1), *refused, Applied(20 * MS + 3000, 0, 1, 1, 101), last]
     observed = "index 3, command 103; index 2 did not come in the next 100 ms"
     assert (
-        "at t=0.020001s, it got leader_commit=2 in an AppendEntries that it refused"
+        "At t=0.020001s, it got leader_commit=2 in an AppendEntries that it refused"
         in out_of_order(events, last, observed).text
     )
     later = Applied(30 * MS, 0, 1, 4, 104)

@@ -44,20 +44,24 @@ def story(*saves: int | None, kept: int) -> str:
 @pytest.mark.parametrize(("saves", "kept"), [((None,), 0), ((70,), 9)], ids=["no-snapshot", "the-old-one"])
 def test_an_installed_snapshot_that_was_never_saved_is_told(saves: tuple[int | None], kept: int) -> None:
     assert story(*saves, kept=kept) == (
-        "S2 at t=0.013s: it answered InstallSnapshot up to index 19, but never saved this snapshot, and lost it at a restart"
+        "S2 at t=0.013s: it answered InstallSnapshot up to index 19, but never saved this snapshot. It lost the "
+        "snapshot at a restart"
     )
 
 
 def test_an_older_snapshot_that_was_saved_over_it_is_told() -> None:
     assert story(170, 70, kept=9) == (
-        "S2 at t=0.012s: it replaced the saved snapshot from its leader, up to index 19, with an older one from "
-        "its own service, up to index 9"
+        "S2 at t=0.012s: it replaced the saved snapshot from its leader (up to index 19) with an older one from its "
+        "own service (up to index 9)"
     )
 
 
 def test_a_save_that_wipes_the_snapshot_out_is_another_mistake() -> None:
     """So is a log that begins at another place than the snapshot ends."""
-    assert "without a snapshot, though it had one up to index 19" in story(170, 0, kept=0)
+    assert (
+        "without a snapshot, and applied index 20 first. Before the restart, it had a snapshot up to index 19"
+        in story(170, 0, kept=0)
+    )
     assert (
         story(170, kept=19)
         == "S2 restarted at t=0.030s with a snapshot up to index 19, and applied index 20 next"

@@ -88,7 +88,7 @@ def test_candidates_that_never_stand_again_are_told_from_timers_that_have_stoppe
     )
     assert cause == (
         "S0, S1 and S2 became candidates in term 4, each with only its own vote. None of them has started another "
-        "election since t=3.020s, for 7.0 s."
+        "election in the 7.0 s since t=3.020s."
     )
     assert (
         advice
@@ -224,7 +224,7 @@ def test_a_commit_that_followers_are_not_told_is_found_at_their_leader() -> None
 def test_a_commit_that_a_follower_is_told_and_never_uses_is_found_there() -> None:
     cause, advice = with_one_entry(told=1, applied=(0,))
     assert cause.endswith(
-        "has known since t=0.100s that it is committed, but has not applied it: S1 has never applied anything"
+        "Since t=0.100s, S1 has known that index 1 is committed. It has this entry, but has not applied it: S1 has never applied anything"
     )
     assert (
         advice
@@ -234,14 +234,16 @@ def test_a_commit_that_a_follower_is_told_and_never_uses_is_found_there() -> Non
 
 def test_entries_that_no_server_applies_are_no_matter_of_followers() -> None:
     cause, advice = with_one_entry(told=1, applied=())
-    assert cause.endswith("is committed, but has not applied it itself: no server has ever applied anything")
+    assert cause.endswith(
+        "is committed. It has not applied this entry itself: no server has ever applied anything"
+    )
     assert "from last_applied + 1" in advice
 
 
 def test_a_command_that_is_not_sent_or_not_appended_is_found_at_start() -> None:
     cause, advice = with_one_entry(told=0, applied=(), sent=False)
     assert cause.startswith(
-        "S0 accepted 11 at t=0.010s as entry 1, but has not sent this entry to any server: its 42"
+        "S0 accepted 11 at t=0.010s as entry 1, but has not sent this entry to any server. Its 42"
     )
     assert advice == "put all entries from next_index to the end of the log into the AppendEntries"
     cause, _ = with_one_entry(told=0, applied=(), sent=False, index=0)
@@ -263,8 +265,12 @@ def test_an_entry_that_is_only_spoken_of_is_not_sent() -> None:
 @pytest.mark.parametrize(
     ("commands", "has_entry", "said"),
     [
-        ([11], True, "10 times since t=0.020s, with entry 1: S0 never goes on to the next entries"),
-        ([], True, "10 times since t=0.020s, without entries, though S0 has entry 1 to send"),
+        (
+            [11],
+            True,
+            "10 times since t=0.020s. The message contains entry 1. S0 never sends the next entries",
+        ),
+        ([], True, "10 times since t=0.020s. The message has no entries, though S0 has entry 1 to send"),
         ([], False, ""),
     ],
     ids=["an-entry", "no-entries", "a-heartbeat"],
@@ -303,8 +309,8 @@ def with_snapshots(*between: Event, reply: object = None, read: Read = cause_and
 
 def test_a_snapshot_that_is_sent_again_though_it_is_answered_is_told() -> None:
     assert with_snapshots() == (
-        "S0 has sent S2 the same snapshot, up to index 9, 10 times since t=0.100s. S2 answers, but S0 never sends it "
-        "entry 10.",
+        "Since t=0.100s, S0 has sent S2 the same snapshot 10 times. The snapshot ends at index 9. S2 answers, but S0 "
+        "never sends it entry 10.",
         "after the answer to a snapshot, set next_index to last_included_index + 1",
     )
 
@@ -329,8 +335,7 @@ def refusals(said: int, read: Read = cause_and_advice) -> tuple[str, ...]:
 
 def test_a_refusal_that_says_an_old_term_is_told() -> None:
     assert refusals(1) == (
-        "S1 has been in term 2 since t=0.100s. It refused 10 AppendEntries from S0, leader of term 1, but its replies "
-        "say term 1, not 2: S0 cannot learn that there is a term 2",
+        "S1 has been in term 2 since t=0.100s. It refused 10 AppendEntries from S0, leader of term 1. The replies say term 1, not 2, so S0 cannot learn that there is a term 2",
         "put your own current_term into each reply, not the term of the request",
     )
 

@@ -11,7 +11,7 @@ from raftkit.trace import Event, RpcAnswered, RpcReplied, RpcSent
     ("pre", "told"),
     [
         pytest.param(True, "servers asked for PreVotes, but none became a candidate", id="pre-votes"),
-        pytest.param(False, "does each request restart the election timer?", id="votes-of-one-term"),
+        pytest.param(False, "Does each request restart the election timer?", id="votes-of-one-term"),
     ],
 )
 def test_who_asks_in_vain_is_told_what_was_asked(pre: bool, told: str) -> None:

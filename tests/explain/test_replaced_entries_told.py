@@ -33,10 +33,7 @@ def python(function: str, name: str, value: int) -> str:
 
 
 AFTER_INSTALLING = "S0 at t=0.030s: it installed a snapshot up to index 9, but then wants to apply index 2"
-AFTER_A_RESTART = (
-    "S0 at t=0.030s: after its restart, it applies from index 1 on, but its snapshot ends at index 9, and its log "
-    "begins after that"
-)
+AFTER_A_RESTART = "S0 at t=0.030s: after its restart, it tries to apply index 1. But its log begins after index 9, where its snapshot ends"
 
 
 @pytest.mark.parametrize(

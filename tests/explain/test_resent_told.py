@@ -41,8 +41,7 @@ def test_a_request_of_an_earlier_term_that_is_sent_again_is_told(between: list[E
     events = [*OLD, *between, *AGAIN]
     cause = resent_request(events, AGAIN[0], None)
     assert cause.text == (
-        "S0 at t=0.050s: it sent S1 an AppendEntries of term 1 again, now with term 4; its log no longer has these "
-        "entries"
+        "S0 at t=0.050s: it sent S1 an AppendEntries of term 1 again, now with term 4. The log of S0 no longer has the entries of this message"
     )
     assert cause.advice == "do not send a request again after current_term has changed"
     assert resent_request(events, AGAIN[2], 3).text == cause.text

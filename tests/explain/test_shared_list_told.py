@@ -25,7 +25,7 @@ def events(prev: int) -> list[Event]:
 def test_a_list_that_has_grown_since_it_was_sent_is_told() -> None:
     cause = miscounted(events(prev=0), Applied(14 * MS, 0, 1, 3, "y"), 3, GREW)
     assert cause.text == (
-        "S0 at t=0.014s: it commits index 3 too early: the list that it sent to S1 has grown from 1 to 4 entries"
+        "S0 at t=0.014s: it commits index 3 too early. The list that it sent to S1 has grown from 1 to 4 entries"
     )
     assert cause.advice == "send a copy of the entries, such as log[i:], not the log's own list"
 
@@ -40,4 +40,4 @@ def test_a_list_that_has_grown_since_it_was_sent_is_told() -> None:
 )
 def test_other_miscounts_have_other_reasons(observed: str) -> None:
     cause = miscounted(events(prev=0), Applied(14 * MS, 0, 1, 3, "y"), 3, observed)
-    assert "S1 has acknowledged only entries up to index 1" in cause.text
+    assert "S1 acknowledged only entries up to index 1" in cause.text

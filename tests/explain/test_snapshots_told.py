@@ -42,7 +42,7 @@ OLD, NEW = SnapshotTaken(1 * MS, 0, 9, 90), SnapshotTaken(2 * MS, 0, 19, 190)
 def test_a_snapshot_that_is_sent_with_the_index_of_another_is_told() -> None:
     last = SnapshotApplied(4 * MS, 1, 1, 9, 3, 190)
     assert mixed_by_sender([OLD, NEW, install(3, 9, 190), last], last).text == (
-        "S0 at t=0.003s: it sent S1 a snapshot with last index 9, but its bytes go up to index 19"
+        "S0 at t=0.003s: it sent S1 a snapshot with last index 9, but the bytes belong to the snapshot up to index 19"
     )
 
 
@@ -50,8 +50,8 @@ def test_old_bytes_after_a_save_that_failed_are_told() -> None:
     """The service has made a newer snapshot, and the log was cut for it."""
     last = SnapshotApplied(4 * MS, 1, 1, 19, 3, 90)
     assert mixed_by_sender([OLD, NEW, SaveFailed(2 * MS, 0), install(3, 19, 90), last], last).text == (
-        "S0 at t=0.002s: it could not save its snapshot up to index 19 (OSError), but continued as if the save had worked; S1 got the old "
-        "bytes"
+        "S0 at t=0.002s: it could not save its snapshot up to index 19 (OSError), but continued as if the save had "
+        "worked. S1 got the bytes of an older snapshot"
     )
     earlier = [OLD, SaveFailed(1 * MS, 0), NEW, Persisted(2 * MS, 0, 9, 190), install(3, 19, 90), last]
     assert "could not save" not in mixed_by_sender(earlier, last).text
@@ -126,7 +126,8 @@ def test_an_entry_that_a_snapshot_did_not_replace_is_told() -> None:
 def test_where_the_entry_was_the_same_only_the_refusals_are_told() -> None:
     cause, _ = refusals_after_snapshot(own_term=3)
     assert cause == (
-        "S1 has refused 5 AppendEntries from S0 since t=0.010s, even with prev_log_index 9, where its snapshot ends"
+        "S1 has refused 5 AppendEntries from S0 since t=0.010s. It refuses even prev_log_index 9, the last index of "
+        "its snapshot"
     )
 
 

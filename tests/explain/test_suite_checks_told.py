@@ -74,7 +74,7 @@ def old_leader(success: bool, until_ms: int = 4000, reply_term: int = 2) -> list
 def test_an_old_leader_keeps_a_server_from_standing() -> None:
     told = cause("second = none", *old_leader(False), measured=ACCEPTS)
     assert told.text.startswith(
-        "S1 has refused AppendEntries of the old term 1 since t=1.100s, and did not become a"
+        "Since t=1.100s, S1 has refused AppendEntries of the old term 1, and has not become a"
     )
 
 

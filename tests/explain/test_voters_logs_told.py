@@ -66,8 +66,8 @@ def test_a_leader_that_steps_down_and_deletes_its_entries() -> None:
         *vote(500, (1, 1)),
     )
     assert told.text == (
-        "S1 at t=0.400s: it stepped down as leader of term 2, and deleted index 2 from its log; later, it voted for S2, "
-        "which lacks that entry"
+        "S1 at t=0.400s: it stepped down as leader of term 2, and deleted index 2 from its log. Later, it voted for "
+        "S2, which lacks that entry"
     )
     assert told.advice == "a leader that steps down must keep its log"
 
@@ -123,7 +123,7 @@ def test_a_crash_between_two_saves_leaves_old_entries_behind_a_new_one(size: int
         *append(400, 0, 2, (1, 2)),
         *vote(500, (3, 1)),
     )
-    text = "S1 at t=0.201s: it crashed when it had saved the new index 1, but had not deleted its old entries up to index 3"
+    text = "S1 at t=0.201s: it crashed after it had saved the new index 1. It had not yet deleted its old entries up to index 3"
     assert told.text.startswith(text) is is_told
     assert (told.advice == COMPARISON) is not is_told
 
@@ -139,6 +139,6 @@ def test_a_leader_that_writes_over_what_it_has_deleted() -> None:
         Started(500 * MS, 1, "b", 1, 4, True),
     )
     assert told.text == (
-        "S1 at t=0.400s: it stepped down as leader of term 2, and deleted index 1 from its log; later, it put another "
+        "S1 at t=0.400s: it stepped down as leader of term 2, and deleted index 1 from its log. Later, it put another "
         "entry there, as leader of term 4"
     )

@@ -94,7 +94,6 @@ def test_a_candidate_that_saves_because_it_lost_has_given_up_its_vote(
     stood = [event for voter, each in enumerate(saves, 1) for event in refuse(voter, voter, saves=each)]
     cause = second_vote([*stood, ask(9, 1, 3), grant(9, 1)], 3, grant(9, 1))
     assert (
-        "After S2 had refused its request, it deleted its own vote, or went back to an earlier term"
-        in cause.text
+        "After a refusal from S2, S0 deleted its own vote, or went back to an earlier term" in cause.text
     ) is is_told
     assert ("after a lost election" in cause.advice) is is_told

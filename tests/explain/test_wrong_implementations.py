@@ -89,7 +89,7 @@ def test_a_committed_entry_that_a_vote_gave_away(tmp_path):
     seen = told(tmp_path, MUTANTS / "compares_lengths_alone.py", "TestRejoin2B")
 
     assert re.search(
-        r"cause      S(\d) at t=\S+s: it voted for S(\d) in term \d, whose last entry was index \d of term 1; "
+        r"cause      S(\d) at t=\S+s: in term \d, it voted for S(\d), whose last entry was index \d of term 1\. "
         r"S\1 itself had index 2 of term 2, which is more up-to-date \(Raft §5\.4\.1\)\n",
         seen.console,
     )

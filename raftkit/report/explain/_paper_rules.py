@@ -31,7 +31,7 @@ ELECTION = PaperRule(
 _ONE_LEADER = PaperRule(
     "Raft §5.2, Figure 3 (Election Safety)",
     "A term has at most one leader: a candidate needs votes from a majority, and each server votes only once "
-    "in a term. If there are two leaders, a server voted twice, a candidate counted votes from another term, "
+    "in a term. Possible causes of two leaders: a server voted twice, a candidate counted votes from another term, "
     "the majority was computed wrongly, or an old leader adopted a new term and stayed leader.",
     "Check voted_for. Test it and set it under one lock, do not clear it when a message of the same term "
     "arrives, and save it before the reply.",
@@ -55,8 +55,9 @@ COMMIT = PaperRule(
 )
 _SAFETY = PaperRule(
     "Raft §5.4.3, Figure 3 (State Machine Safety)",
-    "After a server has applied an entry at an index, no server ever applies another entry at that index. If "
-    "one does, an entry was committed that a later leader did not have. Possible causes: a leader counted wrongly "
+    "After a server has applied an entry at an index, no server ever applies another entry at that index. If two "
+    "servers apply different entries, a later leader lacked a committed entry. Possible causes: a leader counted "
+    "wrongly "
     "how many servers have the entry, a server voted for a candidate with an older log, a server lost an entry "
     "that it had acknowledged, or a follower treated an entry as committed without comparing its log with the "
     "leader's.",
@@ -211,8 +212,8 @@ RULES: dict[str, PaperRule] = {
         "A leader keeps sending to a follower that does not answer. It goes back in its log until both logs "
         "match. If it has deleted the entries that the follower needs, it sends its snapshot. Then the follower "
         "gets everything that it lacks, and the next message says what is committed.",
-        "Look at what is sent to that server, and at its answers. next_index must go down to the index where "
-        "both logs match, and then up again.",
+        "Look at what is sent to that server, and at its answers. next_index must decrease until both logs match, and "
+        "then increase again.",
     ),
     "WrongIndex": _REPLICATION,
     "StartRefused": _REPLICATION,
@@ -384,8 +385,8 @@ CODE_IN_GO = {"Panic": _GO_CODE, "FatalError": _GO_CODE}
 ON_CODE = CODE_IN_GO | {
     "OutsideWorld": PaperRule(
         "docs/contract.md",
-        "A server sends messages only through its peers, and keeps its state only in its persister. So raftkit "
-        "can lose messages, crash servers and repeat a run.",
+        "A server sends messages only through its peers, and keeps its state only in its persister. This lets raftkit "
+        "lose messages, crash servers and repeat a run.",
         "To keep state, use the persister.",
     )
 }

@@ -231,19 +231,21 @@ def _applied_another(events: Sequence[Event], last: Event) -> Cause:
         return UNKNOWN
     first = next(e for e in events if type(e) is Applied and e.index == last.index)
     what = (
-        f"it applied {short_repr(last.command)} at index {last.index}, "
+        f"applied {short_repr(last.command)} at index {last.index}, "
         f"where S{first.server} had applied {short_repr(first.command)} at t={seconds(first.at_ns)}"
     )
     who = f"S{last.server} at t={seconds(last.at_ns)}"
     if kept := kept_conflict(events, last):
         return kept
     if why := another_command(events, last):
-        return Cause(f"{why.text}; so {what}", why.advice)
-    text = f"{who}: {what}"
+        return Cause(f"{why.text}. As a result, S{last.server} {what}", why.advice)
+    text = f"{who}: it {what}"
     own = (last.server, last.index, last.command)
     for event in events:
         if type(event) is Started and event.accepted and (event.server, event.index, event.command) == own:
-            return Cause(f"{text}; it had accepted that command itself, as leader of term {event.term}")
+            return Cause(
+                f"{text}. S{last.server} had accepted {short_repr(last.command)} itself, as leader of term {event.term}"
+            )
     return Cause(text)
 
 

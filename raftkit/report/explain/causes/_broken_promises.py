@@ -111,7 +111,8 @@ def _may_be_kept(events: Sequence[Event], reply: RpcReplied, index: int) -> Caus
     if sent is None or own in (None, sent):
         return UNKNOWN
     return Cause(
-        f"At index {index}, its log had term {own}, and the message had term {sent}: it did not replace its entry, or "
+        f"At index {index}, its log had term {own}, and the message had term {sent}. S{reply.target} did not replace "
+        f"its entry, or "
         "replaced it without saving",
         "compare every entry of the message with the log, cut the log where the terms differ, and save",
     )
@@ -145,7 +146,7 @@ def cut_by(events: Sequence[Event], server: int, index: int) -> Cause:
             case SnapshotApplied() if event.server == server and held_ns >= 0 and event.index < index:
                 told = Cause(
                     f"S{server} at t={seconds(event.at_ns)}: it installed a snapshot that ends at index "
-                    f"{event.index}, and lost index {index}, which it had acknowledged at t={seconds(held_ns)}",
+                    f"{event.index}, and lost index {index}. It had acknowledged that entry at t={seconds(held_ns)}",
                     "if the log has the snapshot's last entry, keep all entries after that one",
                 )
             case SnapshotTaken() if event.server == server and held_ns >= 0 and event.index >= index:
@@ -165,7 +166,7 @@ def cut_by(events: Sequence[Event], server: int, index: int) -> Cause:
                 elif carried[1] < index and held_ns >= 0:
                     told = Cause(
                         f"S{server} at t={seconds(event.at_ns)}: it accepted an {message_name(event.method)} that ends "
-                        f"at index {carried[1]}, and lost index {index}, which it had acknowledged at "
+                        f"at index {carried[1]}, and lost index {index}. It had acknowledged that entry at "
                         f"t={seconds(held_ns)}",
                         "delete an entry only if the message has an entry of another term at that index",
                     )

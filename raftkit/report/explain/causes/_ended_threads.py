@@ -42,5 +42,5 @@ def cause_of_ended_threads(failure: Failure, events: Sequence[Event]) -> Cause:
         return UNKNOWN
     threads = f"its threads in {found['functions']} have ended, though kill() was not called"
     if thawed_ns:
-        return Cause(f"S{server} stood still until t={seconds(thawed_ns)}. Now {threads}", GO_ON)
+        return Cause(f"S{server} was paused until t={seconds(thawed_ns)}. Now {threads}", GO_ON)
     return Cause(f"S{server}: {threads}", FIND)

@@ -57,7 +57,8 @@ def cause_of_late_message(events: Sequence[Event], last: RpcSent, term: int) -> 
     after_ms = (last.at_ns - news.at_ns) / MS
     message = "reply" if news.is_reply else "request"
     return Cause(
-        f"S{server} at t={seconds(last.at_ns)}: it sent S{last.target} AppendEntries in term {term}, {after_ms:.1f} ms "
-        f"after a {message} from S{news.by} with that term; it was leader only in term {led}",
+        f"S{server} at t={seconds(last.at_ns)}: it sent S{last.target} AppendEntries in term {term}, but it was "
+        f"leader only in term {led}. A {message} from S{news.by} with term {term} had arrived {after_ms:.1f} ms "
+        f"earlier",
         RETURN if is_reaction else LATE,
     )

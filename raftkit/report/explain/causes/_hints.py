@@ -15,7 +15,7 @@ MANY = 3
 """The same refusal again and again is no chance."""
 
 ASK_FOR_LESS = "when you refuse entries, ask for the entry at prev_log_index or for an earlier one"
-NO_MATCH = "only a success may raise match_index; after each refusal, go back as far as it asks"
+NO_MATCH = "only a success may raise match_index; after each refusal, go back as far as the follower asks"
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,8 +80,8 @@ def _same_again(refusals: Sequence[_Refusal]) -> Cause:
     first, then = obeyed[0]
     follower, leader = f"S{first.call.target}", f"S{first.call.source}"
     return Cause(
-        f"{follower} has refused the entries after index {first.call.prev} since t={seconds(first.reply.at_ns)}, and "
-        f"asks for index {first.index} ({first.field}): so {leader} sends the same entries again",
+        f"Since t={seconds(first.reply.at_ns)}, {follower} has refused the entries after index {first.call.prev}. It "
+        f"asks for index {first.index} ({first.field}). Because of this answer, {leader} sends the same entries again",
         ASK_FOR_LESS,
         GO_BACK,
         (*first.proofs(), *then.proofs()),
@@ -108,8 +108,8 @@ def _taken_for_a_match(refusals: Sequence[_Refusal]) -> Cause:
     follower, leader = f"S{first.call.target}", f"S{first.call.source}"
     again = Proof(then.call.request, f"{leader} → {follower}  again with prev_log_index {lowest}")
     return Cause(
-        f"{follower} asks for {first.field}, but {leader} goes back only to index {lowest + 1}, which an earlier "
-        f"refusal asked for. {leader} may treat that refusal as a match",
+        f"{follower} asks for {first.field}, but {leader} goes back only to index {lowest + 1}. That index came from "
+        f"an earlier refusal. Perhaps {leader} treats that refusal as if the logs matched",
         NO_MATCH,
         GO_BACK,
         (*obeyed.proofs(), *first.proofs(), again),

@@ -33,7 +33,7 @@ def refused_after_snapshot(
         since = seconds(refused[0].replied_ns or 0)
         return Cause(
             f"S{server} has refused {len(refused):,} {message_name(call.request.method)} from S{call.source} since "
-            f"t={since}, even with prev_log_index {index}, where its snapshot ends",
+            f"t={since}. It refuses even prev_log_index {index}, the last index of its snapshot",
             KEEP_AFTER,
         )
     return Cause(

@@ -53,7 +53,7 @@ def cause_of_kept_leader(events: Sequence[Event]) -> Cause:
     voter, candidate = f"S{vote.target}", f"S{vote.source}"
     asked = term_of(requests[vote.call].args)
     return Cause(
-        f"{voter} at t={seconds(vote.at_ns)}: it did not vote for {candidate} in term {asked}, as it still hears "
+        f"{voter} at t={seconds(vote.at_ns)}: it did not vote for {candidate} in term {asked}, because it still hears "
         f"S{leader}, the leader of term {term}. S{leader} gets no answers from a majority, but does not step down",
         ADVICE,
         STEP_DOWN,

@@ -147,8 +147,8 @@ class _Follower:
         if told is None or self._end_ns - told.request.at_ns < PATIENCE_NS:
             return UNKNOWN
         text = (
-            f"S{self.server} has told others since t={seconds(told.request.at_ns)} that index {self.lacks} is "
-            "committed, but has not applied it itself: "
+            f"Since t={seconds(told.request.at_ns)}, S{self.server} has told others that index {self.lacks} is "
+            f"committed. It has not applied this entry itself: "
         )
         if not self._any_applied:
             return Cause(f"{text}no server has ever applied anything", NOBODY_APPLIES)
@@ -174,7 +174,7 @@ class _Follower:
         since = f"since t={seconds(first.replied_ns or 0)}"
         who = f"S{self.server} has refused {len(refused):,} {method} from S{self._leader} {since}"
         if wrong := self.wrong_term(refused[-1]):
-            return Cause(f"{who}: they have {wrong}", PREV_TERM)
+            return Cause(f"{who}. These messages have {wrong}", PREV_TERM)
         if skipped := skipped_after_snapshot(self._events, self._calls, refused):
             return skipped
         taken = [e for e in self._events if type(e) is SnapshotApplied and e.server == self.server]
@@ -191,8 +191,8 @@ class _Follower:
             )
         if lost_ns := self._lost_snapshot():
             return Cause(
-                f"{who}; a snapshot was sent to S{self.server} at t={seconds(lost_ns)}, got no answer, and was not "
-                "sent again",
+                f"{who}. A snapshot was sent to S{self.server} at t={seconds(lost_ns)}. No answer came, but the "
+                f"snapshot was not sent again",
                 "send the snapshot again until there is an answer",
             )
         if not any(places):
@@ -214,7 +214,8 @@ class _Follower:
             )
         indexes = sorted(set(places))
         return Cause(
-            f"{who}, with prev_log_index from {indexes[0]} to {indexes[-1]}: next_index goes back, and up again",
+            f"{who}, with prev_log_index from {indexes[0]} to {indexes[-1]}: next_index decreases, then increases "
+            f"again",
             BACK,
         )
 
@@ -229,7 +230,7 @@ class _Follower:
             return UNKNOWN
         return Cause(
             f"S{self.server} at its restart, t={seconds(created[-1])}: it had acknowledged index {index} at "
-            f"t={seconds(held_ns)}, but since the restart, it has refused AppendEntries after this index",
+            f"t={seconds(held_ns)}. Since the restart, it has refused AppendEntries after this index",
             READ_BACK,
         )
 
@@ -291,8 +292,8 @@ class _Follower:
             return UNKNOWN
         has_applied = any(type(event) is Applied and event.server == self.server for event in self._events)
         text = (
-            f"S{self.server} has index {self.lacks}, and has known since t={seconds(known.replied_ns or 0)} "
-            "that it is committed, but has not applied it: "
+            f"Since t={seconds(known.replied_ns or 0)}, S{self.server} has known that index {self.lacks} is "
+            f"committed. It has this entry, but has not applied it: "
         )
         if has_applied:
             return Cause(f"{text}the thread that applies entries was not woken up, or has ended", APPLIER)
@@ -329,5 +330,5 @@ class _Follower:
         )
         full = [call for call in self._sent if call.last > call.prev and call.source == self._leader]
         if full and full[-1].answered_ns is None:
-            text += f"; before that, it had sent entries at t={seconds(full[-1].request.at_ns)}, and got no answer"
+            text += f". At t={seconds(full[-1].request.at_ns)}, S{self._leader} had sent entries and got no answer"
         return Cause(text, "with each heartbeat, send the entries that the follower has not acknowledged yet")

@@ -10,7 +10,7 @@ from raftkit.report.explain.causes._append_calls import append_calls
 from raftkit.trace import Event, RpcAnswered, Started
 from raftkit.trace.messages import message_name
 
-IGNORE = "ignore a reply if the term has changed since its request"
+IGNORE = "ignore a reply if the term has changed since you sent the request"
 
 _NOT_THERE = frozenset({"IndexError", "KeyError"})
 _VALUES = re.compile(r"^ +where .*\Z", re.MULTILINE | re.DOTALL)
@@ -42,8 +42,8 @@ def used_late_answer(events: Sequence[Event], server: int, failure: Failure) -> 
             answer = next(e for e in events if type(e) is RpcAnswered and e.call == call.request.call)
             leader, follower, name = f"S{server}", f"S{call.target}", message_name(call.request.method)
             return Cause(
-                f"{leader} at t={seconds(answer.at_ns)}: it used an answer from term {call.term} (up to index "
-                f"{call.last}) in term {term}",
+                f"{leader} at t={seconds(answer.at_ns)}: in term {term}, it used an answer from term {call.term}. "
+                f"That answer acknowledged entries up to index {call.last}",
                 IGNORE,
                 TERMS,
                 (

@@ -155,16 +155,16 @@ class Loss:
         if event.target in self._replaced and last[1] > self._index:
             self.who = Cause(
                 f"S{event.target} at t={seconds(event.at_ns)}: it voted for S{event.source}, whose last entry was "
-                f"index {last[1]} of term {last[0]}, though S{event.target} had index {self._index} of term "
-                f"{held.term}. Before S{event.target} accepted index {self._index}, its log was longer: did it "
+                f"index {last[1]} of term {last[0]}. But S{event.target} had index {self._index} of term {held.term}. "
+                f"Before S{event.target} accepted index {self._index}, its log was longer: did it "
                 "keep old entries?",
                 "if an entry conflicts with the leader's, delete it and all entries after it",
             )
             return
         self.who = Cause(
-            f"S{event.target} at t={seconds(event.at_ns)}: it voted for S{event.source} in term {term}, "
-            f"whose last entry was index {last[1]} of term {last[0]}; "
-            f"S{event.target} itself had index {self._index} of term {held.term}, which is more up-to-date "
+            f"S{event.target} at t={seconds(event.at_ns)}: in term {term}, it voted for S{event.source}, whose last "
+            f"entry was index {last[1]} of term {last[0]}. S{event.target} itself had index {self._index} of term "
+            f"{held.term}, which is more up-to-date "
             "(Raft §5.4.1)",
             "compare the terms of both last entries; if they are equal, compare their indexes",
         )

@@ -56,7 +56,7 @@ def _never_saved(before: Sequence[Event], newest: SnapshotApplied) -> Cause:
     name = message_name(reply.method)
     return Cause(
         f"S{server} at t={seconds(reply.at_ns)}: it answered {name} up to index {index}, but never saved this "
-        "snapshot, and lost it at a restart",
+        f"snapshot. It lost the snapshot at a restart",
         SAVE_IT,
         SNAPSHOT,
         (
@@ -74,8 +74,8 @@ def _replaced(saves: Sequence[Persisted], newest: SnapshotApplied, own: dict[int
         if newer.snapshot_bytes == newest.bytes and index is not None and index < newest.index:
             who = f"S{save.server}"
             return Cause(
-                f"{who} at t={seconds(save.at_ns)}: it replaced the saved snapshot from its leader, up to index "
-                f"{newest.index}, with an older one from its own service, up to index {index}",
+                f"{who} at t={seconds(save.at_ns)}: it replaced the saved snapshot from its leader (up to index "
+                f"{newest.index}) with an older one from its own service (up to index {index})",
                 KEEP_THE_NEWER,
                 SNAPSHOT,
                 (

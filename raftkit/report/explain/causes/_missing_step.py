@@ -183,7 +183,7 @@ def cause_of_no_entry(events: Sequence[Event], calls: Sequence[AppendCall]) -> C
     ends = [call.last for call in since if call.prev < taken.index]
     what = f"end at index {max(ends)}" if len(ends) == len(since) else f"do not contain entry {taken.index}"
     return Cause(
-        f"{who} as entry {taken.index}, but has not sent this entry to any server: its {len(since)} AppendEntries "
+        f"{who} as entry {taken.index}, but has not sent this entry to any server. Its {len(since)} AppendEntries "
         f"since then {what}",
         SEND,
     )
@@ -206,11 +206,15 @@ def cause_of_repetition(events: Sequence[Event], calls: Sequence[AppendCall], la
     text += f"t={seconds(same[-1].request.at_ns)}"
     if end > prev:
         what = f"entry {end}" if end == prev + 1 else f"entries {prev + 1} to {end}"
-        return Cause(f"{text}, with {what}: S{last.source} never goes on to the next entries", AFTER_SUCCESS)
+        return Cause(
+            f"{text}. The message contains {what}. S{last.source} never sends the next entries", AFTER_SUCCESS
+        )
     own = [e.index for e in events if type(e) is Started and e.accepted and e.server == last.source]
     if max(own, default=0) <= prev:
         return UNKNOWN  # a heartbeat: there is nothing to send
-    return Cause(f"{text}, without entries, though S{last.source} has entry {prev + 1} to send", SEND)
+    return Cause(
+        f"{text}. The message has no entries, though S{last.source} has entry {prev + 1} to send", SEND
+    )
 
 
 def _and(names: Sequence[str]) -> str:
@@ -261,8 +265,8 @@ def _same_snapshot(events: Sequence[Event], calls: Sequence[AppendCall], server:
     again = next((event for event in reversed(same) if event.at_ns > reply.at_ns), same[0])
     way = f"S{leader} → S{server}  "
     return Cause(
-        f"S{leader} has sent S{server} the same snapshot, up to index {last}, {len(same):,} times since "
-        f"t={seconds(first.at_ns)}. S{server} answers, but S{leader} never sends it entry {last + 1}.",
+        f"Since t={seconds(first.at_ns)}, S{leader} has sent S{server} the same snapshot {len(same):,} times. The "
+        f"snapshot ends at index {last}. S{server} answers, but S{leader} never sends it entry {last + 1}.",
         AFTER_SNAPSHOT,
         AFTER_A_SNAPSHOT,
         (

@@ -33,7 +33,7 @@ def mixed_by_sender(events: Sequence[Event], last: SnapshotApplied) -> Cause:
     if index < last.index and (failed := _failed_save(events, request.source, last.index)):
         return Cause(
             f"{sender} at t={seconds(failed.at_ns)}: it could not save its snapshot up to index {last.index} "
-            f"(OSError), but continued as if the save had worked; {receiver} got the old bytes",
+            f"(OSError), but continued as if the save had worked. {receiver} got the bytes of an older snapshot",
             LET_IT_RAISE,
             SNAPSHOT,
             (
@@ -49,8 +49,8 @@ def mixed_by_sender(events: Sequence[Event], last: SnapshotApplied) -> Cause:
             ),
         )
     return Cause(
-        f"{sender} at t={seconds(request.at_ns)}: it sent {receiver} a snapshot with last index {last.index}, but its "
-        f"bytes go up to index {index}",
+        f"{sender} at t={seconds(request.at_ns)}: it sent {receiver} a snapshot with last index {last.index}, but the "
+        f"bytes belong to the snapshot up to index {index}",
         TOGETHER,
         SNAPSHOT,
         (

@@ -38,10 +38,10 @@ class _Refusals:
         what = (
             f"{self.count:,} {name}" if self.count > 1 else f"an {name}" if name[0] in "AI" else f"a {name}"
         )
-        replies = "its replies say" if self.count > 1 else "its reply says"
+        replies = "The replies say" if self.count > 1 else "The reply says"
         return Cause(
             f"{refuser} has been in term {own} since t={seconds(self.own.by.at_ns)}. It refused {what} from {asker}, "
-            f"{role} of term {self.asked_in}, but {replies} term {self.said}, not {own}: {asker} cannot learn "
+            f"{role} of term {self.asked_in}. {replies} term {self.said}, not {own}, so {asker} cannot learn "
             f"that there is a term {own}",
             OWN_TERM,
             TERMS,

@@ -57,7 +57,7 @@ def _cause(refusal: RpcReplied, save: Persisted, held: RpcReplied, index: int) -
     server, name = f"S{refusal.target}", message_name(refusal.method)
     return Cause(
         f"{server} at t={seconds(refusal.at_ns)}: it refused an {name} from S{refusal.source}, and removed index "
-        f"{index}, which it had acknowledged at t={seconds(held.at_ns)}",
+        f"{index}. It had acknowledged that entry at t={seconds(held.at_ns)}",
         KEEP,
         CONFLICT,
         (

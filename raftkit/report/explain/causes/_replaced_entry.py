@@ -32,8 +32,8 @@ def applied_replaced_entry(events: Sequence[Event], server: int, failure: Failur
     looked = Proof(raised, f"S{server} looked for index {applied + 1} in its log: {failure.kind}")
     if type(snapshot) is Restored:
         return Cause(
-            f"{who}: after its restart, it applies from index 1 on, but its snapshot ends at index {snapshot.index}, "
-            "and its log begins after that",
+            f"{who}: after its restart, it tries to apply index 1. But its log begins after index {snapshot.index}, "
+            f"where its snapshot ends",
             AFTER_A_RESTART,
             ORDER,
             (Proof(snapshot, f"S{server} restarted with a snapshot up to index {snapshot.index}"), looked),

@@ -69,7 +69,7 @@ def _cause(first: AppendCall, call: AppendCall) -> Cause:
     way = f"{leader} → S{call.target}  "
     return Cause(
         f"{leader} at t={seconds(call.request.at_ns)}: it sent S{call.target} an {name} of term {first.term} again, "
-        f"now with term {call.term}; its log no longer has these entries",
+        f"now with term {call.term}. The log of {leader} no longer has the entries of this message",
         NOT_AGAIN,
         TERMS,
         (

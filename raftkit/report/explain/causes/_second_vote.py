@@ -79,7 +79,7 @@ def second_vote(events: Sequence[Event], term: int, last: RpcReplied | RpcSent) 
         )
     if first.request is None and (refusal := _gave_up(events, voter, term)):
         return Cause(
-            f"{text}. After S{refusal.target} had refused its request, it deleted its own vote, or went back to an "
+            f"{text}. After a refusal from S{refusal.target}, S{voter} deleted its own vote, or went back to an "
             "earlier term",
             KEEP,
         )

@@ -29,7 +29,7 @@ def sent_own_list(observed: str, own: Sequence[AppendCall], index: int, at_ns: i
     for call in own:
         if (call.target, call.last - call.prev) == (target, sent) and call.last < index <= call.prev + now:
             return Cause(
-                f"S{call.source} at t={seconds(at_ns)}: it commits index {index} too early: the list that it sent to "
+                f"S{call.source} at t={seconds(at_ns)}: it commits index {index} too early. The list that it sent to "
                 f"S{target} has grown from {sent} to {now} entries",
                 COPY,
             )

@@ -36,8 +36,8 @@ ENDED = 3
 MORE_OFTEN = "send a heartbeat every 0.1 s, so that several fit into one election timeout"
 GO_ON = "a leader must never stop sending heartbeats: find what stops the thread that sends them"
 IN_TURN = (
-    "send to each follower in its own thread: if a server does not answer, call() takes up to 7 s, and the others hear "
-    "no heartbeat"
+    "send to each follower in its own thread. If a server does not answer, call() takes up to 7 s. During this time, "
+    "the other followers get no heartbeat"
 )
 LONGER = "choose longer election timeouts, at least 0.5 s, so that several heartbeats fit into one"
 

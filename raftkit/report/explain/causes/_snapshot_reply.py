@@ -50,7 +50,8 @@ def skipped_after_snapshot(
         return UNKNOWN
     first, name = since[0], message_name(since[0].request.method)
     return Cause(
-        f"S{leader} at t={seconds(answer.at_ns)}: S{follower} answered its snapshot up to index {index}. Since then, "
+        f"S{leader} at t={seconds(answer.at_ns)}: it got the answer from S{follower} to the snapshot up to index "
+        f"{index}. Since then, "
         f"S{leader} has never sent entry {index + 1}, though S{follower} refuses each {name}",
         ONLY_THE_SNAPSHOT,
         AFTER_A_SNAPSHOT,

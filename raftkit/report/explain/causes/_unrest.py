@@ -64,7 +64,7 @@ def cause_of_unrest(events: Sequence[Event]) -> Cause:
     if len(refused) < MANY:
         return UNKNOWN
     return Cause(
-        f"{refused[-1]} (servers did this {len(refused)} times)",
+        f"{refused[-1]} (servers refused {len(refused)} votes without a good reason)",
         "vote for the first candidate of a new term, if its log is up-to-date",
     )
 

@@ -37,7 +37,7 @@ SNAPSHOT_IS_LAST = (
     "if the log has no entries, its last index and term are those of the snapshot; compare terms, "
     "then indexes"
 )
-SAVE_ONCE = "delete the conflicting entry and all after it, append the new entries, and only then save"
+SAVE_ONCE = "delete the conflicting entry and all later ones, append the new entries, and only then save"
 
 
 def cause_in_voters_log(events: Sequence[Event], vote: RpcReplied, index: int, candidates_last: int) -> Cause:
@@ -84,7 +84,7 @@ def cause_of_deletion(events: Sequence[Event], server: int, index: int, then: st
             led = _stepped_down(events, server, save.at_ns)
             how = "" if led is None else f"stepped down as leader of term {led}, and "
             return Cause(
-                f"S{server} at t={seconds(save.at_ns)}: it {how}deleted index {index} from its log; later, it {then}",
+                f"S{server} at t={seconds(save.at_ns)}: it {how}deleted index {index} from its log. Later, it {then}",
                 KEEP_ENTRIES if led is None else KEEP_LOG,
             )
     return UNKNOWN
@@ -181,8 +181,9 @@ def _half_replaced(events: Sequence[Event], vote: RpcReplied, index: int, candid
                 had = max((each.last for each in calls if each.accepted and each is not call), default=0)
                 if had >= candidates_last and state_bytes >= before:
                     told = Cause(
-                        f"S{voter} at t={seconds(event.at_ns)}: it crashed when it had saved the new index "
-                        f"{call.last}, but had not deleted its old entries up to index {had}; so it voted for "
+                        f"S{voter} at t={seconds(event.at_ns)}: it crashed after it had saved the new index "
+                        f"{call.last}. It had not yet deleted its old entries up to index {had}. Because of these "
+                        f"entries, it later voted for "
                         f"S{vote.source}",
                         SAVE_ONCE,
                     )

@@ -48,8 +48,8 @@ def cause_of_waiting(events: Sequence[Event]) -> Cause:
             first = replies[0]
             term = term_of(requests[first.call].args)
             return Cause(
-                f"S{server} has refused AppendEntries of the old term {term} since t={seconds(first.at_ns)}, and did "
-                "not become a candidate: do these messages restart its election timer?",
+                f"Since t={seconds(first.at_ns)}, S{server} has refused AppendEntries of the old term {term}, and has "
+                f"not become a candidate. Do these messages restart its election timer?",
                 ADVICE,
                 ELECTION,
             )

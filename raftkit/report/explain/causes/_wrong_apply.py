@@ -54,8 +54,8 @@ def another_command(events: Sequence[Event], last: Applied) -> Cause:
     source = f"an {message_name(told.request.method)} from S{told.source}"
     if told.last < last.index:
         return Cause(
-            f"{who}: it used leader_commit={told.commit} of {source} that ends at index {told.last}; "
-            f"later entries in the log of S{last.server} may differ from the leader's",
+            f"{who}: it used leader_commit={told.commit} of {source}. That message ends at index {told.last}. Later "
+            f"entries in the log of S{last.server} may differ from the leader's",
             "set commit_index to min(leader_commit, index of the last new entry)",
         )
     if told.replied_ns is not None and not told.accepted:
@@ -126,18 +126,18 @@ def out_of_order(events: Sequence[Event], last: Applied, observed: str = "") -> 
             return Cause(f"{restarted} next", "save the log and the snapshot that belongs to it in one call")
         if had_snapshot:
             return Cause(
-                f"{restarted} without a snapshot, though it had one up to index {had_snapshot}, and applied index "
-                f"{index} first",
+                f"{restarted} without a snapshot, and applied index {index} first. Before the restart, it had a "
+                f"snapshot up to index {had_snapshot}",
                 "pass the snapshot to each save, even if only the log has changed",
             )
         return Cause(
-            f"{restarted} without a snapshot, so it must begin with index 1; but it began with index {index}",
+            f"{restarted} without a snapshot. It must apply index 1 first, but it began with index {index}",
             "after a restart, set last_applied to the snapshot's last index, or to 0",
         )
     if index > applied + 1 and waiting[0] > applied:
         return Cause(
-            f"{who}: it applied index {index} after index {applied}, but had not given its service the snapshot up to "
-            f"index {waiting[0]}, which was sent at t={seconds(waiting[1])}",
+            f"{who}: it applied index {index} after index {applied}. It had not given its service the snapshot up to "
+            f"index {waiting[0]}. That snapshot was sent at t={seconds(waiting[1])}",
             "let one thread put snapshots and entries into apply_ch, in order",
         )
     if index > applied + 1:
@@ -154,7 +154,7 @@ def out_of_order(events: Sequence[Event], last: Applied, observed: str = "") -> 
             return skipped_index(events, last, applied, observed)
         how = f"ends at index {beyond.last}" if beyond.accepted else "it refused"
         return Cause(
-            f"{who}: it applied index {index} after index {applied}; at t={seconds(beyond.delivered_ns or 0)}, it got "
+            f"{who}: it applied index {index} after index {applied}. At t={seconds(beyond.delivered_ns or 0)}, it got "
             f"leader_commit={beyond.commit} in an {message_name(beyond.request.method)} that {how}",
             "set commit_index to min(leader_commit, index of the last new entry)",
         )
@@ -163,7 +163,7 @@ def out_of_order(events: Sequence[Event], last: Applied, observed: str = "") -> 
     reached = next((number for number, (_, commit) in enumerate(told) if commit >= applied), len(told))
     back = next(((at_ns, commit) for at_ns, commit in told[reached:] if commit < applied), None)
     if back is None:
-        return Cause(f"{again}, after index {applied} at t={seconds(applied_ns)}")
+        return Cause(f"{again}. At t={seconds(applied_ns)}, it had already reached index {applied}")
     return Cause(
         f"{again}; a late message at t={seconds(back[0])} may have set commit_index back to {back[1]}",
         "change commit_index only if the new value is larger",
@@ -183,7 +183,8 @@ def applied_again(events: Sequence[Event]) -> Cause:
             if first != event.index and taken.get(place[2]) == 1:
                 return Cause(
                     f"S{event.server} at t={seconds(event.at_ns)}: it applied {short_repr(event.command)} at index "
-                    f"{event.index}, and had applied it at index {first} before, though start() accepted it only once",
+                    f"{event.index}. It had already applied this command at index {first}, though start() accepted "
+                    f"the command only once",
                     "only start() may append a command: a leader that sends an entry again must not append it again",
                 )
     return UNKNOWN

@@ -40,7 +40,7 @@ def miscounted(events: Sequence[Event], last: Applied | RpcSent, index: int, obs
     )
     if restart is not None and not any(call.request.at_ns > restart.at_ns for call in calls):
         return Cause(
-            f"{text}; it had restarted at t={seconds(restart.at_ns)}, and knew no commit_index then",
+            f"{text}. It had restarted at t={seconds(restart.at_ns)}, and could not know yet what was committed",
             "do not save commit_index; after a restart, set it to the snapshot's last index, or to 0",
         )
     if earlier := _earlier(calls, answered, term, index, having):
@@ -82,8 +82,9 @@ def _earlier(
             answer_ns = call.answered_ns or 0
             if answer_ns > began_ns:
                 return (
-                    f"; the answer from S{call.target} to an {message_name(call.request.method)} of term {call.term} "
-                    f"arrived at t={seconds(answer_ns)}, and does not count in term {term}"
+                    f". At t={seconds(answer_ns)}, it got the answer from S{call.target} to an "
+                    f"{message_name(call.request.method)} of term {call.term}. That answer does not count in term "
+                    f"{term}"
                 )
             return (
                 f"; S{call.target} acknowledged index {index} in term {call.term}, but that does not count in "
@@ -98,7 +99,7 @@ def _less(own: Sequence[AppendCall], index: int, having: set[int], taken_ns: int
         is_new = call.last > call.prev or call.request.at_ns < taken_ns
         if call.target not in having and is_new and (call.answered_ns or 0) > taken_ns:
             when = f"t={seconds(call.replied_ns or 0)}"
-            return f"; S{call.target} has acknowledged only entries up to index {call.last}, at {when}"
+            return f". At {when}, S{call.target} acknowledged only entries up to index {call.last}"
     return ""
 
 

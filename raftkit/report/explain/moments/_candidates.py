@@ -148,8 +148,8 @@ class Candidates:
             "It has not" if len(waiting) == 1 else "Neither has" if len(waiting) == 2 else "None of them has"
         )
         text = (
-            f"{_stood(waiting)}. {none} started another election since t={seconds(last_ns)}, "
-            f"for {(self._end_ns - last_ns) / SECOND:.1f} s."
+            f"{_stood(waiting)}. {none} started another election in the {(self._end_ns - last_ns) / SECOND:.1f} s "
+            f"since t={seconds(last_ns)}."
         )
         proofs = tuple(
             Proof(

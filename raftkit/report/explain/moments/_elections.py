@@ -31,7 +31,7 @@ SILENCE_NS = 2 * SECOND
 """So long without a candidate is too long: the lab wants a new leader within 5 s of the old one's end."""
 TERMS_TOLD = 3
 
-TIMER = "start the election timer again each time it ends, until kill(), with a random timeout of 0.5 to 1 s"
+TIMER = "start the election timer again each time it ends, until kill() is called; use a random timeout of 0.5 to 1 s"
 SECONDS = "choose timeouts of 0.5 to 1 s: time.monotonic() counts in seconds"
 CLOCK = "the test changed the time of day: measure timeouts with a monotonic clock"
 RANDOM = "choose a new random timeout, from a wide range, each time the timer starts"
@@ -206,7 +206,7 @@ class Elections:
             return UNKNOWN
         return Cause(
             f"In {len(split)} of {len(recent)} terms since t={seconds(self._since_ns)}, several servers became "
-            f"candidates within {CLOSE_NS // MS} ms, and the votes split: the timers of these servers "
+            f"candidates within {CLOSE_NS // MS} ms, and the votes split. The timers of these servers "
             "fire at the same time.",
             RANDOM,
         )
@@ -229,12 +229,13 @@ class Elections:
             return Cause(f"No server asked for a vote{since}: {self._idle}", too_long)
         if last is None:
             return Cause(
-                f"No server asked for a vote in {seconds(self.end_ns)}: no election timer fires, timeouts are longer "
+                f"No server asked for a vote in {seconds(self.end_ns)}. Possible causes: no election timer fires, "
+                f"timeouts are longer "
                 "than that, or no request is sent when a timer fires.",
                 advice,
             )
         return Cause(
-            f"No server asked for a vote after t={seconds(last)}, for {seconds(self.end_ns - last)}: "
+            f"No server asked for a vote in the {seconds(self.end_ns - last)} after t={seconds(last)}: "
             "election timers have stopped, or timeouts are longer than that.",
             advice,
         )
@@ -250,7 +251,7 @@ class Elections:
             return [
                 Cause(
                     f"From t={seconds(start)} to t={seconds(start + length)}, no server started a new term, "
-                    "though servers still asked for votes in old terms: does each request restart the election timer?",
+                    "though servers still asked for votes in old terms. Does each request restart the election timer?",
                     "a candidate that does not win within its election timeout must start a new term",
                 )
             ]
@@ -285,7 +286,8 @@ class Elections:
         return [
             Cause(
                 f"In {_count(len(split), 'term', 'terms')}, several servers became candidates within "
-                f"{CLOSE_NS // MS} ms, and the votes split (last in term {split[-1]}): the timers of these servers "
+                f"{CLOSE_NS // MS} ms, and the votes split (most recently in term {split[-1]}). The timers of these "
+                f"servers "
                 "fire at the same time.",
                 RANDOM,
             )

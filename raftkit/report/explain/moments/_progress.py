@@ -42,10 +42,12 @@ def who_lacks_what(events: Sequence[Event]) -> list[ExplanationStep]:
     if not behind:
         last_ns = max(at_ns for _, at_ns in reached.values())
         return [
-            ExplanationStep(text=f"no server has applied anything after index {most} (t={seconds(last_ns)})")
+            ExplanationStep(
+                text=f"since t={seconds(last_ns)}, no server has applied anything after index {most}"
+            )
         ]
     lacking = "; ".join(
-        f"S{server} has applied nothing after index {index} (t={seconds(at_ns)})"
+        f"S{server} has applied nothing after index {index}, which it reached at t={seconds(at_ns)}"
         for server, (index, at_ns) in behind.items()
     )
     others = ", ".join(f"S{server}" for server in sorted(reached.keys() - behind.keys()))

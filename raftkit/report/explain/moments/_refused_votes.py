@@ -80,8 +80,8 @@ def cause_of_some_refusals(events: Sequence[Event], since_ns: int) -> Cause:
     if count < MANY:
         return UNKNOWN
     return Cause(
-        f"Since t={seconds(since_ns)}, {count} requests for votes were refused without a reason: the voter had not "
-        "voted in that term, had heard no leader for 2 s, and its log was not better.",
+        f"Since t={seconds(since_ns)}, {count} requests for votes were refused without a reason. Each time, the voter "
+        f"had not voted in that term, and had heard no leader for 2 s. Its log was not better than the candidate's.",
         NO_REASON,
     )
 
