@@ -34,7 +34,7 @@ class _Parser:
     def __init__(self, text: str) -> None:
         self.tokens = _TOKEN.findall(text)[::-1]
         self.refusal = ValueError(
-            f"{text!r} is not a valid expression: join words with and, or, not and parentheses, "
+            f"{text!r} is not a valid expression: use words, 'and', 'or', 'not' and parentheses, "
             "for example 'Snapshot and not Crash'"
         )
 

@@ -23,8 +23,8 @@ _POINTS: Schema = {
 _FIELD: dict[str, Schema] = {
     "title": {"type": "string", "description": "The assignment's title."},
     "seeds": {
-        "description": "The number of seeds: 5 means the seeds 1 to 5. Or the seeds: a range such as 1000..1019, or a "
-        "list such as 7,9.",
+        "description": "The seeds, as a number, a range or a list. 5 means the seeds 1 to 5. 1000..1019 is a range, "
+        "and 7,9 is a list.",
         "anyOf": [
             {"type": "integer", "minimum": 1, "maximum": MOST_SEEDS},
             {"type": "string", "pattern": r"^\d+(\.\.\d+)?(,\d+(\.\.\d+)?)*$"},
