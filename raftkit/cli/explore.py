@@ -1,5 +1,6 @@
 """``raftkit explore``: every run of a small cluster within bounds, until one breaks the Raft."""
 
+from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
 
@@ -50,6 +51,14 @@ def explore(
             "is cut off). Default: all faults. For 2A and 2B, the default leaves out crash.",
         ),
     ] = "",
+    all_timeouts: Annotated[
+        bool,
+        typer.Option(
+            "--all-timeouts",
+            help="Also add faults to every combination of first election timeouts. With three servers, this "
+            "needs about six times as many runs. Do not use this option with a test.",
+        ),
+    ] = False,
     jobs: JobsOption = "",
     resume: Annotated[
         bool,
@@ -78,7 +87,14 @@ def explore(
         "--faults", lambda text: whole_number("number of faults", text, MOST_FAULTS, 0), faults
     )
     if part := part_named(name):
-        bounds = _bounds_of_part(part, servers, commands, most_faults, kinds)
+        bounds = replace(
+            _bounds_of_part(part, servers, commands, most_faults, kinds), all_timeouts=all_timeouts
+        )
+    elif all_timeouts:
+        raise typer.BadParameter(
+            f"this option works only with the parts {', '.join(PARTS)}, not with a single test",
+            param_hint="--all-timeouts",
+        )
     else:
         bounds = _bounds_of_test(name, servers, commands, most_faults, kinds)
     return run_explore(

@@ -47,6 +47,7 @@ class Bounds:
         at_once: How many commands are offered in the place of one.
         faults: How many at most strike in one run.
         kinds: Which; keys of ``KINDS``.
+        all_timeouts: Whether faults are added to every combination of first timeouts, too.
         pace_ms: Time enough for an election, whoever times out first.
     """
 
@@ -54,6 +55,7 @@ class Bounds:
     commands: int = 2
     faults: int = 1
     kinds: tuple[str, ...] = tuple(KINDS)
+    all_timeouts: bool = False
     pace_ms: int = 1_000
     service: ClassVar[str] = "plain"
     at_once: ClassVar[int] = 1
@@ -67,7 +69,7 @@ class Bounds:
 
     @property
     def first_timeouts(self) -> list[tuple[str, ...]]:
-        """How long the first timeout of each server is: every way; only in runs without a fault."""
+        """How long the first timeout of each server is: every way."""
         return list(product(TIMEOUT_LENGTHS, repeat=self.servers))
 
     @property
@@ -103,8 +105,8 @@ class Bounds:
         return (
             f"{self.servers} servers, {pluralize(self.commands * self.at_once, 'command')}, "
             f"{'snapshots, ' if self.service != 'plain' else ''}servers time out in any fixed order, "
-            f"{self.faults_text}; without faults, also all {len(self.first_timeouts)} combinations of shortest, "
-            "middle and longest first timeouts"
+            f"{self.faults_text}; {'with and ' if self.all_timeouts else ''}without faults, also all "
+            f"{len(self.first_timeouts)} combinations of shortest, middle and longest first timeouts"
         )
 
 

@@ -59,7 +59,7 @@ class Story(msgspec.Struct, frozen=True, kw_only=True):
         rank = self.strikes[-1].rank if self.strikes else (-1, "", "")
         struck = {strike.target for strike in self.strikes}
         later = (each for each in strikes if each.rank > rank and each.target not in struck)
-        return [Story(order=self.order, strikes=(*self.strikes, each)) for each in later]
+        return [Story(order=self.order, first=self.first, strikes=(*self.strikes, each)) for each in later]
 
     def lines(self, bounds: Bounds) -> list[str]:
         """Tell it in sentences."""

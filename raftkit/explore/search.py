@@ -115,7 +115,7 @@ class Exploration:
             stories = [
                 later
                 for number, story in enumerate(stories)
-                if not story.first
+                if self._bounds.all_timeouts or not story.first
                 for later in story.followed_by(strikes[number])
             ]
         return None

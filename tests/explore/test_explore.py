@@ -154,6 +154,21 @@ def test_nothing_breaks_the_reference(
     assert journal.read_bytes() == lines
 
 
+def test_faults_can_be_added_to_all_first_timeouts(tmp_path, monkeypatch, capsys) -> None:
+    """Each combination brings runs of its own, and the last line says that they were made."""
+    monkeypatch.chdir(tmp_path)
+    command = ["explore", "2A", "--servers", "2", "--only", "cut", "--impl", "reference", "-j", "1"]
+    runs = []
+    for more in ([], ["--all-timeouts"]):
+        assert run([*command, *more]) == 0
+        told = re.search(r"none of these (\d+) runs failed: (.*)", capsys.readouterr().out)
+        assert ("with and without faults" in told[2]) is bool(more)
+        runs.append(int(told[1]))
+    assert runs[1] >= runs[0] + 9
+    assert run(["explore", "TestRejoin2B", "--all-timeouts"]) == 4
+    assert "only with the parts" in capsys.readouterr().err
+
+
 def test_code_that_cannot_be_loaded_is_no_story(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
