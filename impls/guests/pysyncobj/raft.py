@@ -1,56 +1,17 @@
 """PySyncObj under raftkit's tests: install ``pysyncobj`` beside raftkit, and give this folder to ``--impl``.
 
-The library's own journal runs, over two small files that the persister keeps. Its log begins with an entry that
-every server has from the start: that is the paper's index 0.
-
-TestBackup2B and TestFigure8Unreliable2C fail: with each refusal, the library goes back by a single entry.
+Some tests fail. docs/found.md says which, and why.
 """
 
-import pickle
+import time
 
-from pysyncobj import SyncObj, SyncObjConf, journal, replicated, syncobj
+from files import Dump, FileName
+from messages import from_paper, to_paper
+from pysyncobj import SyncObj, SyncObjConf, replicated, syncobj
 from pysyncobj.node import Node
 from pysyncobj.transport import Transport
 
 from raftkit.contract.adapter import Adapter
-
-
-class File:
-    """In the place of the library's memory-mapped journal, and of its file for term and vote."""
-
-    def __init__(self, persister, name, content):
-        self.persister, self.name = persister, name
-        self.content = self.files().get(name, content)
-
-    def files(self):
-        return pickle.loads(self.persister.read_raft_state() or pickle.dumps({}))
-
-    def keep(self):
-        self.persister.save_raft_state(pickle.dumps({**self.files(), self.name: self.content}))
-
-    def read(self, offset, size):
-        return self.content[offset : offset + size]
-
-    def write(self, offset, values):
-        self.content = self.content[:offset] + values + self.content[offset + len(values) :]
-        self.keep()
-
-    def getMeta(self):
-        return dict(self.content)
-
-    def storeMeta(self, meta):
-        self.content = dict(meta)
-        self.keep()
-
-
-class FileName:
-    """Passes for the journal's name: the library adds '.meta' to it."""
-
-    def __init__(self, persister):
-        self.persister = persister
-
-    def __add__(self, suffix):
-        return self
 
 
 class NoPoller:
@@ -60,56 +21,7 @@ class NoPoller:
         pass
 
 
-journal.ResizableFile = lambda name, defaultContent: File(name.persister, "journal", defaultContent)
-journal.MetaStorer = lambda name: File(name.persister, "meta", {})
 syncobj.createPoller = lambda kind: NoPoller()
-
-
-def to_entry(data, index, term):
-    """An entry of the library's as the checks read it; only some are the service's."""
-    if data[0]:
-        return {"command": None, "call": data, "index": index - 1, "term": term}
-    call, (command,) = syncobj.pickle.loads(data[1:])
-    return {"command": command, "call": call, "index": index - 1, "term": term}
-
-
-def from_entry(entry):
-    data = entry["call"]
-    if entry["command"] is not None:
-        data = b"\0" + syncobj.pickle.dumps((data, (entry["command"],)))
-    return data, entry["index"] + 1, entry["term"]
-
-
-def to_paper(message, raft):
-    """The library's message by the paper's names and indexes."""
-    message = dict(message)
-    kind = message.pop("type")
-    if kind == "request_vote":
-        message.update(candidate_id=raft.me, last_log_index=message["last_log_index"] - 1)
-    elif kind == "response_vote":
-        message["vote_granted"] = True
-    elif kind == "next_node_idx":
-        message.update(term=raft.node.raftCurrentTerm, next_node_idx=message["next_node_idx"] - 1)
-    elif message.get("prevLogIdx") is not None:
-        message["prev_log_index"] = message.pop("prevLogIdx") - 1
-        message["prev_log_term"] = message.pop("prevLogTerm")
-        message["leader_commit"] = message.pop("commit_index") - 1
-        message["entries"] = [to_entry(*entry) for entry in message["entries"]]
-    return kind, message
-
-
-def from_paper(kind, message):
-    message = {**message, "type": kind}
-    if kind == "request_vote":
-        message["last_log_index"] += 1
-    elif kind == "next_node_idx":
-        message["next_node_idx"] += 1
-    elif "prev_log_index" in message:
-        message["prevLogIdx"] = message.pop("prev_log_index") + 1
-        message["prevLogTerm"] = message.pop("prev_log_term")
-        message["commit_index"] = message.pop("leader_commit") + 1
-        message["entries"] = [from_entry(entry) for entry in message["entries"]]
-    return message
 
 
 class Wire(Transport):
@@ -118,30 +30,54 @@ class Wire(Transport):
         self.raft = raft
 
     def send(self, node, message):
-        self.raft.send(int(node.id), *to_paper(message, self.raft))
+        kind, message = to_paper(message, self.raft)
+        self.raft.send(int(node.id), kind, message)
+        if kind == "snapshot_not_ready":
+            # The library repeats this message for 0.1 s without a pause. In virtual time, that would never end.
+            time.sleep(0.06)
         return True
 
 
 class Machine(SyncObj):
-    """The replicated state machine: hands each command on."""
+    """The replicated state: the service's ``image`` of its first ``packed`` commands, and the commands after them.
+
+    The library's snapshots are of its latest state, but the service's images are of earlier ones.
+    """
 
     def __init__(self, raft, *args, **kwargs):
-        self.hand_on = raft.apply
+        self.hand_on = raft.hand_on  # what is set before the library's __init__ is not in snapshots
         super().__init__(*args, **kwargs)
+        self.packed, self.image, self.commands = 0, b"", []
+
+    def count(self):
+        return self.packed + len(self.commands)
 
     @replicated
     def put(self, command):
-        self.hand_on(command)
+        self.commands.append(command)
+        self.hand_on()
 
 
 class Raft(Adapter):
-    kinds = ("request_vote", "response_vote", "append_entries", "next_node_idx")
+    kinds = (
+        "request_vote",
+        "response_vote",
+        "append_entries",
+        "next_node_idx",
+        "install_snapshot",
+        "snapshot_not_ready",
+    )
 
     def open(self):
         self.wire = Wire(self)
         conf = SyncObjConf(autoTick=False, journalFile=FileName(self.persister), appendEntriesUseBatch=True)
         nodes = [Node(str(peer)) for peer in self.others]
         self.node = Machine(self, Node(str(self.me)), nodes, conf, transport=self.wire)
+        self.node._SyncObj__serializer = self.dump = Dump(self.persister)
+        if self.dump.content is not None:
+            self.node._SyncObj__loadDumpFile(clearJournal=False)  # as its first tick does with a real file
+            self.applied = self.node.packed
+            self.hand_on()
         for node in nodes:
             self.wire._onNodeConnected(node)
 
@@ -150,14 +86,31 @@ class Raft(Adapter):
 
     def step(self, sender, kind, message):
         self.wire._onMessageReceived(Node(str(sender)), from_paper(kind, message))
+        self.hand_on()
+
+    def hand_on(self):
+        """Bring the service to the library's state, also if that has gone back."""
+        node = self.node
+        if not node.packed <= self.applied <= node.count():
+            self.apply_snapshot(node.packed, node.image, self.dump.content[1][2])
+        for command in node.commands[self.applied - node.packed :]:
+            self.apply(command)
 
     def state(self):
         return self.node.raftCurrentTerm, self.node._isLeader()
 
     def propose(self, command):
-        self.node.put(command)
-        self.node._checkCommandsToApply()
-        return sum(entry[0][:1] == b"\0" for entry in self.node._SyncObj__raftLog[:])  # no-ops have no index
+        node = self.node
+        node.put(command)
+        node._checkCommandsToApply()
+        waiting = [data for data, index, _ in node._SyncObj__raftLog[:] if index > node.raftLastApplied]
+        return node.count() + sum(data[:1] == b"\0" for data in waiting)  # no-ops have no index
+
+    def compact(self, applied, snapshot):
+        node = self.node
+        if node.packed < applied <= node.count():
+            node.packed, node.image, node.commands = applied, snapshot, node.commands[applied - node.packed :]
+            node.forceLogCompaction()
 
     def refusal(self, kind):
         return {

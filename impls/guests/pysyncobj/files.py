@@ -1,0 +1,90 @@
+"""PySyncObj's three files, kept by the persister: the journal, term and vote, and the snapshot.
+
+The library's own code decides what is written, and in which order. Each write is one save.
+"""
+
+import pickle
+
+from pysyncobj import journal
+from pysyncobj.config import SERIALIZER_STATE
+
+
+class File:
+    """In the place of the library's memory-mapped journal, and of its file for term and vote."""
+
+    def __init__(self, persister, name, content):
+        self.persister, self.name = persister, name
+        self.content = self.files().get(name, content)
+
+    def files(self):
+        return pickle.loads(self.persister.read_raft_state() or pickle.dumps({}))
+
+    def keep(self):
+        self.persister.save_raft_state(pickle.dumps({**self.files(), self.name: self.content}))
+
+    def read(self, offset, size):
+        return self.content[offset : offset + size]
+
+    def write(self, offset, values):
+        self.content = self.content[:offset] + values + self.content[offset + len(values) :]
+        self.keep()
+
+    def getMeta(self):
+        return dict(self.content)
+
+    def storeMeta(self, meta):
+        self.content = dict(meta)
+        self.keep()
+
+
+class Dump(File):
+    """In the place of the library's serializer, as it works without ``fork``. A snapshot is sent in one piece.
+
+    The service's part of a snapshot is saved apart from the rest, because the service reads it after a restart.
+    """
+
+    def __init__(self, persister):
+        super().__init__(persister, "dump", None)
+        self.just_written = None
+
+    def store(self, state, last, before_last):
+        state = {**state, "commands": tuple(state["commands"])}
+        image = state.pop("image")
+        self.content = state, last, before_last
+        self.persister.save_state_and_snapshot(pickle.dumps({**self.files(), self.name: self.content}), image)
+
+    def serialize(self, data, first_to_keep):
+        self.store(*data[:3])
+        self.just_written = first_to_keep
+
+    def deserialize(self):
+        state, last, before_last = self.content
+        state = {**state, "commands": list(state["commands"]), "image": self.persister.read_snapshot()}
+        return state, last, before_last
+
+    def checkSerializing(self):
+        written, self.just_written = self.just_written, None
+        return SERIALIZER_STATE.NOT_SERIALIZING if written is None else SERIALIZER_STATE.SUCCESS, written
+
+    def getTransmissionData(self, node):
+        is_first = is_last = True
+        return (self.deserialize(), is_first, is_last) if self.just_written is None else None
+
+    def setTransmissionData(self, piece):
+        if piece is not None:
+            self.store(*piece[0])
+        return piece is not None
+
+
+class FileName:
+    """Passes for the journal's name: the library adds '.meta' to it."""
+
+    def __init__(self, persister):
+        self.persister = persister
+
+    def __add__(self, suffix):
+        return self
+
+
+journal.ResizableFile = lambda name, defaultContent: File(name.persister, "journal", defaultContent)
+journal.MetaStorer = lambda name: File(name.persister, "meta", {})

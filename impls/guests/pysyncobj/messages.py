@@ -1,0 +1,66 @@
+"""PySyncObj's messages by the paper's names and indexes, so that raftkit's checks can read them, and back.
+
+The library's log begins with an entry that every server has from the start: that is the paper's index 0.
+"""
+
+import pickle
+
+from pysyncobj import syncobj
+
+
+def to_entry(data, index, term):
+    """An entry of the library's as the checks read it; only some are the service's."""
+    if data[0]:
+        return {"command": None, "call": data, "index": index - 1, "term": term}
+    call, (command,) = syncobj.pickle.loads(data[1:])
+    return {"command": command, "call": call, "index": index - 1, "term": term}
+
+
+def from_entry(entry):
+    data = entry["call"]
+    if entry["command"] is not None:
+        data = b"\0" + syncobj.pickle.dumps((data, (entry["command"],)))
+    return data, entry["index"] + 1, entry["term"]
+
+
+def to_paper(message, raft):
+    """The library's message by the paper's names and indexes."""
+    message = dict(message)
+    kind = message.pop("type")
+    if kind == "request_vote":
+        message.update(candidate_id=raft.me, last_log_index=message["last_log_index"] - 1)
+    elif kind == "response_vote":
+        message["vote_granted"] = True
+    elif kind == "next_node_idx":
+        message.update(term=raft.node.raftCurrentTerm, next_node_idx=message["next_node_idx"] - 1)
+    elif message.get("serialized", True) is None:
+        kind, message = "snapshot_not_ready", {"term": message["term"], "commit": message["commit_index"] - 1}
+    elif "serialized" in message:
+        (state, last, before_last), _, _ = message.pop("serialized")
+        kind = "install_snapshot"
+        message.update(last_included_index=last[1] - 1, last_included_term=last[2])
+        message["data"] = pickle.dumps((state, last, before_last))
+    elif message.get("prevLogIdx") is not None:
+        message["prev_log_index"] = message.pop("prevLogIdx") - 1
+        message["prev_log_term"] = message.pop("prevLogTerm")
+        message["leader_commit"] = message.pop("commit_index") - 1
+        message["entries"] = [to_entry(*entry) for entry in message["entries"]]
+    return kind, message
+
+
+def from_paper(kind, message):
+    message = {**message, "type": kind}
+    if kind == "request_vote":
+        message["last_log_index"] += 1
+    elif kind == "next_node_idx":
+        message["next_node_idx"] += 1
+    elif kind == "snapshot_not_ready":
+        message.update(type="append_entries", serialized=None, commit_index=message["commit"] + 1)
+    elif kind == "install_snapshot":
+        message.update(type="append_entries", serialized=(pickle.loads(message["data"]), True, True))
+    elif "prev_log_index" in message:
+        message["prevLogIdx"] = message.pop("prev_log_index") + 1
+        message["prevLogTerm"] = message.pop("prev_log_term")
+        message["commit_index"] = message.pop("leader_commit") + 1
+        message["entries"] = [from_entry(entry) for entry in message["entries"]]
+    return message
