@@ -10,7 +10,7 @@ from raftkit.report.explain.causes._broken_promises import unsaved_answer
 from raftkit.report.explain.causes._lag import cause_of_lag
 from raftkit.report.explain.causes._lost_entries import Loss
 from raftkit.report.explain.causes._votes import second_leader
-from raftkit.report.explain.causes._wrong_apply import out_of_order
+from raftkit.report.explain.causes._wrong_apply import another_command, out_of_order
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import FailureGroup
 from raftkit.trace import (
@@ -180,3 +180,29 @@ def test_a_vote_by_a_kept_tail_is_told_from_a_wrong_comparison(before: list[Even
         RpcReplied(6, 2, 2, 1, "request_vote", 9, {"term": 3, "vote_granted": True}),
     ]
     assert Loss(events, 1).who.text.endswith(told)
+
+
+def refusal_and_heartbeat(commit):
+    """S1 refuses an AppendEntries, gets a heartbeat of another kind, and applies index 3."""
+    append = {"term": 2, "prev_log_index": 5, "prev_log_term": 2, "entries": [], "leader_commit": 4}
+    return [
+        RpcSent(SECOND, 1, 0, 1, "append_entries", 9, append),
+        RpcDelivered(SECOND, 1, 0, 1, "append_entries"),
+        RpcReplied(SECOND, 1, 0, 1, "append_entries", 9, {"term": 2, "success": False}),
+        RpcSent(2 * SECOND, 2, 0, 1, "beat", 9, {"term": 2, "commit": commit}),
+        RpcDelivered(2 * SECOND, 2, 0, 1, "beat"),
+        Applied(2 * SECOND, 1, 1, 3, "x"),
+    ]
+
+
+def test_a_commit_index_in_another_message_is_not_blamed_on_an_earlier_refusal():
+    events = refusal_and_heartbeat(commit=5)
+    assert (
+        "S1 at t=2.000s: it used the commit index 5 in beat from S0"
+        in another_command(events, events[-1]).text
+    )
+
+
+def test_another_message_with_a_lower_commit_index_is_not_blamed():
+    events = refusal_and_heartbeat(commit=2)
+    assert "though it refused that message" in another_command(events, events[-1]).text

@@ -19,6 +19,7 @@ from raftkit.trace import (
     Applied,
     Event,
     Restored,
+    RpcDelivered,
     RpcSent,
     ServerCreated,
     SnapshotApplied,
@@ -32,6 +33,8 @@ def another_command(events: Sequence[Event], last: Applied) -> Cause:
     """Return why a server applied another command than the first at an index, where a message tells that."""
     calls = delivered_to(events, last.server)
     told = next((call for call in reversed(calls) if call.commit >= last.index), None)
+    if why := _commit_from_other_message(events, last, calls):
+        return why
     if restarted_ns := _restart_since(events, last.server, told):
         return Cause(
             f"S{last.server} at its restart, t={seconds(restarted_ns)}: it treated index {last.index} as committed "
@@ -70,6 +73,26 @@ def another_command(events: Sequence[Event], last: Applied) -> Cause:
             f"entry there has term {own}",
             "refuse if your entry at prev_log_index does not have the term prev_log_term",
         )
+    return UNKNOWN
+
+
+def _commit_from_other_message(events: Sequence[Event], last: Applied, calls: Sequence[AppendCall]) -> Cause:
+    """A message that is no AppendEntries told the commit index, and the server had not accepted the log so far."""
+    if calls and calls[-1].accepted and calls[-1].last >= last.index:
+        return UNKNOWN
+    since_ns = (calls[-1].delivered_ns or 0) if calls else 0
+    sent: dict[int, RpcSent] = {}
+    for event in events:
+        if type(event) is RpcSent and event.target == last.server and kind_of(event.method) is None:
+            sent[event.call] = event
+        elif type(event) is RpcDelivered and event.at_ns > since_ns and (message := sent.get(event.call)):
+            commit = number(message.args, "commit") or 0
+            if commit >= last.index:
+                return Cause(
+                    f"S{last.server} at t={seconds(event.at_ns)}: it used the commit index {commit} in "
+                    f"{message.method} from S{message.source}. This message does not compare the two logs",
+                    "commit only entries that are known to match the leader's",
+                )
     return UNKNOWN
 
 
