@@ -7,10 +7,10 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.options import ImplOption, JobsOption, parse_jobs, parse_option, required, whole_number
-from raftkit.explore.bounds import KINDS, MOST_SERVERS, PARTS, Bounds, SnapshotBounds
+from raftkit.explore.bounds import ALL, KINDS, MOST_SERVERS, PARTS, Bounds, SnapshotBounds
 from raftkit.paths import advice_on_code, is_code
 
-MOST_COMMANDS, MOST_FAULTS = 10, 4
+MOST_COMMANDS, MOST_FAULTS, MOST_TIMEOUTS = 10, 4, 20
 
 
 def explore(
@@ -59,6 +59,14 @@ def explore(
             "needs about six times as many runs. Do not use this option with a test.",
         ),
     ] = False,
+    later_timeouts: Annotated[
+        str,
+        typer.Option(
+            metavar="N",
+            help="Also try each later election timeout with its shortest, middle and longest length. N says how "
+            f"many timeouts may be changed in one run: 0 to {MOST_TIMEOUTS}, or all.",
+        ),
+    ] = "0",
     jobs: JobsOption = "",
     resume: Annotated[
         bool,
@@ -100,12 +108,17 @@ def explore(
     return run_explore(
         ExploreOptions(
             implementation=impl,
-            bounds=bounds,
+            bounds=replace(bounds, later_timeouts=required("--later-timeouts", _timeouts, later_timeouts)),
             jobs=parse_option("--jobs", parse_jobs, jobs),
             resume=resume,
             output=output,
         )
     )
+
+
+def _timeouts(text: str) -> int:
+    """Understand ``--later-timeouts``."""
+    return ALL if text == "all" else whole_number("number of timeouts", text, MOST_TIMEOUTS, 0)
 
 
 def _kinds(only: str) -> tuple[str, ...] | None:

@@ -29,11 +29,15 @@ PARTS = {
 PART = "explored"
 """What the suites of runs call their part."""
 MOST_SERVERS = 5
+ALL = 1 << 30
+"""More timeouts than any run has."""
 BACK_AFTER_MS = 50
 """How soon a server is back that has crashed: nobody has missed it."""
 SHORTEST_PACE_MS = 200
 SHARE_FOR_ELECTION = 0.8
 """The longest election timeout's share of the pace."""
+SHARE_OF_SHORTEST = 0.9
+"""A server asks for votes a little after its timeout has ended."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -48,7 +52,9 @@ class Bounds:
         faults: How many at most strike in one run.
         kinds: Which; keys of ``KINDS``.
         all_timeouts: Whether faults are added to every combination of first timeouts, too.
+        later_timeouts: How many timeouts after the first ones may have another length in one run.
         pace_ms: Time enough for an election, whoever times out first.
+        shortest_ms: No election timeout ends sooner.
     """
 
     servers: int = 3
@@ -56,7 +62,9 @@ class Bounds:
     faults: int = 1
     kinds: tuple[str, ...] = tuple(KINDS)
     all_timeouts: bool = False
+    later_timeouts: int = 0
     pace_ms: int = 1_000
+    shortest_ms: int = 0
     service: ClassVar[str] = "plain"
     at_once: ClassVar[int] = 1
     only_safety: ClassVar[bool] = False
@@ -101,12 +109,25 @@ class Bounds:
         kinds = ", ".join(KINDS[kind] for kind in self.kinds)
         return f"at most {pluralize(self.faults, 'fault')} in each run ({kinds})"
 
+    @property
+    def later_text(self) -> str:
+        """Which later timeouts have all three lengths, as the end of a sentence."""
+        if not self.later_timeouts:
+            return ""
+        most = (
+            "in all combinations"
+            if self.later_timeouts == ALL
+            else f"at most {self.later_timeouts} changed in each run"
+        )
+        return f"; each later timeout shortest, middle and longest, {most}"
+
     def __str__(self) -> str:
         return (
             f"{self.servers} servers, {pluralize(self.commands * self.at_once, 'command')}, "
             f"{'snapshots, ' if self.service != 'plain' else ''}servers time out in any fixed order, "
             f"{self.faults_text}; {'with and ' if self.all_timeouts else ''}without faults, also all "
             f"{len(self.first_timeouts)} combinations of shortest, middle and longest first timeouts"
+            f"{self.later_text}"
         )
 
 
@@ -167,7 +188,7 @@ class TestSteps(Bounds):
     def __str__(self) -> str:
         return (
             f"{self.test}, {pluralize(self.servers, 'server')}, S0 times out first and any other server second, "
-            f"{self.faults_text}"
+            f"{self.faults_text}{self.later_text}"
         )
 
 
@@ -179,3 +200,8 @@ def in_seconds(milliseconds: int) -> str:
 def pace_for(longest_ns: int) -> int:
     """Return the pace in milliseconds where the longest election timeout is so long."""
     return max(SHORTEST_PACE_MS, math.ceil(longest_ns / SHARE_FOR_ELECTION / (100 * MS)) * 100)
+
+
+def shortest_for(asked_ns: int) -> int:
+    """Return in milliseconds how long a timeout is at least, where the first request for votes was sent then."""
+    return int(asked_ns * SHARE_OF_SHORTEST) // MS

@@ -10,17 +10,20 @@ from raftkit.model import seconds
 from raftkit.shrink.suite_tree import Tree, the_test
 
 TEST = "TestExplored"
+TIMEOUT = "timeout"
+"""The kind of a strike that is no fault: a timeout has another length than the order gives it."""
 
 
-class Strike(msgspec.Struct, frozen=True, kw_only=True):
-    """One fault, at its moment.
+class Strike(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """One fault, or one timeout of another length, at its moment.
 
     Attributes:
         at_ns: When it strikes.
-        kind: A key of ``KINDS``.
+        kind: Its first word is a key of ``KINDS``, or ``TIMEOUT``.
         target: What it strikes: a message, a save, or a server at that moment.
         text: A sentence, without its moment.
-        step: The step of a suite that brings it.
+        step: The step of a suite that brings it; for a timeout, the item of ``later``.
+        began_ns: When a timeout was drawn.
     """
 
     at_ns: int
@@ -28,6 +31,12 @@ class Strike(msgspec.Struct, frozen=True, kw_only=True):
     target: str
     text: str
     step: Any
+    began_ns: int = 0
+
+    @property
+    def is_fault(self) -> bool:
+        """Whether it is no timeout."""
+        return not self.kind.startswith(TIMEOUT)
 
     @property
     def rank(self) -> tuple[int, str, str]:
@@ -54,6 +63,16 @@ class Story(msgspec.Struct, frozen=True, kw_only=True):
         strikes = (f"{strike.kind} {strike.target}" for strike in self.strikes)
         return ", ".join([" ".join(map(str, self.order)), *self.first, *strikes])
 
+    @property
+    def faults(self) -> int:
+        """How many of its strikes are faults."""
+        return sum(strike.is_fault for strike in self.strikes)
+
+    @property
+    def other_timeouts(self) -> int:
+        """How many of its strikes are timeouts."""
+        return len(self.strikes) - self.faults
+
     def followed_by(self, strikes: Sequence[Strike]) -> list["Story"]:
         """Return this story with one strike more, for each that comes after its last one."""
         rank = self.strikes[-1].rank if self.strikes else (-1, "", "")
@@ -71,25 +90,34 @@ class Story(msgspec.Struct, frozen=True, kw_only=True):
                 f"The servers start with these election timeouts: {first}.",
                 f"Later timeouts, shortest first: {order}.",
             ]
-        faults = (f"At t={seconds(strike.at_ns)}, {strike.text}." for strike in self.strikes)
-        return [*timeouts, *bounds.setting, *faults]
+        strikes = sorted((strike.began_ns or strike.at_ns, strike.text) for strike in self.strikes)
+        return [*timeouts, *bounds.setting, *(f"At t={seconds(at_ns)}, {text}." for at_ns, text in strikes)]
 
     def tree(self, bounds: Bounds) -> dict[str, Tree]:
         """Return its suite.
 
         The last fault stands first: a rule counts what it is shown, and a message that another has lost before is not.
         """
-        steps: list[Tree] = [strike.step for strike in reversed(self.strikes)]
+        steps: list[Tree] = [strike.step for strike in reversed(self.strikes) if strike.is_fault]
+        timeouts = self._timeouts(bounds.ends_ms)
         if isinstance(bounds, TestSteps):
-            return _test_with(steps, bounds, self.order)
+            return _test_with(steps, bounds, timeouts)
         pause: Tree = {"sleep": f"{bounds.pace_ms}ms"}
         for number in range(1, bounds.commands + 1):
             steps += [pause, {"start": _command(number, bounds)}]
         steps += [{"sleep": f"{2 * bounds.pace_ms}ms"}, "heal", "check_liveness"]
-        return _suite(self.order, bounds.ends_ms, steps, bounds.service, self.first)
+        return _suite(len(self.order), timeouts, steps, bounds.service)
+
+    def _timeouts(self, until_ms: int) -> dict[str, Tree]:
+        lengths: dict[str, list[Tree]] = {
+            "first": [*self.first],
+            "later": [strike.step for strike in self.strikes if not strike.is_fault],
+        }
+        chosen = {name: items for name, items in lengths.items() if items}
+        return {"order": [str(server) for server in self.order], **chosen, "for": f"{until_ms}ms"}
 
 
-def _test_with(faults: list[Tree], bounds: TestSteps, order: tuple[int, ...]) -> dict[str, Tree]:
+def _test_with(faults: list[Tree], bounds: TestSteps, timeouts: Tree) -> dict[str, Tree]:
     """Return the suite of a test, with faults in front of its own steps."""
     test = the_test(bounds.suite)
     own_steps = test["steps"]
@@ -99,7 +127,7 @@ def _test_with(faults: list[Tree], bounds: TestSteps, order: tuple[int, ...]) ->
         "network": "steady",
         "deviations": "0",
         "judged_by": "safety",
-        "timeouts": _timeouts(order, bounds.ends_ms),
+        "timeouts": timeouts,
         "steps": [*faults, *own_steps],
     }
     return {**bounds.suite, "tests": {bounds.test: body}}
@@ -121,27 +149,17 @@ def silent_tree(servers: int) -> dict[str, Tree]:
         {"cut": {"from": str(server), "to": [str(other) for other in range(server + 1, servers)]}}
         for server in range(servers - 1)
     ]
-    return _suite(tuple(range(servers)), SILENCE_MS, [*cuts, {"sleep": f"{SILENCE_MS}ms"}])
+    timeouts: Tree = {"order": [str(server) for server in range(servers)], "for": f"{SILENCE_MS}ms"}
+    return _suite(servers, timeouts, [*cuts, {"sleep": f"{SILENCE_MS}ms"}])
 
 
-def _suite(
-    order: tuple[int, ...],
-    until_ms: int,
-    steps: list[Tree],
-    service: str = "plain",
-    first: Sequence[str] = (),
-) -> dict[str, Tree]:
+def _suite(servers: int, timeouts: Tree, steps: list[Tree], service: str = "plain") -> dict[str, Tree]:
     body: dict[str, Tree] = {
-        "servers": str(len(order)),
+        "servers": str(servers),
         "network": "steady",
         **({} if service == "plain" else {"service": service}),
         "deviations": "0",
-        "timeouts": _timeouts(order, until_ms, first),
+        "timeouts": timeouts,
         "steps": steps,
     }
     return {"part": PART, "tests": {TEST: body}}
-
-
-def _timeouts(order: tuple[int, ...], until_ms: int, first: Sequence[str] = ()) -> dict[str, Tree]:
-    lengths: dict[str, Tree] = {"first": [*first]} if first else {}
-    return {"order": [str(server) for server in order], **lengths, "for": f"{until_ms}ms"}

@@ -1,4 +1,7 @@
-"""The search: all runs with no fault, then all with one, and so on, until one breaks the Raft."""
+"""The search: all runs with no fault, then all with one, and so on, until one breaks the Raft.
+
+A later timeout of another length counts like a fault in this order, and has a bound of its own.
+"""
 
 import itertools
 from collections.abc import Iterable, Iterator
@@ -9,7 +12,8 @@ import msgspec
 
 from raftkit.batch.journal import Journal, JournalReader
 from raftkit.errors import RaftkitError
-from raftkit.explore.bounds import Bounds, TestSteps, pace_for
+from raftkit.explore.bounds import Bounds, TestSteps, pace_for, shortest_for
+from raftkit.explore.drawn_timeouts import find_other_timeouts
 from raftkit.explore.fault_moments import find_strikes
 from raftkit.explore.planned_run import Story, Strike, silent_tree
 from raftkit.model import Result, Verdict
@@ -26,7 +30,7 @@ class DoneRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     Attributes:
         story: Its key.
         verdict: How it ended.
-        strikes: What could strike in it, where one fault more is allowed.
+        strikes: What could strike in it, where one strike more is allowed.
     """
 
     story: str
@@ -86,13 +90,13 @@ class Exploration:
             RaftkitError: A test ends early in every run, before anything is added to it.
         """
         self._runner.submit(self._check).result()
-        self._bounds = replace(self._bounds, pace_ms=self._pace_ms())
+        self._bounds = self._with_measured_timeouts()
         orders = self._bounds.orders
         stories = [Story(order=order) for order in orders]
         stories += [Story(order=orders[0], first=first) for first in self._bounds.first_timeouts]
-        for faults in range(self._bounds.faults + 1):
+        while stories:
             runs_before = self.runs
-            self.faults, self.in_level, self.of_level = faults, 0, len(stories)
+            self.faults, self.in_level, self.of_level = len(stories[0].strikes), 0, len(stories)
             strikes: dict[int, tuple[Strike, ...]] = {}
             broken: dict[int, BrokenRun] = {}
             for number, outcome in self._runner.each(_until(broken, stories), self._try):
@@ -113,32 +117,32 @@ class Exploration:
                     f"`raftkit test {test}`"
                 )
             stories = [
-                later
-                for number, story in enumerate(stories)
-                if self._bounds.all_timeouts or not story.first
-                for later in story.followed_by(strikes[number])
+                later for number, story in enumerate(stories) for later in story.followed_by(strikes[number])
             ]
         return None
 
     def _check(self) -> None:
         self._runner.worker.check(self._request.implementation)
 
-    def _pace_ms(self) -> int:
-        """Measure the longest election timeout: when the last of servers that reach nobody calls the others."""
+    def _with_measured_timeouts(self) -> Bounds:
+        """Measure the election timeouts: when the first and the last of servers that reach nobody call the others."""
         _, events = self._runner.submit(self._run_with_trace, silent_tree(self._bounds.servers)).result()
         first: dict[int, int] = {}
         for event in events:
             if isinstance(event, RpcSent):
                 first.setdefault(event.source, event.at_ns)
-        return pace_for(max(first.values())) if first else self._bounds.pace_ms
+        if not first:
+            return self._bounds
+        earliest_ns, latest_ns = min(first.values()), max(first.values())
+        return replace(self._bounds, pace_ms=pace_for(latest_ns), shortest_ms=shortest_for(earliest_ns))
 
     def _try(self, _: object, item: tuple[int, Story]) -> tuple[int, DoneRun | BrokenRun]:
         """In one of the pool's threads: make a run, unless that was done before."""
         number, story = item
         if (done := self._done.get(story.key)) is not None:
             return number, done
-        is_last = len(story.strikes) == self._bounds.faults
-        result, strikes = self._run(story, wants_strikes=not is_last)
+        may_grow = self._may_get_a_fault(story) or self._may_get_a_timeout(story)
+        result, strikes = self._run(story, wants_strikes=may_grow)
         if self._has_broken(result):
             # Once more: the machine may have killed the first run, and a trace explains the failure.
             result, strikes = self._run(story, wants_strikes=True)
@@ -155,7 +159,16 @@ class Exploration:
         if not wants_strikes:
             return self._runner.run(tree, self._request), ()
         result, events = self._run_with_trace(tree)
-        return result, tuple(find_strikes(events, story, self._bounds))
+        strikes = find_strikes(events, story, self._bounds) if self._may_get_a_fault(story) else []
+        if self._may_get_a_timeout(story):
+            strikes += find_other_timeouts(events, story, self._bounds)
+        return result, tuple(sorted(strikes, key=lambda strike: strike.rank))
+
+    def _may_get_a_fault(self, story: Story) -> bool:
+        return story.faults < self._bounds.faults and (self._bounds.all_timeouts or not story.first)
+
+    def _may_get_a_timeout(self, story: Story) -> bool:
+        return story.other_timeouts < self._bounds.later_timeouts
 
     def _run_with_trace(self, tree: Tree) -> tuple[Result, list[Event]]:
         """Make a run, and once more if its process was lost: the runs to come follow from all of its events."""

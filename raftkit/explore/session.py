@@ -139,11 +139,15 @@ class _Progress:
         if not search.runs:
             return "starting"
         left = (search.of_level - search.in_level) * (time.monotonic() - self._began) / search.runs
-        more = (
-            f", then runs with {search.faults + 1} faults" if 0 < search.faults < search.bounds.faults else ""
-        )
+        most, what = search.bounds.faults + search.bounds.later_timeouts, _counted(search.bounds)
+        more = f", then runs with {search.faults + 1} {what}s" if 0 < search.faults < most else ""
         runs = f"{search.in_level:,} of {pluralize(search.of_level, 'run')}"
-        return f"{runs} with {pluralize(search.faults, 'fault')}, {format_duration(left)} left{more}"
+        return f"{runs} with {pluralize(search.faults, what)}, {format_duration(left)} left{more}"
+
+
+def _counted(bounds: Bounds) -> str:
+    """What the search takes the fewest of first."""
+    return "change" if bounds.later_timeouts else "fault"
 
 
 def _tell_none(screen: Screen, search: Exploration) -> None:
@@ -164,7 +168,7 @@ def _tell_story(screen: Screen, search: Exploration, broken: BrokenRun, named: s
     comment = [*story, _headline(broken.result), "", "To repeat the failure:", f"  {repeat}"]
     text = "".join(f"# {part}".rstrip() + "\n" for line in comment for part in wrap(line, WIDTH) or [""])
     path.write_text(f"{text}\n{suite_text(broken.story.tree(search.bounds))}", encoding="utf-8")
-    faults = len(broken.story.strikes)
+    faults = broken.story.faults
     screen.line("")
     screen.line(
         f"This run fails with {pluralize(faults, 'fault')}:" if faults else "This run fails without a fault:"
@@ -176,7 +180,7 @@ def _tell_story(screen: Screen, search: Exploration, broken: BrokenRun, named: s
     for line in rest:
         screen.line(line)
     screen.line("")
-    fewer = "; no run with fewer faults fails" if faults else ""
+    fewer = f"; no run with fewer {_counted(search.bounds)}s fails" if broken.story.strikes else ""
     screen.line(f"runs      {search.runs:,}{fewer}")
     screen.line(fit(f"bounds    {search.bounds}", screen.width))
     screen.line(f"written   {relative_path(str(path))}")

@@ -11,12 +11,13 @@ from raftkit.simulator._clock_drift import TRUE_RATE, DriftingClock
 from raftkit.simulator._kernel import NEVER, TIMED_OUT, Kernel, Task, TaskKilled, leaked_task_count
 from raftkit.simulator._module_space import ModuleSpace
 from raftkit.simulator._pauses import Pauses
-from raftkit.simulator._random_streams import BoundedRandom, ChosenDraws
+from raftkit.simulator._random_streams import FIRST_DRAW_NS, BoundedRandom, ChosenDraws
 from raftkit.simulator.instrument import compile_source, forget_code
 from raftkit.simulator.stdlib._fakes import Refused
 from raftkit.simulator.stdlib._locks import BaseLock, make_locks
 
 __all__ = [
+    "FIRST_DRAW_NS",
     "NEVER",
     "TIMED_OUT",
     "TRUE_RATE",

@@ -6,7 +6,7 @@ together. That holds up to a moment; then chance is back, since a Raft may need 
 (Raft §5.2).
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from random import Random
 
 from raftkit.model import MS
@@ -16,7 +16,7 @@ WIDEST = 1 << 30
 """Whole numbers from a wider range are no timeouts but names, which must differ."""
 MOST_AT_ONCE = 8
 """Who draws more often in one moment waits for another number: chance gives it."""
-FIRST_NS = 10 * MS
+FIRST_DRAW_NS = 10 * MS
 """A server draws its first timeout within this time from the begin of a run."""
 BELOW_ONE = 1 - 2**-53
 """The highest number that ``random()`` returns."""
@@ -27,16 +27,29 @@ class ChosenDraws:
 
     Args:
         first_place: That of the first numbers: from 0 for the lowest to 1 for the highest.
-        place: That of all others.
+        place: That of the others.
+        other_places: Exceptions, by the millisecond in which the number is drawn.
         until_ns: The moment from which on chance decides.
         now: Tells the time.
+        tell: Is called once in each moment in which numbers are chosen.
     """
 
-    def __init__(self, first_place: float, place: float, until_ns: int, now: Callable[[], int]) -> None:
-        self._first_place = min(first_place, BELOW_ONE)
-        self._place = min(place, BELOW_ONE)
+    def __init__(
+        self,
+        *,
+        first_place: float,
+        place: float,
+        other_places: Mapping[int, float],
+        until_ns: int,
+        now: Callable[[], int],
+        tell: Callable[[], None],
+    ) -> None:
+        self._first_place = first_place
+        self._place = place
+        self._other_places = other_places
         self._until_ns = until_ns
         self._now = now
+        self._tell = tell
         self._drawn_ns = -1
         self._drawn = 0
 
@@ -48,7 +61,10 @@ class ChosenDraws:
         self._drawn += 1
         if now_ns >= self._until_ns or self._drawn > MOST_AT_ONCE:
             return None
-        return self._first_place if now_ns < FIRST_NS else self._place
+        if self._drawn == 1:
+            self._tell()
+        usual = self._first_place if now_ns < FIRST_DRAW_NS else self._place
+        return min(self._other_places.get(now_ns // MS, usual), BELOW_ONE)
 
 
 def with_chosen_draws(base: type[Random], draws: ChosenDraws) -> type[Random]:

@@ -5,13 +5,14 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, get_args
 
-from raftkit.model import SCHEDULE, TIMEOUT_LENGTHS
+from raftkit.model import SCHEDULE
 from raftkit.oracles import FACTS, ORACLES
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import read_plagues
 from raftkit.suite._field_types import ExpressionSpec, identifier, text, word, words
-from raftkit.suite._model import Judgement, NetworkKind, ServiceKind, Share, Suite, Test, TimeoutOrder
+from raftkit.suite._model import Judgement, NetworkKind, ServiceKind, Share, Suite, Test
 from raftkit.suite._step import Shared, Step, check_steps, read_step
+from raftkit.suite._timeout_order import read_timeouts
 from raftkit.suite._yaml_nodes import (
     Mapping,
     Scalar,
@@ -32,7 +33,7 @@ MAX_TESTS = 500
 MAX_SHARED = 50
 MAX_COST = 1_000.0
 MAX_NAME = 80
-TIMEOUTS_LAST = ExpressionSpec(doc="How long this order lasts.", want=DURATION)
+FIXED_TIME = ExpressionSpec(doc="A time since the beginning of the test.", want=DURATION)
 _TEST_NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]*", re.ASCII)
 _PART = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,19}", re.ASCII)
 
@@ -92,36 +93,19 @@ class _SuiteReader:
             for plague in values["background"]:
                 plague.check(Scope(values["servers"], budget=self.budget))
         if "timeouts" in fields:
-            values["timeouts"] = self.timeouts(fields["timeouts"], values["servers"])
+            values["timeouts"] = read_timeouts(
+                fields["timeouts"], values["servers"], lambda node: self.duration(node, values["servers"])
+            )
         steps = self.steps(fields["steps"])
         check_steps(steps, Scope(values["servers"], budget=self.budget))
         return Test(id=test_id, part=part, suite=self.file, line=key.place.line, steps=steps, **values)
 
-    def timeouts(self, node: YamlNode, servers: int) -> TimeoutOrder:
-        """Read who times out first, and until when that holds."""
-        fields = split_mapping(node, ("order", "first", "for"), "`timeouts`", required=("order", "for"))
-        order = fields["order"]
-        items = (
-            [item.text for item in order.items if isinstance(item, Scalar)]
-            if isinstance(order, Sequence)
-            else []
-        )
-        if sorted(items) != sorted(map(str, range(servers))):
-            raise order.place.error(
-                f"`order` must be a list with each of the {servers} servers once",
-                advice=f"order: [{', '.join(map(str, range(servers)))}]",
-            )
-        first = words(fields["first"], tuple(TIMEOUT_LENGTHS)) if "first" in fields else ()
-        if first and len(first) != servers:
-            raise fields["first"].place.error(
-                f"expected one word for each of the {servers} servers, found {len(first)}"
-            )
-        lasts = TIMEOUTS_LAST.read(fields["for"], self).constant(servers)
-        if not isinstance(lasts, Duration):
-            raise fields["for"].place.error(
-                f"expected a duration such as 3s, found {describe(fields['for'])}"
-            )
-        return TimeoutOrder(servers=tuple(map(int, items)), first=first, until_ns=lasts.ns)
+    def duration(self, node: YamlNode, servers: int) -> int:
+        """Read a time that is known before the test runs, in nanoseconds."""
+        value = FIXED_TIME.read(node, self).constant(servers)
+        if not isinstance(value, Duration):
+            raise node.place.error(f"expected a duration such as 3s, found {describe(node)}")
+        return value.ns
 
     def steps(self, node: YamlNode) -> tuple[Step, ...]:
         """Read a list of steps."""

@@ -22,6 +22,12 @@ assert _steps
 
 SCHEMA = "https://json-schema.org/draft/2020-12/schema"
 _TEXT: Schema = {"type": "string", "minLength": 1, "maxLength": MAX_TEXT}
+_CHOSEN_TIMEOUT: Schema = {
+    "type": "object",
+    "properties": {"server": {"type": "integer"}, "at": _TEXT, "length": {"enum": list(TIMEOUT_LENGTHS)}},
+    "required": ["server", "at", "length"],
+    "additionalProperties": False,
+}
 _STEPS: Schema = {"$ref": "#/$defs/steps"}
 
 
@@ -124,6 +130,11 @@ def _test() -> Schema:
                             "The length of the first timeout of server 0, of server 1, and so on. "
                             "Then `order` applies only to later timeouts.",
                         ),
+                        "later": _described(
+                            {"type": "array", "items": _CHOSEN_TIMEOUT},
+                            "Exceptions to `order`: the length of the timeout that a server draws in "
+                            "the millisecond `at`.",
+                        ),
                         "for": _described(
                             _TEXT,
                             "How long this order lasts, from the beginning of the test. After that, the "
@@ -134,7 +145,8 @@ def _test() -> Schema:
                 ),
                 "The order in which servers time out, such as {order: [2, 0, 1], for: 3s}. To get "
                 "this order, raftkit always gives the lowest random numbers to the first server in "
-                "the list. The last server gets the highest numbers. Default: random.",
+                "the list. The last server gets the highest numbers. With `first` and `later`, single "
+                "timeouts get their shortest, middle or longest length. Default: random.",
             ),
             "schedule": _described(
                 {"type": "integer", "minimum": 1, "maximum": SCHEDULE},

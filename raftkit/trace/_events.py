@@ -208,6 +208,12 @@ class SaveFailed(Event, frozen=True, tag="save_failed"):
     server: int
 
 
+class TimeoutDrawn(Event, frozen=True, tag="timeout_drawn"):
+    """A server drew a random number, usually for its election timeout. Only in tests with `timeouts`."""
+
+    server: int
+
+
 class Started(Event, frozen=True, tag="started"):
     """The test or a client gave a command to a server. ``accepted`` is true if the server is the leader and
     accepted the command."""

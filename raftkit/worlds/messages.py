@@ -26,7 +26,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
 
     Answered with value None when the constructor has returned. Its clocks are as by ``SetClock``. Up to the moment
     ``draws_until_ns`` each number that it draws lies at the place ``draws_at`` of its range, from 0 to 1, and those
-    that it draws as the run begins at ``first_draws_at``.
+    that it draws as the run begins at ``first_draws_at``. ``other_draws`` has other places for single milliseconds.
     """
 
     call: int
@@ -40,6 +40,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     first_draws_at: float = 0.0
     draws_at: float = 0.0
     draws_until_ns: int = 0
+    other_draws: tuple[tuple[int, float], ...] = ()
 
 
 class KillServer(_Message, frozen=True, tag="KillServer", gc=False):
@@ -197,6 +198,13 @@ class SaveFailed(_Message, frozen=True, tag="SaveFailed", gc=False):
     incarnation: int
 
 
+class NumberDrawn(_Message, frozen=True, tag="NumberDrawn", gc=False):
+    """A server has drawn a number whose place CreateServer had chosen; told once a moment."""
+
+    server: int
+    incarnation: int
+
+
 class LogLine(_Message, frozen=True, tag="LogLine", gc=False):
     """What a server logged or printed. ``fields`` is a MessagePack map."""
 
@@ -283,6 +291,7 @@ ToHarness = (
     | ApplyMessage
     | Persisted
     | SaveFailed
+    | NumberDrawn
     | LogLine
     | LockHeld
     | ZeroSleeps

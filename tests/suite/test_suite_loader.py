@@ -83,6 +83,14 @@ def test_a_malformed_file_is_refused_at_its_place(text: bytes, line: int, column
         ),
         pytest.param("servers: 1\n    timeouts: {order: [0], for: 1}", "a duration", id="timeouts-for"),
         pytest.param(
+            "servers: 1\n    timeouts: {order: [0], later: 3, for: 1s}", "a list", id="timeouts-later"
+        ),
+        pytest.param(
+            "servers: 1\n    timeouts: {order: [0], later: [{server: 1, at: 1s, length: middle}], for: 1s}",
+            "expected `0`, found `1`",
+            id="timeouts-later-server",
+        ),
+        pytest.param(
             "servers: 2\n    timeouts: {order: [0, 1], first: [middle], for: 1s}",
             "expected one word for each of the 2 servers, found 1",
             id="timeouts-first",

@@ -38,6 +38,7 @@ from raftkit.trace import (
     StepBegan,
     TestBegan,
     TestEnded,
+    TimeoutDrawn,
     UnknownEvent,
     Warned,
 )
@@ -128,6 +129,10 @@ def _persisted(event: Persisted) -> Texts:
 def _save_failed(event: SaveFailed) -> Texts:
     what = "to save, because of a disk error"
     return _by_server(event, "PERS", "cannot save: its disk fails", "fail", what, LineStyle.BAD)
+
+
+def _timeout_drawn(event: TimeoutDrawn) -> Texts:
+    return _by_server(event, "TIMR", "draws a timeout", "draw", "a timeout", LineStyle.QUIET)
 
 
 def _started(event: Started) -> Texts:
@@ -307,6 +312,7 @@ def _unknown(event: UnknownEvent) -> Texts:
 _TEXTS: dict[type[Event], Callable[[Any], Texts]] = {
     Persisted: _persisted,
     SaveFailed: _save_failed,
+    TimeoutDrawn: _timeout_drawn,
     Started: _started,
     StateRead: _state_read,
     Applied: _applied,

@@ -23,6 +23,7 @@ from raftkit.worlds.messages import (
     LockHeld,
     LogLine,
     NamesGiven,
+    NumberDrawn,
     Persisted,
     RpcReply,
     RpcRequest,
@@ -74,6 +75,7 @@ class OutputValidator:
             ApplyMessage: self._apply,
             Persisted: self._persisted,
             SaveFailed: self._save_failed,
+            NumberDrawn: self._number_drawn,
             LogLine: self._log,
             LockHeld: self._lock_held,
             ZeroSleeps: self._zero_sleeps,
@@ -160,6 +162,9 @@ class OutputValidator:
         if output.server not in self._may_fail:
             raise InvalidOutput(f"a save of server {output.server} failed without a disk fault")
         self._may_fail.remove(output.server)
+
+    def _number_drawn(self, output: NumberDrawn) -> None:
+        self._from(output, output.server, output.incarnation)
 
     def _log(self, output: LogLine) -> None:
         self._from(output, output.server, output.incarnation)
