@@ -1,6 +1,7 @@
 """Libraries under the contract, by the adapter that raftkit brings: one of ours, and PySyncObj where it is installed."""
 
 import importlib.util
+import re
 import shutil
 import subprocess
 import sys
@@ -99,22 +100,34 @@ def test_a_request_that_the_node_ignores_gets_the_refusal() -> None:
         server.kill()
 
 
-@pytest.mark.skipif(importlib.util.find_spec("pysyncobj") is None, reason="PySyncObj is not installed")
-@pytest.mark.parametrize("test", ["TestReElection2A", "TestBasicAgree2B", "TestPersist12C"])
+needs_pysyncobj = pytest.mark.skipif(
+    importlib.util.find_spec("pysyncobj") is None, reason="PySyncObj is not installed"
+)
+
+
+@needs_pysyncobj
+@pytest.mark.parametrize(
+    "test",
+    [
+        "TestReElection2A",
+        "TestBasicAgree2B",
+        "TestPersist12C",
+        "TestSnapshotInstallCrash2D",
+        "TestSnapshotAllCrash2D",
+    ],
+)
 def test_pysyncobj_passes(run_lab: Callable[..., Result], test: str) -> None:
     result = run_lab(PYSYNCOBJ, test)
     assert result.verdict is Verdict.PASSED, result.reason
 
 
-@pytest.mark.skipif(importlib.util.find_spec("pysyncobj") is None, reason="PySyncObj is not installed")
-def test_pysyncobj_alone_loses_a_committed_entry() -> None:
-    """As docs/found.md says: two servers have applied one command where three have applied another."""
+@needs_pysyncobj
+def test_pysyncobj_alone_applies_different_commands() -> None:
+    """In each of the three ways that docs/found.md describes."""
     done = subprocess.run(
         [sys.executable, PYSYNCOBJ / "alone.py"], capture_output=True, text=True, timeout=60
     )
-    assert [line.split()[-1] for line in done.stdout.splitlines()[-5:]] == [
-        "['y']",
-        *["['z']"] * 2,
-        "['y']",
-        "['z']",
+    applied = [
+        "".join(re.findall(r"'(.)'", line)) for line in done.stdout.splitlines() if "has applied" in line
     ]
+    assert applied == [*"yzzyz", "x", "vwyz", "vwyz", "xy", "xz"]

@@ -24,15 +24,17 @@ class Wire(Transport):
         self.name = name
 
     def send(self, node, message):
+        global now
+        now += 0.0001  # a leader may send in a loop until its clock has moved on
         links[self.name, node.id].append(message)
         return True
 
 
 class Server(SyncObj):
-    def __init__(self, name, names, journal=None):
+    def __init__(self, name, names, journal=None, dump=None):
         self.applied, self.wire = [], Wire(name)
         never = {"raftMinTimeout": 1e6, "raftMaxTimeout": 2e6, "connectionTimeout": 2e6}
-        conf = SyncObjConf(autoTick=False, journalFile=journal, **never)
+        conf = SyncObjConf(autoTick=False, journalFile=journal, fullDumpFile=dump, useFork=False, **never)
         others = [Node(other) for other in names if other != name]
         super().__init__(Node(name), others, conf, transport=self.wire)
         for other in others:
@@ -84,7 +86,6 @@ def forgets_its_vote():
             server.doTick()
             server.destroy()
             server.doTick()
-    links.clear()
 
 
 def counts_an_old_answer():
@@ -119,6 +120,72 @@ def counts_an_old_answer():
         print(f"  {name} has applied {server.applied}")
 
 
-for finding in (forgets_its_vote, counts_an_old_answer):
+def commits_without_comparing():
+    """An old leader returns while the new one is writing a snapshot."""
+    global now, slow
+    servers = {name: Server(name, "ABC") for name in "ABC"}
+    elect(servers, "A")
+    slow = between("A", "BC")
+    servers["A"].put("x")
+    elect(servers, "B")
+    for command in ("v", "w", "y"):
+        servers["B"].put(command)
+    run(servers)
+    servers["B"].forceLogCompaction()
+    run(servers)
+    servers["B"].put("z")
+    run(servers)
+    links.clear()  # A's connections were broken, and are new
+    now += 1
+    servers["B"].forceLogCompaction()
+    servers["B"].doTick()
+    deliver(servers, "B", "A")
+    deliver(servers, "A", "B")
+    now += 1
+    servers["B"].doTick()
+    print(f"  B sends A {links['B', 'A'][0]}, {len(links['B', 'A'])} times")
+    deliver(servers, "B", "A")
+    servers["A"].doTick()
+    for name, server in servers.items():
+        print(f"  {name} has applied {server.applied}")
+
+
+def drops_its_log_at_a_restart():
+    """A follower stops after it has written a snapshot, and before it has cut its journal."""
+    global slow
+    with tempfile.TemporaryDirectory() as folder:
+        files = [str(pathlib.Path(folder) / name) for name in ("journal", "dump")]
+        servers = {"A": Server("A", "ABC"), "B": Server("B", "ABC", *files), "C": Server("C", "ABC")}
+        elect(servers, "A")
+        servers["A"].put("x")
+        run(servers)
+        slow = between("A", "BC")
+        servers["A"].put("y")
+        run(servers)
+        while links["A", "B"]:
+            deliver(servers, "A", "B")
+            deliver(servers, "B", "A")
+        run(servers)
+        servers["B"].forceLogCompaction()
+        servers["B"].doTick()
+        before = servers["B"]._SyncObj__raftLog[-1][1]
+        servers["B"] = Server("B", "ABC", *files)
+        servers["B"].doTick()
+        print(f"  B's log ended at index {before}, and now ends at {servers['B']._SyncObj__raftLog[-1][1]}")
+        elect(servers, "C")
+        servers["C"].put("z")
+        run(servers)
+        for name in "AC":
+            print(f"  {name} has applied {servers[name].applied}")
+
+
+for finding in (
+    forgets_its_vote,
+    counts_an_old_answer,
+    commits_without_comparing,
+    drops_its_log_at_a_restart,
+):
+    links.clear()
+    slow = set()
     print(finding.__doc__)
     finding()
