@@ -118,7 +118,10 @@ def explore(
 
 def _timeouts(text: str) -> int:
     """Understand ``--later-timeouts``."""
-    return ALL if text == "all" else whole_number("number of timeouts", text, MOST_TIMEOUTS, 0)
+    try:
+        return ALL if text == "all" else whole_number("number of timeouts", text, MOST_TIMEOUTS, 0)
+    except ValueError as error:
+        raise ValueError(f"{error}, or all") from None
 
 
 def _kinds(only: str) -> tuple[str, ...] | None:

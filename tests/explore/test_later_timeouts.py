@@ -92,4 +92,4 @@ def test_two_followers_that_time_out_together_show_a_bug(tmp_path, monkeypatch, 
 
 def test_a_number_of_timeouts_is_needed(capsys):
     assert run(["explore", "--later-timeouts", "many"]) == 4
-    assert "--later-timeouts" in capsys.readouterr().err
+    assert "from 0 to 20, or all" in capsys.readouterr().err
