@@ -3,7 +3,7 @@
 Written by somebody who compares a leader's snapshot with the last one here, and not with the commit index.
 """
 # breaks: safety | Raft §7: a snapshot never takes the service back
-# caught: lab - | oracles - | storm 1 TestOldSnapshotStorm | chaos -
+# caught: lab - | oracles - | storm 1 TestOldSnapshotStorm | chaos 4 TestCrashesAmongSnapshotsChaos
 
 from reference import ApplyMsg, InstallSnapshotArgs, InstallSnapshotReply
 from reference import Raft as Reference

@@ -4,7 +4,7 @@ Written by somebody who counts the votes of each election apart, and looks at ro
 only.
 """
 # breaks: safety | Raft §5.2: a leader is elected in its own term
-# caught: lab 2 TestFigure8Unreliable2C | oracles 1 TestFigure8Unreliable2C | storm - | chaos 2 TestLateAcknowledgementsChaos
+# caught: lab 2 TestFigure8Unreliable2C | oracles 1 TestFigure8Unreliable2C | storm - | chaos 1 TestLostQuorumChaos
 
 from collections.abc import Callable
 from typing import Any

@@ -3,7 +3,7 @@
 Written by somebody who does not want to take a lock for nothing. In between another server may have won the next term.
 """
 # breaks: safety | Raft §5.2: a server appends commands in terms that it leads
-# caught: lab 3 TestFigure8Unreliable2C | oracles 3 TestFigure8Unreliable2C | storm - | chaos - | race 1 TestBasicAgree2B
+# caught: lab 3 TestFigure8Unreliable2C | oracles 3 TestFigure8Unreliable2C | storm - | chaos 5 TestCrashesAmongSnapshotsChaos | race 1 TestBasicAgree2B
 
 from typing import Any
 
