@@ -10,7 +10,6 @@ import random
 import time
 
 import reference
-from reference import FOLLOWER
 from reference import Raft as Reference
 
 
@@ -20,7 +19,7 @@ class Raft(Reference):
         self._election_at = time.monotonic() + 0.05
 
     def _stand_for_election(self) -> None:
-        if self.role == FOLLOWER and time.time() < self._stands_at:
+        if time.time() < self._stands_at:
             self._election_at = time.monotonic() + 0.05
         else:
             super()._stand_for_election()
