@@ -182,14 +182,14 @@ def test_a_vote_by_a_kept_tail_is_told_from_a_wrong_comparison(before: list[Even
     assert Loss(events, 1).who.text.endswith(told)
 
 
-def refusal_and_heartbeat(commit):
+def refusal_and_heartbeat(**told):
     """S1 refuses an AppendEntries, gets a heartbeat of another kind, and applies index 3."""
     append = {"term": 2, "prev_log_index": 5, "prev_log_term": 2, "entries": [], "leader_commit": 4}
     return [
         RpcSent(SECOND, 1, 0, 1, "append_entries", 9, append),
         RpcDelivered(SECOND, 1, 0, 1, "append_entries"),
         RpcReplied(SECOND, 1, 0, 1, "append_entries", 9, {"term": 2, "success": False}),
-        RpcSent(2 * SECOND, 2, 0, 1, "beat", 9, {"term": 2, "commit": commit}),
+        RpcSent(2 * SECOND, 2, 0, 1, "beat", 9, {"term": 2, **told}),
         RpcDelivered(2 * SECOND, 2, 0, 1, "beat"),
         Applied(2 * SECOND, 1, 1, 3, "x"),
     ]
@@ -203,6 +203,7 @@ def test_a_commit_index_in_another_message_is_not_blamed_on_an_earlier_refusal()
     )
 
 
-def test_another_message_with_a_lower_commit_index_is_not_blamed():
-    events = refusal_and_heartbeat(commit=2)
+@pytest.mark.parametrize("told", [{"commit": 2}, {"commit": 5, "prev_log_index": 5}])
+def test_another_message_is_not_blamed_if_it_commits_less_or_compares_logs(told):
+    events = refusal_and_heartbeat(**told)
     assert "though it refused that message" in another_command(events, events[-1]).text

@@ -87,7 +87,7 @@ def _commit_from_other_message(events: Sequence[Event], last: Applied, calls: Se
             sent[event.call] = event
         elif type(event) is RpcDelivered and event.at_ns > since_ns and (message := sent.get(event.call)):
             commit = number(message.args, "commit") or 0
-            if commit >= last.index:
+            if commit >= last.index and field(message.args, "prev_index") is None:
                 return Cause(
                     f"S{last.server} at t={seconds(event.at_ns)}: it used the commit index {commit} in "
                     f"{message.method} from S{message.source}. This message does not compare the two logs",
