@@ -252,7 +252,7 @@ SCHEDULE = 2
 """How time passes in runs that begin today; see :attr:`Mode.schedule`."""
 
 
-CHECKS = 8
+CHECKS = 9
 """Grows when a check comes, goes or judges otherwise: what was judged by an older number may end another way today."""
 
 

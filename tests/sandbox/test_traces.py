@@ -1,5 +1,6 @@
 """The same seed gives the same bytes, wherever the implementation runs."""
 
+import re
 import shutil
 from pathlib import Path
 
@@ -106,6 +107,17 @@ def test_servers_apart_pass_and_give_the_same_bytes(test: str, implementation: s
         isolated.trace_digest,
     )
     assert isolated.cpu_seconds > 0.0
+
+
+def test_servers_apart_go_on_when_a_timer_falls_between_two_steps(tmp_path: Path) -> None:
+    """With these timeouts and this seed, one server has such a timer while another is due."""
+    source = (ROOT / "impls" / "reference" / "raft.py").read_text()
+    slower, count = re.subn(
+        r"(?m)^ELECTION_TIMEOUT_SECONDS = .*", "ELECTION_TIMEOUT_SECONDS = (0.42, 0.72)", source
+    )
+    (tmp_path / "raft.py").write_text(slower)
+    result = run("TestReliableChurn2C", tmp_path, 2, tmp_path / "trace.jsonl", isolate=False, apart=True)
+    assert (count, result.verdict) == (1, "passed")
 
 
 @pytest.mark.parametrize("apart", [False, True], ids=["together", "apart"])

@@ -126,6 +126,34 @@ def test_next_ns_counts_timers_before_a_delayed_step(lab: Any) -> None:
     assert kernel.next_ns() == 400
 
 
+def test_a_timer_that_waits_for_a_step_is_not_due_before_it(lab: Any) -> None:
+    """The run ends between the timer's moment and the step's."""
+    kernel = lab.kernel(step_ns=1_000)
+    for name in ("first", "second"):
+        kernel.spawn(lambda: None, name=name)
+    kernel.call_at(400, lambda: None)
+    kernel.run_until(500)
+    assert kernel.next_ns() == 1_000
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_nothing_is_due_up_to_where_a_run_went(lab: Any, seed: int) -> None:
+    """Whoever runs a kernel for as long as something is due comes to an end."""
+    chance = Random(seed)
+    kernel = lab.kernel(step_ns=10)
+
+    def sleeper() -> None:
+        for _ in range(30):
+            kernel.sleep(chance.randrange(40))
+
+    for number in range(3):
+        kernel.spawn(sleeper, name=f"sleeper {number}")
+    while kernel.has_work():
+        limit_ns = kernel.next_ns() + chance.randrange(15)
+        kernel.run_until(limit_ns)
+        assert kernel.next_ns() > limit_ns
+
+
 def test_stop_ends_the_run_after_the_step_under_way(lab: Any) -> None:
     """A world stops at the exact moment at which it has something to say."""
     kernel = lab.kernel()
