@@ -256,15 +256,6 @@ CHECKS = 9
 """Grows when a check comes, goes or judges otherwise: what was judged by an older number may end another way today."""
 
 
-TIMEOUT_LENGTHS = {"shortest": 0.0, "middle": 0.5, "longest": 1.0}
-"""Where in its range a timeout lies that raftkit has chosen."""
-
-
-def place_in_order(order: tuple[int, ...], server: int) -> float:
-    """Where in its range a server's timeout lies if the servers are to time out in this order."""
-    return order.index(server) / max(1, len(order) - 1)
-
-
 LEARNING_SCHEDULE = 0
 """The first schedule, of runs that are never judged nor repeated: messages look as they do today."""
 

@@ -67,10 +67,10 @@ class Exploration:
         self._numbers = itertools.count()
         self._done = {line.story: line for line in JournalReader(journal, DoneRun).new(to_the_end=True)}
         self._journal = Journal(journal)
-        self.faults = 0
+        self.strikes = 0
         """How many strike in each run now."""
         self.runs = self.in_level = self.of_level = self.unjudged = 0
-        """Runs so far; those with so many faults, and how many there are; those that say nothing."""
+        """Runs so far; those with so many strikes, and how many there are; those that say nothing."""
 
     @property
     def bounds(self) -> Bounds:
@@ -96,7 +96,7 @@ class Exploration:
         stories += [Story(order=orders[0], first=first) for first in self._bounds.first_timeouts]
         while stories:
             runs_before = self.runs
-            self.faults, self.in_level, self.of_level = len(stories[0].strikes), 0, len(stories)
+            self.strikes, self.in_level, self.of_level = len(stories[0].strikes), 0, len(stories)
             strikes: dict[int, tuple[Strike, ...]] = {}
             broken: dict[int, BrokenRun] = {}
             for number, outcome in self._runner.each(_until(broken, stories), self._try):

@@ -140,9 +140,9 @@ class _Progress:
             return "starting"
         left = (search.of_level - search.in_level) * (time.monotonic() - self._began) / search.runs
         most, what = search.bounds.faults + search.bounds.later_timeouts, _counted(search.bounds)
-        more = f", then runs with {search.faults + 1} {what}s" if 0 < search.faults < most else ""
+        more = f", then runs with {search.strikes + 1} {what}s" if 0 < search.strikes < most else ""
         runs = f"{search.in_level:,} of {pluralize(search.of_level, 'run')}"
-        return f"{runs} with {pluralize(search.faults, what)}, {format_duration(left)} left{more}"
+        return f"{runs} with {pluralize(search.strikes, what)}, {format_duration(left)} left{more}"
 
 
 def _counted(bounds: Bounds) -> str:

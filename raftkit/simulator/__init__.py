@@ -11,7 +11,7 @@ from raftkit.simulator._clock_drift import TRUE_RATE, DriftingClock
 from raftkit.simulator._kernel import NEVER, TIMED_OUT, Kernel, Task, TaskKilled, leaked_task_count
 from raftkit.simulator._module_space import ModuleSpace
 from raftkit.simulator._pauses import Pauses
-from raftkit.simulator._random_streams import FIRST_DRAW_NS, BoundedRandom, ChosenDraws
+from raftkit.simulator._random_streams import FIRST_DRAW_NS, BoundedRandom, ChosenDraws, DrawPlaces
 from raftkit.simulator.instrument import compile_source, forget_code
 from raftkit.simulator.stdlib._fakes import Refused
 from raftkit.simulator.stdlib._locks import BaseLock, make_locks
@@ -24,6 +24,7 @@ __all__ = [
     "BaseLock",
     "BoundedRandom",
     "ChosenDraws",
+    "DrawPlaces",
     "DriftingClock",
     "Instrumentation",
     "Kernel",

@@ -6,8 +6,10 @@ together. That holds up to a moment; then chance is back, since a Raft may need 
 (Raft §5.2).
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from random import Random
+
+import msgspec
 
 from raftkit.model import MS
 from raftkit.simulator._chance import follow_seed
@@ -22,32 +24,33 @@ BELOW_ONE = 1 - 2**-53
 """The highest number that ``random()`` returns."""
 
 
+class DrawPlaces(msgspec.Struct, frozen=True, kw_only=True):
+    """Where in their ranges a server's numbers lie, from 0 for the lowest to 1 for the highest.
+
+    Attributes:
+        first: The place of those that it draws as the run begins.
+        usual: The place of the others.
+        by_ms: Exceptions, by the millisecond in which the number is drawn.
+        until_ns: The moment from which on chance decides.
+    """
+
+    first: float
+    usual: float
+    by_ms: dict[int, float]
+    until_ns: int
+
+
 class ChosenDraws:
     """Says where the next number lies.
 
     Args:
-        first_place: That of the first numbers: from 0 for the lowest to 1 for the highest.
-        place: That of the others.
-        other_places: Exceptions, by the millisecond in which the number is drawn.
-        until_ns: The moment from which on chance decides.
+        places: Where the numbers lie.
         now: Tells the time.
         tell: Is called once in each moment in which numbers are chosen.
     """
 
-    def __init__(
-        self,
-        *,
-        first_place: float,
-        place: float,
-        other_places: Mapping[int, float],
-        until_ns: int,
-        now: Callable[[], int],
-        tell: Callable[[], None],
-    ) -> None:
-        self._first_place = first_place
-        self._place = place
-        self._other_places = other_places
-        self._until_ns = until_ns
+    def __init__(self, places: DrawPlaces, *, now: Callable[[], int], tell: Callable[[], None]) -> None:
+        self._places = places
         self._now = now
         self._tell = tell
         self._drawn_ns = -1
@@ -55,16 +58,16 @@ class ChosenDraws:
 
     def next(self) -> float | None:
         """The place of the next number, below 1; None when chance decides."""
-        now_ns = self._now()
+        now_ns, places = self._now(), self._places
         if now_ns != self._drawn_ns:
             self._drawn_ns, self._drawn = now_ns, 0
         self._drawn += 1
-        if now_ns >= self._until_ns or self._drawn > MOST_AT_ONCE:
+        if now_ns >= places.until_ns or self._drawn > MOST_AT_ONCE:
             return None
         if self._drawn == 1:
             self._tell()
-        usual = self._first_place if now_ns < FIRST_DRAW_NS else self._place
-        return min(self._other_places.get(now_ns // MS, usual), BELOW_ONE)
+        usual = places.first if now_ns < FIRST_DRAW_NS else places.usual
+        return min(places.by_ms.get(now_ns // MS, usual), BELOW_ONE)
 
 
 def with_chosen_draws(base: type[Random], draws: ChosenDraws) -> type[Random]:

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
+from raftkit.cluster import TimeoutOrder
 from raftkit.suite._background_faults import BackgroundFault
 from raftkit.suite._fields import expressions_of
 from raftkit.suite._step import Step
@@ -18,32 +19,6 @@ ROUGH_PARTS = ("2B", "2C", "2D")
 COUNTING_STEPS = frozenset({"check_rpcs", "check_bytes"})
 Share: TypeAlias = Literal["each", "any"]
 Judgement: TypeAlias = Literal["all", "safety"]
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ChosenTimeout:
-    """The length of the timeout that a server draws in the millisecond that contains ``at_ns``."""
-
-    server: int
-    at_ns: int
-    length: str
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class TimeoutOrder:
-    """Who times out first, second and so on, up to a moment; then chance decides.
-
-    Attributes:
-        servers: All servers, in this order.
-        first: How long the first timeout of each server is; empty if the order decides that, too.
-        later: Single timeouts whose length the order does not decide.
-        until_ns: The moment.
-    """
-
-    servers: tuple[int, ...]
-    first: tuple[str, ...] = ()
-    later: tuple[ChosenTimeout, ...] = ()
-    until_ns: int
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -13,6 +13,8 @@ from typing import Any, Protocol
 
 import msgspec
 
+from raftkit.simulator import DrawPlaces
+
 
 class _Message(msgspec.Struct, frozen=True, gc=False):
     pass
@@ -24,9 +26,8 @@ class _Message(msgspec.Struct, frozen=True, gc=False):
 class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     """Load the implementation afresh and construct server ``server`` of ``servers``.
 
-    Answered with value None when the constructor has returned. Its clocks are as by ``SetClock``. Up to the moment
-    ``draws_until_ns`` each number that it draws lies at the place ``draws_at`` of its range, from 0 to 1, and those
-    that it draws as the run begins at ``first_draws_at``. ``other_draws`` has other places for single milliseconds.
+    Answered with value None when the constructor has returned. Its clocks are as by ``SetClock``. Without ``draws``,
+    chance decides the numbers that it draws.
     """
 
     call: int
@@ -37,10 +38,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     snapshot: bytes
     ahead_ns: int = 0
     drift_ppm: int = 0
-    first_draws_at: float = 0.0
-    draws_at: float = 0.0
-    draws_until_ns: int = 0
-    other_draws: tuple[tuple[int, float], ...] = ()
+    draws: DrawPlaces | None = None
 
 
 class KillServer(_Message, frozen=True, tag="KillServer", gc=False):

@@ -10,14 +10,14 @@ from raftkit.simulator._random_streams import (
     MOST_AT_ONCE,
     WIDEST,
     ChosenDraws,
+    DrawPlaces,
     with_chosen_draws,
 )
 
 
 def chosen(first, place, until_ns, now, others=(), tell=lambda: None):
-    return ChosenDraws(
-        first_place=first, place=place, other_places=dict(others), until_ns=until_ns, now=now, tell=tell
-    )
+    places = DrawPlaces(first=first, usual=place, by_ms=dict(others), until_ns=until_ns)
+    return ChosenDraws(places, now=now, tell=tell)
 
 
 @pytest.mark.parametrize(("place", "whole", "share"), [(0, 150, 0.5), (0.5, 225, 0.65), (1, 300, 0.8)])

@@ -1,0 +1,52 @@
+"""Timeouts that a test chooses in the place of chance, and where in its range each of them lies."""
+
+from dataclasses import dataclass
+
+from raftkit.model import MS
+from raftkit.simulator import DrawPlaces
+
+TIMEOUT_LENGTHS = {"shortest": 0.0, "middle": 0.5, "longest": 1.0}
+"""Where in its range a timeout lies that raftkit has chosen."""
+
+
+def place_in_order(order: tuple[int, ...], server: int) -> float:
+    """Where in its range a server's timeout lies if the servers are to time out in this order."""
+    return order.index(server) / max(1, len(order) - 1)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ChosenTimeout:
+    """The length of the timeout that a server draws in the millisecond that contains ``at_ns``."""
+
+    server: int
+    at_ns: int
+    length: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TimeoutOrder:
+    """Who times out first, second and so on, up to a moment; then chance decides.
+
+    Attributes:
+        servers: All servers, in this order.
+        first: How long the first timeout of each server is; empty if the order decides that, too.
+        later: Single timeouts whose length the order does not decide.
+        until_ns: The moment.
+    """
+
+    servers: tuple[int, ...]
+    first: tuple[str, ...] = ()
+    later: tuple[ChosenTimeout, ...] = ()
+    until_ns: int
+
+    def places_of(self, server: int) -> DrawPlaces:
+        """Return where in their ranges the numbers lie that a server draws."""
+        usual = place_in_order(self.servers, server)
+        return DrawPlaces(
+            first=TIMEOUT_LENGTHS[self.first[server]] if self.first else usual,
+            usual=usual,
+            by_ms={
+                each.at_ns // MS: TIMEOUT_LENGTHS[each.length] for each in self.later if each.server == server
+            },
+            until_ns=self.until_ns,
+        )
