@@ -19,7 +19,7 @@ tests:
       # whoever leads next has that entry, and nothing else to send
       - disconnect: leader
       - connect: leader + 1
-      - wait_committed: {index: index, servers: all}
+      - wait_committed: {index: index, servers: all, unless: leadership_transferred}
 
   TestPaceChaos:
     title: a command does not wait for a heartbeat
@@ -32,8 +32,8 @@ tests:
       - let: {began: now}
       - repeat: 10
         steps:
-          - start: {server: leader, command: random, expect: {accepted: true}, save_index: index}
-          - wait_committed: {index: index, servers: 1}
+          - start: {server: leader, command: random, expect: {accepted: true}, save_index: index, unless: leadership_transferred}
+          - wait_committed: {index: index, servers: 1, unless: leadership_transferred}
       - let: {needed: (now - began) / 1ms * 1ms}  # in whole milliseconds, for the message
       - remark:
           when: needed >= 600ms

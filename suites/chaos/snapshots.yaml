@@ -18,6 +18,7 @@ tests:
     servers: 3
     service: snapshotting
     must_happen: [snapshot_taken, leader_crashed, snapshot_installed]
+    ruled_out_by: [leadership_transferred]        # then the server that crashes leads no more
     steps:
       - check_one_leader: {save: leader}
       - let: {other: leader + 1, empty: leader + 2}
@@ -32,7 +33,10 @@ tests:
       - connect: empty
       # it stands, and must not win
       - sleep: 4s
-      - check: {that: current_leader != empty, text: a server without a single entry leads those that have committed nine}
+      - check:
+          that: current_leader != empty
+          text: a server without a single entry leads those that have committed nine
+          unless: leadership_transferred
       - heal
       - restart: leader
       - check_liveness
@@ -201,7 +205,7 @@ tests:
         steps:
           - check_one_leader: {save: leader}
           - disconnect: leader
-          - start: {server: leader, command: random, times: 25, expect: {accepted: true}}
+          - start: {server: leader, command: random, times: 25, expect: {accepted: true}, unless: leadership_transferred}
           - repeat: 21
             steps:
               - agree: {command: random, servers: n - 1, retry: true}

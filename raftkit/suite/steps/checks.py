@@ -5,19 +5,13 @@
 from dataclasses import dataclass
 
 from raftkit.model import Remark
-from raftkit.oracles import FACTS
 from raftkit.suite._context import Context
-from raftkit.suite._field_types import Saved, TextSpec, WordSpec
+from raftkit.suite._field_types import Saved, TextSpec
 from raftkit.suite._fields import declared, saves, value
 from raftkit.suite._step import Step, step
 from raftkit.suite.expressions import COMMAND, DURATION, NUMBER, SERVERS, TRUTH, Expression, ValueKind, show
+from raftkit.suite.steps._excusable_step import UNLESS, ExcusableStep
 from raftkit.suite.steps.commands import servers_words
-
-_UNLESS = WordSpec(
-    doc="A fact. If the check fails after this fact has happened, the result is *not applicable* instead of "
-    "*failed*. Name a fact after which even a correct implementation can fail this check.",
-    words=tuple(FACTS),
-)
 
 
 @step("check_one_leader")
@@ -80,16 +74,11 @@ class CheckTerms(Step):
 
 @step("check_not_committed", main="index")
 @dataclass(frozen=True, kw_only=True)
-class CheckNotCommitted(Step):
+class CheckNotCommitted(ExcusableStep):
     """Check that no server has applied an entry at a log index."""
 
     index: Expression = value(NUMBER, "The log index.")
-    unless: str | None = declared(_UNLESS, optional=True)
-
-    @property
-    def excuse(self) -> str:
-        """The fact that it names."""
-        return self.unless or ""
+    unless: str | None = declared(UNLESS, optional=True)
 
     def run(self, context: Context) -> None:
         """Count the servers."""
@@ -227,17 +216,12 @@ def _hears(context: Context) -> dict[int, list[int]]:
 
 @step("check", main="that")
 @dataclass(frozen=True, kw_only=True)
-class CheckStep(Step):
+class CheckStep(ExcusableStep):
     """Check that a condition holds."""
 
     that: Expression = value(TRUTH, "The condition that must hold.")
     text: str | None = declared(TextSpec(doc="The message that is shown if the check fails."), optional=True)
-    unless: str | None = declared(_UNLESS, optional=True)
-
-    @property
-    def excuse(self) -> str:
-        """The fact that it names."""
-        return self.unless or ""
+    unless: str | None = declared(UNLESS, optional=True)
 
     def run(self, context: Context) -> None:
         """Evaluate it."""

@@ -4,6 +4,7 @@
 
 from dataclasses import dataclass
 
+from raftkit.errors import RunFailed
 from raftkit.suite._cluster_interface import Command
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import Saved
@@ -28,6 +29,7 @@ from raftkit.suite.expressions import (
     words,
 )
 from raftkit.suite.steps._counts import MAX_TIMES, check_count, count_of
+from raftkit.suite.steps._excusable_step import UNLESS, ExcusableStep
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -117,7 +119,7 @@ class Agree(Step):
 
 @step("start")
 @dataclass(frozen=True, kw_only=True)
-class StartStep(Step):
+class StartStep(ExcusableStep):
     """Give a command to servers by calling `start()`. Do not wait until the command is committed. Only a leader
     accepts the command."""
 
@@ -157,6 +159,7 @@ class StartStep(Step):
         "Variable for the last server that accepted the command. If no server accepted it, the "
         "variable gets `none`.",
     )
+    unless: str | None = declared(UNLESS, optional=True)
 
     def check(self, scope: Scope) -> None:
         """Refuse absurd numbers."""
@@ -202,6 +205,7 @@ class StartStep(Step):
                 else "the server does not lead, and refuses the command",
                 observed=said if answer.term is None else f"{said}, in term {answer.term}",
                 advice="start() must return immediately, and say whether this server thinks that it leads (Raft §5.3)",
+                unless=self.excuse,
             )
         if expect.index is not None and not (
             answer.index is not None and allows(allowed := context.value(expect.index), answer.index)
@@ -213,6 +217,7 @@ class StartStep(Step):
                 expected=f"index {show(allowed)}",
                 observed=f"index {answer.index}, in term {answer.term}",
                 advice="start() must return the index that the command will have if it is committed",
+                unless=self.excuse,
             )
 
     def words(self, n: int | None) -> str:
@@ -230,7 +235,7 @@ class StartStep(Step):
 
 @step("wait_committed")
 @dataclass(frozen=True, kw_only=True)
-class WaitCommitted(Step):
+class WaitCommitted(ExcusableStep):
     """Wait until enough servers have applied the entry at a log index. If this takes more than about 30 s, the
     test fails."""
 
@@ -247,12 +252,18 @@ class WaitCommitted(Step):
         "Variable for the command at this index. If a server is in a later term than `start_term`, the "
         "variable gets `none`.",
     )
+    unless: str | None = declared(UNLESS, optional=True)
 
     def run(self, context: Context) -> None:
         """Wait, then look at the command."""
         index = context.number(self.index)
         term = None if self.start_term is None else context.number(self.start_term)
-        found = context.cluster.wait_committed(index, context.number(self.servers), term)
+        try:
+            found = context.cluster.wait_committed(index, context.number(self.servers), term)
+        except RunFailed as error:
+            if error.failure.kind == "NotCommitted":
+                error.unless = self.excuse
+            raise
         if (
             self.command is not None
             and found is not None
@@ -264,6 +275,7 @@ class WaitCommitted(Step):
                 expected=f"command {show(wanted)}",
                 observed=f"command {show(found)}",
                 advice="keep the entries that the leader has added: only the leader of a later term may replace them",
+                unless=self.excuse,
             )
         context.save(self.save, found)
 
