@@ -256,6 +256,10 @@ CHECKS = 9
 """Grows when a check comes, goes or judges otherwise: what was judged by an older number may end another way today."""
 
 
+TIMEOUT_LENGTHS = {"shortest": 0.0, "middle": 0.5, "longest": 1.0}
+"""Where in its range a timeout lies that raftkit has chosen."""
+
+
 LEARNING_SCHEDULE = 0
 """The first schedule, of runs that are never judged nor repeated: messages look as they do today."""
 

@@ -4,13 +4,12 @@ The cluster talks to a world by the boundary's messages and does not know in whi
 servers are written. It knows nothing of suites.
 """
 
-from raftkit.cluster._chosen_timeouts import TIMEOUT_LENGTHS, ChosenTimeout, TimeoutOrder, place_in_order
+from raftkit.cluster._chosen_timeouts import ChosenTimeout, TimeoutOrder, place_in_order
 from raftkit.cluster._cluster import ApplyObserver, Cluster, ClusterOptions, ClusterTask
 from raftkit.cluster._crash_points import CrashPoint
 from raftkit.cluster._simulation import Simulation
 
 __all__ = [
-    "TIMEOUT_LENGTHS",
     "ApplyObserver",
     "ChosenTimeout",
     "Cluster",

@@ -2,11 +2,8 @@
 
 from dataclasses import dataclass
 
-from raftkit.model import MS
+from raftkit.model import MS, TIMEOUT_LENGTHS
 from raftkit.simulator import DrawPlaces
-
-TIMEOUT_LENGTHS = {"shortest": 0.0, "middle": 0.5, "longest": 1.0}
-"""Where in its range a timeout lies that raftkit has chosen."""
 
 
 def place_in_order(order: tuple[int, ...], server: int) -> float:

@@ -5,8 +5,7 @@ from dataclasses import dataclass
 from itertools import permutations, product
 from typing import TYPE_CHECKING, ClassVar
 
-from raftkit.cluster import TIMEOUT_LENGTHS
-from raftkit.model import MS
+from raftkit.model import MS, TIMEOUT_LENGTHS
 from raftkit.text import pluralize
 
 if TYPE_CHECKING:  # the command line reads this file, and is to answer at once

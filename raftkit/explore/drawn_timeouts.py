@@ -8,10 +8,10 @@ from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Sequence
 
-from raftkit.cluster import TIMEOUT_LENGTHS, place_in_order
+from raftkit.cluster import place_in_order
 from raftkit.explore.bounds import Bounds
 from raftkit.explore.planned_run import TIMEOUT, Story, Strike
-from raftkit.model import MS
+from raftkit.model import MS, TIMEOUT_LENGTHS
 from raftkit.simulator import FIRST_DRAW_NS
 from raftkit.trace import Event, RpcDelivered, RpcReplied, RpcSent, TimeoutDrawn
 from raftkit.trace.messages import MessageKind, kind_of, number

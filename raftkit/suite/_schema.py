@@ -7,8 +7,7 @@ The schema knows shapes and words; whether a variable exists and an expression m
 import json
 from typing import Any, get_args
 
-from raftkit.cluster import TIMEOUT_LENGTHS
-from raftkit.model import SCHEDULE
+from raftkit.model import SCHEDULE, TIMEOUT_LENGTHS
 from raftkit.oracles import FACTS, ORACLES, describe_oracle, explain_fact
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import PAUSE

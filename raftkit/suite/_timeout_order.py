@@ -2,7 +2,8 @@
 
 from collections.abc import Callable
 
-from raftkit.cluster import TIMEOUT_LENGTHS, ChosenTimeout, TimeoutOrder
+from raftkit.cluster import ChosenTimeout, TimeoutOrder
+from raftkit.model import TIMEOUT_LENGTHS
 from raftkit.suite._field_types import word, words
 from raftkit.suite._yaml_nodes import Scalar, Sequence, YamlNode, describe, split_mapping
 
