@@ -39,14 +39,24 @@ tests:
 
       # d and e: a leader that accepts what nobody else gets, and misses what the others commit
       - disconnect: first
-      - start: {server: first, command: random, times: 4, expect: {accepted: true}, unless: leadership_transferred}
+      - start:
+          server: first
+          command: random
+          times: 4
+          expect: {accepted: true}
+          unless: leadership_transferred
       - check_one_leader: {save: second}
       - agree: {command: random, servers: 5, retry: true}
       - agree: {command: random, servers: 5, retry: true}
 
       # c: a leader that has what is committed, and more
       - disconnect: second
-      - start: {server: second, command: random, times: 2, expect: {accepted: true}, unless: leadership_transferred}
+      - start:
+          server: second
+          command: random
+          times: 2
+          expect: {accepted: true}
+          unless: leadership_transferred
       - check_one_leader: {save: third}
 
       - connect: all
@@ -65,14 +75,22 @@ tests:
 
       # (a) S1 leads, and gives an entry to S2 only
       - cut: {from: [s1, s2], to: [s3, s4, s5]}
-      - start: {server: s1, command: random, expect: {accepted: true, index: last + 1}, unless: leadership_transferred}
+      - start:
+          server: s1
+          command: random
+          expect: {accepted: true, index: last + 1}
+          unless: leadership_transferred
       - sleep: 300ms
       - crash: s1
 
       # (b) S5 leads a later term by the votes of S3 and S4, and has another entry there; nobody gets it
       - {use: elect, with: {wanted: s5, others: [s3, s4]}}
       - cut: {from: s5, to: [s3, s4]}
-      - start: {server: s5, command: random, expect: {accepted: true, index: last + 1}, unless: leadership_transferred}
+      - start:
+          server: s5
+          command: random
+          expect: {accepted: true, index: last + 1}
+          unless: leadership_transferred
       - sleep: 150ms
       - crash: s5
       - heal
@@ -89,7 +107,11 @@ tests:
       - heal
       - restart: s5
       - {use: elect, with: {wanted: s5, others: [s2, s3, s4]}}
-      - start: {server: s5, command: random, expect: {accepted: true, index: last + 2}, unless: leadership_transferred}
+      - start:
+          server: s5
+          command: random
+          expect: {accepted: true, index: last + 2}
+          unless: leadership_transferred
       - wait_committed: {index: last + 2, servers: 4, unless: leadership_transferred}
       - heal
       - restart: s1
@@ -106,12 +128,20 @@ tests:
       - check_one_leader: {save: s1}
       - let: {s2: s1 + 1, s3: s1 + 2, s4: s1 + 3, s5: s1 + 4}
       - cut: {from: [s1, s2], to: [s3, s4, s5]}
-      - start: {server: s1, command: random, expect: {accepted: true, index: last + 1}, unless: leadership_transferred}
+      - start:
+          server: s1
+          command: random
+          expect: {accepted: true, index: last + 1}
+          unless: leadership_transferred
       - sleep: 300ms
       - crash: s1
       - {use: elect, with: {wanted: s5, others: [s3, s4]}}
       - cut: {from: s5, to: [s3, s4]}
-      - start: {server: s5, command: random, expect: {accepted: true, index: last + 1}, unless: leadership_transferred}
+      - start:
+          server: s5
+          command: random
+          expect: {accepted: true, index: last + 1}
+          unless: leadership_transferred
       - sleep: 150ms
       - crash: s5
       - heal
@@ -119,7 +149,11 @@ tests:
       - {use: elect, with: {wanted: s1, others: [s2, s3, s4]}}
 
       # (e) an entry of its own term commits both; S5 cannot win any more, and takes what it is given
-      - start: {server: s1, command: random, expect: {accepted: true, index: last + 2}, unless: leadership_transferred}
+      - start:
+          server: s1
+          command: random
+          expect: {accepted: true, index: last + 2}
+          unless: leadership_transferred
       - wait_committed: {index: last + 2, servers: 4, unless: leadership_transferred}
       - crash: s1
       - heal

@@ -160,12 +160,19 @@ tests:
       - check_terms: {save: term}
       - repeat: 50
         steps:
-          - start: {server: [leader + 1, leader + 2], command: random, expect: {accepted: false}, unless: leadership_transferred}
+          - start:
+              server: [leader + 1, leader + 2]
+              command: random
+              expect: {accepted: false}
+              unless: leadership_transferred
           - sleep: 20ms..100ms
       - check_not_committed: before + 1
       - check_one_leader: {save: after}
       - check_terms: {save: later}
-      - check: {that: after == leader and later == term, text: there was no reason for an election, unless: leadership_transferred}
+      - check:
+          that: after == leader and later == term
+          text: there was no reason for an election
+          unless: leadership_transferred
       - agree: {command: random, servers: all, index: before + 1}
 
   TestTwoServersChaos:
@@ -179,7 +186,12 @@ tests:
         steps:
           - check_one_leader: {save: leader}
           - partition: {shape: isolate, around: leader}
-          - start: {server: leader, command: random, expect: {accepted: true}, save_index: index, unless: leadership_transferred}
+          - start:
+              server: leader
+              command: random
+              expect: {accepted: true}
+              save_index: index
+              unless: leadership_transferred
           - sleep: 2 * election_timeout
           - check_not_committed: index
           - crash: leader
@@ -199,7 +211,12 @@ tests:
         steps:
           - check_one_leader: {save: leader}
           - partition: {shape: halves, around: leader}
-          - start: {server: leader, command: random, expect: {accepted: true}, save_index: index, unless: leadership_transferred}
+          - start:
+              server: leader
+              command: random
+              expect: {accepted: true}
+              save_index: index
+              unless: leadership_transferred
           - sleep: 2 * election_timeout
           - start: {server: all, command: random, times: 3}
           - sleep: 500ms
@@ -218,7 +235,12 @@ tests:
         steps:
           - check_one_leader: {save: leader}
           - partition: {shape: halves, around: leader}
-          - start: {server: leader, command: random, expect: {accepted: true}, save_index: index, unless: leadership_transferred}
+          - start:
+              server: leader
+              command: random
+              expect: {accepted: true}
+              save_index: index
+              unless: leadership_transferred
           - sleep: 2 * election_timeout
           - check_not_committed: index
           - heal

@@ -32,7 +32,12 @@ tests:
       - let: {began: now}
       - repeat: 10
         steps:
-          - start: {server: leader, command: random, expect: {accepted: true}, save_index: index, unless: leadership_transferred}
+          - start:
+              server: leader
+              command: random
+              expect: {accepted: true}
+              save_index: index
+              unless: leadership_transferred
           - wait_committed: {index: index, servers: 1, unless: leadership_transferred}
       - let: {needed: (now - began) / 1ms * 1ms}  # in whole milliseconds, for the message
       - remark:

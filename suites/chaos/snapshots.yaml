@@ -205,7 +205,12 @@ tests:
         steps:
           - check_one_leader: {save: leader}
           - disconnect: leader
-          - start: {server: leader, command: random, times: 25, expect: {accepted: true}, unless: leadership_transferred}
+          - start:
+              server: leader
+              command: random
+              times: 25
+              expect: {accepted: true}
+              unless: leadership_transferred
           - repeat: 21
             steps:
               - agree: {command: random, servers: n - 1, retry: true}

@@ -33,10 +33,18 @@ tests:
 
       # A commits an entry with B, and has another that nobody gets. After its restart, B does not know what is committed.
       - disconnect: c
-      - start: {server: a, command: random, expect: {accepted: true, index: last + 1}, unless: leadership_transferred}
+      - start:
+          server: a
+          command: random
+          expect: {accepted: true, index: last + 1}
+          unless: leadership_transferred
       - wait_committed: {index: last + 1, servers: 1, unless: leadership_transferred}
       - disconnect: a
-      - start: {server: a, command: random, expect: {accepted: true, index: last + 2}, unless: leadership_transferred}
+      - start:
+          server: a
+          command: random
+          expect: {accepted: true, index: last + 2}
+          unless: leadership_transferred
       - sleep: 50ms
       - crash: a
       - restart: b
@@ -45,7 +53,11 @@ tests:
       - drop: {rpc: append_entries, from: b, to: c}
       - connect: c
       - {use: elect, with: {wanted: b, others: [c]}}
-      - start: {server: b, command: random, expect: {accepted: true, index: last + 2}, unless: leadership_transferred}
+      - start:
+          server: b
+          command: random
+          expect: {accepted: true, index: last + 2}
+          unless: leadership_transferred
       - sleep: 150ms
       - disconnect: b
       - heal
@@ -83,14 +95,23 @@ tests:
           - let: {s2: s1 + 1, s3: s1 + 2, s4: s1 + 3, s5: s1 + 4}
           - sleep: 300ms
           - cut: {from: [s1, s2], to: [s3, s4, s5]}
-          - start: {server: s1, command: random, times: 3, expect: {accepted: true}, unless: leadership_transferred}
+          - start:
+              server: s1
+              command: random
+              times: 3
+              expect: {accepted: true}
+              unless: leadership_transferred
           - sleep: 100ms
           - crash: s1
 
           # S3 leads, and gives another entry to S4; S2 crashes while it takes that one in place of its three
           - drop: {rpc: append_entries, from: s3, to: s5}
           - {use: elect, with: {wanted: s3, others: [s2, s4, s5]}}
-          - start: {server: s3, command: random, expect: {accepted: true, index: last + 1}, unless: leadership_transferred}
+          - start:
+              server: s3
+              command: random
+              expect: {accepted: true, index: last + 1}
+              unless: leadership_transferred
           - sleep: 100ms
           - crash: {servers: s2, when: after_save, nth: round, for: 500ms}
           - heal: partition
@@ -119,9 +140,20 @@ tests:
           - agree: {command: random, servers: all, retry: true}
           - check_one_leader: {save: old}
           - disconnect: old
-          - start: {server: old, command: random, times: 60, expect: {accepted: true}, unless: leadership_transferred}
+          - start:
+              server: old
+              command: random
+              times: 60
+              expect: {accepted: true}
+              unless: leadership_transferred
           - check_one_leader: {save: leader}
-          - start: {server: leader, command: random, times: 27, expect: {accepted: true}, save_index: last, unless: leadership_transferred}
+          - start:
+              server: leader
+              command: random
+              times: 27
+              expect: {accepted: true}
+              save_index: last
+              unless: leadership_transferred
           - wait_committed: {index: last, servers: 2, unless: leadership_transferred}
 
           # Whoever leads now knows nothing of the old one's log, and begins with the end of its own. Even one step back
