@@ -268,7 +268,7 @@ def test_the_live_line_says_how_far_it_is(monkeypatch: pytest.MonkeyPatch) -> No
 
     clock = SimpleNamespace(monotonic=iter((0.0, 10.0)).__next__)
     monkeypatch.setattr("raftkit.explore.session.time", clock)
-    search = SimpleNamespace(runs=0, faults=1, in_level=94, of_level=294, bounds=Bounds(faults=2))
+    search = SimpleNamespace(runs=0, strikes=1, in_level=94, of_level=294, bounds=Bounds(faults=2))
     progress = _Progress(search)  # type: ignore[arg-type]
     assert progress.text() == "starting"
     search.runs = 100
