@@ -433,8 +433,15 @@ LOST_HEARTBEATS = [
         [ServerCrashed(7200 * MS, 0, 1)],
         [Started(7200 * MS, 0, 12, -1, 1, False)],
         [LOST_HEARTBEATS[1], *stand(7300, 2, 2)[:1]],
+        [RpcSent(7599 * MS, 7, 0, 1, "timeout_now", 9, {"term": 1})],
     ],
-    ids=["its-message-was-lost", "it-crashed", "it-stepped-down", "another-has-stood-before"],
+    ids=[
+        "its-message-was-lost",
+        "it-crashed",
+        "it-stepped-down",
+        "another-has-stood-before",
+        "it-handed-over",
+    ],
 )
 def test_who_stands_with_good_reason_is_not_told_of_a_silent_leader(between: list[Event]) -> None:
     assert "which was still running" not in one_election(7000, 7600, *between)[0]

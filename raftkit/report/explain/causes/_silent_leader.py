@@ -94,7 +94,9 @@ def cause_of_silence(events: Sequence[Event]) -> Cause:
                             pending = list(waits_for.get(reply.source, {}).values())
                             if cause.advice == GO_ON and pending and reply.source not in at_once:
                                 cause = _in_turn(cause, pending[0])
-            case RpcSent() if kind_of(event.method) is not None:
+            case RpcSent() if kind_of(event.method) is None:
+                return UNKNOWN  # it may ask another server to stand
+            case RpcSent():
                 asked[event.call] = event
                 pending_calls = waits_for.setdefault(event.source, {})
                 if pending_calls:
