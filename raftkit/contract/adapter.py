@@ -24,6 +24,8 @@ from typing import Any
 from raftkit.contract import ApplyChannel, Peer, Persister
 from raftkit.contract._adapter_base import WAITS, AdapterBase, Message, Request
 
+__all__ = ["Adapter", "Message"]
+
 
 class Adapter(AdapterBase):
     """An adapter with threads. :class:`AdapterBase` explains its attributes."""

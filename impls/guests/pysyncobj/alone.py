@@ -7,23 +7,29 @@ and keep the order of their messages, as TCP does.
 import collections
 import pathlib
 import tempfile
+from typing import Any
 
 from pysyncobj import FAIL_REASON, SyncObj, SyncObjConf, replicated, syncobj
 from pysyncobj.node import Node
 from pysyncobj.transport import Transport
 
+Link = tuple[str, str]
+"""A sender and a receiver."""
+
 now = 0.0
 syncobj.monotonicTime = lambda: now
-links = collections.defaultdict(collections.deque)  # messages on their way, by sender and receiver
-slow = set()
+links: dict[Link, collections.deque[Any]] = collections.defaultdict(
+    collections.deque
+)  # messages on their way
+slow: set[Link] = set()
 
 
 class Wire(Transport):
-    def __init__(self, name):
+    def __init__(self, name: str) -> None:
         super().__init__(None, None, None)
         self.name = name
 
-    def send(self, node, message):
+    def send(self, node: Node, message: Any) -> bool:
         global now
         now += 0.0001  # a leader may send in a loop until its clock has moved on
         links[self.name, node.id].append(message)
@@ -31,8 +37,9 @@ class Wire(Transport):
 
 
 class Server(SyncObj):
-    def __init__(self, name, names, journal=None, dump=None):
-        self.applied, self.wire = [], Wire(name)
+    def __init__(self, name: str, names: str, journal: str | None = None, dump: str | None = None) -> None:
+        self.applied: list[str] = []
+        self.wire = Wire(name)
         never = {"raftMinTimeout": 1e6, "raftMaxTimeout": 2e6, "connectionTimeout": 2e6}
         conf = SyncObjConf(autoTick=False, journalFile=journal, fullDumpFile=dump, useFork=False, **never)
         others = [Node(other) for other in names if other != name]
@@ -41,15 +48,15 @@ class Server(SyncObj):
             self.wire._onNodeConnected(other)
 
     @replicated
-    def put(self, command):
+    def put(self, command: str) -> None:
         self.applied.append(command)
 
 
-def deliver(servers, sender, receiver):
+def deliver(servers: dict[str, Server], sender: str, receiver: str) -> None:
     servers[receiver].wire._onMessageReceived(Node(sender), links[sender, receiver].popleft())
 
 
-def run(servers):
+def run(servers: dict[str, Server]) -> None:
     """Let half a second pass."""
     global now
     for _ in range(50):
@@ -61,7 +68,7 @@ def run(servers):
                 deliver(servers, *link)
 
 
-def elect(servers, name):
+def elect(servers: dict[str, Server], name: str) -> None:
     """Let a server's election timeout end."""
     servers[name]._SyncObj__raftElectionDeadline = 0
     run(servers)
@@ -69,11 +76,11 @@ def elect(servers, name):
     print(f"  {name} leads term {servers[name].raftCurrentTerm}")
 
 
-def between(server, others):
+def between(server: str, others: str) -> set[Link]:
     return {link for other in others for link in ((server, other), (other, server))}
 
 
-def forgets_its_vote():
+def forgets_its_vote() -> None:
     """A server votes, restarts, and is asked by another candidate of the same term."""
     with tempfile.TemporaryDirectory() as folder:
         for candidate in "BC":
@@ -88,7 +95,7 @@ def forgets_its_vote():
             server.doTick()
 
 
-def counts_an_old_answer():
+def counts_an_old_answer() -> None:
     """A leader hears, in its second term, an answer to what it sent in its first."""
     global slow
     servers = {name: Server(name, "ABCDE") for name in "ABCDE"}
@@ -103,7 +110,7 @@ def counts_an_old_answer():
     run(servers)
     elect(servers, "A")
     slow = between("A", "BCE")
-    outcomes = []
+    outcomes: list[bool] = []
     servers["A"].put("y", callback=lambda _, error: outcomes.append(error == FAIL_REASON.SUCCESS))
     run(servers)
     print(f"  A and D have y, two of five; its client was told {outcomes}")
@@ -120,7 +127,7 @@ def counts_an_old_answer():
         print(f"  {name} has applied {server.applied}")
 
 
-def commits_without_comparing():
+def commits_without_comparing() -> None:
     """An old leader returns while the new one is writing a snapshot."""
     global now, slow
     servers = {name: Server(name, "ABC") for name in "ABC"}
@@ -150,7 +157,7 @@ def commits_without_comparing():
         print(f"  {name} has applied {server.applied}")
 
 
-def drops_its_log_at_a_restart():
+def drops_its_log_at_a_restart() -> None:
     """A follower stops after it has written a snapshot, and before it has cut its journal."""
     global slow
     with tempfile.TemporaryDirectory() as folder:

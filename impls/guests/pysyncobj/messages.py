@@ -4,11 +4,15 @@ The library's log begins with an entry that every server has from the start: tha
 """
 
 import pickle
+from typing import Any
 
+from files import Entry
 from pysyncobj import syncobj
 
+from raftkit.contract.adapter import Message
 
-def to_entry(data, index, term):
+
+def to_entry(data: bytes, index: int, term: int) -> dict[str, Any]:
     """An entry of the library's as the checks read it; only some are the service's."""
     if data[0]:
         return {"command": None, "call": data, "index": index - 1, "term": term}
@@ -16,23 +20,23 @@ def to_entry(data, index, term):
     return {"command": command, "call": call, "index": index - 1, "term": term}
 
 
-def from_entry(entry):
+def from_entry(entry: dict[str, Any]) -> Entry:
     data = entry["call"]
     if entry["command"] is not None:
         data = b"\0" + syncobj.pickle.dumps((data, (entry["command"],)))
     return data, entry["index"] + 1, entry["term"]
 
 
-def to_paper(message, raft):
+def to_paper(message: Message, me: int, term: int) -> tuple[str, Message]:
     """The library's message by the paper's names and indexes."""
     message = dict(message)
     kind = message.pop("type")
     if kind == "request_vote":
-        message.update(candidate_id=raft.me, last_log_index=message["last_log_index"] - 1)
+        message.update(candidate_id=me, last_log_index=message["last_log_index"] - 1)
     elif kind == "response_vote":
         message["vote_granted"] = True
     elif kind == "next_node_idx":
-        message.update(term=raft.node.raftCurrentTerm, next_node_idx=message["next_node_idx"] - 1)
+        message.update(term=term, next_node_idx=message["next_node_idx"] - 1)
     elif message.get("serialized", True) is None:
         kind, message = "snapshot_not_ready", {"term": message["term"], "commit": message["commit_index"] - 1}
     elif "serialized" in message:
@@ -48,7 +52,7 @@ def to_paper(message, raft):
     return kind, message
 
 
-def from_paper(kind, message):
+def from_paper(kind: str, message: Message) -> Message:
     message = {**message, "type": kind}
     if kind == "request_vote":
         message["last_log_index"] += 1
