@@ -248,8 +248,8 @@ class Profile(StrEnum):
     LIBRARY = "library"
 
 
-SCHEDULE = 2
-"""How time passes in runs that begin today; see :attr:`Mode.schedule`."""
+SCHEDULE = 3
+"""The schedule of runs that begin today; see :attr:`RunMode.schedule`."""
 
 
 CHECKS = 9
@@ -285,7 +285,8 @@ class RunMode:
         clock: By which time passes.
         schedule: What a seed is turned into. 1: computing takes no time, and messages have no weather of their own.
             2: threads are held up now and then, clocks differ, the network of 2B-2D is rough, and named tuples show
-            their fields. What was recorded before schedules had numbers has none, and means 1.
+            their fields. 3: the clients of the churn tests offer a bounded number of commands.
+            What was recorded before schedules had numbers has none, and means 1.
         fail_on_remarks: Whether a remark fails the test in which it is made.
     """
 
