@@ -1,0 +1,37 @@
+"""Reads the text of Go files. Nothing is compiled, so a file with a syntax error is read as well."""
+
+import re
+from pathlib import Path
+
+LARGEST_BYTES = 1 << 20
+"""The rest of a longer file is ignored."""
+_STRING_OR_COMMENT = re.compile(
+    r"""("(?:\\.|[^"\\\n])*"?|`[^`]*`?|'(?:\\.|[^'\\\n])*'?)|//[^\n]*|/\*[\s\S]*?(?:\*/|\Z)"""
+)
+_MAKE = re.compile(r"^func[ \t]+Make[ \t]*\(([^{]{0,1000}?)\)[^{\n]{0,200}\{", re.MULTILINE)
+
+
+def read_text(file: Path) -> str:
+    """Return a file's text; empty if it is no regular file, or cannot be read."""
+    try:
+        if not file.is_file():
+            return ""
+        with file.open("rb") as opened:
+            return opened.read(LARGEST_BYTES).decode("utf-8", "replace")
+    except OSError:
+        return ""
+
+
+def without_comments(text: str) -> str:
+    """Return Go code without its comments."""
+    return _STRING_OR_COMMENT.sub(lambda found: found[1] or "", text)
+
+
+def find_make(text: str) -> re.Match[str] | None:
+    """Find the first line of ``func Make``; group 1 has its parameters."""
+    return _MAKE.search(without_comments(text))
+
+
+def built_files(folder: Path) -> list[Path]:
+    """Return the files of a package, without its tests."""
+    return sorted(file for file in folder.glob("*.go") if not file.name.endswith("_test.go"))
