@@ -9,8 +9,7 @@ from raftkit_command import run_raftkit
 
 from raftkit.cli.commands import run
 
-collect_ignore = ["v1"]  # its suites are data
-LAB = Path(__file__).parent / "v1" / "lab"
+collect_ignore = ["v1", "v2"]  # their suites are data
 PLACE = b"@LAB@"
 """Stands in the data for the folder's path."""
 
@@ -18,15 +17,23 @@ Command = Callable[..., str]
 
 
 @pytest.fixture
-def lab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """Lay out the data of format version 1, and go there."""
+def release() -> str:
+    """The folder with the data; a test file can choose another."""
+    return "v1"
+
+
+@pytest.fixture
+def lab(release: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Lay out the data of a release, and go there."""
     folder = tmp_path / "lab"
-    shutil.copytree(LAB, folder, symlinks=True)
+    shutil.copytree(Path(__file__).parent / release / "lab", folder, symlinks=True)
     for file in folder.rglob("*"):
         if file.is_file() and PLACE in (data := file.read_bytes()):
             file.write_bytes(data.replace(PLACE, bytes(folder)))
     (folder / ".raftkit").mkdir()
-    (folder / "runs").rename(folder / ".raftkit" / "runs")
+    for name in ("runs", "explore"):  # git ignores .raftkit
+        if (folder / name).exists():
+            (folder / name).rename(folder / ".raftkit" / name)
     monkeypatch.chdir(folder)
     return folder
 

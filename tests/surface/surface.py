@@ -1,6 +1,6 @@
 """What raftkit offers to its users, read from its own objects, as a tree of words.
 
-``python tests/surface/surface.py`` prints the surface of the raftkit that this Python imports, as ``v1.yaml`` has it.
+``python tests/surface/surface.py`` prints the surface of the raftkit that this Python imports, as ``v2.yaml`` has it.
 """
 
 import json
@@ -25,8 +25,19 @@ from raftkit.suite.expressions import FUNCTIONS, NAMES
 from raftkit.zoo import COLUMNS
 
 ROOT = Path(raftkit.__file__).parents[1]
-ROOMS = ("raftkit.contract", "raftkit.linearizability", "raftkit.report.timeline", "raftkit.trace")
-"""Of these, pages show Python names."""
+ROOMS = (
+    "raftkit.contract",
+    "raftkit.linearizability",
+    "raftkit.report.timeline",
+    "raftkit.suite",
+    "raftkit.trace",
+)
+"""The packages that the docs name."""
+ADAPTERS = {
+    "raftkit.contract.adapter": ("Adapter", "Message"),
+    "raftkit.contract.async_adapter": ("AsyncAdapter",),
+}
+"""The modules without ``__all__`` that the docs name, and what they offer."""
 NAMELESS = ("ApplyChannel", "Judgement", "Peer", "Persister", "SnapshottingRaft")
 """Types whose members pages show, but not the types."""
 
@@ -154,10 +165,11 @@ def _values(schema: Mapping[str, Any]) -> Iterator[str]:
 
 def python_names() -> Tree:
     """What rooms export, and the members of it."""
+    exported = {room: import_module(room).__all__ for room in ROOMS} | ADAPTERS
     return {
-        f"{room}.{name}": words(_members(getattr(import_module(room), name)))
-        for room in ROOMS
-        for name in import_module(room).__all__
+        f"{module}.{name}": words(_members(getattr(import_module(module), name)))
+        for module, names in exported.items()
+        for name in names
     }
 
 
@@ -168,14 +180,13 @@ def _members(value: Any) -> list[str]:
 
 
 def shown(names: Tree) -> Tree:
-    """Only what the code on pages shows."""
+    """Every name, with those of its members that the code on pages shows."""
     text = "".join(page.read_text() for page in (ROOT / "README.md", *(ROOT / "docs").glob("*.md")))
     code = " ".join(found[1] for found in re.findall(r"(`+)(.+?)\1(?!`)", text, re.DOTALL))
     known = {*re.findall(r"\w+", code), *NAMELESS}
     return {
-        name: {member: {} for member in below if member in known}
+        name: {member: {} for member in below if {member, name.rpartition(".")[2]} <= known}
         for name, below in names.items()
-        if name.rpartition(".")[2] in known
     }
 
 

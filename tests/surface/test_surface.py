@@ -3,18 +3,12 @@
 from collections.abc import Iterator
 from pathlib import Path
 
+import pytest
 import yaml
 from surface import surface
 from surface_json import Tree
 
-V1 = Path(__file__).with_name("v1.yaml")
-SINCE_V1 = {
-    "raftkit linearizable": {"arguments": {"1": {}}, "--initial": {"value": {}}},
-    "raftkit replay": {"--when-decided": {}, "--jobs": {"value": {}}},
-    "raftkit chaos": {"--harsh": {}, "--no-harsh": {}},
-    "raftkit chaos show": {"--harsh": {}},
-}
-"""Commands and options that came later."""
+HERE = Path(__file__).parent
 
 
 def gone(before: Tree, now: Tree, *place: str) -> Iterator[str]:
@@ -26,13 +20,9 @@ def gone(before: Tree, now: Tree, *place: str) -> Iterator[str]:
             yield from gone(below, now[word], *place, word)
 
 
-def test_all_that_version_1_offered_is_still_there() -> None:
+@pytest.mark.parametrize("file", ["v1.yaml", "v1_exports.yaml", "v2.yaml"])
+def test_all_that_a_release_offered_is_still_there(file: str) -> None:
     """Left out of the help is fine, gone from the parser is not."""
-    stored = yaml.load(V1.read_text(), yaml.BaseLoader)  # all words are texts, also `on` and `1`
+    stored = yaml.load((HERE / file).read_text(), yaml.BaseLoader)  # all words are texts, also `on` and `1`
     missing = list(gone(stored, surface()))
     assert not missing, "no longer there:\n" + "\n".join(missing)
-
-
-def test_what_came_after_version_1_is_still_there() -> None:
-    """These are promises, too."""
-    assert not list(gone({"commands": SINCE_V1}, surface()))

@@ -1,0 +1,2 @@
+class Raft:
+    def start(self
