@@ -25,7 +25,7 @@ import msgspec
 
 from raftkit.batch.failure_signature import FailureSignature
 from raftkit.files import AtomicFile
-from raftkit.model import Failure, Verdict
+from raftkit.model import Failure, NotJudged, Verdict
 from raftkit.text import shorten
 
 BOOK_FILE = "grades.json"
@@ -59,6 +59,7 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         cpu_seconds: Processor time.
         tries: How many times it was run: twice where the host may have been at fault.
         instead_of: The rubric's seed in whose place it counts, since what the test is about never happened there.
+        not_judged: What checks could not see in this run, since they did not understand the messages.
     """
 
     seed: int
@@ -72,6 +73,7 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     cpu_seconds: float = 0.0
     tries: int = 1
     instead_of: int | None = None
+    not_judged: tuple[NotJudged, ...] = ()
 
     @property
     def has_passed(self) -> bool:
@@ -173,6 +175,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         feedback_name: What the system calls a file that goes back to this student.
         decision: What the staff has decided, which ``points`` follow; empty where nothing was.
         is_by_hand: Whether ``points`` are the staff's, whatever the tests say.
+        ran_without_isolation: Whether it was run with the grader's rights, so that it could have faked its results.
     """
 
     student: str
@@ -193,6 +196,13 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     feedback_name: str = ""
     decision: str = ""
     is_by_hand: bool = False
+    ran_without_isolation: bool = False
+
+    @property
+    def blind_checks(self) -> list[str]:
+        """The checks that could not judge everything in its runs."""
+        unseen = (one for test in self.tests for run in test.runs for one in run.not_judged)
+        return sorted({oracle for one in unseen for oracle in one.oracles})
 
     @property
     def why_refused(self) -> str:

@@ -30,6 +30,7 @@ from raftkit.suite import suites_dir
 KEY = "submission"
 OWN_BYTES = 256 << 20
 """Of memory, for raftkit beside the submission."""
+NOT_RUN = "No test was run, so the score is 0 for now. Submit again, or ask your course staff."
 TIME_IS_UP = (
     "The time limit ended the grading after {done} of {total} runs.\n"
     "The score has only the points of the finished tests. The other tests have no points yet, but this does not mean\n"
@@ -121,11 +122,16 @@ def hides_total(rubric: Rubric) -> bool:
 
 
 def results_so_far(grade: StudentGrade, done: int, total: int) -> dict[str, Any]:
-    """Return ``results.json`` with the points that are sure, where the sum is not known."""
+    """Return ``results.json`` with the points that are sure, where the sum is not known.
+
+    Gradescope requires a score. So a submission that cannot be run has 0, and the text says that this is no grade.
+    """
     results = gradescope_results(grade)
     if grade.points is not None:
         return results
-    if done < total:
+    if grade.refused:
+        results["output"] += f"\n{NOT_RUN}"
+    elif done < total:
         results["output"] = TIME_IS_UP.format(done=done, total=total)
     return {"score": round(sum(test.points or 0 for test in grade.tests), 2), **results}
 

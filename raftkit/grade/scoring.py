@@ -130,6 +130,7 @@ class Grader:
             notes=prepared.notes,
             digest=prepared.digest,
             handed_in=prepared.handed_in,
+            ran_without_isolation=any(every) and not prepared.mode(self._mode).isolate,
             **_identity(person),
         )
 
@@ -161,6 +162,7 @@ class Grader:
             lab_seconds=line.lab_seconds,
             cpu_seconds=line.cpu_seconds,
             tries=line.tries,
+            not_judged=line.not_judged,
         )
 
     def _repeat(self, prepared: UnpackedSubmission, test: GradedTest, seed: int) -> str:

@@ -81,8 +81,8 @@ def run_grade(options: GradeOptions) -> int:
             screen.line(f"there is no submission in {sanitize_line(relative_path(str(options.submissions)))}")
             return Exit.NOTHING
         roster = None
-        for roster in _rosters(options, rubric.title):
-            delivery = replace(delivery, submissions=roster.complete(delivery.submissions))
+        for roster in () if delivery.is_anonymous else _rosters(options, rubric.title):
+            delivery = replace(delivery, submissions=roster.complete(delivery.submissions, delivery.system))
         folders = dict.fromkeys((out, options.rubric.parent.resolve()))
         decided = [path for name in (DECISIONS_FILE, DECISIONS_TABLE) for path in _all_beside(name, *folders)]
         decisions, tests = Decisions(*decided), [test.test.name for test in rubric.tests]
@@ -331,8 +331,8 @@ class _Session:
     def _say_what_goes_back(self, book: Gradebook, folder: str) -> None:
         if self._roster is not None and self._roster.grade_heading:
             self._screen.line(
-                f"import {sanitize_line(folder)}/{IMPORT_FILE} into your course system: it is {self._roster.path.name} "
-                f"with the points in the column {sanitize_line(self._roster.grade_heading)}"
+                f"import {sanitize_line(folder)}/{IMPORT_FILE} into your course system: it has the people of "
+                f"{self._roster.path.name}, with the points in the column {sanitize_line(self._roster.grade_heading)}"
             )
         logins = [one.login for one in book.students if one.login.startswith(FORMULA) and not one.id]
         if logins:

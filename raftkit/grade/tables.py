@@ -7,6 +7,7 @@ import re
 import unicodedata
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -152,3 +153,11 @@ def _folded(text: str) -> str:
 def without_formula(text: str) -> str:
     """A cell that no spreadsheet computes."""
     return f"'{text}" if text.startswith(FORMULA) else text
+
+
+def moodle_now() -> str:
+    """Return the present time for the column ``Last modified (grade)``.
+
+    Moodle skips a row if its own grade is newer than this cell, and so it would skip every row of a second import.
+    """
+    return datetime.now(UTC).strftime("%Y-%m-%d %H:%M:%S +0000")

@@ -12,7 +12,7 @@ from raftkit_command import run_raftkit
 from raftkit.worlds.sandbox import Level, isolation_here
 
 ROOT = Path(__file__).parents[2]
-SMALL = "title: small\nseeds: 1\nparts: {TestInitialElection2A: 10}\n"
+SMALL = "title: small\nseeds: 1\nparts: {TestInitialElection2A: 10, TestBasicAgree2B: {points: 5, students_see: nothing}}\n"
 
 
 @pytest.fixture(scope="module")
@@ -46,4 +46,4 @@ def test_its_command_grades_what_was_checked_out(steps, tmp_path):
     (artifact,) = [step["with"]["path"] for step in steps if "upload-artifact" in step.get("uses", "")]
     assert list((tmp_path / artifact).glob("*/report.html"))
     judged = tmp_path / shlex.split(steps[-1]["run"])[-1]
-    assert [test["status"] for test in json.loads(judged.read_text())["tests"]] == ["passed"]
+    assert [test["status"] for test in json.loads(judged.read_text())["tests"]] == ["passed", "passed"]

@@ -10,9 +10,10 @@ from raftkit.grade.grading import Grading
 from raftkit.grade.output import write_class
 from raftkit.grade.rubric.reader import load_rubric
 from raftkit.grade.submissions.delivery import read_delivery
-from raftkit.model import Failure, Result, Verdict
+from raftkit.model import Failure, NotJudged, Result, Verdict
 
 RUBRIC = "title: Lab 2\nseeds: 4\nparts: {TestInitialElection2A: 10, TestReElection2A: 30}\n"
+UNSEEN = NotJudged(what="a reply with success", instead="<b>Reply(Err)", oracles=("commit_safety",))
 END = {
     "passes": (Verdict.PASSED, "", ""),
     "fails": (Verdict.FAILED, "NoLeader", ""),
@@ -21,6 +22,7 @@ END = {
     "starves": (Verdict.ERROR, "Starved", "Starved: no processor; twice"),
     "breaks raftkit": (Verdict.ERROR, "HarnessFault", "HarnessFault: raftkit's own code failed; twice"),
     "does nothing": (Verdict.VACUOUS, "Vacuous", ""),
+    "is not understood": (Verdict.PASSED, "", ""),
     "takes long": (Verdict.PASSED, "", ""),
     "is stopped": (Verdict.TIMED_OUT, "CpuLimit", ""),
 }
@@ -80,6 +82,7 @@ class FakePool:
             failure=failure,
             reason="r",
             cpu_seconds=60.0 if end == "takes long" else 1.0,
+            not_judged=(UNSEEN,) if end == "is not understood" else (),
         )
         return GradingOutcome(task=task, result=result, unjudged=unjudged)
 

@@ -165,6 +165,20 @@ def test_what_the_host_spoilt_leaves_the_rest_of_the_points(tmp_path):
     assert "score" not in told["tests"][1]
 
 
+def test_a_submission_without_code_has_the_score_that_the_docs_name(tmp_path, course):
+    """Gradescope requires a score; the student reads that no test was run."""
+    (tmp_path / "submission").mkdir()
+    (tmp_path / "submission/report.pdf").write_text("")
+    file, rubric = tmp_path / "results.json", load_rubric(course / "rubric.yaml")
+    grade_one(rubric, tmp_path / "submission", file, tmp_path / "grading", isolation=TRUSTED, is_over=bool)
+    told = json.loads(file.read_text())
+    assert told["score"] == 0
+    assert "No test was run, so the score is 0 for now" in told["output"]
+    assert "a submission that cannot be run gets 0 points" in " ".join(
+        (ROOT / "docs/grading.md").read_text().split()
+    )
+
+
 def test_the_folder_needs_no_index_to_have_raftkit(root):
     """The package is in it with its suites, the dependencies are named in their versions, and nothing else is installed."""
     lines = (root / "source/requirements.txt").read_text().splitlines()

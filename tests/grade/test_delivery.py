@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from raftkit.grade.submissions.archives import SubmissionError
 from raftkit.grade.submissions.delivery import Delivery, read_delivery
 from raftkit.grade.submissions.delivery_preview import name_column, preview
 from raftkit.grade.submissions.same_code import same_code
@@ -326,3 +327,32 @@ def test_a_long_name_leaves_the_column_its_width_and_the_number_whole(
     student: str, number: str, shown: str
 ) -> None:
     assert name_column(student, number) == shown
+
+
+def test_the_later_upload_counts_whatever_number_its_name_has(tmp_path: Path, stack: ExitStack) -> None:
+    """A student may call a file `raft-2.py`."""
+    files = {"ones_1_70_raft-2.py": "old", "ones_1_80_raft.py": RAFT}
+    (one,) = laid_out(read_delivery(write(tmp_path / "in", files), stack), tmp_path / "out")
+    assert (one.folder / "raft.py").read_text() == RAFT
+
+
+def test_archives_that_are_nested_too_deeply_are_refused_with_the_limit(
+    tmp_path: Path, stack: ExitStack
+) -> None:
+    """In a submission, and around the whole download."""
+    nested = [pack(tmp_path / "1.zip", {"raft.py": RAFT})]
+    for depth in range(2, 7):
+        nested.append(pack(tmp_path / f"{depth}.zip", {"inner.zip": nested[-1].read_bytes()}))
+    download = pack(tmp_path / "class.zip", {path.name: path.read_bytes() for path in nested[3:5]})
+    four, five = laid_out(read_delivery(download, stack), tmp_path / "out")
+    assert four.implementation == "raft.py"
+    assert five.refused.startswith("the submission has archives nested more than 4 levels deep")
+    with pytest.raises(SubmissionError, match=r"6\.zip has archives nested more than 4 levels deep"):
+        read_delivery(nested[-1], stack)
+
+
+def test_metadata_that_is_nested_too_deeply_is_refused(tmp_path: Path, stack: ExitStack) -> None:
+    """Before libyaml overflows the stack."""
+    files = {"submission_1/raft.py": RAFT, "submission_metadata.yml": "- " * 100_000}
+    with pytest.raises(SubmissionError, match="nested more than 64 levels deep"):
+        read_delivery(write(tmp_path / "in", files), stack)

@@ -2,6 +2,7 @@
 
 import csv
 import io
+from datetime import UTC, datetime, timedelta
 from xml.etree import ElementTree
 
 import msgspec
@@ -93,10 +94,15 @@ def test_people_of_whom_the_system_has_told_are_matched_by_that() -> None:
         ["S Two", "", "", "@two", "", "5"],
     ]
     moodle = msgspec.structs.replace(canvas, system="Moodle")
-    assert rows(moodle_table(moodle)) == [
+    table = rows(moodle_table(moodle))
+    assert table == [
         ["Identifier", "Full name", "Grade", "Maximum Grade", "Last modified (grade)", "Feedback comments"],
-        ["Participant 1001", '\'=1+1, "x" @y', "5", "10", "-", "2A: 5 of 10"],
+        ["Participant 1001", '\'=1+1, "x" @y', "5", "10", table[1][4], "2A: 5 of 10"],
     ]
+    written_at = datetime.strptime(
+        table[1][4], "%Y-%m-%d %H:%M:%S %z"
+    )  # with `-`, Moodle skips a second import
+    assert abs(datetime.now(UTC) - written_at) < timedelta(minutes=5)
     assert rows(canvas_table(moodle))[2][1] == ""
 
 

@@ -2,6 +2,7 @@
 
 import csv
 import io
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
@@ -43,30 +44,33 @@ def roster(tmp_path: Path, text: str | bytes, title: str = "Lab 2") -> Roster:
 
 
 def test_canvas_gets_its_own_file_back(tmp_path: Path) -> None:
-    """Headings, numbers and other columns stay; who has no grade is left out; a name is no formula."""
+    """Other assignments and people without a grade are left out; a name is no formula."""
     found = roster(tmp_path, CANVAS)
     everybody = found.complete(
         [person("ones", id="1001"), person("11", id="1002"), person("threes", id="1003")]
     )
     assert [one.people[0].name for one in everybody] == ["=1+1", "One, S", "Three, S"]
     assert found.filled({"ones": "7.5", "11": "0", "threes": ""}).decode() == (
-        "Student,ID,SIS User ID,SIS Login ID,Section,Lab 1 (77),Lab 2 (78),Current Score\r\n"
-        "    Points Possible,,,,,5,10,(read only)\r\n"
-        '"One, S",1001,x1,sone,A,4,7.5,80\r\n'
-        "'=1+1,1002,x2,stwo,A,3,0,60\r\n"
+        "Student,ID,SIS User ID,SIS Login ID,Section,Lab 2 (78)\r\n"
+        "    Points Possible,,,,,10\r\n"
+        '"One, S",1001,x1,sone,A,7.5\r\n'
+        "'=1+1,1002,x2,stwo,A,0\r\n"
     )
     assert found.max_points == 10
 
 
 def test_moodle_gets_its_worksheet_back_in_its_language(tmp_path: Path) -> None:
-    """With its decimal comma; the dates by which it notices other changes stay."""
+    """With its decimal comma, and with a new date: Moodle skips rows that are older than its own grades."""
     found = roster(tmp_path, MOODLE)
     (one, two) = found.complete([person("S One", id="3001")])
     assert (one.key, two.student, two.attempts) == ("S One", "S Two", ())
     rows = list(csv.reader(io.StringIO(found.filled({"S One": "7.5", two.key: ""}).decode())))
-    assert rows[1:] == [
-        ["Teilnehmer/in3001", "S One", "one@example.com", "Abgegeben", "7,5", "10,00", "-"],
+    assert [row[:-1] for row in rows[1:]] == [
+        ["Teilnehmer/in3001", "S One", "one@example.com", "Abgegeben", "7,5", "10,00"],
     ]
+    assert abs(datetime.now(UTC) - datetime.strptime(rows[1][-1], "%Y-%m-%d %H:%M:%S %z")) < timedelta(
+        minutes=5
+    )
 
 
 @pytest.mark.parametrize(
@@ -104,7 +108,7 @@ def test_points_of_another_lab_are_no_numbers_of_people(tmp_path: Path) -> None:
         ("Bo Two", "Bo Two"),
         ("Cee Three", "Cee Three"),
     ]
-    assert b"Bo,Two,,9.00,5" in found.filled({"Bo Two": "5"})
+    assert b"Bo,Two,,5\n" in found.filled({"Bo Two": "5"})
 
 
 def test_github_classroom_tells_whose_a_repository_is(tmp_path: Path) -> None:
@@ -145,7 +149,7 @@ def test_it_is_read_and_written_as_people_save_it(tmp_path: Path, saved: str) ->
     before, after = AS_SAVED[saved], found.filled({"ones": "7"})
     (tmp_path / "back.csv").write_bytes(after)
     table = read_table(tmp_path / "back.csv")
-    assert (table.rows[-1][1].removesuffix(".0"), table.rows[-1][6]) == ("1001", "7")
+    assert (table.rows[-1][1].removesuffix(".0"), table.rows[-1][-1]) == ("1001", "7")
     assert (b"\r" in after, b";" in after, b"\t" in after) == (
         b"\r" in before,
         b";" in before,

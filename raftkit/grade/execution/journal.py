@@ -12,7 +12,7 @@ from raftkit.batch.journal import JOURNAL_FILE, Journal, JournalReader
 from raftkit.batch.spec import PlannedTest
 from raftkit.grade.execution.run_conditions import RunConditions
 from raftkit.grade.execution.worker import GradingOutcome
-from raftkit.model import CHECKS, SCHEDULE, SECOND, Verdict
+from raftkit.model import CHECKS, SCHEDULE, SECOND, NotJudged, Verdict
 
 
 class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -33,6 +33,7 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
         schedule: What its seed was turned into; 1 in journals that do not say it.
         checks: By which checks it was judged; as above.
         terms: Under which it was made; None in journals that do not say it.
+        not_judged: What checks could not see in this run.
     """
 
     student: str
@@ -49,6 +50,7 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     schedule: int = 1
     checks: int = 1
     terms: RunConditions | None = None
+    not_judged: tuple[NotJudged, ...] = ()
 
     def change(self, now: RunConditions) -> str:
         """Say why this may end otherwise under today's terms; empty when it may not."""
@@ -134,6 +136,7 @@ class GradingJournal:
             lab_ns=result.lab_ns if result else 0,
             cpu_seconds=round(result.cpu_seconds, 3) if result else 0.0,
             tries=outcome.tries,
+            not_judged=result.not_judged if result else (),
             schedule=SCHEDULE,
             checks=CHECKS,
             terms=self._terms if task.mode.isolate else _without_isolation(self._terms),

@@ -44,14 +44,17 @@ def _test(test: TestGrade) -> dict[str, Any]:
         "output_format": "text",
         "visibility": "visible",
     }
-    if test.points is None:
-        return entry
-    status = "passed" if test.points == test.max_points else "failed"
-    return {**entry, "score": test.points, "status": status}
+    return entry | _score(test)
 
 
 def _hidden(grade: StudentGrade) -> Iterator[dict[str, Any]]:
     for test in grade.tests:
         if test.sees is Visibility.NOTHING:
             entry = {"name": f"{test.part} {test.name}", "max_score": test.max_points, "visibility": "hidden"}
-            yield entry if test.points is None else {**entry, "score": test.points}
+            yield entry | _score(test)
+
+
+def _score(test: TestGrade) -> dict[str, Any]:
+    if test.points is None:
+        return {}
+    return {"score": test.points, "status": "passed" if test.points == test.max_points else "failed"}

@@ -9,10 +9,12 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from raftkit.grade.gradebook import Gradebook, StudentGrade
 from raftkit.grade.output._visibility import redact_for_student
-from raftkit.grade.tables import without_formula
+from raftkit.grade.submissions.delivery_forms import ANONYMOUS
+from raftkit.grade.tables import moodle_now, without_formula
 from raftkit.text import sanitize_line
 
 Row = Sequence[str]
+MODIFIED = "Last modified (grade)"
 
 
 class ExactCell(str):
@@ -59,6 +61,7 @@ def canvas_table(book: Gradebook) -> str:
             number(grade.points),
         ]
         for grade in _known(book)
+        if not ANONYMOUS.fullmatch(grade.student)
     )
     return _table([head, possible, *rows])
 
@@ -68,14 +71,15 @@ def moodle_table(book: Gradebook) -> str:
     if book.system != "Moodle":
         rows = [[_login(grade), number(grade.points), _feedback(grade)] for grade in _known(book)]
         return _table([["username", book.title, "feedback"], *rows])
-    head = ["Identifier", "Full name", "Grade", "Maximum Grade", "Last modified (grade)", "Feedback comments"]
+    head = ["Identifier", "Full name", "Grade", "Maximum Grade", MODIFIED, "Feedback comments"]
+    now = moodle_now()
     rows = [
         [
             f"Participant {grade.id}",
             grade.student,
             number(grade.points),
             number(grade.max_points),
-            ExactCell("-"),
+            now,
             _feedback(grade),
         ]
         for grade in _known(book)

@@ -9,6 +9,7 @@ import msgspec
 
 from raftkit.grade.gradebook import Gradebook, read_gradebook
 from raftkit.grade.output import TABLES
+from raftkit.grade.output._tables import MODIFIED
 from raftkit.grade.output.pages import CLASS_PAGE
 from raftkit.grade.tables import TableError, read_table
 
@@ -40,4 +41,8 @@ def _is_edited(path: Path, book: Gradebook) -> bool:
         rows = read_table(path).rows
     except TableError:
         return True
-    return rows != list(csv.reader(io.StringIO(TABLES[path.name](book), newline="")))
+    written = list(csv.reader(io.StringIO(TABLES[path.name](book), newline="")))
+    if MODIFIED in written[0]:  # the time of writing is not in the gradebook
+        column = written[0].index(MODIFIED)
+        rows, written = ([row[:column] + row[column + 1 :] for row in table] for table in (rows, written))
+    return rows != written

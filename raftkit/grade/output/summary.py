@@ -59,6 +59,7 @@ def last_lines(book: Gradebook, folder: str, seconds: float) -> Iterator[Line]:
         yield f"{len(known)} graded: {spread}, of {number(book.max_points)}", "bold"
     yield from _open(book)
     yield from _doubtful(book)
+    yield from _blind(book)
     took = f"{seconds // 60:.0f} min {seconds % 60:.0f} s" if seconds >= 60 else f"{seconds:.0f} s"
     files = "index.html, grades.csv, grades.json, and a folder for each student"
     yield f"results are in {sanitize_line(folder)}: {files}   {took}", ""
@@ -120,6 +121,14 @@ def _doubtful(book: Gradebook) -> Iterator[Line]:
         )
         for grade in graded:
             yield f"    {_name(grade)}: {_why(grade)}", ""
+
+
+def _blind(book: Gradebook) -> Iterator[Line]:
+    blind = [grade for grade in book.students if grade.blind_checks]
+    if blind:
+        yield f"{pluralize(len(blind), 'student')} with checks that could not judge everything:", "yellow"
+        for grade in blind:
+            yield f"    {_name(grade)}: {sanitize_line(', '.join(grade.blind_checks))}", ""
 
 
 def _why(grade: StudentGrade) -> str:

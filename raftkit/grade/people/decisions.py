@@ -263,11 +263,12 @@ def _days(node: YamlNode) -> int:
 
 
 def _called(people: Sequence[Person], name: str) -> list[Person]:
-    """Those who go by this exactly; else those whose name has the same words, in any order and without accents."""
-    exact = [person for person in people if folded(name) in person.names]
-    return exact or [
-        person for person in people if words_of(name) and words_of(name) == words_of(person.name)
-    ]
+    """Return the people with exactly this name; else with the same words, in any order; else with this alias."""
+    return (
+        [person for person in people if folded(name) in person.names]
+        or [person for person in people if words_of(name) and words_of(name) == words_of(person.name)]
+        or [person for person in people if name and folded(name) in map(folded, person.aliases)]
+    )
 
 
 def _by_name(submissions: Sequence[Submission], name: Scalar) -> Submission:

@@ -1,17 +1,14 @@
-"""The table of a class that the course's system exports: it tells who there is, and takes the grades back.
-
-Every system has headings of its own, in the language of the site. So people are found by what stands in the cells:
-the column in which most of them are found is the one that counts.
-"""
+"""The table of a class that the course system exports: it lists the students, and takes the grades back."""
 
 import re
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from raftkit.grade.people.matching import RosterRow, find_rows, group_name, number_in, rows_by_number
 from raftkit.grade.submissions.submission import Person, Submission, key_for, text_of
-from raftkit.grade.tables import TableError, letters_of, read_table, without_formula, words_of
+from raftkit.grade.tables import TableError, letters_of, moodle_now, read_table, without_formula, words_of
 
 HEADINGS = {
     "id": (
@@ -23,6 +20,8 @@ HEADINGS = {
         "orgdefinedid",
         "id number",
         "identifier number",
+        "identifiant",
+        "identificador",
     ),
     "login": ("sis login id", "username", "user name", "login", "login id", "github_username"),
     "email": ("email", "email address", "e-mail", "e-mail address", "e-mail-adresse"),
@@ -37,6 +36,7 @@ HEADINGS = {
     ),
     "first": ("first name", "firstname", "given name", "vorname", "nombre", "prénom"),
     "last": ("last name", "lastname", "surname", "family name", "nachname", "apellido(s)", "nom de famille"),
+    "group": ("group", "gruppe", "grupo", "groupe", "groep", "gruppo", "grupa"),
     "grade": (
         "grade",
         "points",
@@ -60,8 +60,13 @@ _ASSIGNMENT = re.compile(
 )
 _GRADE_ITEM = re.compile(r"[^:]+: (?P<title>.+) \([^()]+\)")
 """Of Moodle's gradebook: ``Assignment: Lab 2 (Real)``."""
-_ID = re.compile(r"(?:\D+ |#)?(?P<number>\d+)(?:\.0+)?")
-"""Moodle has ``Participant 12``, Brightspace ``#12``, and a spreadsheet makes ``12.0`` of it."""
+_PARTICIPANT = re.compile(r"(?P<word>\D{3,})(?P<number>\d+)")
+"""The first cell of a row in Moodle's grading worksheet: ``Participant 12``, ``Teilnehmer/in12``."""
+CANVAS_PEOPLE = (
+    "Student", "LastName", "FirstName", "ID", "SIS User ID", "SIS Login ID", "Integration ID", "Root Account",
+    "Section",
+)  # fmt: skip
+"""The columns by which Canvas identifies people. Its import takes the cells of other columns as changes."""
 _ROUNDED = re.compile(r"\d([.,]\d+)?E\+\d+", re.IGNORECASE)
 """What a spreadsheet makes of a long number: the rest of it is lost."""
 
@@ -86,7 +91,9 @@ class Roster:
         self._columns = {role: self._column(names) for role, names in HEADINGS.items()}
         self._people = self._rows_of_people()
         self._refuse_rounded(path)
+        self._rows: dict[int, RosterRow] = {}
         self._row_of: dict[str, int] = {}
+        self._has_own_numbers = True
         self._grade = self._grade_column(title)
         self.path = path
 
@@ -138,39 +145,156 @@ class Roster:
         """Whether it is GitHub Classroom's, which takes no points back."""
         return any(heading.casefold() == "github_username" for heading in self._headings)
 
+    @property
+    def is_worksheet(self) -> bool:
+        """Whether it is Moodle's grading worksheet, which has the numbers of participants."""
+        found = [_PARTICIPANT.fullmatch(self._cell(row, 0)) for row in self._people]
+        return all(found) and len({match["word"] for match in found if match}) == 1
+
+    @property
+    def _is_canvas(self) -> bool:
+        return self._headings[0] in ("Student", "LastName") and {"ID", "Section"} <= set(self._headings)
+
     # --- who there is ---
 
-    def complete(self, submissions: Sequence[Submission]) -> list[Submission]:
-        """Return the class: submissions with the names that stand here, and people who handed in nothing."""
-        everybody = [person for one in submissions for person in one.people]
-        self._row_of = self._found(everybody)
-        named = [replace(one, people=tuple(map(self._named, one.people))) for one in submissions]
+    def complete(self, submissions: Sequence[Submission], system: str = "") -> list[Submission]:
+        """Return the class: submissions with the roster's names, and people who submitted nothing.
+
+        Args:
+            submissions: Those of the download.
+            system: The course system that made the download.
+        """
+        is_own = {"Moodle": self.is_worksheet, "Canvas": self._is_canvas}.get(system, False)
+        self._rows = {row: self._row(row, is_worksheet=is_own and system == "Moodle") for row in self._people}
+        self._row_of = {}
+        members = self._members(submissions) if system == "Moodle" else {}
+        grouped = {row for rows in members.values() for row in rows}
+        people = [person for one in submissions if one.key not in members for person in one.people]
+        doubts = self._identify(people, grouped, system, is_own=is_own)
+        # moodle.csv and canvas.csv address people by number, so they must not get the numbers of another register.
+        self._has_own_numbers = (
+            is_own
+            or system not in ("Moodle", "Canvas")
+            or any(
+                one.id == self._rows[self._row_of[one.key]].number
+                for one in people
+                if one.key in self._row_of
+            )
+        )
+        named = [
+            self._of_group(one, members[one.key])
+            if one.key in members
+            else self._of_people(one, doubts, system)
+            for one in submissions
+        ]
         taken = set(self._row_of.values())
-        for row in self._people:
-            if row not in taken and (name := self._name(row) or self._any_name(row)):
-                number = self._number(row)
-                key = key_for(
-                    "-".join(filter(None, (name, number or self._cell(row, self._columns["login"]))))
-                )
-                person = self._named(Person(name=name, key=key), row)
-                self._row_of[key] = row
-                named.append(Submission(people=(person,)))
+        absent = [row for row in self._people if row not in taken and self._any_name(row)]
+        named += [Submission(people=(self._person(row),)) for row in absent]
         return sorted(named, key=lambda one: one.student.casefold())
 
     def strangers(self, submissions: Iterable[Submission]) -> list[str]:
-        """Names of people who handed in something and do not stand here."""
-        return [person.name for one in submissions for person in one.people if person.key not in self._row_of]
+        """Return the names of people who submitted something and are not in the roster."""
+        people = [person for one in submissions for person in one.people]
+        return [person.name for person in people if person.key not in self._row_of and not person.doubt]
 
-    def _named(self, person: Person, row: int | None = None) -> Person:
-        row = self._row_of.get(person.key) if row is None else row
-        if row is None:
-            return person
+    def _row(self, row: int, *, is_worksheet: bool) -> RosterRow:
+        skipped = self._grade, self._columns["group"]
+        cells = ["" if place in skipped else self._cell(row, place) for place in range(len(self._headings))]
+        number = self._number(row)
+        if is_worksheet and (match := _PARTICIPANT.fullmatch(cells[0])):
+            cells[0], number = match["word"], match["number"]  # with hidden names, folders have this word
+        login, email, group = (self._cell(row, self._columns[role]) for role in ("login", "email", "group"))
+        return RosterRow(
+            name=self._name(row), number=number, login=login, email=email, group=group, cells=tuple(cells)
+        )
+
+    def _members(self, submissions: Sequence[Submission]) -> dict[str, list[int]]:
+        """Return the rows of each group that has a folder, by its key. The folder's number is that of the group."""
+        rows: dict[str, list[int]] = {}
+        for place, row in self._rows.items():
+            if row.group:
+                rows.setdefault(group_name(row.group), []).append(place)
+        folders = Counter(group_name(one.student) for one in submissions)
+        return {
+            one.key: rows[name]
+            for one in submissions
+            if (name := group_name(one.student)) in rows
+            and folders[name] == len({self._rows[row].group for row in rows[name]}) == 1
+        }
+
+    def _identify(
+        self, people: Sequence[Person], taken: set[int], system: str, *, is_own: bool
+    ) -> dict[str, str]:
+        """Note each person's row. Return, by key, why a number and a name contradict each other.
+
+        ``is_own`` says that the roster has the same numbers as the download, since ``system`` exported it.
+        """
+        free = {place: row for place, row in self._rows.items() if place not in taken}
+        self._row_of = find_rows(people, free, are_repositories=self.is_github)
+        numbered, doubts = rows_by_number(people, self._rows), {}
+        for person in people:
+            place, found = numbered.get(person.key), self._row_of.get(person.key)
+            if place is None or place == found or (found is not None and not is_own):
+                continue  # if the name was found, the numbers are those of another register
+            row = self._rows[place]
+            # Canvas puts a group's name before the number of one member.
+            is_enough = system == "Canvas" if is_own else not row.name
+            if found is None and is_enough and place not in self._row_of.values():
+                self._row_of[person.key] = place
+                continue
+            self._row_of.pop(person.key, None)
+            doubts[person.key] = (
+                f"the number {person.id} belongs to {row.name or 'somebody else'} in {self.path.name}: export the "
+                f"roster again, or decide whose work this is with `{person.key}: {{group: [WHO]}}`"
+            )
+        return doubts
+
+    def _of_people(self, submission: Submission, doubts: Mapping[str, str], system: str) -> Submission:
+        people, notes = [], []
+        for person in submission.people:
+            if (row := self._row_of.get(person.key)) is not None:
+                people.append(self._named(person, row))
+                if system == "Canvas" and self._rows[row].name and not self._rows[row].has_name_of(person):
+                    notes.append(f"submitted under the name {person.name}, which may be a group")
+            elif person.key in doubts or system == "Moodle":  # Moodle would take a group for a participant
+                aliases, doubt = (*person.aliases, person.id), doubts.get(person.key, "")
+                people.append(replace(person, id="", feedback_name="", aliases=aliases, doubt=doubt))
+            else:
+                people.append(person)
+        return replace(submission, people=tuple(people), notes=(*submission.notes, *notes))
+
+    def _of_group(self, submission: Submission, rows: Sequence[int]) -> Submission:
+        """Give a Moodle group's submission to its members. Moodle hands out reports by the participant's number."""
+        (group,) = submission.people
+        aliases = (group.name, self._rows[rows[0]].group, group.id, group.key)
+        people = [
+            replace(
+                person,
+                aliases=(*person.aliases, *aliases),
+                feedback_name=f"{letters_of(person.name)}_{person.id}_assignsubmission_file/"
+                if person.id
+                else "",
+            )
+            for person in map(self._person, rows)
+        ]
+        return replace(submission, people=tuple(people), notes=(*submission.notes, f"group {group.name}"))
+
+    def _person(self, row: int) -> Person:
+        """Make the person of a row that no file or folder names."""
+        name, known = self._any_name(row), self._rows[row]
+        key = key_for("-".join(filter(None, (name, known.number or known.login))))
+        self._row_of[key] = row
+        return self._named(Person(name=name, key=key), row)
+
+    def _named(self, person: Person, place: int) -> Person:
+        row = self._rows[place]
         return replace(
             person,
-            name=self._name(row) or person.name,
-            id=person.id or self._number(row),
-            login=person.login or self._cell(row, self._columns["login"]),
-            email=person.email or self._cell(row, self._columns["email"]),
+            name=row.name or person.name,
+            id=person.id or (row.number if self._has_own_numbers else ""),
+            login=person.login or row.login,
+            email=person.email or row.email,
+            aliases=(*person.aliases, row.number),
         )
 
     def _name(self, row: int) -> str:
@@ -183,78 +307,16 @@ class Roster:
         return text_of(whole or " ".join(filter(None, parts))) if whole or any(parts) else ""
 
     def _any_name(self, row: int) -> str:
-        return next(
-            filter(None, (self._cell(row, self._columns[role]) for role in ("login", "email", "id"))), ""
-        )
+        others = (self._cell(row, self._columns[role]) for role in ("login", "email", "id"))
+        return self._name(row) or next(filter(None, others), "")
 
     def _number(self, row: int) -> str:
-        match = _ID.fullmatch(self._cell(row, self._columns["id"]))
-        return match["number"] if match else ""
-
-    def _found(self, people: Sequence[Person]) -> dict[str, int]:
-        """The row of each person, by the surest thing that is known."""
-        found: dict[str, int] = {}
-        for known, same in (
-            (lambda person: [person.id], _number_in),
-            (lambda person: [person.login], str.casefold),
-            (lambda person: [person.email], str.casefold),
-            (lambda person: _ends(person.name) if self.is_github else [person.name], str.casefold),
-            (lambda person: [person.name], words_of),
-            (lambda person: [person.name], letters_of),
-        ):
-            left = [person for person in people if person.key not in found]
-            found |= self._by(known, same, left, set(found.values()))
-        return found
-
-    def _by(
-        self,
-        known: Callable[[Person], Sequence[str]],
-        same: Callable[[str], str],
-        people: Sequence[Person],
-        taken: set[int],
-    ) -> dict[str, int]:
-        """Look in each column, and believe the one in which most are found."""
-        wanted = {person.key: [same(text) for text in known(person) if text] for person in people}
-        best: dict[str, int] = {}
-        for column, cells in self._cells():
-            texts = {row: same(text) for row, text in cells.items() if row not in taken}
-            count = Counter(texts.values())
-            row_of = {text: row for row, text in texts.items() if text and count[text] == 1}
-            found = {
-                key: row_of[next(text for text in texts if text in row_of)]
-                for key, texts in wanted.items()
-                if any(text in row_of for text in texts)
-            }
-            rows = Counter(found.values())
-            found = {key: row for key, row in found.items() if rows[row] == 1}
-            if same is _number_in and column != self._columns["id"] and not self._has_names(found, people):
-                continue  # points look like people's numbers
-            best = found if len(found) > len(best) else best
-        return best
-
-    def _cells(self) -> Iterable[tuple[int | None, dict[int, str]]]:
-        """Each column but that of the points, and at last first and last names together."""
-        for column in range(len(self._headings)):
-            if column != self._grade:
-                yield column, {row: self._cell(row, column) for row in self._people}
-        yield None, {row: self._name(row) for row in self._people}
-
-    def _has_names(self, found: Mapping[str, int], people: Sequence[Person]) -> bool:
-        """Whether at least half of the rows that were found hold the person's name, too."""
-        name_of = {person.key: person.name for person in people}
-        fitting = 0
-        for key, row in found.items():
-            cells = [*self._table.rows[row], self._name(row)]
-            fitting += any(same(name_of[key]) in map(same, cells) for same in (words_of, letters_of))
-        return 2 * fitting >= len(found)
+        return number_in(self._cell(row, self._columns["id"]))
 
     # --- the way back ---
 
     def _grade_column(self, title: str) -> int | None:
-        titles = [
-            match["title"] if (match := _ASSIGNMENT.fullmatch(text) or _GRADE_ITEM.fullmatch(text)) else text
-            for text in self._headings
-        ]
+        titles = [_title(text) or text for text in self._headings]
         named = [place for place, text in enumerate(titles) if title and words_of(text) == words_of(title)]
         if len(named) == 1:
             return named[0]
@@ -286,7 +348,9 @@ class Roster:
         return min(map(float, numbers), default=None)
 
     def filled(self, points: Mapping[str, str]) -> bytes:
-        """Return the file with the points of these people, by their keys; without others, so that nothing is cleared.
+        """Return the file with the points of these people, by their keys.
+
+        Other people and other assignments are left out: an import would overwrite their grades with old cells.
 
         Raises:
             TableError: It has no column for them.
@@ -298,17 +362,42 @@ class Roster:
         of_row = {self._row_of[key]: text for key, text in points.items() if text and key in self._row_of}
         first = min(self._people, default=len(self._table.rows))
         decimal_point = "," if self._has_decimal_comma() else "."
-        rows = [list(row) for row in self._table.rows[:first]]
+        rows = [list(row) for row in self._table.rows[self._head : first]]
+        modified, now = self._modified_column, moodle_now()
         for row in sorted(of_row):
             cells = list(self._table.rows[row])
-            cells += [""] * (self._grade + 1 - len(cells))
+            cells += [""] * (max(self._grade, modified or 0) + 1 - len(cells))
             cells[self._grade] = of_row[row].replace(".", decimal_point)
+            if modified is not None:
+                cells[modified] = now
             for name in ("name", "first", "last"):
                 column = self._columns[name]
                 if column is not None and column < len(cells) and self._number(row):
                     cells[column] = without_formula(cells[column])
             rows.append(cells)
-        return self._table.written(rows)
+        dropped = self._other_grades()
+        rows = [[cell for column, cell in enumerate(row) if column not in dropped] for row in rows]
+        return self._table.written([*self._table.rows[: self._head], *rows])
+
+    @property
+    def _modified_column(self) -> int | None:
+        """The column ``Last modified (grade)`` of Moodle's worksheet, in any language."""
+        end = f"({self.grade_heading})".casefold()
+        found = (place for place, text in enumerate(self._headings) if text.casefold().endswith(end))
+        return next(found, None) if self.is_worksheet else None
+
+    def _other_grades(self) -> set[int]:
+        """Return the columns that an import would write, apart from this lab's points."""
+        if (modified := self._modified_column) is not None:
+            found = set(range(modified + 1, len(self._headings)))  # the feedback comments
+        elif self._is_canvas:
+            found = {place for place, text in enumerate(self._headings) if text not in CANVAS_PEOPLE}
+        else:
+            known = self._columns.values()
+            found = {
+                place for place, text in enumerate(self._headings) if _title(text) and place not in known
+            }
+        return {place for place in found if place != self._grade}
 
     def _has_decimal_comma(self) -> bool:
         cells = [cell for row in self._people for cell in self._table.rows[row]]
@@ -317,12 +406,7 @@ class Roster:
         )
 
 
-def _number_in(text: str) -> str:
-    match = _ID.fullmatch(text.strip())
-    return match["number"] if match else text.strip().casefold()
-
-
-def _ends(name: str) -> list[str]:
-    """Of a repository ``lab2-some-login`` all that may be the login, the longest first."""
-    parts = name.split("-")
-    return ["-".join(parts[place:]) for place in range(len(parts))]
+def _title(heading: str) -> str:
+    """Return the assignment's title in the heading of a gradebook's column; nothing for other headings."""
+    match = _ASSIGNMENT.fullmatch(heading) or _GRADE_ITEM.fullmatch(heading)
+    return match["title"] if match else ""

@@ -20,6 +20,16 @@ def delivery_warnings(
         yield from _undated(delivery, rubric.late, decisions)
     if above := decisions.above(rubric.max_points, {test.test.name: test.points for test in rubric.tests}):
         yield f"your decisions give more points than the rubric has: {_names(above)}"
+    if delivery.is_anonymous:
+        yield (
+            "Canvas has hidden the names, and imports no grades while they are hidden: enter the points from "
+            "grades.csv in SpeedGrader, or turn off anonymous grading and download again"
+        )
+    if roster is None and delivery.system == "Moodle":
+        yield (
+            "if students submitted in groups, moodle.csv and feedback.zip would reach the wrong people: add Moodle's "
+            "grading worksheet with --roster"
+        )
     if roster is None:
         return
     if strangers := roster.strangers(delivery.submissions):

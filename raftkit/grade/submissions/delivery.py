@@ -6,13 +6,14 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
+from itertools import count
 from pathlib import Path
 
 from raftkit.grade.submissions.archives import ARCHIVES, CLOSED, PackedFile, files_at, files_in
-from raftkit.grade.submissions.delivery_forms import Piece, newest_copies, recognize, upload_number
+from raftkit.grade.submissions.delivery_forms import ANONYMOUS, Piece, newest_copies, recognize, upload_number
 from raftkit.grade.submissions.delivery_receipts import blackboard_person, gradescope_people, sakai_moment
 from raftkit.grade.submissions.submission import Attempt, Person, Submission, key_for, text_of
-from raftkit.grade.submissions.unpack import JUNK, MISNAMED
+from raftkit.grade.submissions.unpack import JUNK, MISNAMED, MOST_NESTED, nested_too_deeply
 
 MOST_INDEX_BYTES = 64 << 20
 """Of a class in one zip file: some half a million names."""
@@ -39,6 +40,11 @@ class Delivery:
     submissions: list[Submission]
     nobody: tuple[str, ...]
 
+    @property
+    def is_anonymous(self) -> bool:
+        """Whether Canvas has hidden the names, so that no roster can say whose a submission is."""
+        return self.system == "Canvas" and any(ANONYMOUS.fullmatch(one.student) for one in self.submissions)
+
 
 def read_delivery(path: Path, stack: ExitStack, skip: Collection[Path] = ()) -> Delivery:
     """Say who handed in what; the files can be read until ``stack`` is closed.
@@ -53,11 +59,13 @@ def read_delivery(path: Path, stack: ExitStack, skip: Collection[Path] = ()) -> 
         OSError: It cannot be read.
     """
     files = _without_junk(files_at(path, skip))
-    while True:
+    for depth in count():
         system, pieces, others = recognize(files)
         archives = [file for file in files if not _NOBODY.fullmatch(file.name)]
         if system or len(archives) != 1 or not archives[0].is_archive:
             break
+        if depth == MOST_NESTED:
+            raise nested_too_deeply(text_of(path.name))
         inside = _without_junk(files_in(archives[0], stack, most_index=MOST_INDEX_BYTES))
         if path.is_dir() and not recognize(inside)[0] and not _is_class(inside):
             break

@@ -6,9 +6,11 @@ from dataclasses import dataclass, replace
 
 from raftkit.grade.submissions.archives import PackedFile
 
+ANONYMOUS = re.compile(r"anon_[A-Za-z0-9]{5}")
+"""What Canvas writes instead of a name and a number when an assignment is graded anonymously."""
 _ABOVE = r"(?:.+/)?"
 FORMS = {
-    "Moodle": r"(?P<name>[^/]+?)_(?P<id>\d+)_assignsubmission_(?:file(?:_?/|_)(?P<file>.+)|[^/]+(?:/.*)?)",
+    "Moodle": r"(?P<name>[^/]+?)(?:_(?P<id>\d+))?_assignsubmission_(?:file(?:_?/|_)(?P<file>.+)|[^/]+(?:/.*)?)",
     "Gradescope": r"submission_(?P<id>\d+)/(?P<file>.+)",
     "Blackboard": r"(?P<name>[^/]+)_attempt_(?P<at>\d{4}(?:-\d\d){5})(?:_(?P<file>[^/]+)|\.txt)",
     "Brightspace": (
@@ -18,16 +20,18 @@ FORMS = {
         r"(?P<name>[^/]+)\((?P<login>[^/()]+)\)/(?:Submission attachment\(s\)/(?P<file>.+)"
         r"|timestamp\.txt|comments\.txt|feedbackText\.html|[^/]*submissionText\.html|Feedback Attachment\(s\)/.*)"
     ),
-    "Canvas": r"(?P<name>[^/]+?)(?P<late>_LATE)?_(?P<id>\d+)_(?:\d+_(?P<file>[^/]+)|(?:text|link)\.html)",
+    "Canvas": (
+        rf"(?:(?P<late_anonymous>LATE_)?(?P<anonymous>{ANONYMOUS.pattern})|(?P<name>[^/]+?)(?P<late>_LATE)?_(?P<id>\d+))"
+        r"_(?:\d+_(?P<file>[^/]+)|(?:text|link)\.html)"
+    ),
 }
 """Of each system the whole path of a file. Without the group ``file`` it is a receipt, and what was typed online.
 
+Moodle's number is that of a participant or of a group; its default group has none.
 Canvas's is the last: it has the fewest marks of its own, so that files of other systems may look like it.
 """
 _PATTERNS = {system: re.compile(_ABOVE + form, re.DOTALL) for system, form in FORMS.items()}
-_COPY = re.compile(
-    r"(?P<stem>.+)-(?P<number>\d{1,2})(?P<ending>\.(?:py|go|zip|tar|tgz|tar\.\w+))", re.IGNORECASE
-)
+_COPY = re.compile(r"(?P<stem>.+)-\d{1,2}(?P<ending>\.(?:py|go|zip|tar|tgz|tar\.\w+))", re.IGNORECASE)
 _MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
 
 
@@ -78,14 +82,15 @@ def recognize(files: Sequence[PackedFile]) -> tuple[str, list[Piece], list[Packe
 def _piece(file: PackedFile, match: re.Match[str]) -> Piece:
     found = {name: text or "" for name, text in match.groupdict().items()}
     own = found.get("file", "")
+    name = found.get("name") or found.get("anonymous", "")
     return Piece(
-        who=found.get("id") or found.get("login") or found["name"],
-        name=found.get("name", ""),
+        who=found.get("id") or found.get("login") or name,
+        name=name,
         id=found.get("id", ""),
         login=found.get("login", ""),
         file=replace(file, name=own) if own else None,
         at=_moment(found.get("at", "")),
-        is_late=bool(found.get("late")),
+        is_late=bool(found.get("late") or found.get("late_anonymous")),
         before=re.findall(r"[^/]*/?$", file.name[: match.start("file")])[0] if own else "",
         source=file,
     )
@@ -119,18 +124,17 @@ def upload_number(piece: Piece) -> int:
 def newest_copies(files: Iterable[PackedFile]) -> Iterator[tuple[PackedFile, str]]:
     """Of ``raft.py`` and ``raft-1.py``, as Canvas calls a resubmission, yield the last as ``raft.py``, with a note.
 
-    Of two with one name the later in ``files`` counts.
+    ``files`` are in the order of their upload. That order decides, since a student may have chosen the name.
     """
-    newest: dict[str, tuple[int, PackedFile]] = {}
+    newest: dict[str, PackedFile] = {}
     twice = set()
     for file in files:
         match = _COPY.fullmatch(file.name)
-        name, number = (match["stem"] + match["ending"], int(match["number"])) if match else (file.name, 0)
-        if name in newest and newest[name][0] == number:
+        name = match["stem"] + match["ending"] if match else file.name
+        if name in newest:
             twice.add(name)
-        if name not in newest or newest[name][0] <= number:
-            newest[name] = number, file
-    for name, (_, file) in newest.items():
+        newest[name] = file
+    for name, file in newest.items():
         is_code = name.lower().endswith((".py", ".go"))
         yield (
             replace(file, name=name) if is_code else file,

@@ -9,12 +9,13 @@ from typing import Any
 import yaml
 
 from raftkit.grade.people.late_days import UTC_DATE
-from raftkit.grade.submissions.archives import PackedFile
+from raftkit.grade.submissions.archives import PackedFile, SubmissionError
 from raftkit.grade.submissions.delivery_forms import Piece
 from raftkit.grade.submissions.submission import Person, key_for, text_of
 
 METADATA = "submission_metadata.yml"
 MOST_METADATA_BYTES = 64 << 20
+MOST_METADATA_DEPTH = 64
 _LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _NAMED = re.compile(r"[^:\n]{1,40}:\s*(?P<name>.+?)\s*\((?P<login>[^()\n]+)\)\s*")
 """The first line of a receipt, in any language: ``Name: A Student (login)``."""
@@ -57,8 +58,8 @@ def gradescope_people(files: Sequence[PackedFile]) -> dict[str, tuple[list[Perso
     found: dict[str, tuple[list[Person], str]] = {}
     for file in files:
         if file.name.rpartition("/")[2] == METADATA and file.size <= MOST_METADATA_BYTES:
-            with file.open() as opened, contextlib.suppress(yaml.YAMLError, RecursionError, UnicodeError):
-                root = yaml.compose(opened.read(), Loader=_LOADER)  # nodes alone: tags make nothing
+            with file.open() as opened, contextlib.suppress(yaml.YAMLError, UnicodeError):
+                root = _nodes(opened.read())
                 for name, node in _fields(root):
                     fields = dict(_fields(node))
                     people = [_person(dict(_fields(one))) for one in _items(fields.get("submitters"))]
@@ -68,6 +69,20 @@ def gradescope_people(files: Sequence[PackedFile]) -> dict[str, tuple[list[Perso
                     moment = utc_moment(_text(dict(_fields(created)).get("utc", created)))
                     found[name.removeprefix("submission_")] = people, moment
     return found
+
+
+def _nodes(data: bytes) -> Any:
+    """Return a YAML file as nodes, so that its tags construct nothing.
+
+    Raises:
+        SubmissionError: It is nested too deeply. libyaml would overflow the stack.
+    """
+    depth = 0
+    for event in yaml.parse(data, Loader=_LOADER):
+        depth += isinstance(event, yaml.CollectionStartEvent) - isinstance(event, yaml.CollectionEndEvent)
+        if depth > MOST_METADATA_DEPTH:
+            raise SubmissionError(f"{METADATA} is nested more than {MOST_METADATA_DEPTH} levels deep")
+    return yaml.compose(data, Loader=_LOADER)
 
 
 def _person(fields: dict[str, Any]) -> Person:

@@ -35,6 +35,8 @@ class Person:
         login: Its login there.
         email: Its address.
         feedback_name: What the system calls a file that goes back to this person; empty where it takes none.
+        aliases: Other texts by which a decision may mean this person: a group's name, a number of another register.
+        doubt: Why it is not known who this is; empty when it is.
     """
 
     name: str
@@ -43,6 +45,8 @@ class Person:
     login: str = ""
     email: str = ""
     feedback_name: str = ""
+    aliases: tuple[str, ...] = ()
+    doubt: str = ""
 
     @property
     def names(self) -> set[str]:
@@ -176,9 +180,11 @@ def prepare(submission: Submission, folder: Path) -> UnpackedSubmission:
         OSError: The host cannot write it.
     """
     shutil.rmtree(folder, ignore_errors=True)
-    if submission.problem or not submission.attempts:
+    is_owner_known = not all(person.doubt for person in submission.people)
+    problem = submission.problem if is_owner_known else submission.people[0].doubt
+    if problem or not submission.attempts:
         return UnpackedSubmission(
-            submission=submission, folder=folder, refused=submission.problem or "nothing was submitted"
+            submission=submission, folder=folder, refused=problem or "nothing was submitted"
         )
     try:
         unpacked = unpack(submission.attempt.files, folder)

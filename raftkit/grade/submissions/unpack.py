@@ -32,6 +32,7 @@ LONGEST_NAME = 200
 MOST_ARCHIVES = 8
 """So many are opened of one submission, those in archives included."""
 MOST_NESTED = 4
+"""Levels of archives within archives."""
 MOST_CODE_BYTES = 1 << 20
 """Of a file that is looked at as code."""
 JUNK = frozenset({
@@ -167,6 +168,9 @@ def _opened(files: list[PackedFile], stack: ExitStack, found: Unpacked) -> list[
                 else f"{_stem(archive.name)}/"
             )
             files += _usable([replace(file, name=place + file.name) for file in inside], found)
+    else:
+        if any(file.is_archive for file in files) and not any(map(_is_raft, files)):
+            raise nested_too_deeply("the submission")
     for file in files:
         if file.name.lower().endswith(CLOSED):
             found.left_out.append(
@@ -176,6 +180,13 @@ def _opened(files: list[PackedFile], stack: ExitStack, found: Unpacked) -> list[
             found.notes.append(f"{file.name} was not opened")
     has_code = any(_is_raft(file) for file in files)
     return [_renamed(file, files, found, has_code=has_code) for file in files]
+
+
+def nested_too_deeply(what: str) -> SubmissionError:
+    """Return the refusal of archives that are nested beyond the limit."""
+    return SubmissionError(
+        f"{what} has archives nested more than {MOST_NESTED} levels deep: unpack the outer archives"
+    )
 
 
 def _is_raft(file: PackedFile, endings: tuple[str, ...] = (*CODE[:2], MISNAMED)) -> bool:

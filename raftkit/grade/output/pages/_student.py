@@ -12,6 +12,7 @@ from raftkit.grade.output.pages._failure_groups import Case, Problem, failing, p
 from raftkit.grade.output.pages._templates import write_page
 from raftkit.past_runs.history import TRACE_FILE
 from raftkit.report.timeline import write_report
+from raftkit.report.totals import UncheckedSummary
 
 STUDENT_PAGE = "report.html"
 TIMELINE = "timeline.html"
@@ -41,6 +42,7 @@ def write_student_page(grade: StudentGrade, title: str, folder: Path) -> None:
         problems=[(problem, _is_told_before(found[:place], problem)) for place, problem in enumerate(found)],
         drawn=_draw(found, folder, page.with_name(TIMELINE)),
         timeline=TIMELINE,
+        unchecked=UncheckedSummary(run.not_judged for test in seen.tests for run in test.runs).lines(),
         sure_points=sum(test.points or 0 for test in seen.tests),
     )
 
