@@ -8,8 +8,11 @@ import os
 import shlex
 from pathlib import Path
 
-from raftkit.contract._go_lab import go_file, go_labs
-from raftkit.contract._raft_class import defines_raft, modules_imported_by
+from raftkit.contract._go_lab import go_labs, refuse_go_without_raft, usual_go_labs
+from raftkit.contract._other_raft import refuse_other_raft
+from raftkit.contract._program import program_in
+from raftkit.contract._raft_class import defines_raft, is_test, modules_imported_by
+from raftkit.contract._walk import walk
 from raftkit.errors import ContractError
 
 OWN_FILE = "raft.py"
@@ -17,26 +20,31 @@ OWN_FILE = "raft.py"
 REFERENCE = "reference"
 """The name in ``impls/`` of what is tested where there is nothing else."""
 _SHOWN = 8
-_DEEPEST = 4
-"""So many folders below this one are looked at."""
-_NO_CODE = frozenset({"test", "tests", "node_modules", "site-packages", "__pycache__"})
+_TESTS = frozenset({"test", "tests"})
 
 
 def implementations_in(folder: Path) -> list[Path]:
-    """The implementations in a folder: Python files with a Raft class, and Go files with ``type Raft struct``.
+    """Find the implementations in a folder, or else below it: Python files, Go labs, or a program.
 
     ``raft.py`` stands for all Python files beside it. Scripts and tests are no implementations, and a file that
     another one imports is a part of that one.
     """
-    go = go_labs(folder)
+    if found := _python_in(folder):
+        return [*found, *usual_go_labs(folder)]
+    if not usual_go_labs(folder) and (program := program_in(folder)) is not None:
+        return [program]
+    return go_labs(folder) or _python_below(folder)
+
+
+def _python_in(folder: Path) -> list[Path]:
     own = folder / OWN_FILE
-    if os.path.isfile(own) and (not go or defines_raft(own)):
-        return [own, *go]
-    return [*_python_files(folder), *go]
+    if os.path.isfile(own) and (defines_raft(own) or not usual_go_labs(folder)):
+        return [own]
+    return _python_files(folder)
 
 
 def _python_files(folder: Path) -> list[Path]:
-    files = [file for file in sorted(folder.glob("*.py")) if not _is_test(file) and defines_raft(file)]
+    files = [file for file in sorted(folder.glob("*.py")) if not is_test(file) and defines_raft(file)]
     wanted = {file: modules_imported_by(file) - {file.stem} for file in files}
     return [file for file in files if not any(file.stem in names for names in wanted.values())] or files
 
@@ -44,22 +52,34 @@ def _python_files(folder: Path) -> list[Path]:
 def default_implementation(cwd: Path | None = None) -> str:
     """Find what is tested when nothing is named, as one would name it: what lies here, or else the reference.
 
-    Looked at are the current folder and, unless it has a ``raft.py``, the folders in it: ``raftkit new`` makes one.
-    If they have none, the packages in ``src`` are looked at, as Python projects have them: ``src/lab/raft.py``.
+    Python in the current folder, in the folders directly in it (``raftkit new`` makes one), or in the packages of
+    ``src`` comes before anything that lies deeper.
 
     Raises:
-        ContractError: There are several, or there is Go without a Raft.
+        ContractError: There are several, or the folder has a Raft or Go code that raftkit cannot run.
     """
     here = (cwd or Path.cwd()).resolve()
-    found = implementations_in(here)
+    found = _python_in(here)
     if here / OWN_FILE not in found:
-        found = list(dict.fromkeys([*found, *_in_folders_of(here)])) or _in_packages_of(here / "src")
+        found += [file for file in sorted(here.glob(f"[!.]*/{OWN_FILE}")) if defines_raft(file)]
+    found = found or _python_below(here / "src")
+    found = [*found, *usual_go_labs(here)] if found else implementations_in(here)
     if len(found) > 1:
         raise several_implementations(here, found, here)
     if found:
         return _name(found[0], here)
-    go_file(here)  # a Go lab without its Raft is refused: the reference would be a surprise there
+    refuse_unfit_code(here)
     return REFERENCE
+
+
+def refuse_unfit_code(folder: Path) -> None:
+    """Refuse a folder without an implementation, if the user probably takes its code for one.
+
+    Raises:
+        ContractError: The code looks like a Raft, or is in Go.
+    """
+    refuse_go_without_raft(folder)
+    refuse_other_raft(folder)
 
 
 def title_of(named: str) -> str:
@@ -80,46 +100,17 @@ def several_implementations(folder: Path, found: list[Path], cwd: Path) -> Contr
     )
 
 
-def _in_folders_of(here: Path) -> list[Path]:
-    found = []
-    for folder in _folders_in(here):
-        if defines_raft(folder / OWN_FILE):
-            found.append(folder / OWN_FILE)
-        found += go_labs(folder)
+def _python_below(top: Path) -> list[Path]:
+    """Find Python implementations at any depth; each hides those in the folders below it."""
+    found: list[Path] = []
+    for folder, _ in walk(top):
+        is_hidden = any(folder.is_relative_to(file.parent) for file in found)
+        if not is_hidden and _TESTS.isdisjoint(folder.relative_to(top).parts):
+            found += [folder / OWN_FILE] if defines_raft(folder / OWN_FILE) else _python_files(folder)
     return found
-
-
-def _in_packages_of(source: Path) -> list[Path]:
-    """Those in the packages of a Python project; one that is found hides what lies in the folders below it."""
-    found = []
-    below = [source]
-    for _ in range(_DEEPEST):
-        others = []
-        for folder in below:
-            if folder.name in _NO_CODE or (folder / "pyvenv.cfg").exists():
-                continue
-            files = [folder / OWN_FILE] if defines_raft(folder / OWN_FILE) else _python_files(folder)
-            found += files
-            others += [] if files else _folders_in(folder)
-        below = others
-    return found
-
-
-def _folders_in(folder: Path) -> list[Path]:
-    """The folders in a folder that can be read; names that begin with a dot are not for us."""
-    inside = sorted(folder.iterdir()) if os.access(folder, os.R_OK) else []
-    return [
-        path
-        for path in inside
-        if not path.name.startswith(".") and os.path.isdir(path) and os.access(path, os.R_OK | os.X_OK)
-    ]
 
 
 def _name(file: Path, here: Path) -> str:
     """An implementation as one would type it here: by its folder where that is enough."""
     is_enough = file.parent != here and (file.suffix == ".go" or file.name == OWN_FILE)
     return os.path.relpath(file.parent if is_enough else file, here)
-
-
-def _is_test(file: Path) -> bool:
-    return file.name == "conftest.py" or file.name.startswith("test_") or file.name.endswith("_test.py")

@@ -3,41 +3,62 @@
 import re
 from pathlib import Path
 
+from raftkit.contract._go_text import built_files, find_make, read_text
+from raftkit.contract._other_raft import ADAPTER, other_raft
+from raftkit.contract._walk import walk
 from raftkit.errors import ContractError
 
 PACKAGES = ("raft", "src/raft", "raft1", "src/raft1")
-"""Where the package lies, below a folder that somebody names."""
+"""The usual places of the package."""
 WITHOUT_NAME = "lab"
 """The module of a lab that has none."""
 BUILT = (".go", ".s", ".h", ".syso")
 """What the files are called that Go builds a package of without C."""
-LARGEST_BYTES = 1 << 20
 MOST_FILES = 2_000
 _RAFT = re.compile(r"^type\s+Raft\s+struct\b", re.MULTILINE)
 _MODULE = re.compile(r'^module\s+"?([^\s"]+)', re.MULTILINE)
 _IMPORTED = re.compile(r'^(?:import)?[ \t]*(?:\w+[ \t]+)?"([^\s"./][^\s"]*)/labrpc"', re.MULTILINE)
+_IN_GOPATH = re.compile(r'"(?:\.\./)?labrpc"')
 WANTED = "the folder of the lab's Go package raft (raft.go with `type Raft struct`). Leave it inside the lab"
 
 
-def go_labs(folder: Path) -> list[Path]:
-    """The files with ``type Raft struct`` that a folder may mean: its own, or those of labs below it."""
+def go_labs(top: Path) -> list[Path]:
+    """Find the Go labs in a folder, at any depth: for each, the file with ``type Raft struct``.
+
+    Clones have old copies, too. So a package with ``Make`` is preferred, then one named raft or raft1. A lab hides the
+    labs below its own root: ``src/raft`` hides ``old/src/raft``.
+    """
+    if (own := _of_folder(top)) is not None:
+        return [own]
+    folders = (folder for folder, names in walk(top) if any(name.endswith(".go") for name in names))
+    ranks = {
+        file: (_has_make(file.parent), file.parent.name in PACKAGES)
+        for file in filter(None, map(_of_folder, folders))
+    }
+    best = max(ranks.values(), default=None)
+    roots = {file: _root(file.parent) for file, rank in ranks.items() if rank == best}
+    every = set(roots.values())
+    return [file for file, root in roots.items() if every.isdisjoint(root.parents)]
+
+
+def usual_go_labs(folder: Path) -> list[Path]:
+    """Find the Go labs in a folder itself, or else in the usual places below it."""
     if (own := _of_folder(folder)) is not None:
         return [own]
     return [file for name in PACKAGES if (file := _of_folder(folder / name)) is not None]
 
 
-def go_file(path: Path) -> Path | None:
-    """The file with ``type Raft struct`` that a path means: itself, its folder's, or one of a lab's below it.
+def go_file(file: Path) -> Path | None:
+    """Return the file with ``type Raft struct`` in the package of a Go file; None for another language."""
+    return _of_folder(file.parent) or file if file.suffix == ".go" else None
 
-    None when this is no matter of Go.
+
+def refuse_go_without_raft(path: Path) -> None:
+    """Refuse a folder in which no implementation was found, if it has Go code.
 
     Raises:
-        ContractError: There is Go, and no Raft in it.
+        ContractError: It has.
     """
-    if path.is_file():
-        return _of_folder(path.parent) or path if path.suffix == ".go" else None
-    if found := go_labs(path):
-        return found[0]
     for folder in (*(path / name for name in PACKAGES), path / "src", path):
         go = sorted(file.name for file in folder.glob("*.go"))
         if go or (folder / "go.mod").is_file():
@@ -46,9 +67,9 @@ def go_file(path: Path) -> Path | None:
                 where=str(folder),
                 found=", ".join(go[:8]) or "a go.mod, but no package raft beside it",
                 wanted=WANTED,
-                advice="give the folder of your package raft, as in --impl 6.824/src/raft",
+                advice="give the folder of your package raft, as in --impl 6.824/src/raft. "
+                f"If your Raft has another interface, {ADAPTER}",
             )
-    return None
 
 
 def go_module(file: Path) -> tuple[Path, str]:
@@ -60,17 +81,23 @@ def go_module(file: Path) -> tuple[Path, str]:
     Raises:
         ContractError: There is no go.mod above it, and no labrpc beside it.
     """
-    for folder in file.parents:
+    above, code = file.parent.parent, _code(file.parent)
+    has_labrpc = (above / "labrpc").is_dir()
+    is_in_gopath = (
+        has_labrpc and _IN_GOPATH.search(code) is not None
+    )  # a go.mod further up is another project's
+    for folder in (file.parent, above) if is_in_gopath else file.parents:
         if (folder / "go.mod").is_file():
-            named = _MODULE.search(_text(folder / "go.mod"))
+            named = _MODULE.search(read_text(folder / "go.mod"))
             inside = file.parent.relative_to(folder).as_posix()
             if named is None or inside == ".":
                 break
             return folder, f"{named[1]}/{inside}"
-    above = file.parent.parent
-    if (above / "labrpc").is_dir():
-        imported = _IMPORTED.search(_text(file))
+    if has_labrpc:
+        imported = _IMPORTED.search(code)
         return above, f"{imported[1] if imported else WITHOUT_NAME}/{file.parent.name}"
+    if _RAFT.search(code) and "labrpc" not in code and find_make(code) is None:
+        raise other_raft(file.parent, [file])
     raise ContractError(
         f"{file.name} is not in a Go module",
         where=str(file),
@@ -94,18 +121,18 @@ def go_files(file: Path, root: Path) -> list[Path]:
 
 
 def _of_folder(folder: Path) -> Path | None:
-    if not folder.is_dir():
-        return None
-    files = [file for file in folder.glob("*.go") if not file.name.endswith("_test.go")]
-    for file in sorted(files, key=lambda file: (file.name != "raft.go", file.name)):
-        if _RAFT.search(_text(file)):
-            return file
-    return None
+    files = sorted(built_files(folder), key=lambda file: file.name != "raft.go")
+    return next((file for file in files if _RAFT.search(read_text(file))), None)
 
 
-def _text(file: Path) -> str:
-    try:
-        with file.open("rb") as opened:
-            return opened.read(LARGEST_BYTES).decode("utf-8", "replace")
-    except OSError:
-        return ""
+def _code(package: Path) -> str:
+    return "\n".join(map(read_text, built_files(package)))
+
+
+def _has_make(package: Path) -> bool:
+    return find_make(_code(package)) is not None
+
+
+def _root(package: Path) -> Path:
+    above = package.parent
+    return above.parent if above.name == "src" else above

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from types import ModuleType
 from typing import Any
 
+from raftkit.contract._other_raft import ADAPTER
 from raftkit.contract._rpc_names import check_names
 from raftkit.contract._types import SnapshottingRaft
 from raftkit.errors import ContractError
@@ -77,7 +78,8 @@ def find_class(module: ModuleType, class_name: str = "") -> type:
             where=where,
             found=_names(classes) or "no class at all",
             wanted="a class with the methods start, get_state and kill, for example `class Raft:`",
-            advice=f"see {PAGE}; `raftkit new DIR` makes a skeleton",
+            advice=f"see {PAGE}; `raftkit new DIR` makes a skeleton. "
+            f"If your Raft has another interface, {ADAPTER}",
         )
     raise ContractError(
         "several classes could be the implementation",
@@ -149,7 +151,7 @@ def _missing(cls: type, name: str, wanted: _MethodSpec, file: str) -> ContractEr
         where=f"{file}:{_line(cls)}",
         found="methods: " + (", ".join(public) or "none"),
         wanted=wanted.text,
-        advice=f"see {PAGE}",
+        advice=f"see {PAGE}" + ("" if other else f". If your Raft has another interface, {ADAPTER}"),
     )
 
 

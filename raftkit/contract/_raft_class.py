@@ -27,6 +27,11 @@ def defines_raft(file: Path) -> bool:
     return any(isinstance(node, ast.ClassDef) and _is_raft(node) for node in tree.body)
 
 
+def is_test(file: Path) -> bool:
+    """Whether a file is named as pytest or Go names tests."""
+    return file.name == "conftest.py" or file.stem.startswith("test_") or file.stem.endswith("_test")
+
+
 def modules_imported_by(file: Path) -> set[str]:
     """The first names of all modules that a file imports: ``log`` for ``import log.entries``."""
     tree = _parse(_read(file))

@@ -15,6 +15,8 @@ RAFT = "class Raft:\n    def start(self, command): ...\n    def get_state(self):
 MINE = "class Server:\n    def start(self, command): ...\n    async def get_state(self): ...\n"
 SCRIPT = "import os\n\n\nclass Plot:\n    def start(self): ...\n\n\nraise SystemExit('imported')\n"
 GO = "package raft\n\ntype Raft struct{}\n"
+MAKE = "func Make(peers []*labrpc.ClientEnd, me int, applyCh chan ApplyMsg) *Raft {\n}\n"
+OTHER = "class Node:\n    def handle_request_vote(self, message): ...\n"
 BROKEN = "class Raft:\n    def start(self, command)\n"
 TYPES = "class Term:\n    pass\n"
 
@@ -39,7 +41,24 @@ def write(folder: Path, files: dict[str, str]) -> None:
             {"src/lab/node.py": MINE, "src/lab/raft.py": TYPES}, "src/lab/node.py", id="another-name"
         ),
         pytest.param({"src/lab/core/raft.py": RAFT}, "src/lab/core", id="a-package-in-a-package"),
-        pytest.param({"src/lab/tests/raft.py": RAFT, "old/lab/raft.py": RAFT}, "reference", id="not-in-src"),
+        pytest.param({"src/lab/tests/raft.py": RAFT, "old/lab/raft.py": RAFT}, "old/lab", id="not-in-src"),
+        pytest.param({"a/b/c/src/raft/node.go": GO}, "a/b/c/src/raft", id="a-Go-lab-deep-in-its-clone"),
+        pytest.param(
+            {"a/b/src/raft/raft.go": GO, "drafts/2A.go": GO}, "a/b/src/raft", id="the-lab's-name-first"
+        ),
+        pytest.param({"a/lab2/raft.go": GO + MAKE, "raft/raft.go": GO}, "a/lab2", id="Make-first"),
+        pytest.param({"a/src/raft/raft.go": GO, "a/old/raft/raft.go": GO}, "a/src/raft", id="a-copy-below"),
+        pytest.param({"mine/raft.py": RAFT, "a/b/raft/raft.go": GO}, "mine", id="near-Python-first"),
+        pytest.param(
+            {"vendor/x/raft/raft.go": GO, "env/pyvenv.cfg": "", "env/x/raft.py": RAFT},
+            "reference",
+            id="of-others",
+        ),
+        pytest.param(
+            {"test_mine.py": OTHER, "draft.js": "class Minecraft { terminate() {} }"},
+            "reference",
+            id="no-Raft",
+        ),
         pytest.param({"lab2.py": BROKEN}, "lab2.py", id="a-file-that-does-not-parse"),
         pytest.param({"raft.go": GO, "plot.py": SCRIPT}, "raft.go", id="a-package-of-Go's"),
         pytest.param({"src/raft1/raft.go": GO, "main.py": SCRIPT}, "src/raft1", id="a-Go-lab"),
@@ -84,6 +103,72 @@ def test_go_without_a_raft_is_told_so(tmp_path: Path) -> None:
     write(tmp_path, {"client.go": "package kvraft\n"})
     with pytest.raises(ContractError, match="has Go code, but no Raft"):
         default_implementation(tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "page"),
+    [
+        ("node.py", OTHER, "docs/library.md"),
+        ("pkg/core/node.py", "class RaftNode: ...\n", "docs/library.md"),
+        (
+            "server.py",
+            "state = {'voted_for': None, 'current_term': 0, 'is_leader': False}\n",
+            "docs/library.md",
+        ),
+        ("node/node.go", "package node\n\ntype AppendEntriesArgs struct{}\n", "docs/library.md"),
+        ("src/main/java/org/x/Node.java", "void appendEntries() {}\n", "docs/protocol.md"),
+        ("src/raft.rs", "fn main() {}\n", "docs/protocol.md"),
+    ],
+)
+def test_a_raft_that_does_not_fit_is_refused(name: str, text: str, page: str, tmp_path: Path) -> None:
+    """A pass of the reference would be taken for a pass of this code."""
+    write(tmp_path, {name: text})
+    for find in (default_implementation, lambda folder: locate(".", impls=impls_dir(), cwd=folder)):
+        with pytest.raises(ContractError, match="seems to have a Raft") as raised:
+            find(tmp_path)
+        assert raised.value.found == name
+        assert page in raised.value.advice
+
+
+def test_a_go_library_is_told_how_to_get_an_adapter(tmp_path: Path) -> None:
+    """Its go.mod lies in the package, where a lab has none."""
+    write(tmp_path, {"raft.go": GO, "go.mod": "module example.org/raft\n"})
+    with pytest.raises(ContractError, match=r"docs/library\.md"):
+        locate(".", cwd=tmp_path)
+
+
+def test_a_program_in_the_folder_is_tested(tmp_path: Path) -> None:
+    """As with ``--impl .``."""
+    write(tmp_path, {"raft.js": "#!/usr/bin/env node\n"})
+    (tmp_path / "raft.js").chmod(0o755)
+    assert default_implementation(tmp_path) == "raft.js"
+
+
+def test_in_raftkits_checkout_the_reference_is_tested() -> None:
+    """Its other Rafts are not the user's."""
+    assert default_implementation(ROOT) == "reference"
+
+
+def test_an_empty_folder_is_named_as_itself(tmp_path: Path) -> None:
+    """The name ``.`` exists in impls/, too."""
+    with pytest.raises(ContractError, match=f"the folder {tmp_path.name}/ has no Go lab"):
+        locate(".", impls=impls_dir(), cwd=tmp_path, only_go=True)
+
+
+def test_a_lab_for_gopath_ignores_a_go_mod_further_up(tmp_path: Path) -> None:
+    """That module is another lab's of the same clone."""
+    write(
+        tmp_path,
+        {"go.mod": "module m\n", "a/src/raft/raft.go": f'import "labrpc"\n{GO}', "a/src/labrpc/x.go": ""},
+    )
+    assert locate(".", cwd=tmp_path).roots == (tmp_path / "a" / "src",)
+
+
+def test_a_circle_of_links_ends_the_search(tmp_path: Path) -> None:
+    """Each folder is read once."""
+    write(tmp_path, {"a/b/raft/raft.go": GO})
+    (tmp_path / "a" / "b" / "up").symlink_to(tmp_path)
+    assert default_implementation(tmp_path) == "a/b/raft"
 
 
 @pytest.mark.parametrize("beside", ["plot.py", "src/gen.py", "src/raft/dslogs.py", "src/raft/raft.py"])

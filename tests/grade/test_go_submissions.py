@@ -14,7 +14,7 @@ from raftkit.worlds.go import _toolchain
 def folder(tmp_path: Path) -> Path:
     package = hand_in_texts(tmp_path, {"alice": "fine"}) / "gopher" / "6.824" / "src" / "raft"
     package.mkdir(parents=True)
-    (package / "raft.go").write_text("package raft\n")
+    (package / "node.go").write_text("package raft\n\ntype Raft struct{}\n")  # found by its content
     (package.parent / "go.mod").write_text("module 6.824\n")
     return tmp_path
 

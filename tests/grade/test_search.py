@@ -24,10 +24,14 @@ FOUND = [
 ]  # fmt: skip
 
 
+def go_labs(files: tuple[str, ...]) -> list[str]:
+    return [file for file in files if file.endswith("raft.go")]
+
+
 @pytest.mark.parametrize(("files", "expected"), FOUND)
 def test_the_implementation_is_found(files: tuple[str, ...], expected: str) -> None:
     """At the top, one folder down, as a package, or alone."""
-    assert implementation_in(files) == expected
+    assert implementation_in(files, go_labs=go_labs(files)) == expected
 
 
 @pytest.mark.parametrize(
@@ -45,7 +49,7 @@ def test_the_implementation_is_found(files: tuple[str, ...], expected: str) -> N
 def test_what_is_not_found_is_told_with_what_was_looked_for(files: tuple[str, ...], message: str) -> None:
     """So that a student can hand in again."""
     with pytest.raises(SubmissionError) as refused:
-        implementation_in(files)
+        implementation_in(files, go_labs=go_labs(files))
     assert message in str(refused.value)
 
 

@@ -1,18 +1,13 @@
 """Finds the implementation in what was handed in, wherever it lies and whatever it is called."""
 
-import ast
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import groupby
-from pathlib import Path, PurePosixPath
+from pathlib import PurePosixPath
 
 from raftkit.grade.submissions.archives import SubmissionError
 
 WANTED = ("raft.py", "raft/raft.py", "raft/__init__.py")
-GO_LABS = ("/raft/raft.go", "/raft1/raft.go")
 MOST_TOLD = 8
-METHODS = frozenset({"start", "get_state"})
-"""A class with these is a Raft."""
-MOST_PARSED_BYTES = 1 << 20
 
 
 class SeveralImplementations(SubmissionError):
@@ -23,15 +18,18 @@ class SeveralImplementations(SubmissionError):
         self.files = files
 
 
-def implementation_in(files: Sequence[str], is_raft: Callable[[str], bool] = lambda file: False) -> str:
+def implementation_in(
+    files: Sequence[str], is_raft: Callable[[str], bool] = lambda file: False, go_labs: Sequence[str] = ()
+) -> str:
     """Return the implementation's path among these, which are relative to the submission's folder.
 
-    Looked for are ``raft.py`` and a package ``raft``, those at the top before those in folders; then ``raft.go`` in
-    a folder that is called as the lab calls it; and at last the one file with a Raft in it. A lone Python file is it.
+    Looked for are ``raft.py`` and a package ``raft``, those at the top before those in folders; then a Go lab;
+    and at last the one file with a Raft in it. A lone Python file is it.
 
     Args:
         files: The files.
         is_raft: Whether a Python file defines a Raft; asked only where names do not tell.
+        go_labs: The Go labs among the files, as ``raftkit test`` finds them.
 
     Raises:
         SeveralImplementations: There is more than one.
@@ -40,9 +38,9 @@ def implementation_in(files: Sequence[str], is_raft: Callable[[str], bool] = lam
     top = _common_folder(files)
     inside = [file.removeprefix(top) for file in files]
     python = [file for file in inside if file.lower().endswith(".py")]
-    if len(python) == 1 and not _go_labs(files, top):
+    if len(python) == 1 and not go_labs:
         return top + python[0]
-    for found in _candidates(files, inside, top):
+    for found in _candidates(inside, [file.removeprefix(top) for file in go_labs]):
         if len(found) > 1:
             raise SeveralImplementations([top + file for file in found])
         if found:
@@ -54,30 +52,18 @@ def implementation_in(files: Sequence[str], is_raft: Callable[[str], bool] = lam
         return top + rafts[0]
     raise SubmissionError(
         "the submission has no implementation\n"
-        "  looked for  raft.py or a package raft, a Go lab's raft/raft.go, or a single Python file\n"
+        "  looked for  raft.py or a package raft, a Go lab with `type Raft struct`, or a single Python file\n"
         f"  found       {_told(inside) or 'no file at all'}"
     )
 
 
-def _candidates(files: Sequence[str], inside: list[str], top: str) -> Iterator[list[str]]:
+def _candidates(inside: list[str], go_labs: list[str]) -> Iterator[list[str]]:
     """What is called as the lab calls it, the likeliest first."""
     yield _named(inside, 0)
     yield _named(inside, 1)
-    yield _go_labs(files, top)
+    yield go_labs
     for depth in range(2, max((file.count("/") for file in inside), default=0) + 1):
         yield _named(inside, depth)
-
-
-def defines_raft(path: Path) -> bool:
-    """Whether a Python file has a class with a Raft's methods. It is parsed, and nothing of it is run."""
-    try:
-        if path.stat().st_size > MOST_PARSED_BYTES:
-            return False
-        tree = ast.parse(path.read_bytes())
-    except (OSError, ValueError, SyntaxError, RecursionError, MemoryError):
-        return False
-    classes = [node for node in tree.body if isinstance(node, ast.ClassDef)]
-    return any({getattr(item, "name", "") for item in one.body} >= METHODS for one in classes)
 
 
 def _common_folder(files: Iterable[str]) -> str:
@@ -106,11 +92,6 @@ def _named(files: list[str], depth: int) -> list[str]:
 
 def _folder(file: str, depth: int) -> str:
     return "".join(f"{part}/" for part in file.split("/")[:-1][:depth])
-
-
-def _go_labs(files: Sequence[str], top: str) -> list[str]:
-    """Go's packages raft, by their raft.go; the folder around everything may be one."""
-    return [file.removeprefix(top) for file in files if f"/{file}".endswith(GO_LABS)]
 
 
 def _told(files: Sequence[str]) -> str:

@@ -9,10 +9,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from raftkit.contract import defines_raft, go_labs
 from raftkit.grade.submissions.archives import PackedFile, SubmissionError, files_at
 from raftkit.grade.submissions.implementation_search import (
     SeveralImplementations,
-    defines_raft,
     implementation_in,
 )
 from raftkit.grade.submissions.unpack import Unpacked, unpack
@@ -229,8 +229,9 @@ def _found(unpacked: Unpacked) -> str:
         SubmissionError: There is none, or it is not known which one counts; or nothing is in it.
     """
     folder = unpacked.folder
+    labs = [file.relative_to(folder).as_posix() for file in go_labs(folder)]
     try:
-        found = implementation_in(unpacked.files, lambda file: defines_raft(folder / file))
+        found = implementation_in(unpacked.files, lambda file: defines_raft(folder / file), labs)
     except SeveralImplementations as error:
         if not are_same(folder, error.files):
             raise

@@ -4,7 +4,7 @@ import re
 from collections.abc import Sequence
 from pathlib import Path, PurePosixPath
 
-from raftkit.grade.submissions.implementation_search import defines_raft
+from raftkit.contract import defines_raft
 
 
 def are_same(folder: Path, files: Sequence[str]) -> bool:

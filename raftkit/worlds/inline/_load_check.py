@@ -200,8 +200,19 @@ def _check_text(location: Location) -> None:
     try:
         decode_source(text)
     except (SyntaxError, UnicodeDecodeError) as error:
+        line = _undecodable_line(text, error.encoding if isinstance(error, UnicodeDecodeError) else "utf-8")
         raise ContractError(
-            f"{location.path.name} does not have the encoding that it declares: {error}",
-            where=str(location.path),
-            wanted="UTF-8, or a line `# -*- coding: ... -*-` at the top",
+            f"Python cannot decode {location.path.name}: {error}",
+            where=f"{location.path}:{line}",
+            wanted="UTF-8, or a line `# -*- coding: ... -*-` at the top that names the file's encoding",
+            advice="save the file again, with the encoding UTF-8",
         ) from None
+
+
+def _undecodable_line(text: bytes, encoding: str) -> int:
+    """Return the first line that does not have an encoding; 1 if all do, and the declaration is wrong."""
+    try:
+        text.decode(encoding)
+    except UnicodeDecodeError as error:
+        return text.count(b"\n", 0, error.start) + 1
+    return 1

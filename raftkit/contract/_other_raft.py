@@ -1,0 +1,71 @@
+"""Recognises a Raft that does not have raftkit's interface, and says how to plug it in."""
+
+import re
+from collections.abc import Iterator
+from itertools import islice
+from pathlib import Path
+
+from raftkit.contract._go_text import read_text
+from raftkit.contract._raft_class import is_test
+from raftkit.contract._walk import walk
+from raftkit.errors import ContractError
+
+MOST_READ = 2_000
+"""Files of source code that the search reads."""
+_SHOWN = 4
+_SOURCE = frozenset({
+    ".py", ".ipynb", ".go", ".rs", ".c", ".h", ".cc", ".cpp", ".cxx", ".hpp", ".cs", ".fs", ".java", ".kt", ".scala",
+    ".groovy", ".clj", ".js", ".mjs", ".cjs", ".ts", ".rb", ".php", ".pl", ".lua", ".ex", ".exs", ".erl", ".hs", ".ml",
+    ".swift", ".zig", ".nim", ".dart", ".jl", ".d", ".cr", ".rkt", ".lisp",
+})  # fmt: skip
+_NAMES = re.compile(
+    r"(?i:request_?vote|append_?entries)|\b(?:class|struct|type|interface|trait|defmodule) +\w{0,40}Raft(?!kit)"
+)
+_WORDS = [re.compile(rf"(?<![a-z]){word}|{word.title()}") for word in ("vote", "term(?!i)", "leader")]
+ADAPTER = "write an adapter for it (docs/library.md), or let it speak raftkit's protocol (docs/protocol.md)"
+
+
+def refuse_other_raft(folder: Path) -> None:
+    """Refuse a folder in which no implementation was found, if its code looks like a Raft.
+
+    Raises:
+        ContractError: It does.
+    """
+    found = list(islice(filter(_looks_like_raft, islice(_sources(folder), MOST_READ)), _SHOWN))
+    if found:
+        raise other_raft(folder, found)
+
+
+def other_raft(folder: Path, files: list[Path]) -> ContractError:
+    """Return the refusal of a Raft in these files of a folder."""
+    wanted, advice = {
+        ".py": ("a class with the methods start, get_state and kill (docs/contract.md)", ADAPTER),
+        ".ipynb": ("a Python file", "write its code to a file: jupyter nbconvert --to script"),
+        ".go": ("a package with `type Raft struct` and the lab's func Make (docs/go.md)", ADAPTER),
+    }.get(
+        files[0].suffix,
+        (
+            "a program that reads and writes lines of JSON",
+            "let it speak raftkit's protocol (docs/protocol.md), and give the program with --impl",
+        ),
+    )
+    return ContractError(
+        f"{folder.name}/ seems to have a Raft, but not with an interface that raftkit can call",
+        where=str(folder),
+        found=", ".join(file.relative_to(folder).as_posix() for file in files),
+        wanted=wanted,
+        advice=f"{advice}. To test raftkit's own Raft, use --impl reference",
+    )
+
+
+def _sources(top: Path) -> Iterator[Path]:
+    for folder, names in walk(top):
+        files = (folder / name for name in names)
+        yield from (file for file in files if file.suffix in _SOURCE and not is_test(file))
+
+
+def _looks_like_raft(file: Path) -> bool:
+    text = read_text(file)
+    return (
+        file.stem.lower() == "raft" or bool(_NAMES.search(text)) or all(word.search(text) for word in _WORDS)
+    )
