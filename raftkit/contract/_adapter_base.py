@@ -1,15 +1,19 @@
 """What adapters with threads and with asyncio have in common: they turn a library's messages into calls and replies."""
 
+import inspect
+import re
 import time
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, ClassVar, cast
 
 from raftkit.contract import ApplyChannel, ApplyMsg, Peer, Persister
 
 Message = dict[str, Any]
 WAITS = 4
 """A reply is awaited in so many parts: after a server was frozen, its node still gets time to answer."""
+_INCREMENT = re.compile(r"\bself\.applied *(\+=|=(?!=).*\bself\.applied\b)")
 
 
 @dataclass
@@ -39,14 +43,20 @@ class AdapterBase:
         others: The numbers of all other servers.
         persister: Where the node's state is kept.
         applied: How many commands the service has got. If a snapshot was saved, ``open`` sets this to the number of
-            commands in the snapshot.
+            commands in the snapshot. A subclass may keep a value of its own here.
     """
 
     kinds: tuple[str, ...] = ("request_vote", "append_entries", "install_snapshot")
     replies: dict[str, str] | None = None
     reply_seconds = 0.2
     tick_seconds = 0.05
-    _committed: Any  # a queue of messages for the service; None ends it
+    me: int
+    others: list[int]
+    persister: Persister
+    applied: Any
+    _raftkit: "Driver"
+    _raftkit_handlers: ClassVar[dict[str, Any]]
+    """The function that takes the messages of each kind. The world calls these, whatever else has such a name."""
 
     def __init_subclass__(cls) -> None:
         for pair in (cls.replies or {}).items():
@@ -55,18 +65,14 @@ class AdapterBase:
                     f"{cls.__name__}.replies names {unknown[0]!r}: add it to {cls.__name__}.kinds"
                 )
         if AdapterBase not in cls.__bases__:
-            for kind in cls.kinds:
-                setattr(cls, kind, cls._handler(kind))
+            cls._raftkit_handlers = {kind: cls._raftkit_handler(kind) for kind in cls.kinds}
+            for kind, handler in cls._raftkit_handlers.items():
+                if not hasattr(cls, kind):
+                    setattr(cls, kind, handler)
 
-    def __init__(self, peers: Sequence[Peer], me: int, persister: Persister, apply_ch: ApplyChannel) -> None:
-        self.me, self.persister = me, persister
-        self.others = [peer for peer in range(len(peers)) if peer != me]
-        self._peers, self._apply_ch = peers, apply_ch
-        self._is_dead = False
-        self._stamp = (time.time_ns(), 0)
-        self._heard: dict[int, tuple[int, int]] = {}
-        self._requests: dict[int, Request] = {}  # by sender: only one at a time, so no reply is ambiguous
-        self.applied = self._compacted = 0
+    @staticmethod
+    def _raftkit_handler(kind: str) -> Any:
+        raise NotImplementedError
 
     # -- for the subclass to write ---------------------------------------------
 
@@ -86,6 +92,113 @@ class AdapterBase:
         While the node handles a message, the first message that it sends to that server is the reply, unless
         ``replies`` names another kind.
         """
+        self._raftkit.send(to, kind, message)
+
+    def apply(self, command: Any) -> None:
+        """Give a committed command to the service. Leave out no-ops and other entries of the library."""
+        index = self._raftkit.applied.advance()
+        self._raftkit.committed.put_nowait(ApplyMsg(command_valid=True, command=command, command_index=index))
+
+    def apply_snapshot(self, applied: int, snapshot: bytes, term: int) -> None:
+        """Give a leader's snapshot to the service: it replaces the first ``applied`` commands, up to ``term``."""
+        self._raftkit.compacted = self._raftkit.applied.advance(to=applied)
+        self._raftkit.committed.put_nowait(
+            ApplyMsg(snapshot_valid=True, snapshot=snapshot, snapshot_term=term, snapshot_index=applied)
+        )
+
+    # -- the contract ----------------------------------------------------------
+
+    def kill(self) -> None:
+        """End the adapter's threads or tasks. If the library has its own, a subclass ends these, too."""
+        self._raftkit.is_dead = True
+        self._raftkit.committed.put_nowait(None)
+
+
+class AppliedCount:
+    """How many commands the service has got, shown in the adapter's attribute ``applied``.
+
+    A subclass may use that name for a value of its own. Then the count is kept, but no longer shown.
+    """
+
+    def __init__(self, adapter: AdapterBase, persister: Persister) -> None:
+        self._attributes, self._persister = vars(adapter), persister
+        self._count: int | None = None  # known when the node is open, or applies something
+        self._is_shown = not callable(getattr(type(adapter), "applied", None))
+        if self._is_shown:
+            self._attributes.setdefault("applied", 0)
+            self._is_shown = not _increments_applied(type(adapter))
+
+    def read(self) -> int:
+        """Return the count. After a restart, ``open`` has put that of the saved snapshot into ``applied``."""
+        if self._count is None:
+            value = self._attributes.get("applied")
+            is_count = type(value) is int and value > 0 and bool(self._persister.read_snapshot())
+            self._count = cast(int, value) if is_count else 0
+        return self._count
+
+    def advance(self, *, to: int | None = None) -> int:
+        """Count one more command, or go to the end of a snapshot; return the new count."""
+        before, value = self.read(), self._attributes.get("applied")
+        self._is_shown = self._is_shown and type(value) is int and value == before
+        self._count = before + 1 if to is None else to
+        if self._is_shown:
+            self._attributes["applied"] = self._count
+        return self._count
+
+
+def _increments_applied(cls: type) -> bool:
+    """Whether a class counts in ``self.applied`` itself. At run time, that shows only after both have counted."""
+    for base in cls.__mro__:
+        for name, function in vars(base).items():
+            if name != "open" and inspect.isfunction(function) and "applied" in function.__code__.co_names:
+                with suppress(OSError):
+                    if _INCREMENT.search(inspect.getsource(function)):
+                        return True
+    return False
+
+
+class Driver:
+    """All that an adapter keeps for itself. It is an object of its own, so that a subclass may use any name.
+
+    Attributes:
+        committed: A queue of messages for the service; None ends it.
+        compacted: How many commands the latest snapshot has.
+    """
+
+    committed: Any
+
+    def __init__(
+        self,
+        adapter: AdapterBase,
+        peers: Sequence[Peer],
+        me: int,
+        persister: Persister,
+        apply_ch: ApplyChannel,
+    ) -> None:
+        self.adapter, self.peers, self.me, self.apply_ch = adapter, peers, me, apply_ch
+        self.others = [peer for peer in range(len(peers)) if peer != me]
+        self.replies = adapter.replies
+        self.is_dead = False
+        self.applied = AppliedCount(adapter, persister)
+        self.compacted = 0
+        self._stamp = (time.time_ns(), 0)
+        self._heard: dict[int, tuple[int, int]] = {}
+        self._requests: dict[int, Request] = {}  # by sender: only one at a time, so no reply is ambiguous
+        for name, value in {"me": me, "others": [*self.others], "persister": persister}.items():
+            if not callable(getattr(type(adapter), name, None)):
+                vars(adapter).setdefault(name, value)
+
+    def method(self, name: str) -> Any:
+        """A method that the subclass writes, even if the instance has an attribute of the same name."""
+        cls, assigned = type(self.adapter), vars(self.adapter).get(name)
+        if name not in vars(self.adapter):
+            return getattr(self.adapter, name)
+        if callable(assigned) and getattr(cls, name).__module__.startswith("raftkit."):
+            return assigned  # as in self.tick = self.node.tick
+        return inspect.getattr_static(cls, name).__get__(self.adapter, cls)
+
+    def send(self, to: int, kind: str, message: Message) -> None:
+        """Send a message as the reply to a request that waits, or else in a call of its own."""
         self._stamp = (self._stamp[0], self._stamp[1] + 1)
         message = {**message, "kind": kind, "stamp": self._stamp, "sender": self.me}
         request = self._requests.get(to)
@@ -96,32 +209,6 @@ class AdapterBase:
         if request.answered is not None:
             request.answered.set()
 
-    def apply(self, command: Any) -> None:
-        """Give a committed command to the service. Leave out no-ops and other entries of the library."""
-        self.applied += 1
-        self._committed.put_nowait(ApplyMsg(command_valid=True, command=command, command_index=self.applied))
-
-    def apply_snapshot(self, applied: int, snapshot: bytes, term: int) -> None:
-        """Give a leader's snapshot to the service: it replaces the first ``applied`` commands, up to ``term``."""
-        self.applied = self._compacted = applied
-        self._committed.put_nowait(
-            ApplyMsg(snapshot_valid=True, snapshot=snapshot, snapshot_term=term, snapshot_index=applied)
-        )
-
-    # -- the contract ----------------------------------------------------------
-
-    def kill(self) -> None:
-        """End the adapter's threads or tasks. If the library has its own, a subclass ends these, too."""
-        self._is_dead = True
-        self._committed.put_nowait(None)
-
-    # -- inside ----------------------------------------------------------------
-
-    @staticmethod
-    def _handler(kind: str) -> Any:
-        """The method that takes messages of a kind."""
-        raise NotImplementedError
-
     def _begin_call(self, to: int, kind: str, message: Message) -> None:
         raise NotImplementedError
 
@@ -129,7 +216,7 @@ class AdapterBase:
         """The arguments for ``step``; None if a later message of the same sender was first."""
         message = dict(message)
         sender, kind, stamp = message.pop("sender"), message.pop("kind"), tuple(message.pop("stamp"))
-        if self._is_dead or stamp <= self._heard.get(sender, (0, 0)):
+        if self.is_dead or stamp <= self._heard.get(sender, (0, 0)):
             return None
         self._heard[sender] = stamp
         if request is not None:
@@ -141,4 +228,4 @@ class AdapterBase:
         request = self._requests.pop(sender, None)
         if request is None:  # without a term: the node has not seen the request, and has refused nothing
             return {"vote_granted": False, "success": False}
-        return request.reply or self.refusal(kind)
+        return request.reply or self.method("refusal")(kind)

@@ -9,6 +9,9 @@ Its own name stands first. Traces then show the paper's. In a Go lab a line of i
 
     //raftkit:names Ask=RequestVote Before=PrevLogIndex
 
+Where a reply says yes by a value of an enum, the value follows the field: ``"status:ok": "success"`` or
+``Err:1=Success``. All other values then mean no.
+
 Where every log begins with entries of the library, ``rpc_first_index = 2`` or ``//raftkit:first_index 2`` says at which
 index messages have the first entry that a leader adds.
 """

@@ -22,7 +22,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from raftkit.contract import ApplyChannel, Peer, Persister
-from raftkit.contract._adapter_base import WAITS, AdapterBase, Message, Request
+from raftkit.contract._adapter_base import WAITS, AdapterBase, Driver, Message, Request
 
 __all__ = ["Adapter", "Message"]
 
@@ -30,16 +30,11 @@ __all__ = ["Adapter", "Message"]
 class Adapter(AdapterBase):
     """An adapter with threads. :class:`AdapterBase` explains its attributes."""
 
+    _raftkit: "_Driver"
+
     def __init__(self, peers: Sequence[Peer], me: int, persister: Persister, apply_ch: ApplyChannel) -> None:
-        super().__init__(peers, me, persister, apply_ch)
-        self._lock = threading.RLock()
-        self._turns = {peer: threading.Lock() for peer in self.others if self.replies}
-        self._committed = queue.SimpleQueue()
-        with self._lock:
-            self.open()
-        self._compacted = self.applied
-        threading.Thread(target=self._run_ticks, name="ticks").start()
-        threading.Thread(target=self._run_applies, name="applies").start()
+        self._raftkit = _Driver(self, peers, me, persister, apply_ch)
+        self._raftkit.run()
 
     # -- for the subclass to write ---------------------------------------------
 
@@ -67,36 +62,58 @@ class Adapter(AdapterBase):
 
     def start(self, command: Any) -> tuple[int, int, bool]:
         """Propose a command, if this server leads."""
-        with self._lock:
-            term, leads = self.state()
-            return (self.propose(command), term, True) if leads else (-1, term, False)
+        with self._raftkit.lock:
+            term, leads = self._raftkit.method("state")()
+            return (self._raftkit.method("propose")(command), term, True) if leads else (-1, term, False)
 
     def get_state(self) -> tuple[int, bool]:
         """The term, and whether this server leads."""
-        with self._lock:
-            return self.state()
+        with self._raftkit.lock:
+            term, leads = self._raftkit.method("state")()
+            return term, leads
 
     def snapshot(self, index: int, snapshot: bytes) -> None:
         """Compact the log, unless a later snapshot has come from the leader meanwhile."""
-        with self._lock:
-            if index > self._compacted:
-                self._compacted = index
-                self.compact(index, snapshot)
+        with self._raftkit.lock:
+            if index > self._raftkit.compacted:
+                self._raftkit.compacted = index
+                self._raftkit.method("compact")(index, snapshot)
 
     # -- inside ----------------------------------------------------------------
 
     @staticmethod
-    def _handler(kind: str) -> Any:
+    def _raftkit_handler(kind: str) -> Any:
         def receive(self: Adapter, message: Message) -> Message:
-            return self._receive(kind, message)
+            return self._raftkit.receive(kind, message)
 
         receive.__doc__ = f"Take a message {kind}."
         return receive
 
-    def _receive(self, kind: str, message: Message) -> Message:
+
+class _Driver(Driver):
+    """Runs an adapter with threads."""
+
+    def __init__(
+        self, adapter: Adapter, peers: Sequence[Peer], me: int, persister: Persister, apply_ch: ApplyChannel
+    ) -> None:
+        super().__init__(adapter, peers, me, persister, apply_ch)
+        self.lock = threading.RLock()
+        self._turns = {peer: threading.Lock() for peer in self.others if self.replies}
+        self.committed = queue.SimpleQueue()
+
+    def run(self) -> None:
+        """Open the node, and begin to tick and to apply."""
+        with self.lock:
+            self.method("open")()
+        self.compacted = self.applied.read()
+        threading.Thread(target=self._run_ticks, name="ticks").start()
+        threading.Thread(target=self._run_applies, name="applies").start()
+
+    def receive(self, kind: str, message: Message) -> Message:
+        """Give a message to the node, and return its reply."""
         if self.replies is not None and kind in self.replies:
             return self._await_reply(kind, message, Request(self.replies[kind], threading.Event()))
-        with self._lock:
+        with self.lock:
             if self.replies is not None:  # this kind has no reply
                 self._take(message)
                 return {}
@@ -105,36 +122,36 @@ class Adapter(AdapterBase):
 
     def _await_reply(self, kind: str, message: Message, request: Request) -> Message:
         with self._turns[message["sender"]]:
-            with self._lock:
+            with self.lock:
                 was_taken = self._take(message, request)
             for _ in range(WAITS):
                 if was_taken and request.reply is None:
-                    request.answered.wait(self.reply_seconds / WAITS)
-            with self._lock:
+                    request.answered.wait(self.adapter.reply_seconds / WAITS)
+            with self.lock:
                 return self._end_request(message["sender"], kind)
 
     def _take(self, message: Message, request: Request | None = None) -> bool:
         """Give a message to the node, unless it comes too late."""
         arguments = self._admit(message, request)
         if arguments is not None:
-            self.step(*arguments)
+            self.method("step")(*arguments)
         return arguments is not None
 
     def _begin_call(self, to: int, kind: str, message: Message) -> None:
         threading.Thread(target=self._run_call, args=(to, kind, message), name=f"{kind} to S{to}").start()
 
     def _run_call(self, to: int, kind: str, message: Message) -> None:
-        answer = self._peers[to].call(kind, message)
+        answer = self.peers[to].call(kind, message)
         if answer and "stamp" in answer:
-            with self._lock:
+            with self.lock:
                 self._take(answer)
 
     def _run_ticks(self) -> None:
-        while not self._is_dead:
-            with self._lock:
-                self.tick()
-            time.sleep(self.tick_seconds)
+        while not self.is_dead:
+            with self.lock:
+                self.method("tick")()
+            time.sleep(self.adapter.tick_seconds)
 
     def _run_applies(self) -> None:
-        while (message := self._committed.get()) is not None and not self._is_dead:
-            self._apply_ch.put(message)
+        while (message := self.committed.get()) is not None and not self.is_dead:
+            self.apply_ch.put(message)

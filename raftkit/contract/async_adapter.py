@@ -10,22 +10,17 @@ from contextlib import suppress
 from typing import Any
 
 from raftkit.contract import ApplyChannel, Peer, Persister
-from raftkit.contract._adapter_base import WAITS, AdapterBase, Message, Request
+from raftkit.contract._adapter_base import WAITS, AdapterBase, Driver, Message, Request
 
 
 class AsyncAdapter(AdapterBase):
     """An adapter in an event loop. :class:`AdapterBase` explains its attributes."""
 
+    _raftkit: "_Driver"
+
     def __init__(self, peers: Sequence[Peer], me: int, persister: Persister, apply_ch: ApplyChannel) -> None:
-        super().__init__(peers, me, persister, apply_ch)
-        self._lock = asyncio.Lock()
-        self._turns = {peer: asyncio.Lock() for peer in self.others}
-        self._committed = asyncio.Queue()
-        self._tasks: set[asyncio.Task[None]] = set()
-        self._spawn(
-            self._run_ticks(), "ticks"
-        )  # the first task: it opens the node before any other gets the lock
-        self._spawn(self._run_applies(), "applies")
+        self._raftkit = _Driver(self, peers, me, persister, apply_ch)
+        self._raftkit.run()
 
     # -- for the subclass to write ---------------------------------------------
 
@@ -52,36 +47,65 @@ class AsyncAdapter(AdapterBase):
 
     async def start(self, command: Any) -> tuple[int, int, bool]:
         """Propose a command, if this server leads."""
-        async with self._lock:
-            term, leads = self.state()
-            return (await self.propose(command), term, True) if leads else (-1, term, False)
+        async with self._raftkit.lock:
+            term, leads = self._raftkit.method("state")()
+            return (
+                (await self._raftkit.method("propose")(command), term, True) if leads else (-1, term, False)
+            )
 
     async def get_state(self) -> tuple[int, bool]:
         """The term, and whether this server leads."""
-        async with self._lock:
-            return self.state()
+        async with self._raftkit.lock:
+            term, leads = self._raftkit.method("state")()
+            return term, leads
 
     async def snapshot(self, index: int, snapshot: bytes) -> None:
         """Compact the log, unless a later snapshot has come from the leader meanwhile."""
-        async with self._lock:
-            if index > self._compacted:
-                self._compacted = index
-                await self.compact(index, snapshot)
+        async with self._raftkit.lock:
+            if index > self._raftkit.compacted:
+                self._raftkit.compacted = index
+                await self._raftkit.method("compact")(index, snapshot)
 
     # -- inside ----------------------------------------------------------------
 
     @staticmethod
-    def _handler(kind: str) -> Any:
+    def _raftkit_handler(kind: str) -> Any:
         async def receive(self: AsyncAdapter, message: Message) -> Message:
-            return await self._receive(kind, message)
+            return await self._raftkit.receive(kind, message)
 
         receive.__doc__ = f"Take a message {kind}."
         return receive
 
-    async def _receive(self, kind: str, message: Message) -> Message:
+
+class _Driver(Driver):
+    """Runs an adapter in an event loop."""
+
+    def __init__(
+        self,
+        adapter: AsyncAdapter,
+        peers: Sequence[Peer],
+        me: int,
+        persister: Persister,
+        apply_ch: ApplyChannel,
+    ) -> None:
+        super().__init__(adapter, peers, me, persister, apply_ch)
+        self.lock = asyncio.Lock()
+        self._turns = {peer: asyncio.Lock() for peer in self.others}
+        self.committed = asyncio.Queue()
+        self._tasks: set[asyncio.Task[None]] = set()
+
+    def run(self) -> None:
+        """Open the node, and begin to tick and to apply."""
+        self._spawn(
+            self._run_ticks(), "ticks"
+        )  # the first task: it opens the node before any other gets the lock
+        self._spawn(self._run_applies(), "applies")
+
+    async def receive(self, kind: str, message: Message) -> Message:
+        """Give a message to the node, and return its reply."""
         if self.replies is not None and kind in self.replies:
             return await self._await_reply(kind, message, Request(self.replies[kind], asyncio.Event()))
-        async with self._lock:
+        async with self.lock:
             if self.replies is not None:  # this kind has no reply
                 await self._take(message)
                 return {}
@@ -90,20 +114,20 @@ class AsyncAdapter(AdapterBase):
 
     async def _await_reply(self, kind: str, message: Message, request: Request) -> Message:
         async with self._turns[message["sender"]]:
-            async with self._lock:
+            async with self.lock:
                 was_taken = await self._take(message, request)
             for _ in range(WAITS):
                 if was_taken and request.reply is None:
                     with suppress(TimeoutError):
-                        await asyncio.wait_for(request.answered.wait(), self.reply_seconds / WAITS)
-            async with self._lock:
+                        await asyncio.wait_for(request.answered.wait(), self.adapter.reply_seconds / WAITS)
+            async with self.lock:
                 return self._end_request(message["sender"], kind)
 
     async def _take(self, message: Message, request: Request | None = None) -> bool:
         """Give a message to the node, unless it comes too late."""
         arguments = self._admit(message, request)
         if arguments is not None:
-            await self.step(*arguments)
+            await self.method("step")(*arguments)
         return arguments is not None
 
     def _begin_call(self, to: int, kind: str, message: Message) -> None:
@@ -115,20 +139,20 @@ class AsyncAdapter(AdapterBase):
         task.add_done_callback(self._tasks.discard)
 
     async def _run_call(self, to: int, kind: str, message: Message) -> None:
-        answer = await self._peers[to].call_async(kind, message)
+        answer = await self.peers[to].call_async(kind, message)
         if answer and "stamp" in answer:
-            async with self._lock:
+            async with self.lock:
                 await self._take(answer)
 
     async def _run_ticks(self) -> None:
-        async with self._lock:
-            await self.open()
-            self._compacted = self.applied
-        while not self._is_dead:
-            async with self._lock:
-                await self.tick()
-            await asyncio.sleep(self.tick_seconds)
+        async with self.lock:
+            await self.method("open")()
+            self.compacted = self.applied.read()
+        while not self.is_dead:
+            async with self.lock:
+                await self.method("tick")()
+            await asyncio.sleep(self.adapter.tick_seconds)
 
     async def _run_applies(self) -> None:
-        while (message := await self._committed.get()) is not None and not self._is_dead:
-            await self._apply_ch.put_async(message)
+        while (message := await self.committed.get()) is not None and not self.is_dead:
+            await self.apply_ch.put_async(message)
