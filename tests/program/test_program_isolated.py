@@ -52,6 +52,15 @@ def test_it_reads_its_own_folder_and_nothing_else(world: ProgramWorld) -> None:
     assert "elsewhere" not in log
 
 
+@pytest.mark.parametrize(
+    "world", ["#!/bin/sh\nexec >&-\nread -r event\nread -r event\n"], indirect=True, ids=["closes"]
+)
+def test_a_closed_stdout_is_named(world: ProgramWorld) -> None:
+    world.send(CreateServer(0, 0, 1, 1, b"", b""))
+    with pytest.raises(RunFailed, match="the program closed its stdout"):
+        world.run_until(0)
+
+
 @pytest.mark.parametrize("world", [STARTS_ANOTHER], indirect=True)
 def test_it_cannot_start_another_program(world: ProgramWorld) -> None:
     world.send(CreateServer(0, 0, 1, 1, b"", b""))

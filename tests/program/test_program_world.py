@@ -232,6 +232,14 @@ def test_a_program_that_ends_is_shown_with_its_last_words(begin: Begin) -> None:
     assert "out of paper" in failure.details
 
 
+def test_a_program_that_closes_its_stdout_is_not_said_to_have_been_killed(begin: Begin) -> None:
+    world = begin(text="#!/bin/sh\nexec sleep 60 >&-\n")
+    with pytest.raises(RunFailed) as caught:
+        world.run_until(0)
+    assert caught.value.failure.summary.startswith("the program closed its stdout")
+    assert "SIGKILL" not in caught.value.failure.summary
+
+
 def test_a_program_that_is_never_done_is_busy(begin: Begin) -> None:
     world = begin(text="#!/bin/sh\nread -r event\nexec sleep 60\n")
     with pytest.raises(RunFailed) as caught:

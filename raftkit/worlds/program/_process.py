@@ -6,11 +6,13 @@ import shutil
 import signal
 import subprocess
 import tempfile
+import time
 from pathlib import Path
 
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import Limits, Verdict
-from raftkit.processes.group import end_group, wait_for_end
+from raftkit.processes.group import LOOK_SECONDS, end_group, wait_for_end
+from raftkit.processes.stats import sample_of
 from raftkit.text import describe_exit_code
 from raftkit.worlds.program._lines import LineProcess
 from raftkit.worlds.sandbox import CrashOutput, LockedProcess, MakeWatch, SpawnRequest, die_with_parent
@@ -72,8 +74,9 @@ class ProgramProcess(LineProcess):
 
     def _gone(self) -> RunFailed:
         wait_for_end(self._pid, END_SECONDS)
+        ran_on = _is_running(self._pid)
         words = self.end()
-        return ended(self._popen.returncode, words)
+        return ended(None if ran_on else self._popen.returncode, words)
 
 
 class LockedProgram(LockedProcess, LineProcess):
@@ -103,8 +106,17 @@ class LockedProgram(LockedProcess, LineProcess):
         self._log = self._pipes.output.fileno()
 
     def _gone(self) -> RunFailed:
+        deadline = time.monotonic() + END_SECONDS  # it is not our child, so we cannot wait for it
+        while (ran_on := _is_running(self._pid)) and time.monotonic() < deadline:
+            time.sleep(LOOK_SECONDS)
         words = self.end()
-        return ended(0 if self._status is None else os.waitstatus_to_exitcode(self._status), words)
+        code = 0 if self._status is None else os.waitstatus_to_exitcode(self._status)
+        return ended(None if ran_on else code, words)
+
+
+def _is_running(pid: int) -> bool:
+    sample = sample_of(pid)
+    return sample is not None and sample.state not in "ZX"
 
 
 def tools_of(path: Path) -> list[str]:
@@ -129,12 +141,13 @@ def cannot_run(path: Path, error: OSError) -> ContractError:
     )
 
 
-def ended(code: int, words: CrashOutput) -> RunFailed:
-    """It has ended, or closed its stdout, in the middle of a test."""
-    how = describe_exit_code(code)
+def ended(code: int | None, words: CrashOutput) -> RunFailed:
+    """It has ended in the middle of a test; without a code, it has only closed a pipe."""
+    how = "it was still running, so raftkit ended it" if code is None else describe_exit_code(code)
+    what = "closed its stdout or stdin" if code is None else "ended"
     return RunFailed.of(
         "ProgramEnded",
-        f"the program ended during the test: {how}",
+        f"the program {what} during the test: {how}",
         expected="the program reads events until its stdin ends",
         observed=how,
         advice="see the program's last output on stderr, below"
