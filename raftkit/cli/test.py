@@ -112,7 +112,7 @@ def run_tests(
         ),
     ] = False,
     quiet: Annotated[
-        bool, typer.Option("--quiet", "-q", help="Print only failures, and one line at the end.")
+        bool, typer.Option("--quiet", "-q", help="Print only failures, remarks, and one line at the end.")
     ] = False,
     verbose: Annotated[
         bool,

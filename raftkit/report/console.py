@@ -184,14 +184,18 @@ class Console:
         """Print the table, what was left out, and the last line."""
         self._screen.close()
         self._explain()
-        if not self._is_quiet and results:
+        remarks = RemarksTold(result.remarks for result in results).lines()
+        if self._is_quiet:
+            for line in remarks:
+                self._screen.line(line, "yellow")
+        elif results:
             self._screen.line("")
             for line in table(results):
                 self._screen.line(line)
             self._screen.line("")
             for line in UncheckedSummary(result.not_judged for result in results).lines():
                 self._screen.line(line, "yellow")
-            for line in RemarksTold(result.remarks for result in results).lines():
+            for line in remarks:
                 self._screen.line(line, "yellow")
             if (printed := sum(result.printed_lines for result in results)) and not self._in_full:
                 self._screen.line(f"the implementation printed {printed:,} lines; -v shows them")

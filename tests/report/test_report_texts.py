@@ -173,6 +173,14 @@ def test_a_remark_of_many_runs_is_told_once_and_fits_a_terminal() -> None:
     assert RemarksTold([()]).lines() == []
 
 
+def test_quiet_shows_remarks() -> None:
+    remark = Remark(kind="Habit", summary="a habit", expected="e", observed="o", advice="a", at_ns=1)
+    screen = Lines()
+    console = Console(screen, implementation="impls/mine", seeds=[7], quiet=True)
+    console.summary(RunVerdict.PASSED, [result(remarks=(remark,))], "seed 7", 1.25)
+    assert (screen.lines[0], screen.lines[-1][:4]) == ("remark: a habit", "PASS")
+
+
 def test_what_a_run_left_out_stands_above_its_last_line() -> None:
     screen = Lines()
     console = Console(screen, implementation="impls/mine", seeds=[7], quiet=False)
