@@ -20,6 +20,8 @@ STORM = "storm"
 """The part whose tests are short storms: it comes after the lab's parts, and has a total limit of its own."""
 CHAOS = "chaos"
 """The part of the named scenarios, and of drawn ones."""
+NO_SNAPSHOTS = "NoSnapshots"
+"""The kind of a result that is not applicable because the implementation has no snapshots."""
 
 US = 1_000
 MS = 1_000_000
@@ -157,6 +159,7 @@ class Failure:
         advice: What to look at first.
         details: Stacks, thread tables, log tails: several lines, or empty.
         explanation: The rule that it is about, and what led there.
+        learned: Meanings of the messages' fields that raftkit has learned, and that the failure may depend on.
     """
 
     kind: str
@@ -167,6 +170,7 @@ class Failure:
     advice: str = ""
     details: str = ""
     explanation: Explanation | None = None
+    learned: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -186,6 +190,10 @@ class Limits:
     cpu_seconds: float = 120.0
     idle_seconds: float = 5.0
     memory_bytes: int = 1 << 30
+
+
+UNKNOWN_METHODS = "methods named "
+"""How :attr:`NotJudged.instead` begins where it lists methods that are none of Raft's."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

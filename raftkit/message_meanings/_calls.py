@@ -55,6 +55,7 @@ class Run:
     """A learning run.
 
     Attributes:
+        is_legacy: Whether to learn as schedules 1 and 2 did: their traces show what was learned, and must repeat.
         calls: Every RPC, in the order of sending.
         entries: Index and term of each accepted command; some are offered, and accepted, again.
         terms: The terms of the entries that leaders have had at an index.
@@ -62,7 +63,8 @@ class Run:
         last_index: The highest index that any entry has got.
     """
 
-    def __init__(self, events: Iterable[Event]) -> None:
+    def __init__(self, events: Iterable[Event], schedule: int) -> None:
+        self.is_legacy = schedule < 3
         self.entries: dict[Any, set[tuple[int, int]]] = defaultdict(set)
         self.terms: dict[int, set[int]] = defaultdict(set)
         self.won: dict[tuple[int, int], int] = {}

@@ -4,12 +4,14 @@ from collections.abc import Callable, Collection, Sequence
 from types import NoneType
 from typing import Any, Generic, TypeVar
 
-from raftkit.trace.layouts import Layout, Place, parts_of, shape_of, value_at
+from raftkit.trace.layouts import EnumResult, Layout, Place, parts_of, shape_of, value_at
 from raftkit.trace.messages import key_of
 
 DEEPEST = 3
 WIDEST = 40
 """Fields of a record, or items of a list, that are looked at."""
+MOST_RESULTS = 8
+"""Different values of an enum in one run."""
 
 About = TypeVar("About")
 Truth = Callable[[About], Collection[Any] | None]
@@ -30,6 +32,7 @@ class Fields(Generic[About]):
         """Where each of the paper's fields is, told by its name or learned."""
         self._learned: dict[str, Place] = {}
         self._opposites: set[str] = set()
+        self._result: EnumResult | None = None
         for name in known:
             keys = {key_of(message, name) for _, message in messages}
             if len(keys) == 1 and (key := keys.pop()) is not None:
@@ -48,7 +51,7 @@ class Fields(Generic[About]):
     def layout(self) -> Layout:
         """What was learned."""
         shapes = frozenset(shape_of(message) for _, message in self._messages)
-        return Layout(self._learned, shapes, frozenset(self._opposites))
+        return Layout(self._learned, shapes, frozenset(self._opposites), self._result)
 
     def lists(self) -> list[Place]:
         """The places that hold a list of something in some messages, and never anything else."""
@@ -89,6 +92,54 @@ class Fields(Generic[About]):
         if len(flags) == 1 and self.find(opposite, bool) == flags:
             self.learn(name, flags)
             self._opposites.add(name)
+
+    def learn_enum(
+        self,
+        name: str,
+        truth: Truth[About],
+        is_refused: Callable[[About], bool],
+        servers: Callable[[About], tuple[int, int]],
+    ) -> None:
+        """Learn which values of an enum stand for a flag that a message lacks.
+
+        Args:
+            name: The paper's name of the flag.
+            truth: What the flag would be.
+            is_refused: Finds more values that mean no. It does not choose the field, since a wrong Raft may accept.
+            servers: The sender and the receiver, whose numbers may fit by chance.
+        """
+        if name in self.places:
+            return
+        abouts = [about for about, _ in self._messages]
+        truths, ends = [truth(about) for about in abouts], [servers(about) for about in abouts]
+        excluded = [list(numbers) for numbers in zip(*ends, strict=True)]
+        fitting = {
+            place: meanings
+            for place, values in self._values.items()
+            if place not in self.places.values() and values not in excluded
+            if (meanings := _meanings(values, truths))
+        }
+        if len(fitting) == 1:
+            ((place, meanings),) = fitting.items()
+            for about, value in zip(abouts, self._values[place], strict=True):
+                if value not in meanings and is_refused(about):
+                    meanings[value] = False
+            self._result = EnumResult(name, place, meanings)
+            self.places[name] = place
+
+
+def _meanings(values: list[Any], truths: list[Collection[Any] | None]) -> dict[int | str, bool]:
+    """Which values mean yes and which mean no; empty if the values are not those of an enum."""
+    kinds = {type(value) for value in values}
+    if kinds not in ({int}, {str}) or len(set(values)) > MOST_RESULTS:
+        return {}
+    yes = [value for value, truth in zip(values, truths, strict=True) if truth and True in truth]
+    no = [value for value, truth in zip(values, truths, strict=True) if truth and False in truth]
+    if not yes or not no or not set(yes).isdisjoint(no):
+        return {}
+    if kinds == {int} and (len(yes) < 2 or len(set(yes)) > 1):  # an index or a term may fit by chance
+        return {}
+    return dict.fromkeys(yes, True) | dict.fromkeys(no, False)
 
 
 def _places(value: Any, here: Place) -> list[tuple[Place, Any]]:

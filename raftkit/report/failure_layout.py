@@ -48,6 +48,7 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
         ("where", _places(where_text(failure.where), width)),
         ("expected", _prose(short_server_names(failure.expected), room)),
         ("observed", _prose(short_server_names(failure.observed), room)),
+        ("assumes", _prose(assumptions(failure), room)),
         ("again" if result.clock is Clock.REAL else "repeat", record.repeat),
         ("smaller", _shrinking(record)),
         ("trace", _places(_with_picture(record.trace), width)),
@@ -61,6 +62,16 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
         lines += [f"    {line}".rstrip() for line in details.rstrip().split("\n")]
     lines += _story(failure, room, width)
     return "\n".join(lines)
+
+
+def assumptions(failure: Failure) -> str:
+    """Return the sentences about learned meanings that a failure may depend on; mostly none."""
+    if not failure.learned:
+        return ""
+    return (
+        "raftkit has learned these meanings from a trial run. If one is wrong, this failure may be wrong, too: "
+        f"declare the right one (docs/contract.md). Learned: {'; '.join(failure.learned)}"
+    )
 
 
 def decided_lines(decided: Decided, width: int | None = None, *, in_full: bool = True) -> list[str]:

@@ -12,7 +12,7 @@ from textwrap import wrap
 
 import raftkit
 from raftkit.model import Clock, Failure, Verdict, seconds
-from raftkit.report.failure_layout import relative_path
+from raftkit.report.failure_layout import assumptions, relative_path
 from raftkit.report.first_to_do import first_to_do
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.server_names import short_headline, short_server_names
@@ -78,7 +78,8 @@ class FailureGroup:
         cause = _row(label, text, room, LONGEST_TEXT) if text else []
         to_try = failure.advice or ("" if code else _look(failure))
         advice = [] if to_do or not to_try else _row("try", to_try, room, LONGEST_TEXT)
-        return [*head, *cause, *place, *advice, again, *self._list(room)]
+        assumes = _row("assumes", assumptions(failure), room, LONGEST_TEXT) if failure.learned else []
+        return [*head, *cause, *place, *advice, *assumes, again, *self._list(room)]
 
     def _list(self, room: int) -> list[str]:
         """The tests that failed so, where there are several results."""

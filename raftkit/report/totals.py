@@ -6,7 +6,7 @@ from enum import StrEnum
 from typing import Any
 
 from raftkit.exit_codes import Exit
-from raftkit.model import NotJudged, Result, Verdict
+from raftkit.model import UNKNOWN_METHODS, NotJudged, Result, Verdict
 from raftkit.text import sanitize_line
 
 
@@ -110,19 +110,30 @@ class _Blind:
             return f"when the program gets `init`, write this line to stdout: {line}"
         return f"add this line to the class: rpc_names = {{{', '.join([*pairs, *more])}}}"
 
+    @property
+    def enum_advice(self) -> str:
+        """How to name a value, where a reply's flag is missing."""
+        name = next((name for name in self.missing if name in ("success", "vote_granted")), "")
+        if not name:
+            return ""
+        go = f"YourField:1={name.title().replace('_', '')}"
+        pair = go if self.language == "Go" else f'"your_field:ok": "{name}"'
+        return f"if a reply has an enum, name the value that means yes: {pair}"
+
 
 class UncheckedSummary:
     """Adds up what runs could not judge."""
 
     def __init__(self, runs: Iterable[tuple[NotJudged, ...]] = ()) -> None:
         self._known: dict[str, _Blind] = {}
-        self._runs = 0
+        self._runs = self._blind_runs = 0
         for not_judged in runs:
             self.add(not_judged)
 
     def add(self, not_judged: tuple[NotJudged, ...]) -> None:
         """Take in one run, which mostly was judged whole."""
         self._runs += 1
+        self._blind_runs += bool(not_judged)
         seen = dict.fromkeys(one.instead for one in not_judged)
         for instead in seen:
             if instead in self._known or len(self._known) < MOST_TOLD:
@@ -136,7 +147,21 @@ class UncheckedSummary:
 
     def lines(self) -> list[str]:
         """Return which oracles did not judge, in how many runs, for want of what; often nothing."""
-        return [line for seen, blind in self._known.items() for line in self._lines(seen, blind)]
+        if not self._known:
+            return []
+        whole = _Blind()
+        for blind in self._known.values():
+            whole.wanted |= blind.wanted
+            whole.oracles |= blind.oracles
+            whole.missing |= blind.missing
+            whole.language = blind.language
+        runs = f", in {self._blind_runs:,} of {self._runs:,} runs" if self._runs > 1 else ""
+        return [
+            f"these checks could not judge everything{runs}: {', '.join(whole.oracles)}",
+            *(f"  seen    {sanitize_line(seen)}" for seen in self._seen()),
+            *(f"  wanted  {wanted}" for wanted in whole.wanted),
+            *(f"  try     {advice}" for advice in (whole.advice, whole.enum_advice) if advice),
+        ]
 
     def as_json(self) -> list[dict[str, Any]]:
         """Return the same for programs."""
@@ -145,14 +170,14 @@ class UncheckedSummary:
             for seen, blind in self._known.items()
         ]
 
-    def _lines(self, seen: str, blind: _Blind) -> list[str]:
-        runs = f", in {blind.runs:,} of {self._runs:,} runs" if self._runs > 1 else ""
-        return [
-            f"these checks could not judge everything{runs}: {', '.join(blind.oracles)}",
-            f"  seen    {sanitize_line(seen)}",
-            *(f"  wanted  {wanted}" for wanted in blind.wanted),
-            *([f"  try     {blind.advice}"] if blind.missing else []),
+    def _seen(self) -> list[str]:
+        """What was seen, with all unknown methods in one line: each run meets some of them, in its own order."""
+        lists = [
+            seen.removeprefix(UNKNOWN_METHODS) for seen in self._known if seen.startswith(UNKNOWN_METHODS)
         ]
+        methods = dict.fromkeys(method for names in lists for method in names.split(", "))
+        others = [seen for seen in self._known if not seen.startswith(UNKNOWN_METHODS)]
+        return [*([UNKNOWN_METHODS + ", ".join(methods)] if methods else []), *others]
 
 
 EXITS = {

@@ -14,6 +14,7 @@ from raftkit.oracles import (
     SAFETY_ORACLES,
     ChecksRetainedEntries,
     FaultEffects,
+    FetchingFollowers,
     JudgesAtEnd,
     MakesRemarks,
     MayAbstain,
@@ -45,6 +46,7 @@ class OracleRunner:
         record: What is known of the run's calls.
         facts: What must happen, and has not.
         bites: Which faults have had no effect.
+        fetching: Whether followers fetch entries; only watched where the test assumes that they do not.
     """
 
     def __init__(self, test: Test, trace: Trace, mode: RunMode) -> None:
@@ -80,6 +82,9 @@ class OracleRunner:
             one_is_enough=test.must_bite == "any",
         )
         self._subscribe(self.bites)
+        self.fetching = FetchingFollowers()
+        if test.assumes_pushed_entries:
+            self._subscribe(self.fetching)
 
     def _subscribe(self, listener: ReadsEvents) -> None:
         # Python calls a method faster than an object.

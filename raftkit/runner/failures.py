@@ -1,5 +1,6 @@
 """Failures that the runner finds by itself, in words: deadlocks, runs that prove nothing, faults of ours."""
 
+import re
 import traceback
 from collections.abc import Sequence
 from dataclasses import replace
@@ -8,7 +9,7 @@ from pathlib import Path
 
 from msgspec import structs
 
-from raftkit.model import Failure, FailureLocation, seconds
+from raftkit.model import NO_SNAPSHOTS, Failure, FailureLocation, seconds
 from raftkit.option_values import size_text
 from raftkit.oracles import describe_fact
 from raftkit.runner.request import MEMORY_LIMIT
@@ -23,6 +24,8 @@ _ABOUT_A_POINT = (
     "move this step before the step that makes a server save, reply or apply an entry; to crash a leader, use "
     "`when: after_save`, because a leader does not reply to RPCs"
 )
+
+_NO_SNAPSHOTS = re.compile(r"there is no method snapshot$|an adapter needs a method compact\(", re.IGNORECASE)
 
 
 def required_event_missing(missing: Sequence[str], where: FailureLocation) -> Failure:
@@ -45,6 +48,32 @@ def ruled_out(failure: Failure, fact: str) -> Failure:
         summary=f"this design avoids the situation that the test is about: {describe_fact(fact)}",
         where=failure.where,
         expected=failure.expected,
+        observed=failure.summary,
+    )
+
+
+def followers_fetch(failure: Failure) -> Failure:
+    """The end of a test whose faults are aimed at requests with entries, in a design that has none."""
+    return Failure(
+        kind="NotApplicable",
+        summary="followers fetch entries in this design, but the test's faults assume that the leader sends them",
+        where=failure.where,
+        expected=failure.expected,
+        observed=failure.summary,
+    )
+
+
+def lacks_snapshots(failure: Failure) -> bool:
+    """Whether a test ended because the implementation, or its adapter, has no method that takes a snapshot."""
+    return _NO_SNAPSHOTS.search(failure.summary) is not None
+
+
+def no_snapshots(failure: Failure) -> Failure:
+    """The end of a storm or scenario with snapshots, for an implementation without them."""
+    return Failure(
+        kind=NO_SNAPSHOTS,
+        summary="this test needs snapshots, and the implementation has no method that takes them",
+        where=failure.where,
         observed=failure.summary,
     )
 

@@ -17,7 +17,7 @@ from raftkit.cluster.network import NameTranslator
 from raftkit.contract import go_first_index, go_rpc_names, locate
 from raftkit.errors import RunFailed
 from raftkit.message_meanings import learn
-from raftkit.model import LEARNING_SCHEDULE, SECOND, OracleSet, RunMode, Verdict
+from raftkit.model import LEARNING_SCHEDULE, SCHEDULE, SECOND, OracleSet, RunMode, Verdict
 from raftkit.runner import progress
 from raftkit.runner.failures import too_many_events
 from raftkit.runner.make_world import make_world
@@ -36,8 +36,8 @@ MOST_EVENTS = 10_000
 SETTLED_NS = 2_000_000
 """After so long a server has made of a reply what it makes of it."""
 
-_learned: dict[tuple[str, str], Mapping[str, MethodLayouts]] = {}
-"""What this process has learned, by the digest of an implementation's files and the name of the script's test."""
+_learned: dict[tuple[str, str, int], Mapping[str, MethodLayouts]] = {}
+"""What this process has learned, by the digest of an implementation's files, the script's test and the schedule."""
 
 
 class NotLearned(Exception):
@@ -54,9 +54,11 @@ class Lessons:
     Args:
         request: The run that wants to know.
         snapshots: Whether servers may send snapshots in it.
+        schedule: That of the run.
     """
 
-    def __init__(self, request: RunRequest, *, snapshots: bool) -> None:
+    def __init__(self, request: RunRequest, *, snapshots: bool, schedule: int = SCHEDULE) -> None:
+        self._schedule = schedule
         self._request = request
         self._snapshots = snapshots
 
@@ -68,7 +70,7 @@ class Lessons:
         """
         found: MethodLayouts | None = None
         for test in self.tests:
-            learned = _learned.get((self._digest, test.id))
+            learned = _learned.get((self._digest, test.id, self._schedule))
             if learned is None:
                 raise NotLearned(test)
             if method in learned:
@@ -79,9 +81,9 @@ class Lessons:
 
     def learn(self, test: Test) -> None:
         """Run the implementation, and look."""
-        _learned[self._digest, test.id] = {
+        _learned[self._digest, test.id, self._schedule] = {
             method: layouts
-            for method, found in learn(observe(self._request, test)).items()
+            for method, found in learn(observe(self._request, test), self._schedule).items()
             if (layouts := found.of_snapshots(test.takes_snapshots)).kinds
         }
         gc.collect()  # the run that follows is to find things as if it were the first
@@ -89,7 +91,10 @@ class Lessons:
     @cached_property
     def tests(self) -> list[Test]:
         """Those of the script that it may need."""
-        return [test for test in script() if self._snapshots or not test.takes_snapshots]
+        messages, conflicts, snapshots = script()
+        if self._schedule >= 3:
+            messages = replace(messages, steps=messages.steps + conflicts.steps)
+        return [messages, snapshots] if self._snapshots else [messages]
 
     @cached_property
     def _digest(self) -> str:

@@ -40,6 +40,27 @@ tests:
       - connect: third + 1
       - sleep: 5s
 
+  # From schedule 3 on, these steps follow those above. An enum may have a value for each reason to refuse.
+  TestConflicts:
+    title: refusals because of a conflicting entry, and because of an old term
+    servers: 3
+    steps:
+      - heal
+      - connect: all
+      - agree: {command: 700013, servers: all, retry: true}
+      - check_one_leader: {save: stale}
+      - disconnect: stale
+      - start: {server: stale, command: 700014}
+      - start: {server: stale, command: 700015}
+      - agree: {command: 700016, servers: 2, retry: true}
+      - check_one_leader: {save: old}
+      - disconnect: old
+      - connect: stale
+      - agree: {command: 700017, servers: 2, retry: true}
+      - drop: {to: old, reply: false, for: 500ms}
+      - connect: old
+      - sleep: 500ms
+
   TestSnapshots:
     title: snapshots for who has missed entries, in two terms
     servers: 3

@@ -103,6 +103,18 @@ class Test:
         return any(each.draws and each.want is not COMMAND for each in found)
 
     @property
+    def steps_assume_pushed_entries(self) -> bool:
+        """Whether its steps cause their situation only if leaders send entries in requests."""
+        return any(step.assumes_pushed_entries for step in _every(self.steps))
+
+    @property
+    def assumes_pushed_entries(self) -> bool:
+        """Whether any of its faults, also in the background, has its intended effect only then."""
+        return self.steps_assume_pushed_entries or any(
+            each.fault.assumes_pushed_entries for each in self.background
+        )
+
+    @property
     def excuses(self) -> tuple[str, ...]:
         """Facts that may rule out what it is about, or a situation that one of its steps looks for."""
         named = (step.excuse for step in _every(self.steps) if step.excuse)

@@ -27,6 +27,11 @@ class Step(Fielded):
     beside: ClassVar[bool] = False
 
     @property
+    def assumes_pushed_entries(self) -> bool:
+        """Whether it has its intended effect only if leaders send entries in requests."""
+        return False
+
+    @property
     def excuse(self) -> str:
         """A fact by which a sound design rules out what the step looks for; mostly there is none."""
         return ""

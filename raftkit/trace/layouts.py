@@ -12,6 +12,32 @@ the message itself: some answer with nothing but a flag."""
 
 
 @dataclass(frozen=True, slots=True)
+class EnumResult:
+    """A number or a word by which a reply says yes or no.
+
+    Attributes:
+        name: The paper's flag that it stands for.
+        place: Where replies have it.
+        meanings: The flag by each known value. Another value could be a second kind of success, and is not read.
+    """
+
+    name: str
+    place: Place
+    meanings: Mapping[int | str, bool]
+
+    def flag(self, reply: Any) -> bool | None:
+        """What a reply says; None for an unknown value."""
+        value = value_at(reply, self.place)
+        return self.meanings.get(value) if type(value) in (int, str) else None
+
+
+def with_result(reply: dict[Any, Any], key: Any, name: str, flag: bool) -> dict[Any, Any]:
+    """A reply with the paper's flag. Its enum moves to a record ``result``, where no check takes it for an index."""
+    rest = {other: value for other, value in reply.items() if other != key}
+    return rest | {name: flag, "result": {key: reply[key]}}
+
+
+@dataclass(frozen=True, slots=True)
 class Layout:
     """Where messages of one sort say what.
 
@@ -19,17 +45,39 @@ class Layout:
         places: By the paper's names.
         shapes: What such messages look like; one of another shape may be anything.
         opposites: Names whose flag is true there when the paper's is false, such as ``reject`` for ``success``.
+        result: The enum that stands for a flag.
     """
 
     places: Mapping[str, Place] = field(default_factory=dict)
     shapes: frozenset[Any] = frozenset()
     opposites: frozenset[str] = frozenset()
+    result: EnumResult | None = None
+
+    @property
+    def meanings(self) -> list[str]:
+        """What it says, for people: ``epoch is term``."""
+        said = [
+            f"{_path(place)} is {'not ' if name in self.opposites else ''}{name}"
+            for name, place in self.places.items()
+        ]
+        if (result := self.result) is not None:
+            values = " or ".join(repr(value) for value, flag in result.meanings.items() if flag)
+            said.append(f"{_path(result.place)} == {values} is {result.name}")
+        return said
 
     def explain(self, message: Any) -> Any:
         """A message as a record that has the paper's fields, and beside them all else that it says."""
-        if not self.places or shape_of(message) not in self.shapes:
+        if not (self.places or self.result) or shape_of(message) not in self.shapes:
             return message
         names = {place: name for name, place in self.places.items()}
+        if self.result is not None and (flag := self.result.flag(message)) is not None:
+            key = _path(self.result.place)
+            return with_result(
+                self._moved(message, names | {self.result.place: key}), key, self.result.name, flag
+            )
+        return self._moved(message, names) if names else message
+
+    def _moved(self, message: Any, names: Mapping[Place, str]) -> dict[str, Any]:
         found: dict[str, Any] = {}
         if () in names:
             left, found = {}, {names[()]: message}
@@ -53,6 +101,15 @@ class Layouts:
     request: Layout
     reply: Layout
     entry: Layout = field(default_factory=Layout)
+
+    @property
+    def meanings(self) -> list[str]:
+        """What it says, for people: a phrase for the request, the reply and the entries."""
+        name = self.kind.value
+        parts = {name: self.request, f"the reply to {name}": self.reply, "log entries": self.entry}
+        return [
+            f"in {part}, {', '.join(layout.meanings)}" for part, layout in parts.items() if layout.meanings
+        ]
 
     def explain_request(self, args: Any) -> Any:
         """Arguments with the paper's fields, in entries too."""
@@ -149,6 +206,10 @@ def parts_of(value: Any) -> Iterator[tuple[Any, Any]]:
         yield from value.items()
     elif type(value) is list:
         yield from enumerate(value)
+
+
+def _path(place: Place) -> str:
+    return ".".join(f"{key!s:.40}" for key in place) or "the value"
 
 
 def _move(value: Any, here: Place, names: Mapping[Place, str], found: dict[str, Any]) -> dict[str, Any]:

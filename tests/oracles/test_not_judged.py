@@ -191,7 +191,20 @@ def test_a_run_tells_it_once_and_harmlessly() -> None:
 
 def test_another_name_in_every_run_is_told_a_few_times() -> None:
     many = [(NotJudged(what="w", instead=f"methods called m{n}", oracles=("elected",)),) for n in range(1000)]
-    assert len(UncheckedSummary(many).lines()) == MOST_TOLD * 3
+    assert len(UncheckedSummary(many).lines()) == MOST_TOLD + 2
+
+
+def test_messages_that_are_not_understood_get_one_paragraph() -> None:
+    seen = ["methods named ask, tell", "methods named tell, move", "Heartbeat has Id"]
+    runs = [(NotJudged(what="w", instead=each, oracles=("elected",), missing=("success",)),) for each in seen]
+    assert UncheckedSummary([*runs, ()]).lines() == [
+        "these checks could not judge everything, in 3 of 4 runs: elected",
+        "  seen    methods named ask, tell, move",
+        "  seen    Heartbeat has Id",
+        "  wanted  w",
+        '  try     add this line to the class: rpc_names = {"your_name": "success"}',
+        '  try     if a reply has an enum, name the value that means yes: "your_field:ok": "success"',
+    ]
 
 
 @pytest.mark.parametrize(

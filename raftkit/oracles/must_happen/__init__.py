@@ -1,6 +1,7 @@
 """What must have happened for a pass to count: facts that a test asks for, and that its faults had an effect."""
 
 from raftkit.oracles.must_happen._fault_effects import FaultEffects
+from raftkit.oracles.must_happen._fetching import FetchingFollowers
 from raftkit.oracles.must_happen._required_events import (
     FACTS,
     RequiredEvents,
@@ -8,4 +9,4 @@ from raftkit.oracles.must_happen._required_events import (
     explain_fact,
 )
 
-__all__ = ["FACTS", "FaultEffects", "RequiredEvents", "describe_fact", "explain_fact"]
+__all__ = ["FACTS", "FaultEffects", "FetchingFollowers", "RequiredEvents", "describe_fact", "explain_fact"]

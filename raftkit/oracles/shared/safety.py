@@ -8,18 +8,21 @@ SAFETY_ORACLES = (
 )  # fmt: skip
 """The others look at memory, pace and habits."""
 
-SAFETY_FAILURES = frozenset({
+FAILURES_IN_MESSAGES = frozenset({
     # told by these oracles
     "ElectionSafetyViolated", "ElectedWithoutMajority", "TermWentBack", "VotedTwice", "AskedAfterVoting",
     "LogMatchingViolated", "ImpossibleLog", "AcceptedOnAnotherLog", "AcknowledgedEntryLost",
     "LeaderCompletenessViolated", "CommittedWithoutMajority", "CommittedOldTerm", "AppliedUncommitted",
     "AnsweredBeforeSaving", "TermNotSaved",
-    # told by the service, which sees what is applied
-    "StateMachineSafetyViolated", "AppliedOutOfOrder", "UnknownCommand",
-    "SnapshotCorrupt", "SnapshotDiffers", "SnapshotMismatch", "SnapshotWentBack",
     # told by copies of servers that are started from what was saved
     "EntriesNotSaved", "VoteNotSaved", "VoteNotKept",
 })  # fmt: skip
+"""Failures that depend on what the fields of messages mean."""
+SAFETY_FAILURES = FAILURES_IN_MESSAGES | {
+    # told by the service, which sees what is applied
+    "StateMachineSafetyViolated", "AppliedOutOfOrder", "UnknownCommand",
+    "SnapshotCorrupt", "SnapshotDiffers", "SnapshotMismatch", "SnapshotWentBack",
+}  # fmt: skip
 BROKEN_CODE = frozenset({"ContractBroken", "OutsideWorld", "MemoryLimitExceeded"})
 BROKEN_CODE_VERDICTS = frozenset({Verdict.CRASHED, Verdict.DEADLOCKED, Verdict.BUSY})
 

@@ -71,6 +71,13 @@ class AimedStep(FaultStep):
         optional=True,
     )
 
+    @property
+    def assumes_pushed_entries(self) -> bool:
+        """Whether it is aimed at a leader's RPC, or tells requests from replies on certain links."""
+        if self.rpc is not None:
+            return self.rpc != "request_vote"
+        return self.reply is not None and (self.from_ or self.to or self.around) is not None
+
     def check(self, scope: Scope) -> None:
         """Refuse two ways to say where, links that are none, and a chance that is none."""
         Step.check(self, scope)
