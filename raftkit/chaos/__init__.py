@@ -5,7 +5,7 @@ with this one, and none of it knows where the text comes from. The room knows ho
 how they run. The same options and the same seed give the same text, byte for byte.
 """
 
-from raftkit.chaos._fault_types import NEMESES
+from raftkit.chaos._fault_types import NEED_A_PERSISTER, NEMESES
 from raftkit.chaos._generate import draw_scenario, draw_suite
 from raftkit.chaos._scenario import (
     LEAST_SERVERS,
@@ -23,6 +23,7 @@ from raftkit.chaos._to_yaml import TEST, suite_text
 __all__ = [
     "LEAST_SERVERS",
     "MOST_SERVERS",
+    "NEED_A_PERSISTER",
     "NEMESES",
     "SERVICES",
     "TEST",

@@ -179,3 +179,5 @@ NEMESES: dict[str, FaultType] = {
     "clock": FaultType("clocks jump, run too fast, or run too slow", _clock),
 }  # fmt: skip
 """Every nemesis by its name on the command line, in the order in which a suite lists them."""
+NEED_A_PERSISTER = frozenset({"crash", "midway", "disk", "storm", "power"})
+"""The nemeses that restart servers."""

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from raftkit.errors import RunFailed
-from raftkit.model import MS
+from raftkit.model import MS, Remark
 from raftkit.simulator import Task
 from raftkit.trace import Applied, Restored, SnapshotApplied, SnapshotTaken
 from raftkit.worlds import ApplyMessage, TakeApply
@@ -27,6 +27,9 @@ SLOW_NS = 250 * MS
 SLOW_FOR = 20
 """Entries after which it is another server's turn to be slow."""
 SLOW_EVERY = 5
+RESUME_POLL_NS = 10 * MS
+RESUME_POLLS = 100
+"""How long a service waits for another server to apply the entries that its own server skips after a restart."""
 _encode = msgspec.msgpack.Encoder().encode
 _decode = msgspec.msgpack.Decoder().decode
 _decode_snapshot = msgspec.msgpack.Decoder(tuple[int, list[Any]]).decode
@@ -43,6 +46,9 @@ _READING = _Reading()
 class Service:
     """The state machine above one incarnation of a server.
 
+    Until 2021, the lab's tester accepted a command a second time, and remembered over a restart what a server had
+    applied. With ``ClusterOptions.loose_applies``, this service does both, and remarks on it.
+
     Attributes:
         last_applied: Highest index that it has taken; 0 at first.
     """
@@ -56,6 +62,7 @@ class Service:
         self._inbox: deque[ApplyMessage] = deque()
         self._log: list[Any] = [None]
         self.last_applied = 0
+        self._may_resume = cluster.options.loose_applies and incarnation > 1
         self.task: Task = cluster.kernel.spawn(self._read, name=f"service of S{server}")
 
     @property
@@ -105,6 +112,12 @@ class Service:
 
     def _apply(self, index: int, command: Any) -> None:
         cluster = self._cluster
+        if cluster.options.loose_applies and index <= self.last_applied:
+            self._ignore(index, command)
+            return
+        if self._may_resume and index > self.last_applied + 1:
+            self._resume(index)
+        self._may_resume = False
         cluster.trace.emit(Applied(cluster.kernel.now_ns, self._server, self._incarnation, index, command))
         cluster.record(self._server, self._incarnation, index, command, self.last_applied)
         self.last_applied = index
@@ -114,6 +127,51 @@ class Service:
             snapshot = _encode((index, self._log))
             cluster.trace.emit(SnapshotTaken(cluster.now_ns, self._server, index, len(snapshot)))
             cluster.snapshot(self._server, index, snapshot)
+
+    def _ignore(self, index: int, command: Any) -> None:
+        """Drop an old command. It must still be the one that was applied at its index."""
+        if index > 0:
+            self._cluster.check_command(self._server, index, command)
+        self._remark(
+            "OldCommandApplied",
+            f"server {self._server} applies index {index} after index {self.last_applied}",
+            advice="apply commands and snapshots in one goroutine, or let your service ignore old commands",
+        )
+
+    def _resume(self, index: int) -> None:
+        """Take the commands before ``index`` as applied by an earlier incarnation.
+
+        A crash may have come between the save of lastApplied and the ApplyMsg. The lab's tester still got that message
+        from the old goroutine. Here the command comes from another server.
+        """
+        cluster = self._cluster
+        for _ in range(RESUME_POLLS):
+            if index - 1 in cluster.committed_command:
+                break
+            cluster.sleep(RESUME_POLL_NS)
+        else:
+            return
+        self._remark(
+            "LogNotAppliedAgain",
+            f"after a restart, server {self._server} begins to apply at index {index}, not {self.last_applied + 1}",
+            advice="do not save lastApplied: a service that keeps its state in memory needs all commands again",
+        )
+        self._log += [cluster.committed_command[each][1] for each in range(self.last_applied + 1, index)]
+        self.last_applied = index - 1
+        cluster.remember(self._server, self._log)
+        cluster.service_began(self._server, self.commands)
+
+    def _remark(self, kind: str, summary: str, *, advice: str) -> None:
+        self._cluster.on_remark(
+            Remark(
+                kind=kind,
+                summary=summary,
+                expected=f"index {self.last_applied + 1} comes next (Raft §5.3)",
+                observed="the tester of this lab's edition allows this; from 2022 on, it is an error",
+                advice=advice,
+                at_ns=self._cluster.now_ns,
+            )
+        )
 
     def _is_slow_at(self, index: int) -> bool:
         turn = index // SLOW_FOR % self._cluster.n
@@ -146,6 +204,8 @@ class Service:
                 observed=f"a snapshot that ends at index {index}",
                 advice="ignore a snapshot that ends at or before last_applied",
             )
+        if index > self.last_applied:
+            self._may_resume = False
         self._log = commands
         self.last_applied = index
         cluster.remember(self._server, commands)

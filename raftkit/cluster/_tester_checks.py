@@ -177,16 +177,19 @@ class Checks:
         if index != last_applied + 1:
             self.gap = (server, last_applied + 1) if index > last_applied else None
             raise out_of_order(server, index, last_applied, command)
-        known = self.committed_command.get(index)
-        if known is None and _encode(command) not in self.offered:
-            raise never_offered(server, index, command)
-        if known is None:
-            self.committed_command[index] = (server, command)
-        elif not _same(known[1], command):
-            raise different(index, known, (server, command))
+        self.check_command(server, index, command)
+        self.committed_command.setdefault(index, (server, command))
         self.applied[server][index] = command
         if index > self.highest_applied:
             self.highest_applied = index
+
+    def check_command(self, server: int, index: int, command: Any) -> None:
+        """Check that a client has offered a command, and that no server has applied another at its index."""
+        known = self.committed_command.get(index)
+        if known is None and _encode(command) not in self.offered:
+            raise never_offered(server, index, command)
+        if known is not None and not _same(known[1], command):
+            raise different(index, known, (server, command))
 
     def remember(self, server: int, commands: list[Any]) -> None:
         """A service has taken a snapshot: ``commands`` from index 0. They are what some service has applied there."""

@@ -10,12 +10,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from raftkit.contract._go_text import built_files, find_make, read_text, without_comments
+from raftkit.contract._go_text import apply_msg_fields, built_files, find_make, package_code, read_text
 from raftkit.contract._locate import Location
 
 _TEST_OF_PART = {"2A": "InitialElection", "2B": "BasicAgree", "2C": "Figure8", "2D": "SnapshotBasic"}
 """For each part, a test that every edition with this part has."""
-_APPLY_MSG = re.compile(r"^type\s+ApplyMsg\s+struct\s*\{(.{0,4000}?)^\}", re.MULTILINE | re.DOTALL)
 _COND_INSTALL = re.compile(r"\*?Raft\) CondInstallSnapshot\([^{]{0,500}\{(\s*return true\s*\})?")
 
 
@@ -60,8 +59,7 @@ def edition_of(location: Location) -> Edition:
     if not location.is_go:
         return Edition()
     package = location.path.parent
-    text = "\n".join(map(read_text, built_files(package)))
-    code = without_comments(text)
+    code = package_code(package)
     make = find_make(code)
     has_persister = make is None or "Persister" in make[1]
     has_snapshots = _has_snapshots(code)
@@ -69,7 +67,7 @@ def edition_of(location: Location) -> Edition:
     names = _names_in_tests(package)
     if year == 2016 and names.get("2A"):
         year = 2017
-    if year == 2023 and (names["2A"] == "3A" if "2A" in names else "(3A" in text):
+    if year == 2023 and (names["2A"] == "3A" if "2A" in names else _mentions_3a(package)):
         year = 2024
     usual = _numbered(None if year == 2016 else 2 if year < 2024 else 3)
     return Edition(
@@ -83,8 +81,8 @@ def edition_of(location: Location) -> Edition:
 def _has_snapshots(code: str) -> bool:
     if ") start1(" in code:  # the course's tester until 2024
         return ") applierSnap(" in code
-    message = _APPLY_MSG.search(code)
-    if message is None or "SnapshotValid" in message[1]:
+    fields = apply_msg_fields(code)
+    if not fields or "SnapshotValid" in fields:
         return True
     return re.search(r"\*?Raft\) (?:CondInstall)?Snapshot\(", code) is not None
 
@@ -93,8 +91,8 @@ def _year(code: str, *, has_snapshots: bool) -> int:
     """Tell the year by the code; 2017 looks like 2016, and 2024 like 2023."""
     if "raftapi.ApplyMsg" in code:
         return 2026 if "type Rfproxy struct" in code else 2025
-    message = _APPLY_MSG.search(code)
-    if message is not None and "CommandValid" not in message[1]:
+    fields = apply_msg_fields(code)
+    if "Index" in fields and "CommandValid" not in fields:
         return 2016
     if not has_snapshots:
         return 2020 if ") bytesTotal(" in code or '"../labrpc"' in code else 2018
@@ -105,6 +103,11 @@ def _year(code: str, *, has_snapshots: bool) -> int:
         return 2023
     # From 2022 on, the handout says that CondInstallSnapshot should only return true.
     return 2022 if asks[1] or ") ingestSnap(" in code else 2021
+
+
+def _mentions_3a(package: Path) -> bool:
+    """Whether the skeleton's comment "Your code here (3A)" is left."""
+    return any("(3A" in read_text(file) for file in built_files(package))
 
 
 def _names_in_tests(package: Path) -> dict[str, str]:

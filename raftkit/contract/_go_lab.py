@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from raftkit.contract._go_text import built_files, find_make, read_text
+from raftkit.contract._go_text import built_files, find_make, package_code, read_text
 from raftkit.contract._other_raft import ADAPTER, other_raft
 from raftkit.contract._walk import walk
 from raftkit.errors import ContractError
@@ -81,7 +81,7 @@ def go_module(file: Path) -> tuple[Path, str]:
     Raises:
         ContractError: There is no go.mod above it, and no labrpc beside it.
     """
-    above, code = file.parent.parent, _code(file.parent)
+    above, code = file.parent.parent, package_code(file.parent)
     has_labrpc = (above / "labrpc").is_dir()
     is_in_gopath = (
         has_labrpc and _IN_GOPATH.search(code) is not None
@@ -125,12 +125,8 @@ def _of_folder(folder: Path) -> Path | None:
     return next((file for file in files if _RAFT.search(read_text(file))), None)
 
 
-def _code(package: Path) -> str:
-    return "\n".join(map(read_text, built_files(package)))
-
-
 def _has_make(package: Path) -> bool:
-    return find_make(_code(package)) is not None
+    return find_make(package_code(package)) is not None
 
 
 def _root(package: Path) -> Path:

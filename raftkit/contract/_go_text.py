@@ -9,6 +9,7 @@ _STRING_OR_COMMENT = re.compile(
     r"""("(?:\\.|[^"\\\n])*"?|`[^`]*`?|'(?:\\.|[^'\\\n])*'?)|//[^\n]*|/\*[\s\S]*?(?:\*/|\Z)"""
 )
 _MAKE = re.compile(r"^func[ \t]+Make[ \t]*\(([^{]{0,1000}?)\)[^{\n]{0,200}\{", re.MULTILINE)
+_APPLY_MSG = re.compile(r"^type\s+ApplyMsg\s+struct\s*\{((?:[^{}]|\{\s*\}){0,4000})\}", re.MULTILINE)
 
 
 def read_text(file: Path) -> str:
@@ -30,6 +31,21 @@ def without_comments(text: str) -> str:
 def find_make(text: str) -> re.Match[str] | None:
     """Find the first line of ``func Make``; group 1 has its parameters."""
     return _MAKE.search(without_comments(text))
+
+
+def apply_msg_fields(code: str) -> frozenset[str]:
+    """Return the names of the fields of ``ApplyMsg``; none if the code lacks the type, or embeds another in it."""
+    declared = _APPLY_MSG.search(code)
+    lines = re.split(r"[\n;]", re.sub(r",\s*", ",", declared[1])) if declared else []
+    fields = [words for line in lines if (words := line.split())]
+    if any(len(words) == 1 for words in fields):
+        return frozenset()
+    return frozenset(name for words in fields for name in words[0].split(","))
+
+
+def package_code(folder: Path) -> str:
+    """Return the code of all files of a package, without tests and comments."""
+    return "\n".join(without_comments(read_text(file)) for file in built_files(folder))
 
 
 def built_files(folder: Path) -> list[Path]:

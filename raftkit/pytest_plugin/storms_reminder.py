@@ -15,18 +15,22 @@ if TYPE_CHECKING:
 
 def storms_left_out(options: Options, implementation: str) -> str:
     """Return a line that says how to run them; empty when the run had them, or had no part that they build on."""
+    from raftkit.contract import edition_of, locate
+    from raftkit.paths import impls_dir
     from raftkit.pytest_plugin.options import run_options, storm_seeds
+    from raftkit.runner.left_out import tests_for
     from raftkit.suite import PARTS, find_tests, part_named, suites_dir
 
     parts = {part_named(name) for name in options.names or PARTS}
     if options.storms_last or options.fits is not None or STORM in map(str.lower, options.names):
         return ""
     storms = find_tests([STORM], suites_dir=suites_dir())
-    fitting = [test.id for test in storms if _builds_on(test) <= max(parts)]
+    possible, _ = tests_for(edition_of(locate(implementation, impls=impls_dir())), storms)
+    fitting = [test.id for test in possible if _builds_on(test) <= max(parts)]
     if not fitting:
         return ""
     command = [
-        *("raftkit", "test", *([STORM] if len(fitting) == len(storms) else fitting)),
+        *("raftkit", "test", *([STORM] if len(fitting) == len(possible) else fitting)),
         *("--impl", implementation, "--seeds", seeds_text(storm_seeds(options.seeds))),
         *run_options(options.limits, options.mode),
     ]

@@ -17,8 +17,8 @@ from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
 from raftkit.batch.live_page import open_page
 from raftkit.batch.seeds import Seeds
 from raftkit.batch.spec import ASKED_FILE, BatchSpec, PlannedTest, StressError, load_spec
-from raftkit.chaos import ChaosOptions
-from raftkit.contract import default_implementation, locate, title_of
+from raftkit.chaos import NEED_A_PERSISTER, ChaosOptions
+from raftkit.contract import default_implementation, edition_of, locate, title_of
 from raftkit.exit_codes import Exit
 from raftkit.files import AtomicFile, check_writable
 from raftkit.model import USUAL_MODE, Limits, RunMode
@@ -212,7 +212,10 @@ def _run(options: StressOptions, hands: Executor) -> int:
 def _begin(options: StressOptions, jobs: int) -> RunProgress | None:
     named_tests = _named_tests(options)  # first: somebody may have put the code's name there
     version = load_implementation(options.implementation or default_implementation())
-    tests = named_tests if options.chaos is None else _chaos_tests(options.chaos, version, options.mode)
+    if options.chaos is None:
+        tests = _planned_tests(named_tests, version)
+    else:
+        tests = _chaos_tests(options.chaos, version, options.mode)
     if not tests:
         return None
     asked = BatchSpec(
@@ -231,22 +234,39 @@ def _chaos_tests(chaos: ChaosOptions, version: Implementation, mode: RunMode) ->
     return (tested_chaos(_possible(chaos, version, mode)),)
 
 
-def _named_tests(options: StressOptions) -> tuple[PlannedTest, ...]:
+def _named_tests(options: StressOptions) -> list[Test]:
     from raftkit.suite import find_tests, suites_dir
 
     if options.chaos is not None:
-        return ()
+        return []
     tests = find_tests(options.names, suites_dir=suites_dir())
     if options.fits is not None:
         tests = [test for test in tests if options.fits(f"{test.id} {test.title}")]
-    return name_tests(tests)
+    return tests
+
+
+def _planned_tests(tests: list[Test], version: Implementation) -> tuple[PlannedTest, ...]:
+    from raftkit.runner.left_out import tests_for
+
+    kept, left_out = tests_for(edition_of(locate(version.spec)), tests)
+    if left_out:
+        typer.echo(left_out)
+    return name_tests(kept)
 
 
 def _possible(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> ChaosOptions:
     """Leave out what the implementation cannot have."""
     from raftkit.runner.go_lab import impossible_faults
 
-    impossible = impossible_faults(locate(version.spec), mode)
+    location = locate(version.spec)
+    edition = edition_of(location)
+    impossible = impossible_faults(location, mode) | (
+        frozenset() if edition.has_persister else NEED_A_PERSISTER
+    )
+    if not edition.has_snapshots:
+        if chaos.service not in ("", "plain"):
+            raise typer.BadParameter("this lab's edition has no snapshots", param_hint="--service")
+        chaos = replace(chaos, service="plain")
     if named := sorted(impossible.intersection(chaos.nemeses)):
         raise typer.BadParameter(
             f"for this Go lab, these faults do not work: {', '.join(named)}; docs/go.md says why",

@@ -75,6 +75,7 @@ class SuiteRun:
     workload: WorkloadProtocol
     on_step: Callable[[StepMark], None]
     on_remark: Callable[[Remark], None]
+    allows_term_zero: bool = False
     background: list[TaskProtocol] = field(default_factory=list)
     clients: Any = None
     steps_run: int = 0

@@ -8,7 +8,8 @@ from raftkit.cluster import TimeoutOrder
 from raftkit.suite._background_faults import BackgroundFault
 from raftkit.suite._fields import expressions_of
 from raftkit.suite._step import Step
-from raftkit.suite.expressions import COMMAND
+from raftkit.suite.expressions import COMMAND, Name
+from raftkit.suite.steps.servers import Restart
 
 NetworkKind: TypeAlias = Literal["reliable", "unreliable", "steady"]
 ServiceKind: TypeAlias = Literal["plain", "snapshotting", "staggered", "slow"]
@@ -17,6 +18,7 @@ FIRST_SCHEDULE = 1
 ROUGH_PARTS = ("2B", "2C", "2D")
 """Parts in whose tests messages may be late, or come twice."""
 COUNTING_STEPS = frozenset({"check_rpcs", "check_bytes"})
+PERSISTER_STEPS = frozenset({"crash", "down", "disk_error", "check_saved_state"})
 Share: TypeAlias = Literal["each", "any"]
 Judgement: TypeAlias = Literal["all", "safety"]
 
@@ -95,6 +97,13 @@ class Test:
         """What its steps, those inside of others, and its background's faults are called in YAML."""
         names = frozenset(step.name for step in _every(self.steps))
         return names.union(each.fault.name for each in self.background)
+
+    @property
+    def needs_persister(self) -> bool:
+        """Whether a server has to save its state. ``restart: crashed`` alone restarts no server."""
+        restarted = (step.servers.node for step in _every(self.steps) if isinstance(step, Restart))
+        restarts = any(not (isinstance(node, Name) and node.name == "crashed") for node in restarted)
+        return restarts or bool(self.step_names & PERSISTER_STEPS)
 
     @property
     def draws(self) -> bool:

@@ -17,6 +17,7 @@ def run_steps(
     *,
     on_step: Callable[[StepMark], None],
     on_remark: Callable[[Remark], None] = lambda _: None,
+    allows_term_zero: bool = False,
 ) -> None:
     """Run a test's steps, one after the other, in the task that calls.
 
@@ -26,12 +27,16 @@ def run_steps(
     remark on to ``on_remark``. At the
     end what still runs in the background is waited for, clients are stopped, and what a ``workload`` saw is judged.
 
+    With ``allows_term_zero``, a first leader in term 0 is only a remark, as the lab's tests allowed it until 2018.
+
     Raises:
         RunFailed: A check failed; ``failure.where`` says at which step. When the suite itself went wrong,
             for example by dividing by zero, the kind is ``SuiteError`` and the verdict ``error``.
     """
     assert cluster.n == test.servers
-    context = Context(SuiteRun(test.id, test.suite, cluster, nemesis, workload, on_step, on_remark), {})
+    context = Context(
+        SuiteRun(test.id, test.suite, cluster, nemesis, workload, on_step, on_remark, allows_term_zero), {}
+    )
     for number, plague in enumerate(test.background, 1):
         plague.begin(context, str(number))
     context.run(test.steps)

@@ -205,3 +205,12 @@ def test_a_package_without_its_init_file(tmp_path: Path) -> None:
     assert raised.value.advice.startswith("add an empty file __init__.py to lab/, ")
     (folder / "__init__.py").touch()
     check_implementation(str(folder))
+
+
+def test_undeclared_latin_1_is_refused_with_its_line(tmp_path: Path) -> None:
+    """Python itself names only the offset of the byte."""
+    file = tmp_path / "mine.py"
+    file.write_bytes(b"class Raft:\n    pass\n\n\n# caf\xe9\n")
+    with pytest.raises(ContractError) as raised:
+        check_implementation(str(file))
+    assert raised.value.where == f"{file}:5"

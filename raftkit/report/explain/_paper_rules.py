@@ -192,6 +192,7 @@ RULES: dict[str, PaperRule] = {
     "NoLeader": ELECTION,
     "TermsDiffer": ELECTION,
     "TermTooLow": ELECTION,
+    "LeaderInTermZero": ELECTION,
     "UnexpectedLeader": _ONE_LEADER,
     "ElectionSafetyViolated": _ONE_LEADER,
     "VotedTwice": _ONE_LEADER,
@@ -241,6 +242,8 @@ RULES: dict[str, PaperRule] = {
     "CommandLost": _SAFETY,
     "WrongCommand": _SAFETY,
     "AppliedOutOfOrder": ORDER,
+    "OldCommandApplied": ORDER,
+    "LogNotAppliedAgain": ORDER,
     "UnknownCommand": ORDER,
     "NotLinearizable": PaperRule(
         "Raft §8",

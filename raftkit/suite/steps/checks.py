@@ -56,13 +56,27 @@ class CheckTerms(Step):
     def run(self, context: Context) -> None:
         """Ask the cluster, then look at the term."""
         term, least = context.cluster.check_terms(), context.number(self.at_least)
-        if term < least:
+        advice = (
+            "start in term 0, and let a candidate increment its term before it asks for votes (Raft §5.2)"
+        )
+        if (term, least) == (0, 1) and context.run_state.allows_term_zero:
+            context.run_state.on_remark(
+                Remark(
+                    kind="LeaderInTermZero",
+                    summary="the first leader has term 0",
+                    expected="a term of at least 1 (Raft, Figure 2)",
+                    observed="the tests of this lab's edition allow this; from 2020 on, it is an error",
+                    advice=advice,
+                    at_ns=context.cluster.now_ns,
+                )
+            )
+        elif term < least:
             raise context.fail(
                 "TermTooLow",
                 f"the servers agree on term {term}",
                 expected=f"a term of at least {least}",
                 observed=f"term {term}",
-                advice="a candidate must increment its term before it asks for votes (Raft §5.2)",
+                advice=advice,
             )
         context.save(self.save, term)
 

@@ -14,6 +14,7 @@ from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._sources import put_in_module
 from raftkit.worlds.go._toolchain import Toolchain, find_toolchain
 from raftkit.worlds.go._unsent_fields import unsent_fields
+from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
 from raftkit.worlds.go._world import GoWorld
 
 __all__ = [
@@ -35,5 +36,7 @@ __all__ = [
     "refusal",
     "run_go",
     "unsent_fields",
+    "unusable_for_snapshots",
+    "unusable_method",
     "write_module",
 ]

@@ -10,7 +10,9 @@ from pathlib import Path
 from raftkit.worlds.go._sources import imports_of
 
 _KNOWN = re.compile(
-    r"^func make_config\(|^type (?:Test|rfsrv|Rfproxy|TesterProxy) struct\b|^func NewRfsrv\(", re.MULTILINE
+    r"^func (?:make_config|\(cfg \*config\) start1)\("
+    r"|^type (?:Test|rfsrv|Rfproxy|TesterProxy) struct\b|^func NewRfsrv\(",
+    re.MULTILINE,
 )
 _STUDENTS = re.compile(
     r"^func[ \t]*\((?:\w+[ \t]+)?\*?Raft\)|^type[ \t]+Raft[ \t]+struct\b|^func[ \t]+Make[ \t]*\(",

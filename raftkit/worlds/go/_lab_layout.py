@@ -4,11 +4,10 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-from raftkit.contract import Location
+from raftkit.contract import ADAPTER, Location, find_make
 from raftkit.errors import ContractError
 from raftkit.worlds.go._sources import imports_of
 
-_MAKE = re.compile(r"^func[ \t]+Make[ \t]*\(([^{]{0,1000}?)\)[^{\n]{0,200}\{", re.MULTILINE)
 WANTED = "func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg)"
 
 
@@ -18,7 +17,7 @@ class LabLayout:
 
     Attributes:
         peers: The package of ``ClientEnd``.
-        persister: That of ``Persister``: the package raft itself, or the tester's.
+        persister: That of ``Persister``: the package raft itself, or the tester's; empty if ``Make`` takes none.
         messages: That of ``ApplyMsg``: the package raft itself, or one for the interface.
     """
 
@@ -39,13 +38,17 @@ def read_shape(location: Location, texts: dict[Path, str], module: str) -> LabLa
         ContractError: There is no ``Make``, or it takes something else.
     """
     for file, text in texts.items():
-        if (made := _MAKE.search(text)) is not None:
+        if (made := find_make(text)) is not None:
             imports = imports_of(text)
             found = [
                 _path(made[1], name, imports, location.module)
                 for name in ("ClientEnd", "Persister", "ApplyMsg")
             ]
-            if location.module == found[0] or not all(path.startswith(f"{module}/") for path in found):
+            has_three = sum(bool(each.strip()) for each in made[1].split(",")) == 3
+            needed = (
+                found[::2] if has_three and "Persister" not in made[1] and "..." not in made[1] else found
+            )
+            if location.module == found[0] or not all(path.startswith(f"{module}/") for path in needed):
                 raise _not_the_labs(file, " ".join(made[0].split()))
             return LabLayout(*found)
     raise _not_the_labs(location.path, f"no func Make in {location.path.parent.name}/")
@@ -66,5 +69,5 @@ def _not_the_labs(file: Path, found: str) -> ContractError:
         found=found,
         wanted=WANTED,
         advice="ClientEnd, Persister and ApplyMsg may be in other packages of the same module, such as "
-        "raftapi.ApplyMsg and tester.Persister",
+        f"raftapi.ApplyMsg and tester.Persister. If your Raft has another interface, {ADAPTER}",
     )

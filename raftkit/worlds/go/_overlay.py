@@ -5,7 +5,7 @@ import re
 from collections.abc import Collection
 from pathlib import Path
 
-from raftkit.contract import Location
+from raftkit.contract import Location, built_files
 from raftkit.model import Clock
 from raftkit.worlds.go._course_files import is_harness
 from raftkit.worlds.go._lab_layout import LabLayout, read_shape
@@ -20,13 +20,14 @@ DRIVER = "raftkit_world"
 OLDEST_GO = (1, 21)
 """Our driver's Go. From 1.22 on loop variables mean something else: a student's line is never raised that far."""
 _PACKAGE = re.compile(r"^package\s+(\w+)", re.MULTILINE)
+_WITH_PERSISTER = re.compile(r"^.*// only with a persister$", re.MULTILINE)
 _GO_LINE = re.compile(r"^go\s+(\d+)\.(\d+)(\S*)", re.MULTILINE)
 
 
 def write_overlay(
     location: Location, clock: Clock, toolchain: Toolchain, folder: Path, left_out: Collection[Path] = ()
-) -> tuple[Path, Path]:
-    """Write what is to be seen into a folder; returns the overlay's file and the module's.
+) -> tuple[Replacements, Path]:
+    """Write what the build sees into a folder; return the replacements and the go.mod.
 
     Files that are ``left_out`` are not seen, nor are those of a harness that is known.
 
@@ -50,19 +51,20 @@ def write_overlay(
             seen.hide(file)
     if shape.persister == location.module:
         _put_persister(seen, package, texts)
-    else:
+    elif shape.persister:
         tester = root / shape.persister.removeprefix(f"{module}/")
         _put_package(seen, tester, "persister.go", "annotations.go")
         if shape.peers == shape.persister == shape.messages:  # no lab: an adapter for a library
             _put_package(seen, tester, "adapter.go", "memory.go", "messages.go", "service.go")
-    mod = write_module(seen, root, module, folder)
-    return seen.save(), mod
+    return seen, write_module(seen, root, module, folder)
 
 
 def _put_driver(seen: Replacements, root: Path, shape: LabLayout, package: str) -> None:
     names = {"LABRPC": shape.peers, "MESSAGES": shape.messages, "PERSISTER": shape.persister, "RAFT": package}
     for file in sorted((SOURCE / "world").glob("*.go")):
         text = file.read_text(encoding="utf-8")
+        if not shape.persister:
+            text = _WITH_PERSISTER.sub("", text)
         for name, path in names.items():
             text = text.replace(f'"RAFTKIT_{name}"', json.dumps(path))
         seen.put(root / DRIVER / file.name, text)
@@ -95,11 +97,6 @@ def module_of(location: Location) -> str:
     """The name of a lab's module."""
     inside = location.path.parent.relative_to(location.roots[0]).as_posix()
     return location.module.removesuffix(f"/{inside}")
-
-
-def built_files(folder: Path) -> list[Path]:
-    """The files of a package that a build reads; tests aside."""
-    return sorted(file for file in folder.glob("*.go") if not file.name.endswith("_test.go"))
 
 
 def _text(file: Path) -> str:

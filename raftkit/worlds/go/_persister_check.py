@@ -8,8 +8,8 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from raftkit.contract import Location
-from raftkit.worlds.go._overlay import built_files, module_of
+from raftkit.contract import Location, built_files
+from raftkit.worlds.go._overlay import module_of
 from raftkit.worlds.go._patched_stdlib import SOURCE
 from raftkit.worlds.go._sources import declares_persister, imports_of
 from raftkit.worlds.sandbox import die_with_parent

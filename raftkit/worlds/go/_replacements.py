@@ -5,6 +5,8 @@ elsewhere. A path where nothing lies adds a file, an empty file hides one.
 """
 
 import json
+import os
+import re
 from pathlib import Path
 
 
@@ -18,10 +20,12 @@ class Replacements:
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         self._seen: dict[str, str] = {}
+        self._originals: dict[str, Path] = {}
 
     def put(self, path: Path, text: str) -> None:
         """Let a text stand at a path."""
-        file = self._folder / f"{len(self._seen)}_{path.name}"
+        file = self._folder / f"{len(self._originals)}_{path.name}"
+        self._originals[file.name] = path
         file.write_text(text, encoding="utf-8")
         self._seen[str(path)] = str(file)
 
@@ -30,8 +34,21 @@ class Replacements:
         self._seen[str(path)] = ""
 
     def read(self, path: Path) -> str:
-        """Return what the build sees at a path."""
-        return Path(self._seen.get(str(path), path)).read_text(encoding="utf-8", errors="replace")
+        """Return what the build sees at a path; empty if the file is hidden."""
+        file = self._seen.get(str(path), path)
+        return Path(file).read_text(encoding="utf-8", errors="replace") if file else ""
+
+    def with_original_paths(self, said: str, root: Path) -> str:
+        """Return the compiler's output with the user's files, relative to ``root``, in the place of their copies."""
+
+        def original(found: re.Match[str]) -> str:
+            path = self._originals.get(found[1])
+            return found[0] if path is None else os.path.relpath(path, root)
+
+        folders = "|".join(
+            re.escape(str(each)) for each in (os.path.relpath(self._folder, root), self._folder)
+        )
+        return re.sub(rf"(?:{folders})/(\d+_[^:/\n]+\.go)", original, said)
 
     def save(self) -> Path:
         """Write the map; return its path, for ``-overlay``."""

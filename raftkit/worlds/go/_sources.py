@@ -62,6 +62,8 @@ def put_in_module(seen: Replacements, root: Path, module: str, toolchain: Toolch
     if (root / "go.mod").is_file():
         return
     seen.put(root / "go.mod", f"module {module}\n")
+    for nested in root.rglob("go.mod"):  # of a package that was put beside the lab's, as in a GOPATH
+        seen.hide(nested)
     library = toolchain.root / "src"
     for file in islice(sorted(root.rglob("*.go")), MOST_FILES):
         text = seen.read(file)

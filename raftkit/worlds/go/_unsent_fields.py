@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from raftkit.worlds.go._overlay import built_files
+from raftkit.contract import built_files
 
 MOST_TOLD = 4
 _COMMENT = re.compile(r"//[^\n]*|/\*.*?\*/", re.DOTALL)

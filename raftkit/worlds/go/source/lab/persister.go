@@ -42,6 +42,14 @@ func (ps *Persister) SaveStateAndSnapshot(state []byte, snapshot []byte) {
 	ps.saved(state, snapshot, true)
 }
 
+// SaveSnapshot replaces the snapshot, and keeps the state. The editions until 2017 have it.
+func (ps *Persister) SaveSnapshot(snapshot []byte) {
+	snapshot = raftkitCopy(snapshot)
+	ps.saving()
+	ps.snapshot = snapshot
+	ps.saved(ps.state, snapshot, true)
+}
+
 // Save replaces both, in the words of newer editions.
 func (ps *Persister) Save(state []byte, snapshot []byte) { ps.SaveStateAndSnapshot(state, snapshot) }
 

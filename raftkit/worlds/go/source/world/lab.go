@@ -36,18 +36,62 @@ func (l *lab) snapshotter(index int, data []byte) func() {
 	return l.method("Snapshot", index, data)
 }
 
+// installs asks CondInstallSnapshot whether the service may install a snapshot; a lab without the method always agrees.
+// isKnown is false if the lab has the method, but with other types.
+func (l *lab) installs(term int, index int, data []byte) (agrees bool, isKnown bool) {
+	if exact, ok := l.rf.(interface {
+		CondInstallSnapshot(int, int, []byte) bool
+	}); ok {
+		return exact.CondInstallSnapshot(term, index, data), true
+	}
+	found, values := l.bind("CondInstallSnapshot", term, index, data)
+	if !found.IsValid() {
+		return true, true
+	}
+	if values == nil || found.Type().NumOut() == 0 || found.Type().Out(0).Kind() != reflect.Bool {
+		return false, false
+	}
+	return found.Call(values)[0].Bool(), true
+}
+
 // method finds one by its name and what it takes, whatever it returns. Looking for it draws from the runtime's chance,
 // so that runs of labs that have exactly what is wanted do without.
 func (l *lab) method(name string, arguments ...interface{}) func() {
-	found := reflect.ValueOf(l.rf).MethodByName(name)
-	if !found.IsValid() || found.Type().NumIn() != len(arguments) {
+	found, values := l.bind(name, arguments...)
+	if values == nil {
 		return nil
+	}
+	return func() { found.Call(values) }
+}
+
+// bind returns a method, and the arguments in the types that it takes; these are nil if they do not fit.
+func (l *lab) bind(name string, arguments ...interface{}) (reflect.Value, []reflect.Value) {
+	found := reflect.ValueOf(l.rf).MethodByName(name)
+	if !found.IsValid() {
+		return found, nil
+	}
+	needed := found.Type().NumIn()
+	if found.Type().IsVariadic() {
+		needed--
+	}
+	if needed != len(arguments) {
+		return found, nil
 	}
 	values := make([]reflect.Value, len(arguments))
 	for i, each := range arguments {
-		if values[i] = reflect.ValueOf(each); !values[i].Type().AssignableTo(found.Type().In(i)) {
-			return nil
+		value, wanted := reflect.ValueOf(each), found.Type().In(i)
+		if !value.CanConvert(wanted) || wanted.Kind() == reflect.String {
+			return found, nil
 		}
+		values[i] = value.Convert(wanted)
 	}
-	return func() { found.Call(values) }
+	return found, values
+}
+
+// misfit says why a method cannot be called.
+func (l *lab) misfit(name string) string {
+	if found := reflect.ValueOf(l.rf).MethodByName(name); found.IsValid() {
+		return "raftkit cannot call " + name + ", which is a " + found.Type().String()
+	}
+	return "there is no method " + name
 }

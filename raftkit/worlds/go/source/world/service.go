@@ -25,25 +25,26 @@ func (s *server) serve(applyCh chan messages.ApplyMsg) {
 
 // apply hands on a message. Its fields are found by their names: older editions have fewer, students add others.
 func (s *server) apply(message reflect.Value) {
-	if flagOf(message, "CommandValid") {
+	if index, isCommand := commandIndex(message); isCommand {
 		s.emit("ApplyMessage", append(s.from(),
-			field{"index", numberOf(message, "CommandIndex")}, field{"command", view(fieldOf(message, "Command"))})...)
+			field{"index", index}, field{"command", view(fieldOf(message, "Command"))})...)
 		return
 	}
 	if !flagOf(message, "SnapshotValid") {
 		s.taken <- struct{}{} // neither one nor the other: the lab's service ignores it
 		return
 	}
-	data, _ := fieldOf(message, "Snapshot").([]byte)
+	data := bytesOf(message, "Snapshot")
 	term, index := numberOf(message, "SnapshotTerm"), numberOf(message, "SnapshotIndex")
 	if s.isMade() {
-		asks, ok := s.rf.(interface {
-			CondInstallSnapshot(term int, index int, snapshot []byte) bool
-		})
 		runtime.RaftkitSetLabel(unsafe.Pointer(s))
-		refused := ok && !asks.CondInstallSnapshot(int(term), int(index), data)
+		agrees, isKnown := s.installs(int(term), int(index), data)
 		runtime.RaftkitSetLabel(nil)
-		if refused {
+		if !isKnown {
+			s.outOfShape(s.misfit("CondInstallSnapshot"),
+				"func (rf *Raft) CondInstallSnapshot(lastIncludedTerm int, lastIncludedIndex int, snapshot []byte) bool")
+		}
+		if !agrees {
 			s.taken <- struct{}{}
 			return
 		}
@@ -52,13 +53,22 @@ func (s *server) apply(message reflect.Value) {
 		field{"index", index}, field{"snapshot", append([]byte{}, data...)}, field{"term", term})...)
 }
 
+// commandIndex says whether a message has a command, and at which index. Until 2017, ApplyMsg had no CommandValid: every
+// message was a command, unless it was marked as a snapshot.
+func commandIndex(message reflect.Value) (index int64, isCommand bool) {
+	if message.FieldByName("CommandValid").IsValid() {
+		return numberOf(message, "CommandIndex"), flagOf(message, "CommandValid")
+	}
+	return numberOf(message, "Index"), !flagOf(message, "UseSnapshot") && !flagOf(message, "SnapshotValid")
+}
+
 func (s *server) snapshot(call int64, index int, data []byte) {
 	s.snapshots.Add(1)
 	s.ask("Snapshot", call, func() raw {
 		if take := s.snapshotter(index, data); take != nil {
 			take()
 		} else {
-			s.outOfShape("there is no method Snapshot", "func (rf *Raft) Snapshot(index int, snapshot []byte)")
+			s.outOfShape(s.misfit("Snapshot"), "func (rf *Raft) Snapshot(index int, snapshot []byte)")
 		}
 		s.snapshots.Add(-1)
 		select {
@@ -77,13 +87,24 @@ func fieldOf(message reflect.Value, name string) interface{} {
 }
 
 func flagOf(message reflect.Value, name string) bool {
-	value, _ := fieldOf(message, name).(bool)
-	return value
+	v := message.FieldByName(name)
+	return v.Kind() == reflect.Bool && v.Bool()
 }
 
 func numberOf(message reflect.Value, name string) int64 {
-	if v := message.FieldByName(name); v.IsValid() && v.CanInt() {
+	v := message.FieldByName(name)
+	if v.CanUint() {
+		return int64(v.Uint())
+	}
+	if v.CanInt() {
 		return v.Int()
 	}
 	return 0
+}
+
+func bytesOf(message reflect.Value, name string) []byte {
+	if v := message.FieldByName(name); v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8 {
+		return v.Bytes()
+	}
+	return nil
 }

@@ -1,0 +1,77 @@
+"""Finds methods of ``Raft`` and fields of ``ApplyMsg`` that differ from the lab's, so that raftkit cannot use them.
+
+Students change these together with their copy of the tester. Their Raft may be correct, but not with raftkit's service.
+"""
+
+import re
+from dataclasses import dataclass
+from pathlib import Path
+
+from raftkit.contract import apply_msg_fields, package_code
+
+_METHODS = {
+    "Kill": "",
+    "Snapshot": "index int, snapshot []byte",
+    "CondInstallSnapshot": "lastIncludedTerm int, lastIncludedIndex int, snapshot []byte",
+}
+"""The parameters of the methods that a lab may leave out. The compiler checks ``Start`` and ``GetState``."""
+_SNAPSHOT_FIELDS = ("SnapshotValid", "Snapshot", "SnapshotTerm", "SnapshotIndex")
+
+
+@dataclass(frozen=True, slots=True)
+class Unusable:
+    """One difference from the lab's interface.
+
+    Attributes:
+        found: A sentence that names the method or field.
+        wanted: What the lab has in its place.
+    """
+
+    found: str
+    wanted: str
+
+
+def unusable_for_commands(package: Path) -> Unusable | None:
+    """Find what keeps raftkit from reading the commands on ``applyCh``."""
+    fields = _fields(package)
+    if "Index" in fields and "CommandValid" not in fields:
+        return _missing(fields, ("Index", "Command"))  # until 2017
+    return _missing(fields, ("CommandValid", "Command", "CommandIndex"))
+
+
+def unusable_for_snapshots(package: Path) -> Unusable | None:
+    """Find what keeps raftkit's service from taking or installing snapshots."""
+    return (
+        unusable_method(package, "Snapshot")
+        or unusable_method(package, "CondInstallSnapshot")
+        or _missing(_fields(package), _SNAPSHOT_FIELDS)
+    )
+
+
+def unusable_method(package: Path, name: str) -> Unusable | None:
+    """Find a method of this name that takes more or fewer arguments than the lab's."""
+    declared = re.search(rf"\*?Raft\)\s*{name}\(((?:[^()]|\([^()]*\)){{0,500}})\)", package_code(package))
+    if declared is None or _needed(declared[1]) == _needed(_METHODS[name]):
+        return None
+    parameters = " ".join(declared[1].split())
+    return Unusable(f"raftkit cannot call {name}({parameters})", f"{name}({_METHODS[name]})")
+
+
+def _needed(parameters: str) -> int:
+    """Count the arguments that a call needs."""
+    return sum(bool(each.strip()) and "..." not in each for each in parameters.split(","))
+
+
+def _fields(package: Path) -> frozenset[str]:
+    return apply_msg_fields(package_code(package)) or apply_msg_fields(
+        package_code(package.parent / "raftapi")
+    )
+
+
+def _missing(fields: frozenset[str], wanted: tuple[str, ...]) -> Unusable | None:
+    missing = [name for name in wanted if name not in fields]
+    if not fields or not missing:
+        return None
+    return Unusable(
+        f"ApplyMsg has no field {', '.join(missing)}", f"ApplyMsg with the fields {', '.join(wanted)}"
+    )
