@@ -36,13 +36,13 @@ class Pruner:
         avoided = [state for o in done if (state := model.avoided(o.action, o.result)) is not None]
         self._avoiding = len(avoided)
         self._avoided = sorted(set(avoided))
-        self._beginners: dict[State, int] = {}
+        self._beginners: dict[State, list[int]] = {}
         for number, operation in enumerate(operations):
             fresh = model.fresh(operation.action)
             if fresh is not None:
-                self._beginners[fresh] = self._beginners.get(fresh, 0) | 1 << number
+                self._beginners.setdefault(fresh, []).append(number)
         self._lengths = sorted({len(fresh) for fresh in self._beginners})
-        self._who_can_begin: dict[State, int] = {}
+        self._who_can_begin: dict[State, list[list[int]]] = {}
 
     def _add_what_leads_there(self, uncertain: Sequence[Operation], model: Model[Any]) -> None:
         """What perhaps held has then found what it compared with: that counts, if what it put there does."""
@@ -56,10 +56,6 @@ class Pruner:
             if not more:
                 return
             self._found = sorted([*self._found, *more])
-
-    def is_hopeless(self, state: State, target: State, gone: int) -> bool:
-        """Whether a state can never become ``target``, now that the operations in the set ``gone`` are placed."""
-        return not _begins(state, target) and not self._beginners_of(target) & ~gone
 
     def changes_nothing(self, before: State, after: State) -> bool:
         """Whether it makes no difference to anybody that a state has become another, but does not last."""
@@ -101,10 +97,10 @@ class Pruner:
         """Each item that somebody found right behind a list."""
         length = len(state)
         place = bisect_right(self._found, state)
-        while place < len(self._found) and _begins(state, self._found[place]):
+        while place < len(self._found) and begins(state, self._found[place]):
             begun = self._found[place][: length + 1]
             yield begun[length]
-            if _begins(begun, self._found[-1]):
+            if begins(begun, self._found[-1]):
                 return  # as a rule there is one order, and all found a part of it
             place = bisect_right(self._found, begun, lo=place, key=lambda found: found[: length + 1])
 
@@ -137,21 +133,22 @@ class Pruner:
         """All that somebody found, where that is text."""
         return "\n".join(state for state in self._found if isinstance(state, str))
 
-    def _beginners_of(self, target: State) -> int:
-        """The set of those who can lay the beginning of a state in place of another."""
+    def beginners_of(self, target: State) -> list[list[int]]:
+        """The operations that replace a state by a beginning of ``target``: for each beginning, their numbers."""
         known = self._who_can_begin.get(target)
         if known is None:
-            lengths = [length for length in self._lengths if length <= len(target)]
-            known = sum(self._beginners.get(target[:length], 0) for length in lengths)
+            beginnings = (target[:length] for length in self._lengths if length <= len(target))
+            known = [self._beginners[begun] for begun in beginnings if begun in self._beginners]
             self._who_can_begin[target] = known
         return known
 
 
-def _begins(state: State, other: State) -> bool:
+def begins(state: State, other: State) -> bool:
+    """Whether a state is the beginning of another."""
     return other[: len(state)] == state
 
 
 def begins_any(state: State, others: list[State]) -> bool:
     """Whether a state is the beginning of one of others, which are sorted."""
     place = bisect_left(others, state)
-    return place < len(others) and _begins(state, others[place])
+    return place < len(others) and begins(state, others[place])

@@ -15,9 +15,9 @@ from dataclasses import dataclass
 from itertools import chain
 from typing import Any
 
-from raftkit.linearizability._history import Operation, Outcome
+from raftkit.linearizability._history import Kind, Operation, Outcome
 from raftkit.linearizability._models import Model
-from raftkit.linearizability._pruning import Pruner, State
+from raftkit.linearizability._pruning import Pruner, State, begins
 
 FARTHEST_LOOK = 50
 """Calls and returns to look ahead for somebody who must find something."""
@@ -67,10 +67,17 @@ def search(operations: Sequence[Operation], model: Model[Any], budget: int) -> F
 
 @dataclass(slots=True)
 class _Node:
-    """A place that the search has come to: what was placed last, and what that led to."""
+    """A place that the search has come to: what was placed last, and what that led to.
+
+    Attributes:
+        first_open: The first completed operation that is not placed.
+        placed: Bits of the completed operations from there on. Bits of all would need memory for each pair of them.
+        used: Bits of the uncertain operations that are placed.
+    """
 
     number: int
     state: State
+    first_open: int
     placed: int
     used: int
     candidates: Iterator[int]
@@ -94,7 +101,7 @@ class Search:
         self._outlook = Pruner(self._all, self._certain, model)
         self._seen: dict[tuple[int, int, State], list[int]] = {}
         self._lay_out(done)
-        self._path = [_Node(-1, self._initial, 0, 0, self._candidates(self._initial, 0))]
+        self._path = [_Node(-1, self._initial, 0, 0, 0, self._candidates(self._initial, 0))]
 
     def _lay_out(self, done: list[Operation]) -> None:
         """Lay out calls and returns as a ring of places; the last place is both its beginning and its end."""
@@ -124,8 +131,9 @@ class Search:
                 self._steps += cost
                 after = self._after(node, number)
                 if after is not None:
-                    if number < self._certain and after.state == node.state:
-                        node.candidates = iter(())  # what changes nothing can as well be now as later
+                    if after.state == node.state and self._all[number].action.kind is not Kind.PUT:
+                        # What never changes the state can as well be now as later. A put may be needed later.
+                        node.candidates = iter(())
                     self._take_out(number)
                     path.append(after)
                     break
@@ -149,29 +157,30 @@ class Search:
         for number in self._outlook.worth_placing_after(state):
             if self._all[number].called_ns > self._at_ns[place]:
                 return
-            if not used >> number & 1:
+            if not used >> (number - self._certain) & 1:
                 yield number
 
     def _after(self, node: _Node, number: int) -> _Node | None:
         """Place an operation behind a node; None when that contradicts its result, or leads nowhere new."""
         operation = self._all[number]
         state, result = self._step(node.state, operation.action)
-        placed, used = node.placed, node.used
+        first_open, placed, used = node.first_open, node.placed, node.used
         if number < self._certain:
             if result != operation.result:
                 return None
-            placed |= 1 << number
+            placed |= 1 << (number - first_open)
+            closed = (~placed & (placed + 1)).bit_length() - 1
+            first_open, placed = first_open + closed, placed >> closed
         else:
             if state == node.state or self._outlook.changes_nothing(node.state, state):
                 return None
-            used |= 1 << number
-        if state != node.state and self._is_hopeless(number, state, placed | used):
+            used |= 1 << (number - self._certain)
+        after = _Node(number, state, first_open, placed, used, self._candidates(state, used))
+        if (state != node.state and self._is_hopeless(after)) or self._is_known(after):
             return None
-        if self._is_known(placed, used, state):
-            return None
-        return _Node(number, state, placed, used, self._candidates(state, used))
+        return after
 
-    def _is_hopeless(self, number: int, state: State, gone: int) -> bool:
+    def _is_hopeless(self, node: _Node) -> bool:
         """Whether the next to return of those that must find something cannot find it after this."""
         place = self._next[self._ring]
         for _ in range(FARTHEST_LOOK):
@@ -179,23 +188,33 @@ class Search:
                 return False
             if self._returns[place]:
                 target = self._outlook.targets[self._number[place]]
-                if target is not None and self._number[place] != number:
-                    is_hopeless = self._outlook.is_hopeless(state, target, gone)
+                if target is not None and self._number[place] != node.number:
+                    is_hopeless = not begins(node.state, target) and not any(
+                        self._has_open(node, numbers) for numbers in self._outlook.beginners_of(target)
+                    )
                     self._furthest = max(self._furthest, place if is_hopeless else 0)
                     return is_hopeless
             place = self._next[place]
         return False
 
-    def _is_known(self, placed: int, used: int, state: State) -> bool:
+    def _has_open(self, node: _Node, numbers: list[int]) -> bool:
+        """Whether one of these operations, in ascending order, is not placed yet."""
+        for number in reversed(numbers):
+            if number < node.first_open:
+                return False
+            bits, first = (
+                (node.placed, node.first_open) if number < self._certain else (node.used, self._certain)
+            )
+            if not bits >> (number - first) & 1:
+                return True
+        return False
+
+    def _is_known(self, node: _Node) -> bool:
         """Whether the search was here with no more uncertain operations used: what is open now was open then."""
-        first_open = (
-            ~placed & (placed + 1)
-        ).bit_length() - 1  # all before it are placed: no need to keep them
-        known = self._seen.setdefault((first_open, placed >> first_open, state), [])
-        used >>= self._certain
-        if any(earlier & ~used == 0 for earlier in known):
+        known = self._seen.setdefault((node.first_open, node.placed, node.state), [])
+        if any(earlier & ~node.used == 0 for earlier in known):
             return True
-        known.append(used)
+        known.append(node.used)
         return False
 
     def _take_out(self, number: int) -> None:

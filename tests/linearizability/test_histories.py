@@ -1,5 +1,6 @@
 """Whether a history could have come from one machine: by a table, and by everybody's own eyes."""
 
+import tracemalloc
 from collections import Counter
 from dataclasses import replace
 from random import Random
@@ -211,3 +212,35 @@ def test_an_operation_that_cannot_be_is_refused() -> None:
         op(0, "get", 10, 5, "")
     with pytest.raises(ValueError, match="has not returned"):
         op(0, "get", 10, None, "")
+
+
+def test_a_put_of_the_present_value_may_take_effect_later() -> None:
+    """It changes nothing at first, but a read needs it after another put."""
+    history = [ONE, op(1, "put 1", 20, 90), op(0, "put 2", 30, 40), op(0, "get", 50, 60, "1")]
+    assert check(history, Register()).finding is HistoryVerdict.LINEARIZABLE
+
+
+def test_histories_of_one_machine_with_few_values_are_linearizable() -> None:
+    """Jepsen's clients write the same few values again and again."""
+    model = Register()
+    for seed in range(300):
+        rng, state, history = Random(seed), "", []
+        for moment in range(10, 40):
+            what = rng.choice(("get", "put {}", "put {}", "cas {} {}", "append {}")).format(
+                *rng.choices("12-", k=2)
+            )
+            one = op(moment, what, moment - rng.randrange(4), moment + rng.randrange(4))
+            state, result = model.step(state, one.action)
+            history.append(replace(one, outcome=INFO) if rng.random() < 0.1 else replace(one, result=result))
+        assert check(history, model).finding is HistoryVerdict.LINEARIZABLE, seed
+
+
+def test_the_search_takes_memory_in_proportion_to_the_operations_of_a_key() -> None:
+    """A bit for each pair of operations would exceed this bound."""
+    history = [op(0, f"put {number}", 2 * number, 2 * number + 1) for number in range(10_000)]
+    tracemalloc.start()
+    try:
+        assert check(history, Register()).finding is HistoryVerdict.LINEARIZABLE
+        assert tracemalloc.get_traced_memory()[1] < 1600 * len(history)
+    finally:
+        tracemalloc.stop()
