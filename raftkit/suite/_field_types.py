@@ -1,6 +1,7 @@
 """The sorts of fields: how each is written in YAML, read, described and put into the schema."""
 
 import re
+import unicodedata
 from dataclasses import dataclass
 from typing import Any, ClassVar, Protocol, TypeAlias
 
@@ -195,7 +196,10 @@ def text(node: YamlNode, most: int = MAX_TEXT) -> str:
         raise node.place.error(f"expected a text, found {describe(node)}")
     if len(node.text) > most:
         raise node.place.error(f"a text of {len(node.text)} characters: at most {most} are allowed")
-    if not node.text.translate(_WITHOUT_JOINERS).isprintable():
+    if not all(
+        sign.isprintable() or unicodedata.category(sign) == "Zs"
+        for sign in node.text.translate(_WITHOUT_JOINERS)
+    ):
         raise node.place.error("a text with control characters or line breaks: write it on one line")
     return node.text
 

@@ -18,6 +18,14 @@ def refusal(text: bytes) -> SuiteError:
     return caught.value
 
 
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16"])
+def test_a_suite_that_was_copied_from_a_web_page_is_read(encoding: str) -> None:
+    """No-break spaces are spaces, except in quotes."""
+    text = "part: X\ntitle: my own\ntests:\n  TestA:\n    title: 'a b'\n    servers: 3\n    steps:\n      - sleep: 1s\n"
+    suite = load_suite("x.yaml", text=text.replace(" ", "\xa0").encode(encoding))
+    assert (suite.title, suite.tests[0].title) == ("my own", "a\xa0b")
+
+
 @pytest.mark.parametrize(
     ("text", "line", "column", "says"),
     [
