@@ -13,6 +13,8 @@ if TYPE_CHECKING:
 
 MOST_LINES = 20
 """Operations that are told of a counter-example: the last ones, among them the one that is impossible."""
+LONGEST_FIELDS = 200
+"""Characters of the list of ignored fields."""
 
 
 def linearizable(
@@ -29,12 +31,12 @@ def linearizable(
     """Check whether a history is linearizable.
 
     A history lists the operations that the clients called, with the time and the result of each operation. A
-    history is a file of JSON lines, a table in CSV, or Jepsen's history.edn. The clients use one register, several
-    registers with keys, or lists to which they append. docs/linearizability.md has examples.
+    history is a file of JSON lines, a table in CSV, or Jepsen's history.edn or log. The clients use one register,
+    several registers with keys, or lists to which they append. docs/linearizability.md has examples.
     """
     from raftkit.linearizability import HistoryVerdict, check
     from raftkit.linearizability.formats import read_history
-    from raftkit.text import pluralize, sanitize_line
+    from raftkit.text import pluralize, sanitize_line, shorten
 
     history = read_history(file, initial)
     if not history.operations:
@@ -47,6 +49,11 @@ def linearizable(
     judged += f" on {pluralize(keys, 'key')}"
     if history.torn:
         typer.echo(f"The file's last {history.torn}, so it was ignored.")
+    if history.ignored:
+        fields = shorten(sanitize_line(", ".join(history.ignored)), LONGEST_FIELDS)
+        typer.echo(
+            f"These fields were ignored: {fields}. If they change what an operation does, the result may be wrong."
+        )
     if result.finding is HistoryVerdict.LINEARIZABLE:
         typer.echo(f"Linearizable: {judged}.")
         return Exit.PASSED
@@ -71,7 +78,7 @@ def _explain(found: "Counterexample", history: "HistoryFile") -> Iterator[str]:
     from raftkit.linearizability import describe_counterexample, draw_counterexample
     from raftkit.text import pluralize, sanitize_line
 
-    lines = describe_counterexample(found, lambda place: history.moments[place])
+    lines = describe_counterexample(found, history.moment_name)
     yield ""
     if len(lines) > MOST_LINES:
         yield f"({pluralize(len(lines) - MOST_LINES, 'earlier operation')} ...)"

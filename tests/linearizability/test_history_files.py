@@ -1,7 +1,9 @@
 """``raftkit linearizable``: files as others write them, and what it says of them."""
 
+import contextlib
 import json
 import re
+import tracemalloc
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -13,7 +15,8 @@ from raftkit.cli.commands import run
 from raftkit.cli.linearizable import linearizable
 from raftkit.linearizability import Kind, Operation, Outcome, Register
 from raftkit.linearizability.formats import HistoryError, read_history
-from raftkit.linearizability.formats._edn import DEEPEST, EdnError, read_edn
+from raftkit.linearizability.formats._edn import EdnError, read_edn
+from raftkit.linearizability.formats._requests import DEEPEST
 
 STALE = """\
 {"client": 0, "call": 0, "return": 100, "input": ["put", "x", 1]}
@@ -45,6 +48,26 @@ LIST = jepsen((0, "invoke", "txn", "[[:append 5 1]]"), (0, "ok", "txn", "[[:appe
               (1, "invoke", "txn", "[[:append 5 2]]"), (1, "ok", "txn", "[[:append 5 2]]"),
               (0, "invoke", "txn", "[[:r 5 nil]]"), (0, "ok", "txn", "[[:r 5 [1 2]]]"))  # fmt: skip
 
+KEY_FIELDS = jepsen((0, "invoke", "put", '"1", :key "a"'), (0, "ok", "put", '"1", :key "a"'),
+                    (0, "invoke", "get", 'nil, :key "b"'), (0, "ok", "get", '"", :key "b"'))  # fmt: skip
+LOG = """\
+INFO  jepsen.core - Worker 0 starting
+INFO  jepsen.util - 0\t:invoke\t:write\t3
+INFO  jepsen.util - :nemesis\t:info\t:start\t"Cut off {:n1"
+INFO  jepsen.util - 0   :info   :write  :timed-out
+2026-12-24 08:00:00,125{GMT}\tINFO\t[jepsen worker 1] jepsen.util: 1\t:invoke\t:cas\t[3 4]
+2\t:invoke\t:write\t9
+2\t:fail\t:write\t9\tno leader (try "later
+INFO [2026-12-24 08:00:01,125] jepsen worker 1 - jepsen.util 1\t:ok\t:cas\t[3 4]
+INFO  jepsen.util - 1\t:invoke\t:read\tnil
+INFO  jepsen.util - 1\t:ok\t:read\t4
+"""
+KEY_BESIDE_INPUT = """\
+{"client": 0, "call": 0, "return": 1, "key": "a", "input": ["put", 1]}
+{"client": 0, "call": 2, "return": 3, "key": "b", "input": {"op": "PUT", "value": 2}}
+{"client": 0, "call": 4, "return": 5, "key": "a", "input": ["get"], "output": 1}
+"""
+
 TABLE = """\
 Client,Call,Return,op,key,value,expected,output
 0,0,100,put,x,1,,
@@ -69,6 +92,13 @@ DATES = """\
         pytest.param(TABLE, (",2\n", ",1\n"), id="table"),
         pytest.param(TABLE.replace(",", ";").replace(".", ","), (";2\n", ";1\n"), id="table-with-semicolons"),
         pytest.param(JEPSEN, (":value 3, :process 0, :time 37", ":value 4, :process 0, :time 37"), id="jepsen-register"),
+        pytest.param(TABLE.replace(",", ", "), (" 2\n", " 1\n"), id="table-with-spaces"),
+        pytest.param(TABLE.replace("\n", "\n   \n"), (",2\n", ",1\n"), id="table-with-blank-lines"),
+        pytest.param(KEY_BESIDE_INPUT, ('put": 1', 'put": 2'), id="key-beside-input"),
+        pytest.param(KEY_FIELDS, ('""', '"1"'), id="porcupine-keys"),
+        pytest.param(KEY_FIELDS.replace("process 0", 'process "c"'), ('""', '"1"'), id="named-process"),
+        pytest.param(LIST.replace(":r ", ":read "), ("[1 2]", "[2 1]"), id="knossos-transaction"),
+        pytest.param(LOG, (":read\t4", ":read\t9"), id="jepsen-log"),
         pytest.param(KEYED, ("[5 2]}", "[5 1]}"), id="jepsen-map"),
         pytest.param(LIST, ("[1 2]", "[2 1]"), id="jepsen-list"),
         pytest.param("[" + KEYED + "]", ("[5 2]}", "[5 1]}"), id="one-vector"),
@@ -83,6 +113,7 @@ def test_a_right_history_and_the_same_with_a_wrong_read(
     assert forged != text
     for number, data in enumerate((
         text.encode(), text.replace("\n", "\r\n").encode("utf-8-sig"), text.encode("utf-16"), text.rstrip().encode(),
+        text.replace("\n", "\r").encode(),
     )):  # fmt: skip
         file = tmp_path / str(number)
         file.write_bytes(data)
@@ -161,7 +192,22 @@ def test_a_last_line_that_was_cut(tmp_path: Path, capsys: pytest.CaptureFixture[
         ("client,call,return,op,key\na,1,2,get,x\n", "h:2: this read has no output"),
         ("client,call,return,op\na,nan,2,get\n", "h:2: 'nan' is not a time"),
         ('[{"client": 0, "call": 1, "return": "2026-12-24 08:00:00Z", "input": ["put", 1]}]', "h: operation 1: '2026-12-24 08:00:00Z' cannot be compared"),
-        ('[{"client": 0}\n', "h: this is not JSON: "),
+        ('[{"client": 0, "call": 1, "input": ["get"]}\n', "h: this is not JSON: "),
+        ('{"client": 0, "call": 1, "key": "a", "input": ["get", "b"]}\n', "h:1: this operation has two keys: 'a' and 'b'"),
+        ("client,call,return,op,value\n0,1,2,put,1,5\n", "h:2: this row has more cells than the table has columns"),
+        ("client,call,return,op,key,key\n", "h: two columns are called key"),
+        ("{:process 0 :type {:a 1} :f :read}", 'h: event 1, of process 0: its :type is {"a":1}'),
+        ("{:type :invoke :f :read}", "h: event 1: its :process must be a number or a name"),
+        ("{:process 0 :type :invoke :f :get :key 1} {:process 1 :type :invoke :f :get}", "event 2, of process 1: this operation has no :key"),
+        ("{:process 0 :type :invoke :f :get :key 1} {:process 0 :type :ok :f :get :key 2}", "ends with another key"),
+        ("{:process 0 :type :invoke :f :cas :key 1 :value [1]}", "cas takes two values"),
+        ("{:process 0 :type :invoke :f :txn :key 1 :value [[:r 2 nil]]}", "cannot have :key"),
+        (jepsen((0, "invoke", "read", "nil"), (0, "ok", "write", "1")), "this process invoked read, but ends write"),
+        ("0\t:invoke\t:read\tnil\nWARN other - 0\t:ok\t:read\t1\n", "h:2: expected a process, a type, a function and a value"),
+        pytest.param('{"client": 0, "call": "1' + "0" * 400 + '", "input": ["get"]}\n', "is not a time", id="huge-time"),
+        pytest.param('{"client": 0, "input": ' + "[" * 2000 + "]" * 2000 + "}\n", "h:1: collections are nested more than 100", id="deep-line"),
+        pytest.param('[{"input": ' + "[" * 2000, "h: collections are nested more than 100", id="deep-list"),
+        pytest.param("client,call,return,op,value\n0,1,2,put," + "[" * 2000, "h:2: collections are nested more than 100", id="deep-cell"),
         ("{:a 1} 5", "h: value 2 is not an event of a history"),
         ("{:process 0 :type :ok :f :read}", "h: event 1, of process 0: this process ends an operation that it has not invoked"),
         ("{:process 0 :type :invoke :f :add :value 1}", "h: event 1: add is not an operation"),
@@ -182,6 +228,90 @@ def test_what_is_no_history_is_refused_with_its_place(
         linearizable("h")
 
 
+@pytest.mark.parametrize(
+    ("text", "fields"),
+    [
+        (FRESH.replace('"call": 200', '"status": "failed", "call": 200'), "status"),
+        (FRESH.replace('"op": "put"', '"op": "put", "ttl": 5, "expected": 1'), "expected of put, ttl"),
+        (FRESH.replace("1]}", '1], "output": false}'), "output of put"),
+        (TABLE.replace("output\n", "output,table\n").replace("TRUE", "TRUE,t"), "table"),
+        (KEYED.replace(":f :write", ":f :write, :table 2"), ":table"),
+    ],
+)
+def test_no_field_is_ignored_silently(
+    text: str, fields: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """Histories without such fields get no such line: see the first test."""
+    (tmp_path / "h").write_text(text)
+    linearizable(str(tmp_path / "h"))
+    assert capsys.readouterr().out.startswith(f"These fields were ignored: {fields}. ")
+
+
+def test_a_damaged_file_is_read_or_refused(tmp_path: Path) -> None:
+    """Random edits of each format raise nothing but HistoryError."""
+    samples = (
+        FRESH,
+        f"[{FRESH.strip().replace(chr(10), ',')}]",
+        TABLE,
+        DATES,
+        JEPSEN,
+        KEYED,
+        LIST,
+        KEY_FIELDS,
+        LOG,
+    )
+    pieces = [
+        *'[]{}",\n\0',
+        "",
+        "nil",
+        "null",
+        "{:a 1}",
+        "{[1] 2}",
+        "{}",
+        "[]",
+        "9" * 400,
+        "1e999",
+        '"\\ud800"',
+        "true",
+    ]
+    file = tmp_path / "h"
+    for seed in range(800):
+        rng = Random(seed)
+        tokens = re.findall(r'"[^"\n]*"|[\w:.]+|\W', rng.choice(samples))
+        for _ in range(rng.randint(1, 2)):
+            tokens[rng.randrange(len(tokens))] = rng.choice(pieces)
+        file.write_text("".join(tokens))
+        with contextlib.suppress(HistoryError):
+            assert linearizable(str(file)) in (0, 1, 3, 5), seed
+
+
+def test_reading_takes_little_memory_for_each_operation(tmp_path: Path) -> None:
+    """The limits in docs/linearizability.md rest on this."""
+    count = 2000
+    lines = [
+        json.dumps({"client": 0, "call": n, "return": n + 0.5, "input": ["put", "x", n]})
+        for n in range(count)
+    ]
+    events = [(0, kind, "write", str(n)) for n in range(count) for kind in ("invoke", "ok")]
+    for text in ("\n".join(lines), f"[{','.join(lines)}]", f"[{jepsen(*events)}]"):
+        (tmp_path / "h").write_text(text)
+        tracemalloc.start()
+        try:
+            assert len(read_history(str(tmp_path / "h")).operations) == count
+            assert tracemalloc.get_traced_memory()[1] < 750 * count
+        finally:
+            tracemalloc.stop()
+
+
+@pytest.mark.parametrize("text", [FRESH, KEYED, LOG + LOG], ids=["rows", "edn", "log"])
+def test_too_many_operations_are_refused(text: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Short lines would otherwise need much more memory than their size suggests."""
+    monkeypatch.setattr("raftkit.linearizability.formats._requests.MOST_OPERATIONS", 2)
+    (tmp_path / "h").write_text(text)
+    with pytest.raises(HistoryError, match="more than 2 operations"):
+        read_history(str(tmp_path / "h"))
+
+
 def test_files_without_operations_and_no_files(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """Nothing was judged, so that nothing has passed."""
     file = tmp_path / "h"
@@ -198,8 +328,7 @@ def test_a_served_history_reads_as_it_was(tmp_path: Path) -> None:
     file = tmp_path / "h.jsonl"
     file.write_text("".join(json.dumps(_line(o)) + "\n" for o in history if o.outcome is not Outcome.FAIL))
     read = read_history(str(file))
-    moments = [int(moment) for moment in read.moments]
-    assert [(o.client, o.action, moments[o.called_ns], o.result) for o in read.operations] == [
+    assert [(o.client, o.action, int(read.moment_name(o.called_ns)), o.result) for o in read.operations] == [
         (o.client, o.action, o.called_ns, o.result) for o in history if o.outcome is not Outcome.FAIL
     ]
 
@@ -239,7 +368,7 @@ def _random_edn(rng: Random, depth: int = 0) -> tuple[str, Any]:
 
 def _place_of_fault(text: str) -> int:
     try:
-        read_edn(text)
+        list(read_edn(text))
     except EdnError as error:
         return error.place
     return 0
@@ -250,10 +379,11 @@ def test_edn_reads_what_was_written_and_refuses_it_cut() -> None:
     for seed in range(300):
         rng = Random(seed)
         text, value = _random_edn(rng)
-        assert read_edn(text) == [value], (seed, text)
+        assert list(read_edn(text)) == [value], (seed, text)
+        assert list(read_edn(f"#_ [0] [{text} {text}]", unwrap=True)) == [value, value], (seed, text)
         for end in range(0, len(text), 1 + len(text) // 20):
             assert _place_of_fault(text[:end]) <= end, (seed, text[:end])
-    assert read_edn("[" * DEEPEST + "]" * DEEPEST)
+    assert list(read_edn("[" * DEEPEST + "]" * DEEPEST))
 
 
 def test_a_file_that_is_too_large_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -5,10 +5,10 @@ before is read. A general reader keeps these apart, and needs minutes for a hist
 """
 
 import re
+from collections.abc import Iterator
 from typing import Any
 
-DEEPEST = 100
-"""Collections within each other."""
+from raftkit.linearizability.formats._requests import DEEPEST, TOO_DEEP
 
 _TOKEN = re.compile(
     r"""[\s,]*(?:
@@ -24,6 +24,8 @@ _TOKEN = re.compile(
 )
 _WORD, _OPEN, _CLOSE, _TEXT, _CHARACTER, _DISCARD, _SKIP, _OTHER = range(1, 9)
 _CLOSERS = {"(": ")", "[": "]", "{": "}", "#{": "}"}
+_REMEMBERED_WORDS = 10_000
+"""Keywords and small numbers repeat; times and indexes do not."""
 _WORDS = {"nil": None, "true": True, "false": False}
 _WHOLE = re.compile(r"[+-]?\d+N?")
 _DECIMAL = re.compile(r"[+-]?\d+(?:\.\d*)?(?:[eE][+-]?\d+)?M?")
@@ -46,8 +48,12 @@ class EdnError(Exception):
         super().__init__(message)
 
 
-def read_edn(text: str) -> list[Any]:
-    """Return the values that stand in a text, one after the other.
+def read_edn(text: str, *, unwrap: bool = False) -> Iterator[Any]:
+    """Yield the values of a text, one after the other.
+
+    Args:
+        text: EDN.
+        unwrap: Whether to yield the items of an outermost list or vector, so that it is never in memory as a whole.
 
     Raises:
         EdnError: It is no EDN, or nested deeper than ``DEEPEST``.
@@ -56,7 +62,7 @@ def read_edn(text: str) -> list[Any]:
     outer: list[
         tuple[str, list[Any], int, int]
     ] = []  # opened by, what stood before it, to discard there, place
-    to_discard = 0
+    to_discard, is_wrapper = 0, False
     words: dict[str, Any] = {}
     for token in _TOKEN.finditer(text):
         kind = token.lastindex or _OTHER
@@ -65,10 +71,14 @@ def read_edn(text: str) -> list[Any]:
             if word in words:
                 value = words[word]
             else:
-                value = words[word] = _word(word)
+                value = _word(word)
+                if len(words) < _REMEMBERED_WORDS:
+                    words[word] = value
         elif kind == _OPEN:
             if len(outer) == DEEPEST:
-                raise EdnError(f"collections are nested more than {DEEPEST} levels deep", token.start(kind))
+                raise EdnError(TOO_DEEP, token.start(kind))
+            if not outer:
+                is_wrapper = unwrap and word in "[(" and not to_discard
             outer.append((word, values, to_discard, token.start(kind)))
             values, to_discard = [], 0
             continue
@@ -77,6 +87,8 @@ def read_edn(text: str) -> list[Any]:
                 raise EdnError(f"unexpected {word!r}", token.start(kind))
             items = values
             opened_by, values, to_discard, _ = outer.pop()
+            if is_wrapper and not outer:
+                continue
             value = _dictionary(items, token.start(kind)) if opened_by == "{" else tuple(items)
         elif kind == _TEXT:
             value = _text(word)
@@ -91,11 +103,12 @@ def read_edn(text: str) -> list[Any]:
             raise EdnError(f"unexpected {word!r}", token.start(kind), is_torn=word in '"#\\')
         if to_discard:
             to_discard -= 1
+        elif not outer or (is_wrapper and len(outer) == 1):
+            yield value
         else:
             values.append(value)
     if outer:
         raise EdnError(f"{outer[-1][0]!r} is never closed", outer[-1][3], is_torn=True)
-    return values
 
 
 def _word(word: str) -> Any:

@@ -1,145 +1,135 @@
-"""Histories as Jepsen and Knossos write them: maps in EDN, one when a process invokes, one when it is answered.
+"""Histories as Jepsen, Knossos and Porcupine have them: one event when a process invokes, one when it is answered.
 
     {:process 0, :type :invoke, :f :write, :value 3}
     {:process 0, :type :ok,     :f :write, :value 3}
 
-They come one after the other, or in one vector. Their order is that of time; ``:time`` is for people. ``:info`` says
-that nobody knows the outcome, as does an invocation that is never answered. What is not a client's, as the nemesis, is
-passed over. In tests with many keys a value is ``[key value]``.
+Their order is that of time; ``:time`` is only shown. ``:info`` says that the outcome is unknown, as does an invocation
+that is never answered. With many keys, an event has ``:key``, or its value is ``[key value]``.
 """
 
-import re
+from collections.abc import Sequence
 from typing import Any
 
 from raftkit.linearizability._history import Kind, Outcome
-from raftkit.linearizability.formats._edn import EdnError, read_edn
-from raftkit.linearizability.formats._requests import KINDS, HistoryError, Request, parse_action, show_value
+from raftkit.linearizability.formats._jepsen_events import NO_KEY, JepsenEvent, JepsenEvents
+from raftkit.linearizability.formats._requests import (
+    HistoryError,
+    Reading,
+    Request,
+    kind_of,
+    parse_action,
+    show_value,
+)
 from raftkit.model import seconds
+from raftkit.text import sanitize_line
 
-_BEGINNING = re.compile(
-    r"[\s,()\[\]]*(?:\{[\s,]*(?:[:}]|\Z)|;|#_|#[\w./-]+\s*\{|\Z)"
-)  # a map, in lists perhaps, or a comment
 _OUTCOMES = {"ok": Outcome.OK, "fail": Outcome.FAIL, "info": Outcome.INFO}
+_LATEST_NS = 1 << 63
 
 
-def is_jepsen(text: str) -> bool:
-    """Whether it begins as such a history does."""
-    return _BEGINNING.match(text) is not None
-
-
-def read_jepsen(text: str, file: str) -> tuple[list[Request], list[str], str]:
-    """Return the operations, what each moment is called, and what is left out, if anything is.
+def read_jepsen(found: JepsenEvents, file: str) -> Reading:
+    """Pair each invocation with its end.
 
     Raises:
-        HistoryError: It is no such history, or one of operations that raftkit has no model for.
+        HistoryError: They do not pair up, or raftkit has no model for an operation.
     """
-    events, torn = _events(text, file)
-    moments = [_moment(event, number) for number, event in enumerate(events, 1)]
-    has_keys = _has_keys(events)
+    events = found.events
+    has_key_fields = any(event.key is not NO_KEY for event in events)
+    has_pairs = not has_key_fields and _has_pairs(events)
     requests: list[Request] = []
-    invoked: dict[int, int] = {}
-    for number, event in enumerate(events):
-        process, kind = event.get("process"), event.get("type")
-        if not isinstance(process, int):
-            continue
-        where = f"{file}: event {number + 1}, of process {process}"
-        if kind == "invoke":
-            if process in invoked:
-                raise HistoryError(
-                    f"{where}: this process invokes an operation before its previous operation has ended"
+    invoked: dict[int | str, JepsenEvent] = {}
+    try:
+        for event in events:
+            where = f"{found.unit} {event.number}, of process {event.process}"
+            if event.type == "invoke":
+                if event.process in invoked:
+                    raise ValueError(
+                        "this process invokes an operation before its previous operation has ended"
+                    )
+                if has_key_fields and event.key is NO_KEY and event.function != "txn":
+                    raise ValueError("this operation has no :key, but others have one")
+                invoked[event.process] = event
+            elif event.type not in _OUTCOMES:
+                raise ValueError(
+                    f"its :type is {event.type or 'missing'}; it must be :invoke, :ok, :fail or :info"
                 )
-            invoked[process] = number
-        elif kind not in _OUTCOMES:
-            raise HistoryError(
-                f"{where}: its :type is {show_value(kind) or 'missing'}; it must be :invoke, :ok, :fail or :info"
-            )
-        elif process not in invoked:
-            raise HistoryError(f"{where}: this process ends an operation that it has not invoked")
-        else:
-            call = invoked.pop(process)
-            requests.append(_request(events, call, number, has_keys, where))
-    requests += [
-        _request(events, call, None, has_keys, f"{file}: event {call + 1}") for call in invoked.values()
-    ]
-    return requests, moments, torn
-
-
-def _events(text: str, file: str) -> tuple[list[dict[str, Any]], str]:
-    torn = ""
-    try:
-        events = read_edn(text)
-    except EdnError as error:
-        place, _, last = text.rpartition("\n")
-        line = text.count("\n", 0, error.place) + 1
-        if not error.is_torn or not last.strip() or error.place <= len(place):
-            raise HistoryError(f"{file}:{line}: {error}") from None
-        events, torn = _events(place, file)[0], f"line ({line}) is not complete"
-    if len(events) == 1 and isinstance(events[0], tuple):
-        events = list(events[0])
-    for number, event in enumerate(events, 1):
-        if not isinstance(event, dict):
-            raise HistoryError(
-                f"{file}: value {number} is not an event of a history, such as {{:process 0, :type :invoke, ...}}"
-            )
-    return events, torn
-
-
-def _moment(event: dict[str, Any], number: int) -> str:
-    time = event.get("time")
-    return seconds(time) if isinstance(time, int) and time >= 0 else f"event {number}"
-
-
-def _has_keys(events: list[dict[str, Any]]) -> bool:
-    """Whether values stand behind their keys: then who wants to read says ``[key nil]``."""
-    asked = [(event.get("f"), event.get("value")) for event in events if event.get("type") == "invoke"]
-    return all(
-        isinstance(value, tuple)
-        and len(value) == 2
-        and (KINDS[name] is not Kind.GET or value[1] is None)
-        and (KINDS[name] is not Kind.COMPARE_AND_SET or isinstance(value[1], tuple))
-        for name, value in asked
-        if isinstance(name, str) and name in KINDS
-    )
-
-
-def _request(
-    events: list[dict[str, Any]], call: int, answered: int | None, has_keys: bool, where: str
-) -> Request:
-    event = events[call]
-    ending = {} if answered is None else events[answered]
-    outcome = _OUTCOMES[ending.get("type", "info")]
-    name, value, answer = show_value(event.get("f")), event.get("value"), ending.get("value")
-    try:
-        if name == "txn":
-            words = list(
-                _only_step(value)[: 2 if _only_step(value)[0] == "r" else 3]
-            )  # without the nil of a read
-            answer = _only_step(answer)[-1] if outcome is Outcome.OK else None
-        else:
-            words = [name, *_arguments(name, value, has_keys)]
-            answer = answer[1] if has_keys and isinstance(answer, tuple) and len(answer) == 2 else answer
-        action = parse_action(words)
+            elif event.process not in invoked:
+                raise ValueError("this process ends an operation that it has not invoked")
+            else:
+                requests.append(_request(invoked.pop(event.process), event, has_pairs))
+        for event in invoked.values():
+            where = f"{found.unit} {event.number}"
+            requests.append(_request(event, None, has_pairs))
     except ValueError as error:
-        raise HistoryError(f"{where}: {error}") from None
-    if action.kind is Kind.COMPARE_AND_SET:
-        answer = True  # one that did not hold has failed
-    return Request(
-        client=event["process"], action=action, called=call, returned=answered, outcome=outcome, answer=answer
+        raise HistoryError(f"{file}: {sanitize_line(f'{where}: {error}')}") from None
+    times = {
+        event.number: event.time
+        for event in events
+        if isinstance(event.time, int) and 0 <= event.time < _LATEST_NS
+    }
+    unit = found.unit
+    return Reading(
+        requests=requests,
+        moment_name=lambda number: seconds(times[int(number)]) if number in times else f"{unit} {number}",
+        torn=found.torn,
+        ignored=found.ignored,
     )
 
 
-def _arguments(name: str, value: Any, has_keys: bool) -> list[Any]:
-    """Return the key, if there are keys, and the values."""
-    kind = KINDS.get(name)
-    key, value = ([value[0]], value[1]) if has_keys and kind else ([], value)
-    if kind is Kind.GET:
-        return key
-    return [*key, *(value if kind is Kind.COMPARE_AND_SET and isinstance(value, tuple) else [value])]
+def _has_pairs(events: Sequence[JepsenEvent]) -> bool:
+    """Whether values are ``[key value]``. Then a read is invoked with ``[key nil]``."""
+    return all(
+        _is_pair(event.value)
+        and (kind is not Kind.GET or event.value[1] is None)
+        and (kind is not Kind.COMPARE_AND_SET or isinstance(event.value[1], tuple))
+        for event in events
+        if event.type == "invoke" and (kind := kind_of(event.function))
+    )
 
 
-def _only_step(transaction: Any) -> tuple[Any, ...]:
-    match transaction:
-        case ((_, _, *_) as step,):
-            return tuple(step)
-        case _:
-            raise ValueError("a transaction must have exactly one step; for several steps, use Jepsen's Elle")
+def _is_pair(value: Any) -> bool:
+    return isinstance(value, tuple) and len(value) == 2
+
+
+def _request(call: JepsenEvent, end: JepsenEvent | None, has_pairs: bool) -> Request:
+    outcome = _OUTCOMES[end.type if end else "info"]
+    name, key, value = _parts(call, has_pairs)
+    kind, answer = kind_of(name), None
+    if end and outcome is Outcome.OK:
+        ended_name, ended_key, answer = _parts(end, has_pairs)
+        if ended_name and kind_of(ended_name) is not kind:
+            raise ValueError(f"this process invoked {show_value(name)}, but ends {show_value(ended_name)}")
+        if ended_key and show_value(ended_key[0]) != show_value(key[0] if key else None):
+            raise ValueError("this operation ends with another key than it was invoked with")
+        value = answer if value is None else value  # a client may choose what it writes after the invocation
+    if kind is Kind.COMPARE_AND_SET:
+        if key and not _is_pair(value):
+            raise ValueError(f"{name} takes two values, such as [1 2]")
+        values, answer = list(value) if isinstance(value, tuple) else [value], True  # else it would be :fail
+    else:
+        values = [] if kind is Kind.GET else [value]
+    return Request(
+        client=call.process,
+        action=parse_action([name, *key, *values]),
+        called=call.number,
+        returned=end.number if end else None,
+        outcome=outcome,
+        answer=answer,
+    )
+
+
+def _parts(event: JepsenEvent, has_pairs: bool) -> tuple[Any, list[Any], Any]:
+    """Return the operation's name, a list with its key if it has one, and its value."""
+    if event.function == "txn":
+        if event.key is not NO_KEY:
+            raise ValueError("a transaction has its key in its step, and cannot have :key")
+        match event.value:
+            case ((name, key, *value),) if len(value) <= 1:
+                return name, [key], value[0] if value else None
+            case _:
+                raise ValueError(
+                    "a transaction must have exactly one step; for several steps, use Jepsen's Elle"
+                )
+    if has_pairs and _is_pair(event.value):
+        return event.function, [event.value[0]], event.value[1]
+    return event.function, [] if event.key is NO_KEY else [event.key], event.value

@@ -1,6 +1,8 @@
 """What each format comes down to: who asked for what in which words, when, and what became of it."""
 
-from collections.abc import Sequence
+import re
+import sys
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -18,6 +20,12 @@ KINDS = {
 """What clients ask for, by the names that formats have for it."""
 ONLY_KEY = "value"
 """What a register or a list is called that stands alone."""
+DEEPEST = 100
+"""Levels of lists and maps within each other."""
+TOO_DEEP = f"collections are nested more than {DEEPEST} levels deep"
+MOST_OPERATIONS = 2_000_000
+"""Memory grows with the number of operations, however short their lines are."""
+_LINE = re.compile(r"[^\n]*\n|[^\n]+")
 _VALUES = {Kind.GET: 0, Kind.PUT: 1, Kind.APPEND: 1, Kind.COMPARE_AND_SET: 2}
 _TAKES = ("at most a key", "a value, or a key and a value", "two values, or a key and two values")
 """The same in words."""
@@ -27,22 +35,56 @@ class HistoryError(RaftkitError):
     """A file holds no history that can be judged; its text names the file and the place."""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(slots=True, kw_only=True)
 class Request:
     """One operation as a file has it.
 
     Attributes:
-        called: Its moment, as a place in the order of all moments.
+        called: Its time, or its place among the events.
         returned: The same for its return; None when there was none.
         answer: What it returned, as the file says it.
     """
 
     client: int | str
     action: Action
-    called: int
-    returned: int | None
+    called: int | float
+    returned: int | float | None
     outcome: Outcome
     answer: Any = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Reading:
+    """What a reader found in a file.
+
+    Attributes:
+        moment_name: Returns what the file calls a request's moment.
+        torn: Says which last line is incomplete; empty when the file is whole.
+        ignored: Fields that were not read, and that might change the meaning of an operation.
+    """
+
+    requests: list[Request]
+    moment_name: Callable[[int | float], str]
+    torn: str
+    ignored: set[str]
+
+
+def lines_of(text: str) -> Iterator[str]:
+    """Yield the lines with their ends, without a second copy of the whole text."""
+    return (line[0] for line in _LINE.finditer(text))
+
+
+def check_count(operations: int, file: str) -> None:
+    """Raise :class:`HistoryError` if a file has too many operations."""
+    if operations > MOST_OPERATIONS:
+        raise HistoryError(
+            f"{file} has more than {MOST_OPERATIONS:,} operations\n  try: check only some of the keys"
+        )
+
+
+def kind_of(name: Any) -> Kind | None:
+    """Return the kind of operation with this name, in capitals or not."""
+    return KINDS.get(name.lower()) if isinstance(name, str) else None
 
 
 def parse_action(words: Sequence[Any]) -> Action:
@@ -52,14 +94,14 @@ def parse_action(words: Sequence[Any]) -> Action:
         ValueError: It is none of these.
     """
     name, *rest = words or [None]
-    kind = KINDS.get(name) if isinstance(name, str) else None
+    kind = kind_of(name)
     if kind is None:
         raise ValueError(
             f"{show_value(name) or 'nothing'} is not an operation on a register, a map or a list"
         )
     if len(rest) not in (_VALUES[kind], _VALUES[kind] + 1):
         raise ValueError(f"{name} takes {_TAKES[_VALUES[kind]]}; number of values found: {len(rest)}")
-    key = show_value(rest.pop(0)) if len(rest) > _VALUES[kind] else ONLY_KEY
+    key = sys.intern(show_value(rest.pop(0))) if len(rest) > _VALUES[kind] else ONLY_KEY
     values = [show_value(value) for value in rest]
     match kind:
         case Kind.COMPARE_AND_SET:
@@ -74,7 +116,7 @@ def parse_answer(kind: Kind, answer: Any, *, is_list: bool) -> Result:
     """Return what an operation that succeeded answered, as the model gives it."""
     match kind:
         case Kind.GET if is_list:
-            return tuple(map(show_value, answer or ()))
+            return tuple(sys.intern(show_value(item)) for item in answer or ())  # each read repeats the items
         case Kind.GET:
             return show_value(answer)
         case Kind.COMPARE_AND_SET:
@@ -87,4 +129,7 @@ def show_value(value: Any) -> str:
     """Return a value as a text: 1 and "1" are the same, and so are nothing and the empty text."""
     if isinstance(value, str):
         return value
-    return "" if value is None else msgspec.json.encode(value).decode()
+    try:
+        return "" if value is None else msgspec.json.encode(value).decode()
+    except (TypeError, ValueError):  # JSON has no map with a list as a key, and no half of a surrogate pair
+        return ascii(value)

@@ -5,18 +5,30 @@
 """
 
 import csv
-import io
 import json
 import math
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
 import msgspec
 
-from raftkit.linearizability._history import Kind, Outcome
-from raftkit.linearizability.formats._requests import KINDS, HistoryError, Request, parse_action
+from raftkit.linearizability._history import Action, Kind, Outcome
+from raftkit.linearizability.formats._requests import (
+    DEEPEST,
+    TOO_DEEP,
+    HistoryError,
+    Reading,
+    Request,
+    check_count,
+    kind_of,
+    lines_of,
+    parse_action,
+    show_value,
+)
+from raftkit.text import short_repr
 
 EXAMPLE = (
     '{"client": 0, "call": 0.5, "return": 0.7, "input": ["get", "x"], "output": 1}, '
@@ -26,9 +38,14 @@ FORMATS = """\
   try: one of these formats, which docs/linearizability.md explains. They begin like this:
        JSON lines   {"client": 0, "call": 0.5, "return": 0.7, "input": ["get", "x"], "output": 1}
        CSV          client,call,return,op,key,value,output
-       Jepsen       {:process 0, :type :invoke, :f :write, :value 3}"""
+       Jepsen       {:process 0, :type :invoke, :f :write, :value 3}
+       Jepsen's log 0  :invoke  :write  3"""
 _DATE = re.compile(r"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d)?)(?:[.,](\d+))? ?(Z|[+-]\d\d:?\d\d)?")
 _BOOLEANS = {"true": True, "false": False}
+_BRACKET = re.compile(r'"(?:[^"\\]|\\.)*+"?|([\[{])|([\]}])')
+_SPACE = re.compile(r"\s*")
+_NAMES = ("op", "key", "value", "expected")
+"""The fields of an input. They may also stand beside ``input``."""
 
 _Moment = int | float
 
@@ -45,8 +62,9 @@ class _Row(msgspec.Struct):
     expected: Any = msgspec.UNSET
 
 
-_Rows = Iterator[tuple[str, _Row]]
-"""Each with its place, for messages."""
+_FIELDS = frozenset(_Row.__struct_encode_fields__)
+_Rows = Iterator[tuple[str, Any]]
+"""The fields of each row, with its place for messages."""
 
 
 def is_json(text: str) -> bool:
@@ -59,8 +77,8 @@ def is_table(text: str) -> bool:
     return re.match(r'\s*"?\w', text) is not None
 
 
-def read_rows(text: str, file: str) -> tuple[list[Request], list[str], str]:
-    """Return the operations, what each moment is called, and what is left out, if anything is.
+def read_rows(text: str, file: str) -> Reading:
+    """Read the rows one by one.
 
     Raises:
         HistoryError: A row is no operation.
@@ -73,86 +91,119 @@ def read_rows(text: str, file: str) -> tuple[list[Request], list[str], str]:
     else:
         found = _lines(text, file, torn)
     clock = _Clock()
-    rows = [(where, row, clock.read(row.call, where), clock.read(row.return_, where)) for where, row in found]
-    places = {moment: place for place, moment in enumerate(sorted(clock.names))}
-    requests = [
-        _request(row, places[call], None if end is None else places[end], where)
-        for where, row, call, end in rows
-        if call is not None
-    ]
-    return requests, [clock.names[moment] for moment in places], "".join(torn)
+    requests: list[Request] = []
+    ignored: set[str] = set()
+    for where, fields in found:
+        requests.append(_request(_row(fields, where), clock, where, ignored))
+        ignored.update(name for name in fields.keys() - _FIELDS if fields[name] is not None)
+        check_count(len(requests), file)
+    return Reading(requests=requests, moment_name=clock.name, torn="".join(torn), ignored=ignored)
 
 
 # -- three ways to write rows ------------------------------------------------------
 
 
 def _lines(text: str, file: str, torn: list[str]) -> _Rows:
-    decoder = msgspec.json.Decoder(_Row)
-    lines = text.split("\n")
-    for number, line in enumerate(lines, 1):
+    for number, line in enumerate(lines_of(text), 1):
         if not line.strip():
             continue
+        where = f"{file}:{number}"
+        _check_depth(line, where)
         try:
-            row = decoder.decode(line)
-        except msgspec.ValidationError as error:
-            raise _no_operation(f"{file}:{number}", error) from None
+            yield where, msgspec.json.decode(line.rstrip())
         except msgspec.DecodeError as error:
-            if number == len(lines):  # no line end stands behind it
-                torn.append(f"line ({number}) is not complete")
-                return
-            raise HistoryError(f"{file}:{number}: {error}") from None
-        yield f"{file}:{number}", row
+            if line.endswith("\n") or isinstance(error, msgspec.ValidationError):
+                raise HistoryError(f"{where}: {error}") from None
+            torn.append(f"line ({number}) is not complete")
 
 
 def _values(text: str, file: str) -> _Rows:
-    """One list, or one value after the other over several lines, as ``jq`` writes them."""
-    decoder = json.JSONDecoder()
-    values: list[Any] = []
-    place = 0
+    """Yield the items of a list, or values over several lines, as ``jq`` writes them."""
+    _check_depth(text, file)
     try:
-        while rest := re.compile(r"\S").search(text, place):
-            value, place = decoder.raw_decode(text, rest.start())
-            values += value if isinstance(value, list) else [value]
-    except (ValueError, RecursionError) as error:
+        for number, value in enumerate(_items(text), 1):
+            yield f"{file}: operation {number}", value
+    except ValueError as error:
         raise HistoryError(f"{file}: this is not JSON: {error}") from None
-    for number, value in enumerate(values, 1):
-        yield f"{file}: operation {number}", _row(value, f"{file}: operation {number}")
+
+
+def _items(text: str) -> Iterator[Any]:
+    """Yield JSON values, and the items of outermost lists one by one, so that a list is never in memory as a whole."""
+    decode, place = json.JSONDecoder().raw_decode, _after_space(text, 0)
+    while place < len(text):
+        if text[place] != "[":
+            value, place = decode(text, place)
+            yield value
+        else:
+            place = _after_space(text, place + 1)
+            while not text.startswith("]", place):
+                value, place = decode(text, place)
+                yield value
+                place = _after_space(text, place)
+                if not text.startswith((",", "]"), place):
+                    raise json.JSONDecodeError("Expecting ',' or ']'", text, place)
+                place = _after_space(text, place + (text[place] == ","))
+            place += 1
+        place = _after_space(text, place)
+
+
+def _after_space(text: str, place: int) -> int:
+    space = _SPACE.match(text, place)
+    return space.end() if space else place
+
+
+def _check_depth(text: str, where: str) -> None:
+    if text.count("[") + text.count("{") <= DEEPEST:
+        return
+    depth = 0
+    for token in _BRACKET.finditer(text):
+        depth += bool(token[1]) - bool(token[2])
+        if depth > DEEPEST:
+            raise HistoryError(f"{where}: {TOO_DEEP}")
 
 
 def _table(text: str, file: str) -> _Rows:
     """Fields as in JSON are columns; an empty cell of ``return`` or ``key`` says that there is none."""
-    text = text.lstrip()
-    header = text.partition("\n")[0]
+    header = next(line for line in lines_of(text) if line.strip()).rstrip("\n")
     delimiter = max(",;\t", key=header.count)
-    rows = csv.reader(io.StringIO(text), delimiter=delimiter)
+    is_padded = " " in header and any(name != name.strip() for name in header.split(delimiter))
+    reader = csv.reader(lines_of(text), delimiter=delimiter, skipinitialspace=is_padded)
+    rows = (cells for cells in reader if any(map(str.strip, cells)))
     try:
-        columns = [name.strip().lower() for name in next(rows)]
-        missing = [name for name in ("client", "call", "return", "op") if name not in columns]
-        if missing:
-            raise HistoryError(
-                f"{file} is neither JSON nor EDN; if it is a table, these columns are missing: {', '.join(missing)}\n"
-                f"{FORMATS}"
-            )
+        columns = [name.strip().lower() for name in next(rows, [])]
+        _check_columns(columns, file)
         for cells in rows:
-            where = f"{file}:{rows.line_num}"
+            where = f"{file}:{reader.line_num}"
+            if any(map(str.strip, cells[len(columns) :])):
+                raise HistoryError(f"{where}: this row has more cells than the table has columns")
             fields = {
-                name: _cell(cell)
+                name: _cell(cell.strip() if is_padded else cell, where)
                 for name, cell in zip(columns, cells, strict=False)
-                if cell or name in ("value", "expected", "output")
+                if cell.strip() or name in ("value", "expected", "output")
             }
             if delimiter != ",":  # then a comma may stand before decimals
                 fields |= {
                     name: str(fields[name]).replace(",", ".") for name in ("call", "return") if name in fields
                 }
-            if any(cells):
-                yield where, _row(fields, where)
+            yield where, fields
     except csv.Error as error:
-        raise HistoryError(f"{file}:{rows.line_num}: {error}") from None
+        raise HistoryError(f"{file}:{reader.line_num}: {error}") from None
 
 
-def _cell(text: str) -> Any:
+def _check_columns(columns: list[str], file: str) -> None:
+    if missing := [name for name in ("client", "call", "return", "op") if name not in columns]:
+        raise HistoryError(
+            f"{file} is neither JSON nor EDN; if it is a table, these columns are missing: {', '.join(missing)}\n"
+            f"{FORMATS}"
+        )
+    if twice := [name for name in sorted(_FIELDS) if columns.count(name) > 1]:
+        raise HistoryError(f"{file}: two columns are called {twice[0]}")
+
+
+def _cell(text: str, where: str) -> Any:
     """Lists are written as in JSON; all else is text, as 1 and "1" are the same value."""
     if text[:1] == "[":
+        _check_depth(text, where)
         try:
             return json.loads(text)
         except ValueError:
@@ -163,12 +214,8 @@ def _cell(text: str) -> Any:
 def _row(value: Any, where: str) -> _Row:
     try:
         return msgspec.convert(value, _Row)
-    except msgspec.ValidationError as error:
-        raise _no_operation(where, error) from None
-
-
-def _no_operation(where: str, error: Exception) -> HistoryError:
-    return HistoryError(f"{where}: {error}\n  try: write each operation as {EXAMPLE}")
+    except (msgspec.ValidationError, UnicodeError) as error:
+        raise HistoryError(f"{where}: {error}\n  try: write each operation as {EXAMPLE}") from None
 
 
 # -- what a row says -----------------------------------------------------------------
@@ -178,21 +225,25 @@ class _Clock:
     """The moments of a file, with what it calls them: all are numbers, or all are dates."""
 
     def __init__(self) -> None:
-        self.names: dict[_Moment, str] = {}
+        self._names: dict[_Moment, str] = {}
         self._has_dates: bool | None = None
 
-    def read(self, value: float | str | None, where: str) -> _Moment | None:
+    def name(self, moment: _Moment) -> str:
+        """Return a moment as the file has it."""
+        return self._names.get(moment, f"{moment}")
+
+    def read(self, value: float | str, where: str) -> _Moment:
         """Return a moment, which can be compared with others; dates count nanoseconds, so that none is rounded."""
-        if value is None:
-            return None
         date = _DATE.fullmatch(value.strip()) if isinstance(value, str) else None
         try:
             moment = _nanoseconds(date) if date else _number(value) if isinstance(value, str) else value
-        except ValueError:
-            moment = math.nan
-        if not math.isfinite(moment):
+            is_time = math.isfinite(moment)
+        except (ValueError, OverflowError):
+            is_time = False
+        if not is_time:
             raise HistoryError(
-                f"{where}: {value!r} is not a time\n  try: write seconds, or dates such as 2026-12-24T18:00:00.125Z"
+                f"{where}: {short_repr(value)} is not a time\n"
+                "  try: write seconds, or dates such as 2026-12-24T18:00:00.125Z"
             )
         if self._has_dates is None:
             self._has_dates = date is not None
@@ -200,7 +251,8 @@ class _Clock:
             raise HistoryError(
                 f"{where}: {value!r} cannot be compared: some times are dates, and others are numbers"
             )
-        self.names.setdefault(moment, f"{value}")
+        if isinstance(value, str) and value != f"{moment}":
+            self._names.setdefault(moment, value)
         return moment
 
 
@@ -213,10 +265,10 @@ def _nanoseconds(date: re.Match[str]) -> int:
     return int(whole.timestamp()) * 10**9 + int((date[2] or "")[:9].ljust(9, "0"))
 
 
-def _request(row: _Row, call: int, end: int | None, where: str) -> Request:
+def _request(row: _Row, clock: _Clock, where: str, ignored: set[str]) -> Request:
+    call, end = clock.read(row.call, where), None if row.return_ is None else clock.read(row.return_, where)
     try:
-        names = row.input if isinstance(row.input, dict) else _own_names(row)
-        action = parse_action(row.input if isinstance(row.input, list) else _words(names))
+        action = _action(row, ignored)
     except ValueError as error:
         raise HistoryError(f"{where}: {error}") from None
     if end is not None and end < call:
@@ -226,9 +278,11 @@ def _request(row: _Row, call: int, end: int | None, where: str) -> Request:
         if action.kind is Kind.GET and output is msgspec.UNSET:
             raise HistoryError(f"{where}: this read has no output")
         if action.kind is Kind.COMPARE_AND_SET:
-            output = _BOOLEANS.get(output.lower()) if isinstance(output, str) else output
+            output = _BOOLEANS.get(output.strip().lower()) if isinstance(output, str) else output
             if not isinstance(output, bool):
                 raise HistoryError(f"{where}: the output of a compare-and-set must be true or false")
+    if action.kind in (Kind.PUT, Kind.APPEND) and output not in (msgspec.UNSET, None, ""):
+        ignored.add(f"output of {action.kind}")
     return Request(
         client=row.client,
         action=action,
@@ -239,16 +293,32 @@ def _request(row: _Row, call: int, end: int | None, where: str) -> Request:
     )
 
 
-def _own_names(row: _Row) -> dict[str, Any]:
-    fields = {"op": row.op, "key": row.key, "value": row.value, "expected": row.expected}
-    return {name: value for name, value in fields.items() if value is not msgspec.UNSET}
+def _action(row: _Row, ignored: set[str]) -> Action:
+    """Read the input, from a list or from named fields. Note the fields that it does not use."""
+    names = {name: value for name in _NAMES if (value := getattr(row, name)) is not msgspec.UNSET}
+    if isinstance(row.input, list):
+        action = parse_action(row.input)
+        if "key" in names and len(row.input) == 1 + len(_needed(action.kind)):
+            action = replace(action, key=show_value(names["key"]))
+    else:
+        named = names | (row.input or {})
+        kind = kind_of(named.get("op"))
+        needed = _needed(kind) if kind else ()
+        if missing := [name for name in needed if name not in named]:
+            raise ValueError(f"{named['op']} needs {missing[0]!r}")
+        key = [named["key"]] if "key" in named else []
+        action = parse_action([named.get("op"), *key, *(named[name] for name in needed)])
+        ignored.update(name for name in (row.input or ()) if name not in _NAMES)
+        names = named | names
+    if show_value(names.get("key", action.key)) != action.key:
+        raise ValueError(
+            f"this operation has two keys: {short_repr(names['key'])} and {short_repr(action.key)}"
+        )
+    for name in ("value", "expected"):
+        if show_value(names.get(name)) not in ("", getattr(action, name)):
+            ignored.add(f"{name} of {action.kind}")
+    return action
 
 
-def _words(names: dict[str, Any]) -> list[Any]:
-    """Return ``{"op": "put", "key": "x", "value": 1}`` as a list; what its operation does not need is passed over."""
-    kind = KINDS.get(str(names.get("op")))
-    needed = {Kind.GET: (), Kind.COMPARE_AND_SET: ("expected", "value")}.get(kind, ("value",)) if kind else ()
-    for name in needed:
-        if name not in names:
-            raise ValueError(f"{names['op']} needs {name!r}")
-    return [names.get("op"), *([names["key"]] if "key" in names else []), *(names[name] for name in needed)]
+def _needed(kind: Kind) -> tuple[str, ...]:
+    return {Kind.GET: (), Kind.COMPARE_AND_SET: ("expected", "value")}.get(kind, ("value",))
