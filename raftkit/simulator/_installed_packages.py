@@ -14,7 +14,7 @@ from pathlib import Path
 
 from raftkit.simulator.stdlib._fakes import FAKE_MODULES, UNUSABLE_MODULES
 
-_HARMLESS = {"importlib", "os", "pickle", "sys", *UNUSABLE_MODULES}
+_HARMLESS = {"importlib", "os", "sys", *UNUSABLE_MODULES}
 _NAMES = "|".join(sorted({*FAKE_MODULES, "concurrent", "queue", "sched"} - _HARMLESS)).replace(".", r"\.")
 _TOUCHES = re.compile(rf"^\s*(?:import|from)\s+(?:[\w.]+\s*,\s*)*(?:{_NAMES})\b".encode(), re.MULTILINE)
 _INSTALLED = frozenset({"site-packages", "dist-packages"})
