@@ -66,7 +66,11 @@ class NextAttempt(Exception):
 
 @dataclass(slots=True)
 class SuiteRun:
-    """What all tasks of one test share."""
+    """What all tasks of one test share.
+
+    Attributes:
+        wakes_ns: When the latest ``sleep`` step ends.
+    """
 
     test_id: str
     suite: str
@@ -76,7 +80,9 @@ class SuiteRun:
     on_step: Callable[[StepMark], None]
     on_remark: Callable[[Remark], None]
     allows_term_zero: bool = False
+    schedule: int = 1
     background: list[TaskProtocol] = field(default_factory=list)
+    wakes_ns: int = 0
     clients: Any = None
     steps_run: int = 0
     texts: dict[int, str] = field(default_factory=dict)

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from raftkit.model import Remark
 from raftkit.suite._cluster_interface import ClusterProtocol, FaultInjectorProtocol, WorkloadProtocol
 from raftkit.suite._context import Context, StepMark, SuiteRun
-from raftkit.suite._model import Test
+from raftkit.suite._model import FIRST_SCHEDULE, Test
 from raftkit.suite.steps import clients, tasks
 
 
@@ -18,6 +18,7 @@ def run_steps(
     on_step: Callable[[StepMark], None],
     on_remark: Callable[[Remark], None] = lambda _: None,
     allows_term_zero: bool = False,
+    schedule: int = FIRST_SCHEDULE,
 ) -> None:
     """Run a test's steps, one after the other, in the task that calls.
 
@@ -34,9 +35,10 @@ def run_steps(
             for example by dividing by zero, the kind is ``SuiteError`` and the verdict ``error``.
     """
     assert cluster.n == test.servers
-    context = Context(
-        SuiteRun(test.id, test.suite, cluster, nemesis, workload, on_step, on_remark, allows_term_zero), {}
+    run = SuiteRun(
+        test.id, test.suite, cluster, nemesis, workload, on_step, on_remark, allows_term_zero, schedule
     )
+    context = Context(run, {})
     for number, plague in enumerate(test.background, 1):
         plague.begin(context, str(number))
     context.run(test.steps)

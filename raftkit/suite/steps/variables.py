@@ -77,7 +77,9 @@ class Sleep(Step):
 
     def run(self, context: Context) -> None:
         """Block this task."""
-        context.cluster.sleep(context.duration(self.duration))
+        duration_ns = context.duration(self.duration)
+        context.run_state.wakes_ns = context.cluster.now_ns + duration_ns
+        context.cluster.sleep(duration_ns)
 
     def words(self, n: int | None) -> str:
         """Say how long."""
