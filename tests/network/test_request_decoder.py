@@ -1,0 +1,42 @@
+"""Requests are decoded once an entry, and give the values that decoding each whole request gives."""
+
+from random import Random
+
+import msgspec
+import pytest
+
+from raftkit.cluster.network._request_decoder import RequestDecoder
+from raftkit.trace import decode_for_display
+
+encode = msgspec.msgpack.encode
+
+
+def append(entries):
+    return encode({"term": 3, "entries": entries, "commit": len(entries)})
+
+
+def test_entries_that_are_sent_again_are_the_same_objects():
+    log = [{"term": 1, "command": number} for number in range(200)]
+    decoder = RequestDecoder()
+
+    first = decoder.decode(0, 1, append(log[:100]))["entries"]
+    second = decoder.decode(0, 1, append(log))["entries"]
+
+    assert first == log[:100]
+    assert second == log
+    assert all(old is again for old, again in zip(first, second, strict=False))
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_any_sequence_of_requests_is_decoded_exactly(seed):
+    random, decoder, log = Random(seed), RequestDecoder(), []
+    commands = [0, 1, True, 1.0, None, "x" * 40, b"\xdc\x00\x01", [1, [2]], 2**40]
+    for _ in range(60):
+        log += [{"term": 1, "command": random.choice(commands)} for _ in range(random.randrange(40))]
+        if log and random.random() < 0.3:
+            log[random.randrange(len(log))] = {"term": 1, "command": random.choice(commands)}
+        if random.random() < 0.2:
+            log = log[random.randrange(3) : random.randrange(len(log) + 1)]
+        data = random.choice([append(log)] * 6 + [encode(log), encode({1: log}), append(log)[:-3]])
+
+        assert repr(decoder.decode(0, random.randrange(2), data)) == repr(decode_for_display(data))
