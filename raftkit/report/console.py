@@ -69,17 +69,26 @@ def _row(row: Totals, width: int) -> str:
 
 
 def last_line(
-    verdict: RunVerdict, results: Sequence[Result], implementation: str, seeds: str, wall_seconds: float
+    verdict: RunVerdict,
+    results: Sequence[Result],
+    implementation: str,
+    seeds: str,
+    wall_seconds: float,
+    cpu_seconds: float = 0.0,
 ) -> str:
-    """Return the line that says it all: verdict, counts, implementation, seed, seconds."""
+    """Return the last line of a run: verdict, counts, implementation, seed, seconds.
+
+    ``cpu_seconds`` is the processor time of the whole command, which includes that of the tests.
+    """
     whole = totals("all", results)
+    cpu_seconds = max(cpu_seconds, whole.cpu_seconds)
     counts = [f"{whole.passed} passed"]
     counts += [f"{whole.failed} failed"] if whole.failed else []
     counts += [f"{whole.inconclusive} inconclusive"] if whole.inconclusive else []
     counts += [f"{whole.not_applicable} not applicable"] if whole.not_applicable else []
     return (
         f"{WORDS[verdict]}  {', '.join(counts)}  {sanitize_line(implementation)}  {seeds}"
-        f"  {whole.lab_seconds:.1f} s virtual, {wall_seconds:.1f} s real, {whole.cpu_seconds:.1f} s CPU"
+        f"  {whole.lab_seconds:.1f} s virtual, {wall_seconds:.1f} s real, {cpu_seconds:.1f} s CPU"
     )
 
 
@@ -180,6 +189,7 @@ class Console:
         seeds: str,
         wall_seconds: float,
         left_out: str = "",
+        cpu_seconds: float = 0.0,
     ) -> None:
         """Print the table, what was left out, and the last line."""
         self._screen.close()
@@ -201,7 +211,7 @@ class Console:
                 self._screen.line(f"the implementation printed {printed:,} lines; -v shows them")
             if left_out:
                 self._screen.line(left_out)
-        line = last_line(verdict, results, self._implementation, seeds, wall_seconds)
+        line = last_line(verdict, results, self._implementation, seeds, wall_seconds, cpu_seconds)
         self._screen.line(line, _RUN_STYLES.get(verdict, "bold yellow"))
 
     def _explain(self) -> None:

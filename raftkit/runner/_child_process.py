@@ -8,11 +8,11 @@ import subprocess
 import sys
 import tempfile
 import time
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from raftkit.processes.frames import FrameReader, MalformedFrame, encode
+from raftkit.processes.stats import Sample, sample_of
 from raftkit.runner._messages import DUMP_SIGNAL, FromChild, InvalidBytes, RunCommand, ToChild
 from raftkit.trace.line_buffer import ChildLines
 
@@ -26,21 +26,6 @@ LOOK_SECONDS = 0.005
 """How often, and how far apart, the stacks of a child are looked at before it is killed."""
 CHILD_MODULE = "RAFTKIT_CHILD_MODULE"
 """Names another module to run as the child: raftkit's own tests put a fake there."""
-
-
-@dataclass(frozen=True, slots=True)
-class Sample:
-    """What the operating system says about a process.
-
-    Attributes:
-        cpu_seconds: All its threads, user and system.
-        state: ``R`` runs or wants to, ``S`` waits for something, ``T`` is stopped, ...; ``?`` unknown.
-        resident_bytes: Memory that it has in the machine's own.
-    """
-
-    cpu_seconds: float
-    state: str
-    resident_bytes: int = 0
 
 
 class Process:
@@ -143,15 +128,10 @@ class Process:
 
     def sample(self) -> Sample | None:
         """Ask the operating system; None where it does not say, or the child has gone."""
-        try:
-            with open(f"/proc/{self.pid}/stat", "rb") as file:
-                fields = file.read().rpartition(b")")[2].split()
-        except OSError:
-            return None
-        ticks = int(fields[11]) + int(fields[12])
-        self.cpu_seconds = ticks / os.sysconf("SC_CLK_TCK")
-        self.resident_bytes = int(fields[21]) * os.sysconf("SC_PAGE_SIZE")
-        return Sample(self.cpu_seconds, fields[0].decode(), self.resident_bytes)
+        sample = sample_of(self.pid)
+        if sample is not None:
+            self.cpu_seconds, self.resident_bytes = sample.cpu_seconds, sample.resident_bytes
+        return sample
 
     def abort(self, folder: str) -> None:
         """Make the child write down its Python stacks and die.

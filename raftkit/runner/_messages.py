@@ -44,9 +44,10 @@ class CommandReceived(msgspec.Struct, frozen=True, tag="started"):
 
 
 class Heartbeat(msgspec.Struct, frozen=True, tag="beat"):
-    """The test moved since the last beat."""
+    """The test moved since the last beat. The fields say what the harness itself has used of the process."""
 
-    cpu_seconds: float
+    harness_cpu_seconds: float = 0.0
+    harness_bytes: int = 0
 
 
 class LogForwarded(msgspec.Struct, frozen=True, tag="logged"):

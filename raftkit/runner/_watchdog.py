@@ -6,10 +6,11 @@ not return); a child that is runnable and is given no time is the machine's faul
 patience an inconclusive end.
 """
 
+from dataclasses import replace
 from enum import Enum
 
 from raftkit.model import Limits
-from raftkit.runner._child_process import Sample
+from raftkit.processes.stats import Sample
 
 BURNING_SHARE = 0.5
 """Of the idle limit, spent as CPU: from here on the child was busy, not starved."""
@@ -19,6 +20,8 @@ AWAY_SECONDS = 1.0
 """We look ten times a second; after a longer pause we were stopped ourselves, or blocked by a pager."""
 STARVED_FACTOR = 12.0
 """Times the idle limit: how long a child may be starved before we give up on the machine."""
+HARNESS_FACTOR = 2
+"""Times a test's limit, or the default limit if that is higher: what raftkit itself may use for one test."""
 
 
 class LimitHit(Enum):
@@ -28,13 +31,36 @@ class LimitHit(Enum):
     CPU = "cpu"
     MEMORY = "memory"
     STARVED = "starved"
+    HARNESS = "harness"
+
+
+def harness_limits(limits: Limits) -> Limits:
+    """Return the processor time and memory that raftkit itself may use for a test with these limits."""
+    usual = Limits()
+    return replace(
+        limits,
+        cpu_seconds=HARNESS_FACTOR * max(limits.cpu_seconds, usual.cpu_seconds),
+        memory_bytes=HARNESS_FACTOR * max(limits.memory_bytes, usual.memory_bytes),
+    )
 
 
 class Watchdog:
-    """Watches one test: told of beats and samples, it says when a limit strikes."""
+    """Watches one test: told of beats and samples, it says when a limit strikes.
 
-    def __init__(self, limits: Limits, now: float, sample: Sample | None) -> None:
+    Args:
+        only_harness: Whether nothing of the implementation runs in the watched process.
+
+    Attributes:
+        harness: What the process has reported as raftkit's own use. It does not count against the implementation.
+    """
+
+    def __init__(
+        self, limits: Limits, now: float, sample: Sample | None, *, only_harness: bool = False
+    ) -> None:
         self._limits = limits
+        self._harness_limits = harness_limits(limits)
+        self._only_harness = only_harness
+        self.harness = Sample()
         self._cpu_at_start = _cpu(sample)
         self._memory_at_start = _memory(sample)
         self.beat(now, sample)
@@ -51,10 +77,14 @@ class Watchdog:
 
     def look(self, now: float, sample: Sample | None) -> LimitHit | None:
         """Return the limit that strikes now, if any does."""
-        if _cpu(sample) - self._cpu_at_start > self._limits.cpu_seconds:
+        used = Sample(_cpu(sample) - self._cpu_at_start, "?", _memory(sample) - self._memory_at_start)
+        own, most = used if self._only_harness else self.harness, self._harness_limits
+        if used.cpu_seconds - own.cpu_seconds > self._limits.cpu_seconds:
             return LimitHit.CPU
-        if _memory(sample) - self._memory_at_start > self._limits.memory_bytes:
+        if used.resident_bytes - own.resident_bytes > self._limits.memory_bytes:
             return LimitHit.MEMORY
+        if own.cpu_seconds > most.cpu_seconds or own.resident_bytes > most.memory_bytes:
+            return LimitHit.HARNESS
         if now - self._looked_at > AWAY_SECONDS:  # nobody was there to see it move
             self.beat(now, sample)
         self._looked_at = now

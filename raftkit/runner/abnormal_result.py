@@ -9,7 +9,7 @@ from raftkit.option_values import size_text
 from raftkit.processes.stacks import python_stacks
 from raftkit.runner._child_process import Process
 from raftkit.runner._last_events import LastEvents
-from raftkit.runner._watchdog import LimitHit
+from raftkit.runner._watchdog import LimitHit, harness_limits
 from raftkit.runner.request import MEMORY_LIMIT, RunRequest
 from raftkit.text import describe_exit_code
 
@@ -67,6 +67,7 @@ class AbnormalResult:
             LimitHit.MEMORY: self._grew,
             LimitHit.IDLE: self._hung,
             LimitHit.STARVED: self._starved,
+            LimitHit.HARNESS: self._harness_grew,
         }[strike]()
         failure = replace(failure, details=self._details(process))
         return self._result(verdict, failure.summary, failure, process)
@@ -112,6 +113,19 @@ class AbnormalResult:
             expected="a machine with a free core",
             observed=f"almost no processor time in {self._wall_seconds:.0f} s, although the test was ready to run",
             advice="run again with fewer jobs (-j 1), or on a machine with less load",
+        )
+
+    def _harness_grew(self) -> tuple[Verdict, Failure]:
+        most = harness_limits(self.request.limits)
+        limits = (
+            f"{most.cpu_seconds:g} s of processor time or {size_text(most.memory_bytes, gap=' ')} of memory"
+        )
+        return Verdict.ERROR, Failure(
+            kind="HarnessLimit",
+            summary=f"raftkit itself needed more than {limits}, so the test has no result",
+            expected="a run that raftkit can simulate and judge within these limits",
+            observed="this says nothing about the correctness of the implementation",
+            advice="raise --cpu-limit and --memory-limit, or send fewer or shorter messages",
         )
 
     def noise(self, what: str, process: Process) -> Result:

@@ -25,7 +25,9 @@ from typing import Any
 from raftkit.errors import ContractError
 from raftkit.model import Limits, Result, RunMode
 from raftkit.processes.frames import ChildPipe
+from raftkit.processes.stats import descendants_cpu_seconds
 from raftkit.runner import progress
+from raftkit.runner._harness_use import HarnessUse
 from raftkit.runner._messages import (
     DUMP_SIGNAL,
     CheckCommand,
@@ -34,13 +36,13 @@ from raftkit.runner._messages import (
     CommandReceived,
     Done,
     FromChild,
-    Heartbeat,
     InternalError,
     LogForwarded,
     Ready,
     RunCommand,
     ToChild,
 )
+from raftkit.runner._watchdog import harness_limits
 from raftkit.runner.request import ADDRESS_FACTOR, LogEvent, RunRequest
 from raftkit.trace.line_buffer import share_with_parent
 
@@ -52,7 +54,7 @@ CheckImplementation = Callable[[str], str]
 
 
 class HeartbeatThread:
-    """Beats while a test moves; a context manager around it.
+    """Beats while a test moves.
 
     It looks from a thread of its own. A signal handler would do without one, but it would run on top
     of the implementation's stack, and interrupt its system calls: a run must not feel real time.
@@ -63,22 +65,27 @@ class HeartbeatThread:
     def __init__(self, link: ChildPipe) -> None:
         self._link = link
         self._parent = os.getppid()
-        self._is_running = False
+        self._use: HarnessUse | None = None
         threading.Thread(target=self._watch, name="pulse", daemon=True).start()
 
-    def __enter__(self) -> None:
-        self._is_running = True
-
-    def __exit__(self, *exc_info: object) -> None:
-        self._is_running = False
+    @contextlib.contextmanager
+    def beating(self, limits: Limits) -> Iterator[None]:
+        """Beat while the block runs and its test moves."""
+        self._use = HarnessUse(limits.memory_bytes)
+        try:
+            yield
+        finally:
+            self._use = None
 
     def _watch(self) -> None:
         seen = 0
         while os.getppid() == self._parent:
             time.sleep(BEAT_SECONDS)
             now = progress.progress()
-            if self._is_running and now != seen:
-                self._link.send(Heartbeat(time.process_time()))
+            if (use := self._use) is not None and now != seen:
+                beat = use.look()
+                if self._use is use:  # else the answer may be on its way
+                    self._link.send(beat)
             seen = now
         os._exit(1)  # nobody is left to tell
 
@@ -112,7 +119,7 @@ class Child:
                     return Done(self._run(request))
                 case CheckCommand(implementation, isolate):
                     check = _check_isolated if isolate else self._check
-                    with self._pulse, _bounded(Limits().memory_bytes):
+                    with self._pulse.beating(Limits()), _bounded(Limits().memory_bytes):
                         spec = check(implementation)
                     progress.progress = progress.standstill
                     gc.collect()
@@ -124,12 +131,14 @@ class Child:
 
     def _run(self, request: RunRequest) -> Result:
         on_log = self._hand_on if request.live_logs else None
-        wall, cpu = time.perf_counter(), time.process_time()
-        with _no_collector(), _bounded(request.limits.memory_bytes), self._pulse:
+        limits = harness_limits(request.limits) if request.has_own_process else request.limits
+        wall, own, others = time.perf_counter(), time.process_time(), descendants_cpu_seconds()
+        with _no_collector(), _bounded(limits.memory_bytes), self._pulse.beating(limits):
             result = self._run_case(request, on_log=on_log)
-            wall, cpu = time.perf_counter() - wall, time.process_time() - cpu
-            cpu += result.cpu_seconds  # a world in a process of its own has used that, there
-            progress.progress = progress.standstill  # it holds all that has ended
+            wall = time.perf_counter() - wall
+            # Without /proc, only the world knows what its isolated processes have used.
+            cpu = time.process_time() - own + max(descendants_cpu_seconds() - others, result.cpu_seconds)
+            progress.progress, progress.harness = progress.standstill, list  # they hold all that has ended
             gc.collect()  # while we are watched: finalizers are somebody else's code too
         return replace(result, wall_seconds=wall, cpu_seconds=cpu)
 
@@ -143,7 +152,7 @@ def _no_collector() -> Any:
     try:
         yield
     finally:
-        progress.progress = progress.standstill
+        progress.progress, progress.harness = progress.standstill, list
         gc.enable()
 
 
@@ -226,6 +235,14 @@ def _load() -> tuple[RunCase, CheckImplementation]:
     return run_test, _check
 
 
+def _leave() -> None:
+    """End at once, but reap the zygote first: only then does its processor time reach the command's total."""
+    from raftkit.worlds.sandbox import close_zygote
+
+    close_zygote()
+    os._exit(0)
+
+
 def main(load: Callable[[], tuple[RunCase, CheckImplementation]] = _load) -> None:
     """Serve on the descriptors named on the command line: requests, replies, faults, lines of traces."""
     requests, replies, faults, lines = (int(text) for text in sys.argv[1:5])
@@ -243,6 +260,7 @@ def main(load: Callable[[], tuple[RunCase, CheckImplementation]] = _load) -> Non
     gc.collect()
     gc.freeze()
     Child(link, run_case, check).serve()
+    _leave()
 
 
 if __name__ == "__main__":

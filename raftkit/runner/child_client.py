@@ -13,6 +13,7 @@ from typing import Any
 from raftkit.errors import ContractError
 from raftkit.model import Result, Verdict
 from raftkit.processes.stacks import folder_of
+from raftkit.processes.stats import Sample
 from raftkit.runner import abnormal_result
 from raftkit.runner._child_process import GOODBYE_SECONDS, Process
 from raftkit.runner._messages import (
@@ -22,6 +23,7 @@ from raftkit.runner._messages import (
     CommandReceived,
     Done,
     FromChild,
+    Heartbeat,
     InternalError,
     InvalidBytes,
     LogForwarded,
@@ -73,6 +75,8 @@ class RunnerClient:
         self._process: Process | None = None
         self._inbox: deque[FromChild | InvalidBytes] = deque()
         self._is_ready = False
+        self._is_idle = False
+        """Whether the child has answered and waits: then it ends by itself as soon as its pipe is closed."""
 
     def start(self) -> Process:
         """Start a child, unless there is one; it imports while we do something else."""
@@ -86,8 +90,9 @@ class RunnerClient:
     def close(self) -> None:
         """End the child, whatever it is doing."""
         if self._process is not None:
-            self._process.end()
+            self._process.end(GOODBYE_SECONDS if self._is_idle else 0.0)
             self._process = None
+        self._is_idle = False
 
     def check(self, implementation: str, *, isolate: bool = False) -> str:
         """Look at an implementation's shape, in the child; return its absolute spec.
@@ -124,7 +129,7 @@ class RunnerClient:
 
         Raises:
             ContractError: The implementation cannot be plugged in.
-            Stopped: ``should_stop`` said so.
+            RunCancelled: ``should_stop`` said so.
         """
         answer = self._ask(RunCommand(request), request, about, on_log)
         assert isinstance(answer, Result), answer
@@ -140,6 +145,7 @@ class RunnerClient:
         on_log: Callable[[LogEvent], None] | None,
     ) -> Any:
         ending = abnormal_result.AbnormalResult(request, about)
+        self._is_idle = False
         try:
             trouble = self._wait_until_started(frame)
             if trouble:  # it may have died of what the test before left behind: not this one's fault
@@ -175,14 +181,19 @@ class RunnerClient:
         self, ending: abnormal_result.AbnormalResult, on_log: Callable[[LogEvent], None] | None
     ) -> Any:
         process = self.start()
-        dog = Watchdog(ending.request.limits, time.monotonic(), process.sample())
+        request = ending.request
+        dog = Watchdog(
+            request.limits, time.monotonic(), process.sample(), only_harness=request.has_own_process
+        )
         ending.begin(process)
         while process.is_open:
             frame = self._next(process)
             match frame:
                 case Done(result):
+                    self._is_idle = True
                     return result
                 case CheckPassed():
+                    self._is_idle = True
                     return frame
                 case CheckRefused(message, where, found, wanted, advice):
                     raise ContractError(message, where=where, found=found, wanted=wanted, advice=advice)
@@ -190,6 +201,8 @@ class RunnerClient:
                     return self._bury(ending.broken(text, process))
                 case InvalidBytes(text):
                     return self._bury(ending.noise(text, process))
+                case Heartbeat(cpu_seconds, memory_bytes):
+                    dog.harness = Sample(cpu_seconds, resident_bytes=memory_bytes)
                 case LogForwarded(event) if on_log is not None:
                     on_log(event)
             now, sample = time.monotonic(), process.sample()

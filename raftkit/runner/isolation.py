@@ -9,8 +9,8 @@ from raftkit.contract import Location
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import Limits, Verdict
 from raftkit.paths import impls_dir
+from raftkit.processes.stats import Sample
 from raftkit.runner import progress
-from raftkit.runner._child_process import Sample
 from raftkit.runner._watchdog import LimitHit, Watchdog
 from raftkit.runner.abnormal_result import CHECK_LIMITS
 from raftkit.runner.request import RunRequest

@@ -14,6 +14,7 @@ import msgspec
 
 from raftkit.errors import RaftkitError
 from raftkit.processes.frames import HEAD_BYTES, encode
+from raftkit.processes.group import wait_for_end
 from raftkit.worlds.sandbox._spawn_request import SpawnRequest
 from raftkit.worlds.sandbox.isolation import Isolation, Level
 
@@ -21,6 +22,7 @@ ZYGOTE = "raftkit.worlds.sandbox.zygote"
 LISTEN_MS = 100
 START_SECONDS = 60.0
 """How long the zygote may take to start: far above what the slowest machine needs."""
+GOODBYE_SECONDS = 0.5
 _KEPT = ("HOME", "LANG", "LC_ALL", "LC_CTYPE", "PATH", "PYTHONHASHSEED", "PYTHONPATH", "TZ")
 """What of the environment reaches the implementation; the rest may hold somebody's secrets."""
 
@@ -150,6 +152,8 @@ class ZygoteClient:
         if self._socket is not None:
             self._socket.close()
         if self._zygote is not None:
+            if self._isolation is not None:  # it is ready, so it sees the closed socket at once
+                wait_for_end(self._zygote.pid, GOODBYE_SECONDS)
             self._zygote.kill()
             self._zygote.wait()
         self._zygote = self._socket = self._isolation = None
@@ -176,6 +180,11 @@ def startup_progress() -> int:
 def start_ahead() -> None:
     """Start the zygote before anybody needs it: it imports while we do."""
     zygote_client.start()
+
+
+def close_zygote() -> None:
+    """End the zygote, if it runs."""
+    zygote_client.close()
 
 
 def isolation_here() -> Isolation:

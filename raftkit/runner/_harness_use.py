@@ -1,0 +1,85 @@
+"""Which part of the runner child's processor time and memory is raftkit's own, and so counts against no implementation.
+
+An implementation in a process of its own is measured there, and all that the runner child uses is raftkit's. A Python
+implementation without ``--isolate`` shares the child with the harness. Then the time is divided by looking at which
+code runs, and the memory by adding up the objects that the harness holds.
+"""
+
+import builtins
+import gc
+import os
+import sys
+import threading
+import time
+from types import FrameType
+
+import msgspec
+
+from raftkit.processes.stats import sample_of
+from raftkit.runner import progress
+from raftkit.runner._messages import Heartbeat
+
+_INLINE_WORLD = "raftkit.worlds.inline"
+_HARNESS_MODULES = ("raftkit.cluster", "raftkit.oracles", "raftkit.runner", "raftkit.trace")
+_PLAIN = frozenset({dict, list, tuple, set, frozenset, int, float, str, bytes})
+_ALIGNMENT = 16
+"""Python allocates in multiples of this many bytes."""
+MEASURES = 4
+"""How often the harness's objects are added up while the process grows by its limit. Adding them up is slow."""
+
+
+class HarnessUse:
+    """Measures one test, from another thread than the one that runs it.
+
+    Args:
+        memory_limit_bytes: The test's limit.
+    """
+
+    def __init__(self, memory_limit_bytes: int) -> None:
+        self._step_bytes = memory_limit_bytes // MEASURES
+        self._cpu_at_look = time.process_time()
+        self._measured_at_bytes = _resident_bytes()
+        self._cpu_seconds = 0.0
+        self._memory_bytes = 0
+
+    def look(self) -> Heartbeat:
+        """Return what the harness has used since the test began."""
+        frame = sys._current_frames().get(threading.main_thread().ident or 0)
+        if not _runs_the_world(frame):
+            self._cpu_seconds += time.process_time() - self._cpu_at_look
+        began = time.thread_time()
+        if (resident := _resident_bytes()) - self._measured_at_bytes > self._step_bytes:
+            self._measured_at_bytes, self._memory_bytes = resident, held_bytes(progress.harness())
+        self._cpu_seconds += time.thread_time() - began
+        self._cpu_at_look = time.process_time()
+        return Heartbeat(self._cpu_seconds, self._memory_bytes)
+
+
+def _resident_bytes() -> int:
+    sample = sample_of(os.getpid())
+    return sample.resident_bytes if sample else 0
+
+
+def _runs_the_world(frame: FrameType | None) -> bool:
+    """Whether a stack is the implementation's: its own code, or the threads, locks and RPCs that the code calls."""
+    while frame is not None:
+        if frame.f_builtins is not vars(builtins):  # each server has its own
+            return True
+        if str(frame.f_globals.get("__name__")).startswith(_INLINE_WORLD):
+            return True
+        frame = frame.f_back
+    return False
+
+
+def held_bytes(roots: list[object]) -> int:
+    """Add up the sizes of the harness's objects and plain data that can be reached from ``roots``."""
+    total, seen, pending = 0, set(), list(roots)
+    while pending:
+        value = pending.pop()
+        kind = type(value)
+        if id(value) not in seen and (kind in _PLAIN or str(kind.__module__).startswith(_HARNESS_MODULES)):
+            seen.add(id(value))
+            total += -(-sys.getsizeof(value) // _ALIGNMENT) * _ALIGNMENT
+            is_struct = isinstance(value, msgspec.Struct)  # the collector does not see into all of these
+            pending += msgspec.structs.astuple(value) if is_struct else gc.get_referents(value)
+    return total

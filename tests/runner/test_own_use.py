@@ -1,0 +1,163 @@
+"""What raftkit itself uses counts against no implementation, and all processor time is reported."""
+
+import resource
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from raftkit.model import Limits, RunMode, Verdict
+from raftkit.paths import impls_dir
+from raftkit.processes.stats import Sample, descendants_cpu_seconds
+from raftkit.runner import RunRequest
+from raftkit.runner._harness_use import held_bytes
+from raftkit.runner._watchdog import LimitHit, Watchdog
+from raftkit.runner.abnormal_result import RunInfo
+from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.run_test import run_test
+from raftkit.suite import suites_dir
+
+MIB = 2**20
+ABOUT = RunInfo(part="mini", title="mini", servers=3)
+SENDER = """
+import threading, time
+
+class Raft:
+    def __init__(self, peers, me, persister, apply_ch):
+        self.peers, self.me = peers, me
+        threading.Thread(target=self.body).start()
+    def start(self, command): return -1, 1, False
+    def get_state(self): return 1, self.me == 0
+    def kill(self): pass
+    def take(self, args): return 0
+    def body(self):
+        {body}
+"""
+
+
+def run(tmp_path: Path, body: str, steps: str, limits: Limits, mode: RunMode | None = None):
+    suite, implementation = tmp_path / "mini.yaml", tmp_path / "mini_raft.py"
+    suite.write_text(
+        f"part: mini\ntitle: mini\ntests:\n  TestMini: {{title: mini, servers: 3, steps: [{steps}]}}\n"
+    )
+    implementation.write_text(SENDER.format(body=body))
+    request = RunRequest(
+        suite=str(suite),
+        test="TestMini",
+        implementation=str(implementation),
+        seed=1,
+        limits=limits,
+        mode=mode or RunMode(),
+    )
+    child = RunnerClient()
+    try:
+        return child.run(request, ABOUT)
+    finally:
+        child.close()
+
+
+BUSY_HARNESS = "{repeat: 400, steps: [{repeat: 1000, steps: [{sleep: 0ms}]}]}"
+
+
+@pytest.mark.parametrize("isolate", [False, True])
+def test_the_time_of_the_harness_is_not_the_implementations(tmp_path, isolate):
+    result = run(tmp_path, "pass", BUSY_HARNESS, Limits(cpu_seconds=1.0), RunMode(isolate=isolate))
+
+    assert result.verdict is Verdict.PASSED
+    assert result.cpu_seconds > 1.0
+
+
+def test_the_time_of_the_implementation_counts(tmp_path):
+    result = run(
+        tmp_path, "while True: sum(range(10**6)); time.sleep(0.001)", "{sleep: 100s}", Limits(cpu_seconds=1.0)
+    )
+
+    assert result.failure.kind == "CpuLimit"
+
+
+@pytest.mark.parametrize(
+    ("only_harness", "reported", "used", "strike"),
+    [
+        (False, Sample(), Sample(0, "R", 101 * MIB), LimitHit.MEMORY),
+        (False, Sample(0, "?", 500 * MIB), Sample(0, "R", 599 * MIB), None),
+        (False, Sample(0, "?", 500 * MIB), Sample(0, "R", 601 * MIB), LimitHit.MEMORY),
+        (False, Sample(50), Sample(59, "R"), None),
+        (False, Sample(50), Sample(61, "R"), LimitHit.CPU),
+        (False, Sample(241), Sample(242, "R"), LimitHit.HARNESS),
+        (True, Sample(), Sample(239, "R", 2047 * MIB), None),
+        (True, Sample(), Sample(0, "R", 2049 * MIB), LimitHit.HARNESS),
+    ],
+)
+def test_the_watchdog_takes_the_harness_off(only_harness, reported, used, strike):
+    dog = Watchdog(Limits(cpu_seconds=10, memory_bytes=100 * MIB), 0.0, Sample(), only_harness=only_harness)
+    dog.harness = reported
+
+    assert dog.look(0.1, used) is strike
+
+
+def test_a_harness_past_its_own_limit_blames_no_implementation(tmp_path, monkeypatch):
+    monkeypatch.setattr("raftkit.runner._watchdog.HARNESS_FACTOR", 0.001)
+
+    result = run(tmp_path, "pass", BUSY_HARNESS, Limits())
+
+    assert (result.verdict, result.failure.kind) == (Verdict.ERROR, "HarnessLimit")
+
+
+def test_the_harness_holds_its_own_data_once_and_nothing_of_the_implementation():
+    class Raft:
+        def __init__(self):
+            self.log = b"r" * MIB
+
+    shared = b"h" * MIB
+
+    assert MIB < held_bytes([{"a": [shared], "b": (shared, Raft())}]) < 1.01 * MIB
+
+
+def test_the_time_of_a_process_that_still_runs_is_counted():
+    before = descendants_cpu_seconds()
+    burns = "import time\nwhile time.process_time() < 0.2: pass\nprint(flush=True); input()"
+    with subprocess.Popen(
+        [sys.executable, "-c", burns], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    ) as child:
+        child.stdout.readline()
+        running = descendants_cpu_seconds() - before
+        child.communicate(b"\n")
+
+    assert 0.15 < running <= descendants_cpu_seconds() - before + 0.02
+
+
+@pytest.mark.parametrize("options", [["-j", "2"], ["--isolate", "--apart"]])
+def test_the_last_line_has_all_processor_time_of_the_command(tmp_path, options):
+    command = [
+        sys.executable,
+        "-m",
+        "raftkit",
+        "test",
+        "2A",
+        "--impl",
+        str(impls_dir() / "reference"),
+        "--seed",
+        "1",
+    ]
+    before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+    done = subprocess.run([*command, *options], cwd=tmp_path, capture_output=True, text=True, check=True)
+    used = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before
+
+    printed = float(done.stdout.split(" s CPU")[-2].split()[-1])
+
+    assert 0.8 * used < printed < used + 0.1
+
+
+@pytest.mark.parametrize(("schedule", "least", "most"), [(2, 2_000, 4_000), (3, 500, 800)])
+def test_the_clients_of_churn_are_bounded_since_schedule_3(schedule, least, most):
+    request = RunRequest(
+        suite=str(suites_dir() / "2C.yaml"),
+        test="TestReliableChurn2C",
+        implementation=str(impls_dir() / "reference"),
+        seed=1,
+        limits=Limits(),
+        mode=RunMode(schedule=schedule),
+    )
+
+    assert least <= run_test(request).commits <= most
