@@ -55,7 +55,7 @@ def show_logs(options: LogsOptions) -> int:
 
 def _show(options: LogsOptions) -> int:
     source = resolve(options.source)
-    shown = 0
+    shown = None  # stays so if the reader leaves before the end
     topics: set[str] = set()
     with (
         open_source(source, grows=options.follow) as lines,
@@ -65,7 +65,7 @@ def _show(options: LogsOptions) -> int:
         page = _page(options, _servers(peeked))
         picked = filter_lines(_noting(topics, lines), options.wanted)
         shown = _write(picked, page, _ascii_fallback(write))
-    if not shown and topics and (options.wanted.picks or options.wanted.ignore):
+    if shown == 0 and topics and (options.wanted.picks or options.wanted.ignore):
         print(
             f"raftkit logs: no line matches; the log has these topics: {' '.join(sorted(topics))}",
             file=sys.stderr,

@@ -276,6 +276,17 @@ def test_a_terminal_gets_a_pager_and_quitting_it_is_quiet(tmp_path: Path) -> Non
     assert "Traceback" not in shown
 
 
+def test_a_reader_that_leaves_early_is_not_told_that_no_line_matches(tmp_path: Path) -> None:
+    """The lines do not fit into the pipe, so ``head`` leaves while they are written."""
+    trace = write_trace(
+        tmp_path / "t.jsonl", [began(), *(Logged(n, 1, "INFO", f"line {n}", {}) for n in range(10_000))]
+    )
+    shown = on_a_terminal(["logs", str(trace), "--grep", "line"], PAGER="head -n 3")
+
+    assert "no line matches" not in shown
+    assert "line 0" in shown
+
+
 def on_a_terminal(arguments: list[str], **environment: str) -> str:
     code = "import sys\nfrom raftkit.cli.commands import main\nmain(sys.argv[1:])"
     ours, theirs = pty.openpty()
