@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from contextlib import closing
+from contextlib import ExitStack, closing
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -23,7 +23,16 @@ from raftkit.stress import StressError
 from raftkit.stress.executors import Executor
 from raftkit.stress.live_view import open_view
 from raftkit.stress.rounds import Rounds, StopCondition
-from raftkit.stress.session import begin, first_lines, name_tests, open_hands, run_folder, say, write_report
+from raftkit.stress.session import (
+    begin,
+    first_lines,
+    lock_run,
+    name_tests,
+    open_hands,
+    run_folder,
+    say,
+    write_report,
+)
 from raftkit.stress.source_changes import are_same
 from raftkit.text import sanitize_lines
 
@@ -53,13 +62,13 @@ def run_bisect(options: BisectOptions) -> int:
         RaftkitError: It cannot begin.
     """
     check_writable("--json", options.json)
-    with interrupt_on_signals():
+    with interrupt_on_signals(), ExitStack() as stack:
         with closing(open_hands(options.jobs, options.dask)) as hands:
-            return _run(options, hands)
+            return _run(options, hands, stack)
 
 
-def _run(options: BisectOptions, hands: Executor) -> int:
-    compared = _begin(options, hands.jobs)
+def _run(options: BisectOptions, hands: Executor, stack: ExitStack) -> int:
+    compared = _begin(options, hands.jobs, stack)
     if compared is None:
         print("no test matches", file=sys.stderr)
         return Exit.NOTHING
@@ -79,7 +88,7 @@ def _run(options: BisectOptions, hands: Executor) -> int:
     return Exit.FAULT if code == Exit.PASSED and not is_written else code
 
 
-def _begin(options: BisectOptions, jobs: int) -> Bisect | None:
+def _begin(options: BisectOptions, jobs: int, stack: ExitStack) -> Bisect | None:
     from raftkit.suite import find_tests, suites_dir
 
     tests = find_tests(options.names, suites_dir=suites_dir())
@@ -89,6 +98,8 @@ def _begin(options: BisectOptions, jobs: int) -> Bisect | None:
         return None
     seeds = Seeds(listed=options.seeds) if options.seeds else Seeds.drawn(options.runs)
     folder = run_folder(options.output, seeds)
+    if options.output:  # any other folder is new, and a comparison cannot be resumed
+        lock_run(folder, stack)
     laid_out = folder / VERSIONS_FOLDER
     old, new = version(options.old, laid_out / "old"), version(options.new, laid_out / "new")
     if are_same(old, new):

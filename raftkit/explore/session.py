@@ -3,12 +3,13 @@
 import hashlib
 import os
 import time
-from contextlib import closing
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from textwrap import wrap
 
 from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
+from raftkit.batch.folder_lock import FolderInUse, lock_folder
 from raftkit.contract import default_implementation, locate, title_of
 from raftkit.errors import ContractError, RaftkitError
 from raftkit.exit_codes import Exit
@@ -65,13 +66,10 @@ def run_explore(options: ExploreOptions) -> int:
         suite="", test="", implementation=location.spec, seed=SEED, limits=Limits(), mode=RunMode()
     )
     screen = open_screen()
-    journal = _journal(implementation(named, location.spec).digest, options)
-    with (
-        interrupt_on_signals(),
-        closing(
-            Exploration(request, _sound(request), options.bounds, options.jobs or cores(), journal)
-        ) as search,
-    ):
+    with interrupt_on_signals(), ExitStack() as stack:
+        journal = _journal(implementation(named, location.spec).digest, options, stack)
+        search = Exploration(request, _sound(request), options.bounds, options.jobs or cores(), journal)
+        stack.callback(search.close)
         screen.line(f"raftkit: {sanitize_line(title_of(named))}")
         progress = _Progress(search)
         screen.live(progress.text)
@@ -102,7 +100,7 @@ def _sound(request: RunRequest) -> RunRequest | None:
         return None
 
 
-def _journal(digest: str, options: ExploreOptions) -> Path:
+def _journal(digest: str, options: ExploreOptions, stack: ExitStack) -> Path:
     """Return the journal of this very search: the same code within the same bounds; a new one unless it is to go on."""
     from raftkit import __version__
 
@@ -114,14 +112,16 @@ def _journal(digest: str, options: ExploreOptions) -> Path:
                 "there is nothing to continue: the last search here had other options, or the code has changed\n"
                 "  try: the same command without --resume"
             )
+        with suppress(OSError):  # opening the journal says that it cannot be written
+            lock_folder(JOURNALS, stack, "search")
         return journal
     try:
-        JOURNALS.mkdir(parents=True, exist_ok=True)
+        lock_folder(JOURNALS, stack, "search")
         (JOURNALS.parent / ".gitignore").write_text("*\n")
         for old in JOURNALS.glob("*.jsonl"):
             old.unlink()
         journal.touch()
-    except OSError:  # somebody else's folder, or a full disk: then nothing can be resumed
+    except (OSError, FolderInUse):  # this search then runs without a journal, and cannot be resumed
         return NO_JOURNAL
     return journal
 

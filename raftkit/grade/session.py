@@ -14,7 +14,7 @@ from raftkit.batch.dask import ClusterError
 from raftkit.batch.live_page import LivePage, open_page
 from raftkit.exit_codes import Exit
 from raftkit.files import AtomicFile
-from raftkit.grade.execution.fingerprint import GradeError, lock_folder
+from raftkit.grade.execution.fingerprint import GradeError, lock_results
 from raftkit.grade.execution.progress import progress_of
 from raftkit.grade.execution.worker import Pool, RunnerPool
 from raftkit.grade.gradebook import Gradebook, StudentGrade
@@ -108,7 +108,7 @@ def run_grade(options: GradeOptions) -> int:
             try:
                 pool, jobs = _open_pool(options, rubric, isolation)
                 with closing(pool), open_page(options.page) as page:
-                    lock_folder(out, stack)
+                    lock_results(out, stack)
                     grading.open(resume=options.resume, again=options.again, join=options.join)
                     session = _Session(
                         grading, screen, roster, has_decisions=bool(decided), quiet=options.quiet, page=page

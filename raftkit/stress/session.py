@@ -6,7 +6,7 @@ import os
 import sys
 import time
 from collections.abc import Callable, Iterable, Sequence
-from contextlib import closing, suppress
+from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -14,6 +14,7 @@ from typing import Any
 import typer
 
 from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
+from raftkit.batch.folder_lock import lock_folder
 from raftkit.batch.live_page import open_page
 from raftkit.batch.seeds import Seeds
 from raftkit.batch.spec import ASKED_FILE, BatchSpec, PlannedTest, StressError, load_spec
@@ -105,11 +106,28 @@ def begin(asked: BatchSpec, folder: Path, jobs: int) -> RunProgress:
         folder.mkdir(parents=True, exist_ok=True)
         asked.save(folder)
     except OSError as error:
-        raise StressError(
-            f"{relative_path(str(folder))} cannot be written: {error.strerror}\n"
-            "  try: add -o DIR with a folder for the results, in which raftkit can write"
-        ) from None
+        raise _unwritable(folder, error) from None
     return RunProgress(folder, asked, jobs)
+
+
+def lock_run(folder: Path, stack: ExitStack) -> Path:
+    """Keep other runs out of a run's folder until ``stack`` is closed; return the folder.
+
+    Raises:
+        RaftkitError: One is under way there, or the folder cannot be written.
+    """
+    try:
+        lock_folder(folder, stack, "raftkit command")
+    except OSError as error:
+        raise _unwritable(folder, error) from None
+    return folder
+
+
+def _unwritable(folder: Path, error: OSError) -> StressError:
+    return StressError(
+        f"{relative_path(str(folder))} cannot be written: {error.strerror}\n"
+        "  try: add -o DIR with a folder for the results, in which raftkit can write"
+    )
 
 
 def find_stress_run(name: str) -> Path:
@@ -173,9 +191,9 @@ def run_stress(options: StressOptions) -> int:
         RaftkitError: It cannot begin: no such test, implementation or run, nowhere to write.
     """
     check_writable("--json", options.json)
-    with interrupt_on_signals():
+    with interrupt_on_signals(), ExitStack() as stack:
         with closing(open_hands(options.jobs, options.dask)) as hands:
-            return _run(options, hands)
+            return _run(options, hands, stack)
 
 
 def open_hands(jobs: int | None, dask: str) -> Executor:
@@ -192,8 +210,8 @@ def open_hands(jobs: int | None, dask: str) -> Executor:
     return DaskExecutor(DaskCluster(dask))
 
 
-def _run(options: StressOptions, hands: Executor) -> int:
-    book = _reopen(options, hands.jobs) if options.resume else _begin(options, hands.jobs)
+def _run(options: StressOptions, hands: Executor, stack: ExitStack) -> int:
+    book = _reopen(options, hands.jobs, stack) if options.resume else _begin(options, hands.jobs, stack)
     if book is None:
         print("no test matches", file=sys.stderr)
         return Exit.NOTHING
@@ -209,7 +227,7 @@ def _run(options: StressOptions, hands: Executor) -> int:
         return finish(book, rounds, options.json)
 
 
-def _begin(options: StressOptions, jobs: int) -> RunProgress | None:
+def _begin(options: StressOptions, jobs: int, stack: ExitStack) -> RunProgress | None:
     named_tests = _named_tests(options)  # first: somebody may have put the code's name there
     version = load_implementation(options.implementation or default_implementation())
     if options.chaos is None:
@@ -227,7 +245,7 @@ def _begin(options: StressOptions, jobs: int) -> RunProgress | None:
         in_turn=options.in_turn,
         mode=options.mode,
     )
-    return begin(asked, run_folder(options.output, asked.seeds), jobs)
+    return begin(asked, lock_run(run_folder(options.output, asked.seeds), stack), jobs)
 
 
 def _chaos_tests(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> tuple[PlannedTest, ...]:
@@ -281,7 +299,7 @@ def _seeds(options: StressOptions) -> Seeds:
     return Seeds.drawn(options.runs or (None if options.is_endless else USUAL_RUNS))
 
 
-def _reopen(options: StressOptions, jobs: int) -> RunProgress:
+def _reopen(options: StressOptions, jobs: int, stack: ExitStack) -> RunProgress:
     drawing = options.chaos is not None and options.chaos != ChaosOptions()
     given = (options.implementation, options.seeds, options.mode != USUAL_MODE, drawing)
     names = [*options.names, *([str(options.output)] if options.output else [])]
@@ -291,7 +309,7 @@ def _reopen(options: StressOptions, jobs: int) -> RunProgress:
             f"{_without_the_rest(names)}",
             param_hint="--resume",
         )
-    folder = find_stress_run(names[0] if names else "")
+    folder = lock_run(find_stress_run(names[0] if names else ""), stack)
     book = resume_run(folder, jobs, keep=options.keep or None)
     if options.chaos is not None and not book.asked.is_chaos:
         raise StressError(f"{folder.name} is not a chaos run\n  try: raftkit stress --resume {folder.name}")

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Sequence
+from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 
 from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
+from raftkit.batch.folder_lock import lock_folder
 from raftkit.batch.worker_pool import WorkerPool
 from raftkit.exit_codes import Exit
 from raftkit.files import AtomicFile, check_writable
@@ -73,9 +75,9 @@ def run_zoo(options: ZooOptions) -> int:
     else:
         matrix = _matrix_of_before(options.update, read_mutants(folder), columns, control)
     screen = open_screen()
-    with interrupt_on_signals():
+    with interrupt_on_signals(), ExitStack() as stack:
         try:
-            _hunt(options, hunts, matrix, screen)
+            _hunt(options, hunts, matrix, screen, stack)
         except KeyboardInterrupt:
             return _finish(options, matrix, screen, Exit.INTERRUPTED)
     return _finish(options, matrix, screen, _verdict(matrix))
@@ -97,8 +99,11 @@ def _matrix_of_before(
     return KillMatrix(mutants=mutants, columns=all_columns, control=control, cells=known)
 
 
-def _hunt(options: ZooOptions, hunts: list[MutantRun], matrix: KillMatrix, screen: Screen) -> None:
+def _hunt(
+    options: ZooOptions, hunts: list[MutantRun], matrix: KillMatrix, screen: Screen, stack: ExitStack
+) -> None:
     try:
+        lock_folder(options.folder, stack, "`raftkit zoo`")
         record = RunJournal(options.folder, goes_on=options.resume)
     except OSError as error:
         raise ZooError(f"{options.folder} cannot be written: {error.strerror}\n  try: -o DIR") from None

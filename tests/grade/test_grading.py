@@ -9,8 +9,9 @@ from pathlib import Path
 import pytest
 from grade_fakes import RUBRIC, FakePool, Killed, graded, hand_in_texts
 
+from raftkit.batch.folder_lock import FolderInUse
 from raftkit.grade import GradeError
-from raftkit.grade.execution.fingerprint import lock_folder
+from raftkit.grade.execution.fingerprint import lock_results
 from raftkit.grade.execution.worker import GradingOutcome
 from raftkit.grade.output.edited_tables import keep_edited_tables
 from raftkit.grade.output.summary import last_lines
@@ -313,11 +314,11 @@ def test_shares_of_a_class_are_joined_without_a_run(folder: Path) -> None:
 def test_two_gradings_do_not_share_a_folder(folder: Path) -> None:
     """The second is refused until the first has ended."""
     with ExitStack() as first, ExitStack() as second:
-        lock_folder(folder / "out", first)
-        with pytest.raises(GradeError, match="another grading is running"):
-            lock_folder(folder / "out", second)
+        lock_results(folder / "out", first)
+        with pytest.raises(FolderInUse, match="another grading is running"):
+            lock_results(folder / "out", second)
         first.close()
-        lock_folder(folder / "out", second)
+        lock_results(folder / "out", second)
 
 
 def test_a_folder_that_holds_a_grading_is_not_overwritten(folder: Path) -> None:

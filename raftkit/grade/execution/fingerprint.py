@@ -1,8 +1,6 @@
 """What a grading was asked for, as far as its runs follow from it: by this a later session knows what it may keep."""
 
-import fcntl
 import hashlib
-import os
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
@@ -10,6 +8,7 @@ from typing import Any
 import msgspec
 
 import raftkit
+from raftkit.batch.folder_lock import lock_folder
 from raftkit.batch.journal import JOURNAL_FILE
 from raftkit.errors import RaftkitError, SuiteError
 from raftkit.files import AtomicFile
@@ -21,7 +20,6 @@ from raftkit.runner.recipe import text_digest
 from raftkit.suite.yaml_document import Mapping, Scalar, YamlNode, parse_document
 
 ASKED_FILE = "asked.json"
-LOCK_FILE = ".lock"
 
 
 class GradeError(RaftkitError):
@@ -99,29 +97,18 @@ def resume_fingerprint(rubric: Rubric, terms: RunConditions) -> ResumeFingerprin
     )
 
 
-def lock_folder(folder: Path, stack: ExitStack) -> None:
-    """Keep other gradings out of this folder until ``stack`` is closed; a kill lets them in again.
+def lock_results(folder: Path, stack: ExitStack) -> None:
+    """Keep other gradings out of this folder until ``stack`` is closed.
 
     Raises:
-        GradeError: One is under way there, or it cannot be written.
+        RaftkitError: One is under way there, or the folder cannot be written.
     """
     try:
-        folder.mkdir(parents=True, exist_ok=True)
-        file = os.open(folder / LOCK_FILE, os.O_RDWR | os.O_CREAT, 0o644)
+        lock_folder(folder, stack, "grading")
     except OSError as error:
         raise GradeError(
             f"{relative_path(str(folder))} cannot be written: {error.strerror}\n  try: --out with another folder"
         ) from None
-    stack.callback(os.close, file)
-    try:
-        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except BlockingIOError:
-        raise GradeError(
-            f"another grading is running in {relative_path(str(folder))}\n"
-            "  try: wait until it ends, or use another folder"
-        ) from None
-    except OSError:
-        return  # a file system without locks
 
 
 def read_fingerprint(folder: Path) -> ResumeFingerprint:
