@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import IO
 
-import raftkit
+from raftkit.paths import is_harness_frame, is_implementation_file
 
 READ_BYTES = 64 * 1024
 SHOWN_BYTES = 8 * 1024
@@ -18,7 +18,6 @@ MOST_FRAMES = 40
 _FRAME = re.compile(r'^  File "(?P<file>.*)", line (?P<line>\d{1,7}) in (?P<function>.*)$', re.MULTILINE)
 _FATAL = re.compile(r"^Fatal Python error: (?P<what>.{1,100})$", re.MULTILINE)
 _THREAD = re.compile(r"^(?:Current t|T)hread .*$", re.MULTILINE)
-_OURS = str(Path(raftkit.__file__).parent)
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,12 +65,10 @@ def _stack(dump: str, roots: tuple[str, ...]) -> str:
     """The first stack that comes into the implementation's folder, from there on; else the first of all."""
     stacks = [_frames(block) for block in _THREAD.split(dump)[1:]]
     for stack in stacks:
-        first = next((i for i, frame in enumerate(stack) if frame[0].startswith(roots)), None)
+        first = next((i for i, frame in enumerate(stack) if is_implementation_file(frame[0], roots)), None)
         if first is not None:
             return _text(stack[first:], roots)
-    return _text(
-        [frame for frame in (stacks or [[]])[0] if not frame[0].startswith((_OURS, "<frozen"))], roots
-    )
+    return _text([frame for frame in (stacks or [[]])[0] if not is_harness_frame(frame[0])], roots)
 
 
 def _frames(block: str) -> list[tuple[str, int, str]]:

@@ -8,12 +8,11 @@ from itertools import groupby
 from pathlib import Path
 
 import raftkit
+from raftkit.paths import is_harness_frame, is_implementation_file
 
 _FRAME = re.compile(r'^  File "(?P<file>.*)", line (?P<line>\d+) in (?P<function>.*)$')
 _THREAD = re.compile(r"^(?:Current t|T)hread .*$", re.MULTILINE)
-_OURS = str(Path(raftkit.__file__).parent) + os.sep
-
-_PULSE = os.path.join(_OURS, "runner", "child.py")
+_PULSE = str(Path(raftkit.__file__).parent / "runner" / "child.py")
 
 _Frame = tuple[str, int, str]
 
@@ -55,12 +54,14 @@ def _is_pulse(stack: list[_Frame]) -> bool:
 
 
 def _from_folder(stack: list[_Frame], folder: str) -> list[_Frame]:
-    first = next((i for i, frame in enumerate(stack) if frame[0].startswith(folder + os.sep)), len(stack))
+    first = next(
+        (i for i, frame in enumerate(stack) if is_implementation_file(frame[0], (folder,))), len(stack)
+    )
     return stack[first:]
 
 
 def _without_ours(stack: list[_Frame]) -> list[_Frame]:
-    return [frame for frame in stack if not frame[0].startswith((_OURS, "<frozen "))] or stack
+    return [frame for frame in stack if not is_harness_frame(frame[0])] or stack
 
 
 def _text(file: str, line: int, function: str) -> str:

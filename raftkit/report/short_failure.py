@@ -3,15 +3,12 @@
 Failures of one cause are one paragraph, with a list of the tests that met it.
 """
 
-import os
 import re
-import sysconfig
 from collections.abc import Sequence
-from pathlib import Path
 from textwrap import wrap
 
-import raftkit
 from raftkit.model import Clock, Failure, Verdict, seconds
+from raftkit.paths import is_library_file
 from raftkit.report.failure_layout import assumptions, relative_path
 from raftkit.report.first_to_do import first_to_do
 from raftkit.report.reported_result import ReportedResult
@@ -37,14 +34,6 @@ _BARE = re.compile(r"S(?P<server>\d+)( at|: it has done nothing since) (?P<momen
 """A server and a moment, without what it did."""
 _VALUES = re.compile(r"^ +where (.*)\n?\Z", re.MULTILINE)
 """The end of a traceback: numbers that the line named which raised."""
-_NOT_THEIRS = tuple(
-    str(path) + os.sep
-    for path in (
-        Path(raftkit.__file__).parent,
-        sysconfig.get_path("stdlib"),
-        sysconfig.get_path("platstdlib"),
-    )
-)
 
 
 class FailureGroup:
@@ -180,7 +169,7 @@ def _own_lines(failure: Failure) -> list[str]:
         if go_frame := _GO_FRAME.match(line):
             found.append(relative_path(go_frame["place"]))  # Go's stacks begin with the innermost frame
         frame = _FRAME.match(line)
-        if frame and not frame["file"].startswith((*_NOT_THEIRS, "<")):
+        if frame and not (is_library_file(frame["file"]) or frame["file"].startswith("<")):
             found.insert(0, f"{relative_path(frame['file'])}:{frame['line']} in {frame['function']}")
     return found
 

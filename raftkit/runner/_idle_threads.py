@@ -1,12 +1,12 @@
 """What the threads of servers tell where something did not happen in time: all of them sleep on, or some have ended."""
 
 import re
-import sysconfig
 from collections.abc import Sequence
 
 from msgspec import structs
 
 from raftkit.model import MS, SECOND, seconds
+from raftkit.paths import is_stdlib_file
 from raftkit.runner.failures import threads_text
 from raftkit.worlds import StuckThread
 
@@ -19,8 +19,7 @@ ITS_TURN = "its turn"
 WITH_SERVER_NS = 100 * MS
 """A constructor starts its threads within this time. Others may be calls, which end."""
 
-_LIBRARY = re.escape(sysconfig.get_path("stdlib"))
-_OUTERMOST = re.compile(rf"\A(?!{_LIBRARY})\S.*:\d+ in (\w+)$", re.MULTILINE)
+_OUTERMOST = re.compile(r"\A(?P<file>\S.*):\d+ in (?P<function>\w+)$", re.MULTILINE)
 """The function that a thread runs. Of one that began in raftkit's adapter, only Python's own functions are shown."""
 
 
@@ -70,10 +69,10 @@ def missing_threads(threads: Sequence[StuckThread], alive: Sequence[int]) -> str
         ]
         first_ns = min((thread.began_ns for thread in own), default=0)
         for thread in own:
-            if outermost := _OUTERMOST.match(thread.stack):
-                run[server].add(outermost[1])
+            if (outermost := _OUTERMOST.match(thread.stack)) and not is_stdlib_file(outermost["file"]):
+                run[server].add(outermost["function"])
                 if thread.began_ns <= first_ns + WITH_SERVER_NS:
-                    lasting[server].add(outermost[1])
+                    lasting[server].add(outermost["function"])
     lines = []
     for server, functions in run.items():
         others = [lasting[other] for other in alive if other != server]

@@ -16,6 +16,7 @@ from typing import IO, Any
 from raftkit.cluster import Cluster
 from raftkit.errors import RaftkitError
 from raftkit.model import SECOND, seconds
+from raftkit.paths import is_implementation_file
 from raftkit.simulator import Task
 from raftkit.worlds import StuckThread
 from raftkit.worlds.inline import InlineWorld
@@ -197,7 +198,7 @@ class TimeDebugger:
         assert self._world is not None
         roots = self._world.roots
         while frame is not None:
-            if frame.f_code.co_filename.startswith(roots):
+            if is_implementation_file(frame.f_code.co_filename, roots):
                 return frame
             frame = frame.f_back
         return None

@@ -5,20 +5,19 @@ import traceback
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import pairwise
-from pathlib import Path
 
 from msgspec import structs
 
 from raftkit.model import NO_SNAPSHOTS, Failure, FailureLocation, seconds
 from raftkit.option_values import size_text
 from raftkit.oracles import describe_fact
+from raftkit.paths import is_raftkit_file
 from raftkit.runner.request import MEMORY_LIMIT
 from raftkit.worlds import StuckThread
 
 MOST_THREADS = 20
 """Threads that are shown; what goes wrong once goes wrong again and again."""
 
-_OURS = str(Path(__file__).parent.parent)
 
 _ABOUT_A_POINT = (
     "move this step before the step that makes a server save, reply or apply an entry; to crash a leader, use "
@@ -212,7 +211,7 @@ def _taken_twice(thread: StuckThread, behind: Sequence[StuckThread]) -> Failure:
 def interrupted(error: KeyboardInterrupt) -> Failure:
     """The implementation raised what only a key should raise."""
     frames = [
-        frame for frame in traceback.extract_tb(error.__traceback__) if not frame.filename.startswith(_OURS)
+        frame for frame in traceback.extract_tb(error.__traceback__) if not is_raftkit_file(frame.filename)
     ]
     return Failure(
         kind="KeyboardInterrupt",

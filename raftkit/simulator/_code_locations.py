@@ -1,8 +1,9 @@
 """Places in an implementation's code, by number: what instrumented code says when it calls us."""
 
 from dataclasses import dataclass
-from pathlib import Path
 from types import CodeType, FrameType
+
+from raftkit.paths import is_raftkit_file
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,13 +27,12 @@ SITES: list[CodeLocation] = []
 """All of this process, in the order in which code was compiled: nothing may depend on a number's value."""
 
 
-_OURS = str(Path(__file__).parents[1])
 _running: dict[tuple[CodeType, int], int] = {}
 
 
 def running(frame: FrameType | None) -> int:
     """The number of the place that is running, in the innermost frame that is not of this package."""
-    while frame is not None and frame.f_code.co_filename.startswith(_OURS):
+    while frame is not None and is_raftkit_file(frame.f_code.co_filename):
         frame = frame.f_back
     assert frame is not None
     key = (frame.f_code, frame.f_lineno)

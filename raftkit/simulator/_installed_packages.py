@@ -7,18 +7,16 @@ twice.
 
 import re
 import sys
-import sysconfig
 from functools import cache
 from importlib.machinery import EXTENSION_SUFFIXES, ModuleSpec
 from pathlib import Path
 
+from raftkit.paths import is_stdlib_file
 from raftkit.simulator.stdlib._fakes import FAKE_MODULES, UNUSABLE_MODULES
 
 _HARMLESS = {"importlib", "os", "sys", *UNUSABLE_MODULES}
 _NAMES = "|".join(sorted({*FAKE_MODULES, "concurrent", "queue", "sched"} - _HARMLESS)).replace(".", r"\.")
 _TOUCHES = re.compile(rf"^\s*(?:import|from)\s+(?:[\w.]+\s*,\s*)*(?:{_NAMES})\b".encode(), re.MULTILINE)
-_INSTALLED = frozenset({"site-packages", "dist-packages"})
-_STANDARD = tuple(Path(sysconfig.get_path(name)) for name in ("stdlib", "platstdlib"))
 
 
 _CLIENTS = frozenset({"requests", "urllib3"})
@@ -34,7 +32,7 @@ def private_place(name: str) -> Path | None:
     if spec is None or spec.origin is None or not spec.origin.endswith(".py"):
         return None
     file = Path(spec.origin)
-    if _is_standard(file) or not file.is_file():
+    if is_stdlib_file(spec.origin) or not file.is_file():
         return None
     is_package = spec.submodule_search_locations is not None
     files = [path for path in file.parent.rglob("*") if path.is_file()] if is_package else [file]
@@ -49,7 +47,3 @@ def _find(name: str) -> ModuleSpec | None:
     """What Python itself would import; ``pip install -e`` may add a finder of its own."""
     finders = (finder for finder in sys.meta_path if hasattr(finder, "find_spec"))
     return next(filter(None, (finder.find_spec(name, None) for finder in finders)), None)
-
-
-def _is_standard(file: Path) -> bool:
-    return not _INSTALLED.intersection(file.parts) and any(file.is_relative_to(place) for place in _STANDARD)

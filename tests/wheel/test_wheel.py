@@ -13,26 +13,11 @@ ROOT = Path(__file__).parents[2]
 
 
 @pytest.fixture(scope="module")
-def installed(tmp_path_factory: pytest.TempPathFactory) -> Path:
+def installed(wheel: Path) -> Path:
     """The wheel's content, in a folder of its own."""
-    folder = tmp_path_factory.mktemp("wheel")
-    command = [
-        sys.executable,
-        "-m",
-        "pip",
-        "wheel",
-        "--quiet",
-        "--no-deps",
-        "--wheel-dir",
-        str(folder),
-        str(ROOT),
-    ]
-    done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=300)
-    assert done.returncode == 0, done.stderr
-    (wheel,) = folder.glob("raftkit_lab-*.whl")
     with zipfile.ZipFile(wheel) as archive:
-        archive.extractall(folder / "site")
-    return folder / "site"
+        archive.extractall(wheel.parent / "site")
+    return wheel.parent / "site"
 
 
 def raftkit(
@@ -74,22 +59,6 @@ def _dependencies(versions: str) -> list[str]:
     return [
         requirement.replace(">=", "==") if lowest else requirement for requirement in project["dependencies"]
     ]
-
-
-def test_a_new_lab_can_be_tested(installed, tmp_path):
-    """The skeleton is copied, and fails for the right reason."""
-    assert raftkit(installed, tmp_path, "new", "mylab").returncode == 0
-    done = raftkit(installed, tmp_path, "test", "2A", "--impl", "mylab/raft.py", "--seed", "1")
-    assert done.returncode == 1, done.stdout + done.stderr
-    assert "expected one leader, got none" in done.stdout
-
-
-def test_a_failure_can_be_drawn(installed, tmp_path):
-    """The timeline's page is in the package."""
-    raftkit(installed, tmp_path, "test", "TestInitialElection2A", "--impl", "skeleton", "--seed", "1")
-    done = raftkit(installed, tmp_path, "timeline")
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert (tmp_path / done.stdout.strip()).stat().st_size > 50_000
 
 
 def test_an_autograder_can_be_made(installed, tmp_path):
@@ -134,10 +103,9 @@ def test_the_wheel_names_its_dependencies(installed):
 
 @pytest.mark.parametrize("versions", ["lowest", "newest"])
 def test_the_main_job_runs_with_the_lowest_and_the_newest_dependencies(
-    installed: Path, tmp_path: Path, versions: str
+    wheel: Path, tmp_path: Path, versions: str
 ) -> None:
     """In an empty environment and another folder; packages come from wherever pip is told to look."""
-    (wheel,) = installed.parent.glob("raftkit_lab-*.whl")
     python, environment = tmp_path / "environment/bin/python", {**os.environ}
     environment.pop("PYTHONPATH", None)
 

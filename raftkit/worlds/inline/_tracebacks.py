@@ -12,12 +12,10 @@ from pathlib import Path
 from types import FrameType, MemberDescriptorType, ModuleType, TracebackType
 from typing import Any
 
-import raftkit
+from raftkit.paths import is_harness_frame, is_stdlib_file
 from raftkit.simulator import Kernel, Task
 from raftkit.text import pluralize
 
-_OURS = str(Path(raftkit.__file__).parent)
-_LIBRARY = str(Path(traceback.__file__).parent)
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
 MAX_TEXT = 8_000
 ROOM = 4
@@ -107,7 +105,7 @@ def _hidden_module(error: BaseException) -> str:
         name, path = error.name, error.path
     if type(name) is not str or type(path) is not str or name not in sys.stdlib_module_names:
         return ""
-    if path.startswith((_OURS, _LIBRARY)) or not path.endswith(".py"):
+    if not _is_own(path) or not path.endswith(".py"):
         return ""
     return f" ({presentable(short_path(path), 200)} hides Python's own {name}: give it another name)"
 
@@ -123,7 +121,7 @@ def _frames_of_traceback(error: BaseException) -> str:
 
 
 def _is_own(filename: str) -> bool:
-    return not filename.startswith((_OURS, _LIBRARY, "<frozen"))
+    return not is_harness_frame(filename) and not is_stdlib_file(filename)
 
 
 def _values_of_code(last: TracebackType) -> str:
@@ -188,9 +186,9 @@ def _format(frames: Iterable[tuple[Any, int | None]]) -> str:
     listed = [
         (frame.f_code.co_filename, line or frame.f_lineno, frame.f_code.co_name)
         for frame, line in frames
-        if not frame.f_code.co_filename.startswith((_OURS, "<frozen"))
+        if not is_harness_frame(frame.f_code.co_filename)
     ]
-    own = [entry for entry in listed if not entry[0].startswith(_LIBRARY)] or listed
+    own = [entry for entry in listed if not is_stdlib_file(entry[0])] or listed
     told = [(entry, sum(1 for _ in repeated)) for entry, repeated in groupby(own)]
     skipped = max(0, len(told) - MAX_FRAMES)
     lines = [f"({skipped} frames left out)"] if skipped else []
