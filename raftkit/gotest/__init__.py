@@ -1,8 +1,8 @@
 """A Go package's own tests, each in a process of its own: in virtual time, or in real time.
 
-The package is built with its own ``_test.go`` files, its own harness and network, as they lie there; nothing of it
-is replaced. In virtual time it is Go's own library that is given its clock and its chance from outside, as in the
-world of a Go lab. What a test says is what Go's ``testing`` says: nobody else judges, and there is no trace.
+The package is built with its own ``_test.go`` files, harness and network; only the processes and sockets of the 2026
+tester are replaced (``one_process.py``). In virtual time, Go's own library gets its clock and its random numbers from
+outside, as in the world of a Go lab. The verdict is that of Go's ``testing``: no oracle runs, and there is no trace.
 """
 
 from raftkit.gotest.build import ClockMode, Package, build_tests, daemons_of, find_package

@@ -26,7 +26,7 @@ class GoTestOptions:
         limits: What a test may use.
         json: Where results are written, too.
         verbose: Whether what tests print is shown.
-        has_processes: Whether the tests start servers as processes, which no virtual clock covers.
+        has_processes: Whether the tests start servers as processes; in virtual time these become goroutines.
     """
 
     names: list[str]
@@ -45,7 +45,11 @@ class GoTestOptions:
     @property
     def words(self) -> str:
         """How the tests are run, for the first line."""
-        return f"{self.way.words}{': they start their servers as processes' if self.has_processes else ''}"
+        if not self.has_processes:
+            return self.way.words
+        if self.way is ClockMode.VIRTUAL:
+            return f"{self.way.words}; unlike with --real, the servers share one process and its variables"
+        return f"{self.way.words}: they start their servers as processes"
 
     @property
     def seeds_text(self) -> str:

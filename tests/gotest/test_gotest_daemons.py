@@ -2,11 +2,12 @@
 
 from pathlib import Path
 
-from packages import gotest, make_package, needs_go
+from packages import gotest, make_package, needs_go, results
 
 TEST = """
 func TestServer3A(t *testing.T) {
-	said, err := exec.Command("../main/raft1d", "--max-raft-state=1").Output()
+	here, _ := os.Getwd()
+	said, err := exec.Command(here[:strings.LastIndex(here, "src")]+"src/main/raft1d", "--max-raft-state=1").Output()
 	if err != nil || string(said) != "today's\\n" {
 		t.Fatal(string(said), err)
 	}
@@ -27,8 +28,8 @@ func main() { tester.InitDaemon(os.Args[1:], raft.Name) }
 
 @needs_go
 def test_servers_are_built_anew_and_run_in_real_time(tmp_path: Path) -> None:
-    """One that lies there may be of yesterday; nothing is written beside it."""
-    source = make_package(tmp_path, TEST, "os/exec testing") / "src"
+    """So it is for a tester without sockrpc. A program that lies there may be old; nothing is written beside it."""
+    source = make_package(tmp_path, TEST, "os os/exec strings testing") / "src"
     with (source / "raft" / "raft.go").open("a") as file:
         file.write('\nconst Name = "today\'s"\n')
     for name, text in {
@@ -43,3 +44,20 @@ def test_servers_are_built_anew_and_run_in_real_time(tmp_path: Path) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
     assert "in real time: they start their servers as processes" in done.stdout
     assert sorted(file.name for file in (source / "main").iterdir()) == ["other.go", "raft1d", "raft1d.go"]
+
+
+@needs_go
+def test_in_virtual_time_servers_share_a_process_and_a_seed_repeats_a_run(tmp_path: Path) -> None:
+    """A kill stops a server's goroutines, timers and handlers; a panic shows the lab's line."""
+    lab = str(Path(__file__).with_name("process_lab"))
+    done = gotest(tmp_path, "TestKill3A", "--impl", lab, "--seed", "1")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "the servers share one process" in done.stdout
+
+    again = results(tmp_path, "--impl", lab, "--seed", "1")
+    assert again["TestKill3A"]["rpcs"] > 3000
+    assert f"... Passed --  42.0  1 {again['TestKill3A']['rpcs']} " in done.stdout
+    panic = again["TestPanic3A"]["failure"]
+    assert (panic["kind"], panic["summary"]) == ("Panic", "in a handler")
+    assert "raft1/raft.go:" in panic["details"]
+    assert "server " not in panic["details"]

@@ -12,7 +12,7 @@ import pytest
 from packages import LAB, gotest, make_package, needs_go
 
 from raftkit.gotest import ClockMode, GoTestRun, build_tests, find_package, judge, process, run_cases
-from raftkit.gotest.go_test_output import read_words
+from raftkit.gotest.go_test_output import Numbers, read_words
 from raftkit.model import Limits, Verdict
 
 SPEAKER = """
@@ -62,6 +62,26 @@ def test_stacks_may_begin_in_the_middle_of_a_line() -> None:
         "first\nall work and noSIGQUIT: quit\nPC=0x47 m=0\n\ngoroutine 7 [running]:\nrax 0x1\n", "TestX"
     )
     assert words.lines == "first\nall work and no"
+
+
+@pytest.mark.parametrize(
+    ("line", "numbers"),
+    [
+        pytest.param("   3.1  3   58    1", Numbers(3, 58), id="2018"),
+        pytest.param("   3.1  3   58   15000    1", Numbers(3, 58, 15000, 1), id="2022"),
+        pytest.param("  time  3.1s #peers 3 #RPCs    58 #Ops    2", Numbers(3, 58), id="2025"),
+    ],
+)
+def test_the_numbers_of_each_edition_are_read(line: str, numbers: Numbers) -> None:
+    assert read_words(f"  ... Passed --{line}\n", "TestX").numbers == numbers
+
+
+def test_a_complaint_that_the_tester_prints_itself_is_read() -> None:
+    """Since 2025, most complaints do not go through t.Fatal."""
+    text = (
+        "Fatal: one(10) failed\n        /lab/src/raft1/test.go:290\n        /lab/src/raft1/raft_test.go:80\n"
+    )
+    assert read_words(text, "TestX").complaint == "one(10) failed (test.go:290)"
 
 
 LITTERS = """
@@ -140,9 +160,7 @@ def _is_zombie(pid: str) -> bool:
 def test_our_lab_passes_its_own_tests_and_a_seed_repeats_a_run(tmp_path: Path) -> None:
     """RPCs and bytes that the lab's tester counts are the same to the last one."""
     first, second = (
-        gotest(
-            tmp_path, "2A", "BasicAgree2B", "Persist12C", "SnapshotInit2D", "--impl", str(LAB), "--seed", "3"
-        )
+        gotest(tmp_path, "2A", "Backup2B", "Persist12C", "SnapshotInit2D", "--impl", str(LAB), "--seed", "3")
         for _ in range(2)
     )
     assert first.returncode == 0, first.stdout + first.stderr

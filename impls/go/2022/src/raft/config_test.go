@@ -1,8 +1,11 @@
 package raft
 
 import (
+	crand "crypto/rand"
+	"encoding/binary"
 	"fmt"
 	"math/rand"
+	"runtime"
 	"sync"
 	"testing"
 	"time"
@@ -35,6 +38,14 @@ type config struct {
 
 // makeConfig starts a cluster, all of it connected, and says which test begins.
 func makeConfig(t *testing.T, title string, n int, options ...func(*config)) *config {
+	// Like the course's tester: a new seed for each run, and several processors to bring out races.
+	var seed int64
+	if err := binary.Read(crand.Reader, binary.BigEndian, &seed); err != nil {
+		t.Fatal(err)
+	}
+	rand.Seed(seed)
+	runtime.GOMAXPROCS(4)
+
 	cfg := &config{
 		t: t, n: n, net: labrpc.NewNetwork(), began: time.Now(),
 		servers: make([]*Raft, n), ends: make([][]*labrpc.ClientEnd, n), connected: make([]bool, n),

@@ -35,7 +35,7 @@ var raftkitIsDying bool
 func raftkitWrite(p unsafe.Pointer, n int32) int32 {
 	if mp := getg().m; panicking.Load() > 0 && !raftkitIsDying {
 		raftkitIsDying = true
-		if mp != nil && mp.curg != nil && mp.curg.labels != nil {
+		if mp != nil && mp.curg != nil && mp.curg.labels != nil && *(*int64)(mp.curg.labels) >= 0 {
 			var head [20]byte
 			text := "\nserver "
 			length := copy(head[:], text)

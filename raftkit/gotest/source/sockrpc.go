@@ -1,0 +1,106 @@
+// Replaces the tester's RPCs over Unix sockets by calls within one process. Only one goroutine runs at a time, so
+// nothing here needs a lock.
+
+package sockrpc
+
+import (
+	"time"
+
+	"RAFTKIT_MODULE/labrpc"
+	"RAFTKIT_MODULE/raftkit_exec"
+)
+
+// A call that fails takes time, so that a loop which tries again lets the clock move.
+const failingCall = 100 * time.Microsecond
+
+type RPCSrv struct {
+	name     string
+	owner    *exec.Process
+	services *labrpc.Server
+}
+
+var listening = map[string]*RPCSrv{}
+
+// SockName returns the name of no file, because the tester removes that file.
+func SockName(name string) string { return "" }
+
+func NewRPCSrv(name string) *RPCSrv {
+	listening[name] = &RPCSrv{name, exec.Current(), labrpc.MakeServer()}
+	return listening[name]
+}
+
+func (s *RPCSrv) Name() string           { return s.name }
+func (s *RPCSrv) AddService(service any) { s.services.AddService(labrpc.MakeService(service)) }
+
+// Close refuses new clients. As with a socket, connected clients can go on.
+func (s *RPCSrv) Close() { delete(listening, s.name) }
+
+// killed is closed when the server's process is killed; for the tester's process it is nil.
+func (s *RPCSrv) killed() chan struct{} {
+	if s.owner == nil {
+		return nil
+	}
+	return s.owner.Killed
+}
+
+type RPCClnt struct {
+	name   string
+	server *RPCSrv
+	closed chan struct{}
+}
+
+// NewRPCClnt waits until a living process listens under the server's name.
+func NewRPCClnt(name, server string) *RPCClnt {
+	for listening[server] == nil || isClosed(listening[server].killed()) {
+		time.Sleep(time.Millisecond)
+	}
+	return &RPCClnt{name: name, server: listening[server], closed: make(chan struct{})}
+}
+
+func isClosed(channel chan struct{}) bool {
+	select {
+	case <-channel:
+		return true
+	default:
+		return false
+	}
+}
+
+func (c *RPCClnt) Server() string { return c.server.name }
+
+func (c *RPCClnt) Close() {
+	if !isClosed(c.closed) {
+		close(c.closed)
+	}
+}
+
+type answer struct {
+	reply []byte
+	ok    bool
+}
+
+func (c *RPCClnt) RPC(method string, args []byte) ([]byte, bool) {
+	if !isClosed(c.closed) {
+		answered := make(chan answer, 1)
+		c.server.owner.Go(func() {
+			reply, ok := c.server.services.Dispatch(c.server.name, method, c.name, args)
+			answered <- answer{reply, ok}
+		})
+		select {
+		case got := <-answered:
+			return got.reply, got.ok
+		case <-c.server.killed():
+		case <-c.closed:
+		}
+	}
+	time.Sleep(failingCall)
+	return nil, false
+}
+
+func (c *RPCClnt) RPCMarshall(method string, args, reply any) bool {
+	encoded, ok := c.RPC(method, labrpc.Marshall(args))
+	if ok {
+		labrpc.Unmarshall(encoded, reply)
+	}
+	return ok
+}
