@@ -1,6 +1,7 @@
 """``-k``: which tests a phrase means, in pytest's manner: ``Snapshot and not (Crash or crash)``.
 
-A word fits a test when its name or its title contains it; upper and lower case do not matter.
+A word fits a test when its name or its title contains it; upper and lower case do not matter. A word that ends
+in a part (``3B``, ``Agree3B``) may also be in the name that another edition has for the test.
 """
 
 from __future__ import annotations
@@ -8,11 +9,15 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
+from raftkit.course_names import names_of
+
 NameFilter = Callable[[str], bool]
+"""Takes a test's name, and after a space its title."""
 NO_LAB_DEMANDS = "not (RPCBytes2B or Count2B or Backup2B or Figure8Unreliable2C)"
 """What a library was never made for: few messages and bytes, and logs that are repaired within ten seconds, however
 long they are and however late answers come."""
 _TOKEN = re.compile(r"[()]|[^\s()]+")
+_ENDS_IN_PART = re.compile(r"\d[a-z]$")
 
 
 def parse_keywords(text: str) -> NameFilter:
@@ -26,6 +31,23 @@ def parse_keywords(text: str) -> NameFilter:
     if parser.tokens:
         raise parser.refusal
     return fits
+
+
+def parse_go_pattern(text: str) -> NameFilter:
+    """Return a function that says whether ``go test -run`` would choose a test, by any of its names.
+
+    Raises:
+        ValueError: It is no regular expression.
+    """
+    try:
+        pattern = re.compile(text)
+    except (re.error, OverflowError, RecursionError) as error:
+        raise ValueError(f"{text!r} is not a regular expression: {error}") from None
+    return lambda name: any(map(pattern.search, _all_names(name)))
+
+
+def _all_names(name_and_title: str) -> list[str]:
+    return names_of(name_and_title.partition(" ")[0])
 
 
 class _Parser:
@@ -65,7 +87,9 @@ class _Parser:
         if not self.tokens or self.tokens[-1] in (")", "(", "and", "or"):
             raise self.refusal
         word = self.tokens.pop().lower()
-        return lambda name: word in name.lower()
+        if not _ENDS_IN_PART.search(word):
+            return lambda name: word in name.lower()
+        return lambda name: any(word in text.lower() for text in (name, *_all_names(name)))
 
     def take(self, token: str) -> bool:
         if self.tokens and self.tokens[-1] == token:

@@ -7,9 +7,11 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_tests
+from raftkit.cli.naming import answer_as_asked
 from raftkit.cli.options import (
     ApartOption,
     DaskOption,
+    GoRunOption,
     JsonOption,
     OraclesOption,
     PreemptOption,
@@ -17,10 +19,10 @@ from raftkit.cli.options import (
     parse_jobs,
     parse_option,
     parse_runs,
+    read_filter,
     refuse_jobs_with,
 )
 from raftkit.model import USUAL_MODE, OracleSet
-from raftkit.name_filter import parse_keywords
 from raftkit.option_values import parse_seeds
 
 USUAL_RUNS = 100
@@ -75,6 +77,7 @@ def bisect(
             help="Run only tests whose name or title matches EXPR, such as 'Snapshot and not Crash'.",
         ),
     ] = "",
+    go_run: GoRunOption = "",
     isolate: Annotated[
         bool,
         typer.Option(
@@ -107,6 +110,7 @@ def bisect(
     if seeds and runs:
         raise typer.BadParameter("use only one of --seeds and -n", param_hint="--seeds")
     refuse_jobs_with(dask, jobs)
+    answer_as_asked(new, *names or (), keyword, go_run)
     return run_bisect(
         BisectOptions(
             old=old,
@@ -117,7 +121,7 @@ def bisect(
             neighbours=parse_option("--neighbourhood", parse_runs, neighbourhood) or 0,
             jobs=parse_option("--jobs", parse_jobs, jobs),
             dask=dask,
-            fits=parse_option("-k", parse_keywords, keyword),
+            fits=read_filter(keyword, go_run),
             mode=replace(
                 USUAL_MODE, isolate=isolate, apart=apart, oracles=oracles, preempt=preempt, race=race
             ),

@@ -3,6 +3,7 @@
 import re
 from pathlib import Path
 
+from raftkit.course_names import PRESENT_NAMING, names_of
 from raftkit.paths import suites_dir
 
 _PART = re.compile(r"^part: *(\S+)", re.MULTILINE)
@@ -13,7 +14,9 @@ def complete_tests(incomplete: str) -> list[str]:
     """Parts and tests of the suites. Their texts are searched: to load them would take too long for a keystroke."""
     texts = [path.read_text(encoding="utf-8") for path in sorted(suites_dir().rglob("*.yaml"))]
     names = [name for pattern in (_PART, _TEST) for text in texts for name in pattern.findall(text)]
-    return [name for name in dict.fromkeys(names) if name.startswith(incomplete)]
+    fitting = [name for name in dict.fromkeys(names) if name.startswith(incomplete)]
+    others = [*PRESENT_NAMING.values(), *(other for name in names for other in names_of(name))]
+    return fitting or [name for name in dict.fromkeys(others) if name.startswith(incomplete)]
 
 
 def complete_runs(incomplete: str) -> list[str]:

@@ -7,6 +7,7 @@ import re
 import sys
 from typing import TYPE_CHECKING
 
+from raftkit.course_names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.model import MS, SECOND, Limits, RunMode
 
@@ -89,5 +90,5 @@ def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: 
             if result.failure is not None:
                 failed += 1
                 repeat = repeat_command([test.id], named, seed, mode_options(mode))
-                typer.echo(failure_text(ReportedResult(result=result, repeat=repeat)))
+                typer.echo(rename_tests(failure_text(ReportedResult(result=result, repeat=repeat))))
     return Exit.FAILED if failed else Exit.PASSED

@@ -6,6 +6,7 @@ from typing import Annotated
 
 import typer
 
+from raftkit.cli.naming import answer_as_asked
 from raftkit.cli.options import ImplOption, JobsOption, parse_jobs, parse_option, required, whole_number
 from raftkit.explore.bounds import ALL, KINDS, MOST_SERVERS, PARTS, Bounds, SnapshotBounds
 from raftkit.paths import advice_on_code, is_code
@@ -90,6 +91,7 @@ def explore(
     from raftkit.explore.session import ExploreOptions, run_explore
     from raftkit.suite import part_named
 
+    answer_as_asked(impl, name)
     kinds = _kinds(only)
     most_faults = required(
         "--faults", lambda text: whole_number("number of faults", text, MOST_FAULTS, 0), faults

@@ -5,6 +5,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
+from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import duration_ns, parse_option, pattern, servers, terms, topics
 
 
@@ -118,6 +119,7 @@ def logs(
         raise typer.BadParameter(
             "this option does not work with --follow: the file still grows", param_hint="--around-failure"
         )
+    answer_about_run(source or "last")
     return show_logs(
         LogsOptions(
             source=source,

@@ -11,6 +11,7 @@ import typer
 
 from raftkit.files import take_standard_output
 from raftkit.model import SCHEDULE, Clock, Limits, OracleSet
+from raftkit.name_filter import NameFilter, parse_go_pattern, parse_keywords
 from raftkit.option_values import nanoseconds, parse_duration, parse_size
 from raftkit.run_options import RUN_OPTIONS
 
@@ -254,3 +255,18 @@ def refuse_what_does_not_fit(*, seeds: str, runs: str, dask: str, jobs: str, kee
 def parse_runs(text: str) -> int:
     """Return a number of runs."""
     return whole_number("number of runs", text.replace("_", "").replace(",", ""), MOST_RUNS)
+
+
+GoRunOption = Annotated[
+    str,
+    typer.Option(
+        "-run", metavar="REGEX", help="Run only tests whose name matches REGEX, as with go test -run."
+    ),
+]
+
+
+def read_filter(keyword: str, go_run: str) -> NameFilter | None:
+    """Return what ``-k`` and ``-run`` choose together; None if neither was given."""
+    given = (parse_option("-k", parse_keywords, keyword), parse_option("-run", parse_go_pattern, go_run))
+    filters = [fits for fits in given if fits is not None]
+    return (lambda name: all(fits(name) for fits in filters)) if filters else None

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
+from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import parse_jobs, parse_option
 from raftkit.exit_codes import Exit
 
@@ -111,6 +112,7 @@ def replay(
     if jobs and not when_decided:
         raise typer.BadParameter("this option works only with --when-decided", param_hint="--jobs")
     workers = parse_option("--jobs", parse_jobs, jobs)
+    answer_about_run(run)
     found, plan = find_run(run), None
     if when_decided:
         from raftkit.when_decided.session import plan_search, show_when_decided

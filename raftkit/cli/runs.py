@@ -6,6 +6,8 @@ import typer
 
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.help_text import CommandGroup
+from raftkit.cli.naming import answer_about_run
+from raftkit.course_names import rename_tests
 
 app = CommandGroup(
     help="List past runs, show one, or remove old ones.", invoke_without_command=True, rich_markup_mode=None
@@ -52,8 +54,9 @@ def show(
     from raftkit.past_runs.lookup import find_run
     from raftkit.past_runs.text import run_text
 
+    answer_about_run(run)
     for line in run_text(find_run(run)):
-        typer.echo(line)
+        typer.echo(rename_tests(line))
 
 
 @app.command()

@@ -6,6 +6,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
+from raftkit.cli.naming import answer_about_run, answer_as_asked
 from raftkit.cli.options import parse_jobs, parse_option
 from raftkit.option_values import parse_duration, parse_seed
 
@@ -79,6 +80,10 @@ def shrink(
         raise typer.BadParameter(
             "--test and --seed work only together", param_hint="--seed" if test else "--test"
         )
+    if test:
+        answer_as_asked(impl, test)
+    else:
+        answer_about_run(run or "last")
     return run_shrink(
         ShrinkOptions(
             run=run or "last",

@@ -6,12 +6,14 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_tests
+from raftkit.cli.naming import answer_as_asked
 from raftkit.cli.options import (
     ApartOption,
     ArchiveOption,
     CpuLimitOption,
     DaskOption,
     ForOption,
+    GoRunOption,
     ImplOption,
     IsolateOption,
     JobsOption,
@@ -33,11 +35,11 @@ from raftkit.cli.options import (
     parse_jobs,
     parse_option,
     parse_runs,
+    read_filter,
     read_limits,
     refuse_what_does_not_fit,
 )
 from raftkit.model import USUAL_MODE, OracleSet
-from raftkit.name_filter import parse_keywords
 from raftkit.option_values import parse_duration, parse_seeds
 
 
@@ -71,6 +73,7 @@ def stress(
             help="Run only tests whose name or title matches EXPR, such as 'Snapshot and not Crash'.",
         ),
     ] = "",
+    go_run: GoRunOption = "",
     resume: Annotated[
         bool,
         typer.Option(
@@ -102,6 +105,7 @@ def stress(
     from raftkit.stress.session import StressOptions, run_stress
 
     refuse_what_does_not_fit(seeds=seeds, runs=runs, dask=dask, jobs=jobs, keep=keep)
+    answer_as_asked(impl, *names or (), keyword, go_run)
     return run_stress(
         StressOptions(
             names=names or [],
@@ -114,7 +118,7 @@ def stress(
             until_fail=until_fail,
             jobs=parse_option("--jobs", parse_jobs, jobs),
             dask=dask,
-            fits=parse_option("-k", parse_keywords, keyword),
+            fits=read_filter(keyword, go_run),
             resume=resume,
             output=output,
             keep="all" if archive else keep,

@@ -7,6 +7,8 @@ import typer
 
 from raftkit.cli.completion import complete_tests
 from raftkit.cli.help_text import CommandGroup
+from raftkit.cli.naming import answer_as_asked
+from raftkit.course_names import rename_tests, shown_part
 from raftkit.exit_codes import Exit
 
 app = CommandGroup(
@@ -29,11 +31,12 @@ def list_suites() -> None:
     from raftkit.suite import load_suite, suites_dir
     from raftkit.text import pluralize
 
+    answer_as_asked(None)
     for path in sorted(suites_dir().rglob("*.yaml")):
         suite = load_suite(path)
-        typer.echo(f"{suite.part}  {suite.title}  ({len(suite.tests)} tests)")
+        typer.echo(f"{shown_part(suite.part)}  {suite.title}  ({len(suite.tests)} tests)")
         for test in suite.tests:
-            typer.echo(f"  {test.id:<34} {pluralize(test.servers, 'server'):<9}  {test.title}")
+            typer.echo(f"  {rename_tests(test.id):<34} {pluralize(test.servers, 'server'):<9}  {test.title}")
 
 
 @app.command()
@@ -71,5 +74,6 @@ def show(
     """Show the steps of a test in words."""
     from raftkit.suite import describe_test, find_tests, suites_dir
 
+    answer_as_asked(None, name)
     for test in find_tests([name], suites_dir=suites_dir()):
-        typer.echo(describe_test(test))
+        typer.echo(rename_tests(describe_test(test)))

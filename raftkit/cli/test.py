@@ -8,9 +8,11 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_tests
+from raftkit.cli.naming import answer_as_asked
 from raftkit.cli.options import (
     ApartOption,
     ClockOption,
+    GoRunOption,
     ImplOption,
     JsonOption,
     OraclesOption,
@@ -20,11 +22,12 @@ from raftkit.cli.options import (
     ScheduleOption,
     parse_jobs,
     parse_option,
+    read_filter,
     required,
 )
 from raftkit.files import check_writable
 from raftkit.model import SCHEDULE, Clock, Limits, OracleSet, Profile, RunMode
-from raftkit.name_filter import NO_LAB_DEMANDS, parse_keywords
+from raftkit.name_filter import NO_LAB_DEMANDS
 from raftkit.option_values import draw_seed, nanoseconds, parse_duration, parse_seed, parse_seeds, parse_size
 from raftkit.run_options import RUN_OPTIONS
 
@@ -35,7 +38,7 @@ def run_tests(
         typer.Argument(
             metavar="NAMES",
             autocompletion=complete_tests,
-            help="Parts (2A), tests (TestFigure82C) or files (my.yaml, my.yaml::TestX). Default: 2A to "
+            help="Parts (2A or 3A), tests (TestFigure82C) or files (my.yaml, my.yaml::TestX). Default: 2A to "
             "2D, and then the storm tests, which have many faults.",
         ),
     ] = None,
@@ -74,6 +77,7 @@ def run_tests(
             help="Run only tests whose name or title matches EXPR, such as 'Snapshot and not Crash'.",
         ),
     ] = None,
+    go_run: GoRunOption = "",
     profile: Annotated[
         Profile,
         typer.Option(
@@ -168,13 +172,14 @@ def run_tests(
         raise typer.BadParameter(
             "this option does not work with -s: pdb cannot stop isolated code", param_hint="--isolate"
         )
+    answer_as_asked(impl, *names, keyword, go_run)
     if stop:
         from raftkit.cli.debug import debug_session
 
         return debug_session(names, impl, chosen, limits, mode)
-    fits = parse_option("-k", parse_keywords, keyword or "")
+    fits = read_filter(keyword or "", go_run)
     if profile is Profile.LIBRARY:
-        fits = parse_keywords(f"({keyword}) and {NO_LAB_DEMANDS}" if keyword else NO_LAB_DEMANDS)
+        fits = read_filter(f"({keyword}) and {NO_LAB_DEMANDS}" if keyword else NO_LAB_DEMANDS, go_run)
     for option, path in (("--json", json), ("--junit", junit)):
         check_writable(option, path)
     _check_folder("--trace", trace)
@@ -182,7 +187,7 @@ def run_tests(
     return run_session(
         Options(
             names=names,
-            storms_last=not (names or keyword or no_storm),
+            storms_last=not (names or keyword or go_run or no_storm),
             implementation=impl,
             seeds=chosen,
             limits=limits,

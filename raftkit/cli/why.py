@@ -5,6 +5,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
+from raftkit.cli.naming import answer_about_run
 
 
 def why(
@@ -24,6 +25,7 @@ def why(
     from raftkit.past_runs.text import failure_lines
     from raftkit.report.terminal import open_screen
 
+    answer_about_run(run)
     screen = open_screen()
     for line in failure_lines(find_failure(run), screen.width):
         screen.line(line)

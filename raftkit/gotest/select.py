@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from difflib import get_close_matches
 from pathlib import Path
 
+from raftkit.course_names import name_among
 from raftkit.errors import ContractError, SuiteError
 from raftkit.gotest.build import ClockMode
 from raftkit.gotest.process import TestProcess, ended
@@ -15,7 +16,7 @@ LAST_WORDS = 2_000
 _NAME = re.compile(r"^Test\w*$", re.MULTILINE)
 _PART = re.compile(r"\d[A-Z]$")
 _OTHER_EDITION = {"2": "3", "3": "2"}
-"""By what number the lab goes before 2023, and since then: its parts are 2A or 3A."""
+"""By what number the lab goes before 2024, and since then: its parts are 2A or 3A."""
 
 
 def list_tests(program: Path, way: ClockMode) -> list[str]:
@@ -44,8 +45,8 @@ def part_of(test: str) -> str:
 def select_tests(tests: Sequence[str], names: Sequence[str]) -> list[str]:
     """Return the tests that names mean, in their own order; all when there are no names.
 
-    A name is a test's, with or without ``Test``, or a part's. A part that is not there goes by the number that it has
-    in other editions.
+    A name is a test's, with or without ``Test``, or a part's. The name that another edition has for a test or
+    a part will do, too.
 
     Raises:
         SuiteError: One means nothing.
@@ -57,6 +58,8 @@ def select_tests(tests: Sequence[str], names: Sequence[str]) -> list[str]:
 def _meant(tests: Sequence[str], name: str) -> list[str]:
     if found := [test for test in tests if test in (name, f"Test{name}")]:
         return found
+    if (renamed := name_among(name, tests)) in tests:
+        return [renamed]
     part = name.upper()
     for meant in (part, _OTHER_EDITION.get(part[:1], "") + part[1:]):
         if found := [test for test in tests if part_of(test) == meant]:

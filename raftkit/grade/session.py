@@ -12,6 +12,7 @@ from pathlib import Path
 from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
 from raftkit.batch.dask import ClusterError
 from raftkit.batch.live_page import LivePage, open_page
+from raftkit.course_names import OWN_NAMING, choose_naming, naming_in
 from raftkit.exit_codes import Exit
 from raftkit.files import AtomicFile
 from raftkit.grade.execution.fingerprint import GradeError, lock_results
@@ -73,6 +74,7 @@ def run_grade(options: GradeOptions) -> int:
         OSError: Results cannot be written.
     """
     rubric = load_rubric(options.rubric)
+    choose_naming(naming_in(" ".join(rubric.parts)) or OWN_NAMING)
     out = options.out.resolve()
     screen = open_screen()
     with ExitStack() as stack:

@@ -5,6 +5,7 @@ One function for every command that takes a run.
 
 from pathlib import Path
 
+from raftkit.course_names import name_among
 from raftkit.errors import NoSuchRun
 from raftkit.past_runs.history import RUN_FILE, RUNS, TRACE_FILE, SavedRun, past_runs
 from raftkit.past_runs.store import LAST
@@ -18,7 +19,8 @@ def find_run(name: str = LAST, runs: Path = RUNS) -> SavedRun:
 
     Args:
         name: ``last``; a run's id, or a beginning that fits one alone; ``<run>/<test>-<seed>``, or
-            ``<run>/<test>`` where that is enough; the path of a run's or a test's folder.
+            ``<run>/<test>`` where that is enough, or ``<test>`` for the last run;
+            the path of a run's or a test's folder.
         runs: The folder of runs.
 
     Raises:
@@ -36,19 +38,19 @@ def find_run(name: str = LAST, runs: Path = RUNS) -> SavedRun:
         elif is_code(name):
             advice = advice_on_code(name)
         raise NoSuchRun(f"{name} is a file, not a run", advice=advice)
-    run_name, _, case = name.strip("/").partition("/")
+    is_test = name.startswith("Test") and "/" not in name
+    run_name, _, case = (f"{LAST}/{name}" if is_test else name).strip("/").partition("/")
     run = _find(run_name, runs)
     return SavedRun(run.path, _find_case(run, case)) if case else run
 
 
 def find_failure(name: str = LAST, runs: Path = RUNS) -> SavedRun:
-    """Return the run and the test in it that people mean; a test's name alone means the last run.
+    """Return the run and the test in it that people mean.
 
     Raises:
         NoSuchRun: There is none, or the run has no failure to show.
     """
-    is_test = name.startswith("Test") and "/" not in name and not Path(name).is_dir()
-    run = find_run(f"{LAST}/{name}" if is_test else name, runs)
+    run = find_run(name, runs)
     return SavedRun(run.path, run.selected_test)
 
 
@@ -86,8 +88,10 @@ def _find(name: str, runs: Path) -> SavedRun:
 
 def _find_case(run: SavedRun, name: str) -> str:
     cases = run.cases
-    fitting = [case for case in cases if case == name]
-    fitting = fitting or [case for case in cases if case.rpartition("-")[0] == name]
+    test, dash, seed = name.partition("-")
+    wanted = name_among(test, {case.rpartition("-")[0] for case in cases}) + dash + seed
+    fitting = [case for case in cases if case == wanted]
+    fitting = fitting or [case for case in cases if case.rpartition("-")[0] == wanted]
     if len(fitting) == 1:
         return fitting[0]
     if fitting:

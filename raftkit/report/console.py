@@ -4,6 +4,7 @@ import time
 from collections.abc import Sequence
 from zlib import crc32
 
+from raftkit.course_names import shown_part
 from raftkit.model import SECOND, STORM, Result, Verdict
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.lab_output import ending, heading
@@ -55,7 +56,7 @@ def table(results: Sequence[Result]) -> list[str]:
     """Return a row a part, and a total when there is more than one part."""
     parts = by_part(results)
     rows = [*parts, totals("all", results)] if len(parts) > 1 else parts
-    width = max([len("part"), *(len(sanitize_line(row.name)) for row in rows)])
+    width = max([len("part"), *(len(sanitize_line(shown_part(row.name))) for row in rows)])
     header = f"{'part':<{width}}  {'passed':>9}  {'virtual s':>9}  {'real s':>7}  {'CPU s':>7}"
     return [header, *(_row(row, width) for row in rows)]
 
@@ -63,7 +64,7 @@ def table(results: Sequence[Result]) -> list[str]:
 def _row(row: Totals, width: int) -> str:
     passed = f"{row.passed}/{row.tests - row.not_applicable}"
     return (
-        f"{sanitize_line(row.name):<{width}}  {passed:>9}  {row.lab_seconds:9.1f}"
+        f"{sanitize_line(shown_part(row.name)):<{width}}  {passed:>9}  {row.lab_seconds:9.1f}"
         f"  {row.wall_seconds:7.2f}  {row.cpu_seconds:7.2f}  {WORDS[row.verdict]}"
     )
 

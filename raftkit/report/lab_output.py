@@ -8,6 +8,7 @@
 The numbers: lab seconds, servers, RPCs, bytes, commits.
 """
 
+from raftkit.course_names import shown_part
 from raftkit.model import Result, Verdict
 from raftkit.text import sanitize_line
 
@@ -28,7 +29,7 @@ WORDS = {
 
 def heading(part: str, title: str) -> str:
     """The line that names a test."""
-    return f"Test ({sanitize_line(part)}): {sanitize_line(title)} ..."
+    return f"Test ({sanitize_line(shown_part(part))}): {sanitize_line(title)} ..."
 
 
 def ending(result: Result) -> str:

@@ -7,6 +7,8 @@ from collections.abc import Callable
 from textwrap import wrap
 from typing import Any, Protocol, TextIO
 
+from raftkit.course_names import rename_tests
+
 NARROWEST = 40
 """Where there is less room for a text, the terminal breaks its lines itself."""
 
@@ -47,7 +49,7 @@ class PlainScreen:
         if self.is_broken:
             return
         try:
-            self._stream.write(text + "\n")
+            self._stream.write(rename_tests(text) + "\n")
             self._stream.flush()
         except OSError as error:
             self.is_broken = True
@@ -85,7 +87,7 @@ class TerminalScreen:
         if self.is_broken:
             return
         try:
-            self._console.print(text, style=style, soft_wrap=True)
+            self._console.print(rename_tests(text), style=style, soft_wrap=True)
         except OSError:  # the terminal was closed
             self._break()
 
@@ -104,7 +106,7 @@ class TerminalScreen:
         from rich.text import Text
 
         def render() -> Text:
-            return Text(text(), style="dim", no_wrap=True, overflow="ellipsis")
+            return Text(rename_tests(text()), style="dim", no_wrap=True, overflow="ellipsis")
 
         self._live = Live(
             console=self._console,
@@ -173,7 +175,7 @@ def print_error(text: str) -> None:
     """Print a sentence on standard error, if anybody can see it."""
     try:
         width = os.get_terminal_size(sys.stderr.fileno()).columns if is_terminal(sys.stderr) else None
-        print(fit(text, width), file=sys.stderr, flush=True)
+        print(fit(rename_tests(text), width), file=sys.stderr, flush=True)
     except OSError:
         silence_stream(sys.stderr)
 

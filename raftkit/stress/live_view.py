@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Any, TextIO
 
 from raftkit.batch.journal import Entry
+from raftkit.course_names import rename_tests, shown_part
 from raftkit.report.terminal import PlainScreen, TerminalScreen, is_terminal
 from raftkit.stress.failure_groups import Count, Group
 from raftkit.stress.progress import RunProgress
@@ -38,7 +39,7 @@ def rows(book: RunProgress, room: int) -> list[Row]:
     single = [Row(test.name, tuple(t.tests[test.name] for t in book.tallies)) for test in book.asked.tests]
     if len(single) <= room:
         return single
-    folded = _by_part(single, {test.name: test.part for test in book.asked.tests})
+    folded = _by_part(single, {test.name: shown_part(test.part) for test in book.asked.tests})
     if len(folded) <= room:
         return folded
     worst = sorted((row for row in single if row.failed), key=lambda row: -row.failed)[: max(0, room - 1)]
@@ -124,7 +125,7 @@ class LiveView(TerminalScreen):
             self._live.start()
         while book.news:
             for text, style in new_failure_lines(book, *book.news.pop(0)):
-                self._console.print(text, style=style, soft_wrap=True)
+                self._console.print(rename_tests(text), style=style, soft_wrap=True)
         self._live.update(self._page(book), refresh=True)
 
     def _page(self, book: RunProgress) -> Any:
@@ -133,7 +134,9 @@ class LiveView(TerminalScreen):
 
         groups = [group for tally in book.tallies for group in tally.groups][:GROUPS_SHOWN]
         room = max(1, self._console.height - len(groups) - 8)
-        lines = [Text(line, style=style, no_wrap=True) for line, style in self._groups(book, groups)]
+        lines = [
+            Text(rename_tests(line), style=style, no_wrap=True) for line, style in self._groups(book, groups)
+        ]
         return Stack(Text(), table(rows(book, room)), Text(), self._foot(book), *lines)
 
     def _foot(self, book: RunProgress) -> Any:
@@ -192,7 +195,7 @@ def table(shown: list[Row]) -> Any:
         cells = [Text(text if count.done else "·", style=style) for text in numbers]
         if has_open:
             cells.append(Text(format_count(count.vacuous + count.errors), style="yellow"))
-        drawn.add_row(Text(row.name, style=style), *map(_failed, row.counts), *cells)
+        drawn.add_row(Text(rename_tests(row.name), style=style), *map(_failed, row.counts), *cells)
     return drawn
 
 

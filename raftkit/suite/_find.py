@@ -1,9 +1,10 @@
 """From the names that people type to tests."""
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 
+from raftkit.course_names import names_of, own_part
 from raftkit.errors import SuiteError
 from raftkit.paths import advice_on_code, is_code
 from raftkit.suite._loader import load_suite
@@ -12,21 +13,18 @@ from raftkit.suite._yaml_nodes import MAX_BYTES, suggest
 
 PARTS = ("2A", "2B", "2C", "2D")
 """The lab's parts, in the order in which they run."""
-ALIASES = {"3A": "2A", "3B": "2B", "3C": "2C", "3D": "2D"}
-"""Since 2023 the course counts this lab as its third."""
 
 
 def part_named(name: str) -> str:
     """The lab's part that a name means, ``2C`` for ``3c``; empty for any other name."""
-    part = ALIASES.get(name.upper(), name.upper())
-    return part if part in PARTS else ""
+    return own_part(name)
 
 
 def find_tests(names: Sequence[str], *, suites_dir: Path) -> list[Test]:
     """Find the tests that names mean.
 
     A name is a part (``2C``, its newer name ``3C``, or any suite or folder of suites below the suites' folder:
-    ``chaos``), a test (``TestFigure82C``, also ``figure82c`` or ``figure8`` where only one test is meant), a file
+    ``chaos``), a test (``TestFigure82C``, also ``TestFigure83C``, ``figure82c`` or ``figure8``), a file
     (``my.yaml``), a folder, or a test in a file (``my.yaml::TestName``; its name is enough if the file lies in the
     current folder). Upper and lower case do not matter.
     No names at all mean the lab's four parts.
@@ -67,8 +65,8 @@ class _Library:
         if Path(name).suffix.lower() in (".yaml", ".yml") or "/" in name:
             return self.load(Path(name)).tests
         lab = [test for part in PARTS for test in self.part(part).tests]
-        tests = lab if _is_among(name, lab) else self.all_tests(self.folder)
-        if not _is_among(name, tests):
+        tests = lab if _is_among(name, lab, _NAMES[:-1]) else self.all_tests(self.folder)
+        if not _is_among(name, tests, _NAMES[:-1]):  # a user's own test goes before another edition's name
             tests = self.tests_here(name) or tests
         return [self.pick(name, tests, name)]
 
@@ -111,8 +109,8 @@ class _Library:
 
     def pick(self, wanted: str, tests: Sequence[Test], name: str) -> Test:
         """Find the one test that is meant; its exact name goes before a short one."""
-        for names_of in _NAMES:
-            matches = [test for test in tests if wanted.lower() in names_of(test)]
+        for spell in _NAMES:
+            matches = [test for test in tests if wanted.lower() in spell(test)]
             if len(matches) == 1:
                 return matches[0]
             if matches:
@@ -134,8 +132,10 @@ class _Library:
         return order.index(test.suite), test.line
 
 
-def _is_among(name: str, tests: Sequence[Test]) -> bool:
-    return any(name.lower() in names_of(test) for test in tests for names_of in _NAMES)
+def _is_among(
+    name: str, tests: Sequence[Test], spellings: Sequence[Callable[[Test], tuple[str, ...]]]
+) -> bool:
+    return any(name.lower() in spell(test) for test in tests for spell in spellings)
 
 
 def _mentions(file: Path, name: str) -> bool:
@@ -162,7 +162,12 @@ def _without_part(test: Test) -> tuple[str, ...]:
     return (name, name.removeprefix("test"))
 
 
-_NAMES = (_exact, _without_prefix, _without_part)
+def _in_other_editions(test: Test) -> tuple[str, ...]:
+    names = [name.lower() for name in names_of(test.id)]
+    return (*names, *(name.removeprefix("test") for name in names))
+
+
+_NAMES = (_exact, _without_prefix, _without_part, _in_other_editions)
 """By what a test may be called; a longer name goes before a shorter one."""
 
 

@@ -25,6 +25,7 @@ ROOMS_UPWARDS = (
         "option_values",
         "run_options",
         "files",
+        "course_names",
         "name_filter",
     ),
     *(

@@ -129,7 +129,7 @@ def test_a_test_whose_situation_never_arose_is_left_to_the_staff(folder: Path) -
     """Its points set by hand go with those that the other tests have earned."""
     never = FakePool({("late", seed): "does nothing" for seed in range(1, 9)})
     assert points(grade(folder, "", pool=never))["late"] is None
-    decided = "late: {tests: {TestInitialElection2A: 4, TestReElection2A: 30}, late: 0, reason: read it}"
+    decided = "late: {tests: {TestInitialElection2A: 4, TestReElection3A: 30}, late: 0, reason: read it}"
     one = next(one for one in grade(folder, decided, resume=True).students if one.student == "late")
     assert (one.points, [part.points for part in one.parts]) == (34, [4, 30])
     assert one.decision == "2 tests with points set by hand: read it"

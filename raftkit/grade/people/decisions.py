@@ -8,6 +8,7 @@ from pathlib import Path
 
 import msgspec
 
+from raftkit.course_names import name_among
 from raftkit.errors import SuiteError
 from raftkit.grade.gradebook import StudentGrade, sum_points
 from raftkit.grade.people.decisions_table import decisions_in
@@ -113,6 +114,10 @@ class Decisions:
         found = {one.key: one for one in submissions}
         named: dict[str, SourceLocation] = {}
         for key, decision in self._entries.values():
+            for name in list(
+                decision.tests
+            ):  # from here on, each test has the name that it has in the rubric
+                decision.tests[name_among(name, tests)] = decision.tests.pop(name)
             if unknown := decision.tests.keys() - set(tests):
                 raise key.place.error(
                     f"the rubric has no test `{min(unknown)}`",

@@ -15,6 +15,7 @@ from typing import TypeVar
 
 import msgspec
 
+from raftkit.course_names import name_among
 from raftkit.errors import SuiteError
 from raftkit.grade.gradebook import Visibility
 from raftkit.grade.people.late_days import LateRule
@@ -267,12 +268,18 @@ def _own(node: YamlNode, tests: list[Test], terms: _Terms) -> dict[str, tuple[Fr
     known = tuple(test.id for test in tests)
     own: dict[str, tuple[Fraction | None, _Terms]] = {}
     for key, body in node.entries.values():
-        word(key, known)
+        name = name_among(key.text, known)
+        if name not in known:
+            word(key, known)
+        if name in own:
+            raise key.place.error(
+                f"{name} is listed twice, under two of its names", advice="remove one of the two"
+            )
         if isinstance(body, Scalar):
-            own[key.text] = points_of(body), terms
+            own[name] = points_of(body), terms
             continue
         fields = split_mapping(body, TEST_FIELDS, f"`{key.text}`", required=(), place=key.place)
-        own[key.text] = (points_of(fields["points"]) if "points" in fields else None), terms.changed(fields)
+        own[name] = (points_of(fields["points"]) if "points" in fields else None), terms.changed(fields)
     return own
 
 

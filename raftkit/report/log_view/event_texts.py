@@ -8,6 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from raftkit.course_names import rename_tests, shown_part
 from raftkit.model import MS
 from raftkit.report.log_view.line import Line, LineStyle, safe
 from raftkit.report.log_view.rpc_texts import format_value, number, pairs, plain_fields
@@ -277,7 +278,8 @@ def _fault_ended(event: FaultEnded) -> Texts:
 
 def _test_began(event: TestBegan) -> Texts:
     weather = f"{event.network} network" + ("" if event.service == "plain" else f", {event.service} service")
-    line = f"{event.test}  part {event.part}  seed {event.seed}  {event.servers} servers, {weather}"
+    test = f"{rename_tests(event.test)}  part {shown_part(event.part)}"
+    line = f"{test}  seed {event.seed}  {event.servers} servers, {weather}"
     what = f"with seed {event.seed} and {event.servers} servers"
     return _by_test(event, line, "begin", what, LineStyle.TEST)
 

@@ -1,0 +1,96 @@
+"""The names that the course's editions give to the lab's parts and tests.
+
+raftkit's own names are those of 2022: ``2B``, ``TestBasicAgree2B``. Suites, JSON and folders use only these. People
+may also write ``3B`` and ``TestBasicAgree3B`` (since 2024), or ``TestBasicAgree`` (2016), and the terminal answers in
+the naming that the command has chosen.
+"""
+
+import re
+from collections.abc import Collection, Mapping
+
+Naming = Mapping[str, str]
+"""An edition's name for each of raftkit's parts. Its tests end in these names, which are empty in 2016."""
+
+LAB_TESTS = {
+    "2A": "InitialElection ReElection ManyElections",
+    "2B": "BasicAgree RPCBytes FollowerFailure LeaderFailure FailAgree FailNoAgree ConcurrentStarts "
+    "Rejoin Backup Count",
+    "2C": "Persist1 Persist2 Persist3 Figure8 UnreliableAgree Figure8Unreliable ReliableChurn UnreliableChurn",
+    "2D": "SnapshotBasic SnapshotInstall SnapshotInstallUnreliable SnapshotInstallCrash SnapshotInstallUnCrash "
+    "SnapshotAllCrash SnapshotInit",
+}
+"""Only these tests have several names. A test in another suite has the one name that its author gave it."""
+_PART_OF = {f"Test{test}": part for part, tests in LAB_TESTS.items() for test in tests.split()}
+
+OWN_NAMING: Naming = {part: part for part in LAB_TESTS}
+PRESENT_NAMING: Naming = {part: f"3{part[1]}" for part in LAB_TESTS}
+NO_PARTS: Naming = dict.fromkeys(LAB_TESTS, "")
+
+_OWN_NAME = re.compile(r"(?<![\w/:])(?P<stem>Test\w+)(?P<part>2[A-D])(?![\w/]|-\d|\.\w)(?P<gap> {2})?")
+"""A test's name in a text, unless it is part of a path or belongs to a suite's file."""
+
+_chosen = OWN_NAMING
+
+
+def choose_naming(naming: Naming) -> None:
+    """Set the naming in which this process answers. It is also accepted as input, even if it is a fork's."""
+    global _chosen
+    _chosen = naming
+
+
+# -- What people write
+
+
+def own_part(name: str) -> str:
+    """Return raftkit's name of a part, ``2C`` for ``3c``; empty for any other name."""
+    found = (part for naming in _namings() for part, other in naming.items() if other == name.upper() != "")
+    return next(found, "")
+
+
+def names_of(test: str) -> list[str]:
+    """Return all names of a test, raftkit's own first. Case does not matter, and ``Test`` may be left out."""
+    wanted = (test.lower(), f"test{test.lower()}")
+    for stem, part in _PART_OF.items():
+        names = list(dict.fromkeys(stem + naming[part] for naming in _namings()))
+        if any(name.lower() in wanted for name in names):
+            return names
+    return [test]
+
+
+def name_among(test: str, known: Collection[str]) -> str:
+    """Return the name that a test has among ``known``; ``test`` itself if it has none there."""
+    return next((name for name in (test, *names_of(test)) if name in known), test)
+
+
+def naming_in(text: str) -> Naming | None:
+    """Return the naming of the first part or test that some arguments name; None if they name none."""
+    for word in re.findall(r"[\w./-]+", text):
+        if word in _PART_OF:
+            return NO_PARTS
+        if found := re.fullmatch(r"\w*([23])[A-D]", word, re.IGNORECASE):
+            return OWN_NAMING if found[1] == "2" else PRESENT_NAMING
+    return None
+
+
+def _namings() -> tuple[Naming, ...]:
+    return OWN_NAMING, PRESENT_NAMING, NO_PARTS, _chosen
+
+
+# -- What people read
+
+
+def shown_part(part: str) -> str:
+    """Return a part's name in the chosen naming; raftkit's own where that naming has no parts."""
+    return _chosen.get(part) or part
+
+
+def rename_tests(text: str) -> str:
+    """Return a text with the lab's tests in the chosen naming. Paths stay, and so do the columns of a table."""
+    return text if _chosen == OWN_NAMING else _OWN_NAME.sub(_renamed, text)
+
+
+def _renamed(found: re.Match[str]) -> str:
+    if _PART_OF.get(found["stem"]) != found["part"]:
+        return found[0]
+    name = found["stem"] + _chosen[found["part"]]
+    return name.ljust(len(found[0])) if found["gap"] else name
