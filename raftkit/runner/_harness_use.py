@@ -80,6 +80,8 @@ def held_bytes(roots: list[object]) -> int:
         if id(value) not in seen and (kind in _PLAIN or str(kind.__module__).startswith(_HARNESS_MODULES)):
             seen.add(id(value))
             total += -(-sys.getsizeof(value) // _ALIGNMENT) * _ALIGNMENT
-            is_struct = isinstance(value, msgspec.Struct)  # the collector does not see into all of these
-            pending += msgspec.structs.astuple(value) if is_struct else gc.get_referents(value)
+            if isinstance(value, msgspec.Struct):  # the collector does not see into all of these
+                pending += msgspec.structs.astuple(value)
+            else:
+                pending += gc.get_referents(value)
     return total

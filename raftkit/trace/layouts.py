@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from raftkit.trace.entry_cache import EntryCache
 from raftkit.trace.messages import MessageKind, key_of
 
 Place = tuple[Any, ...]
@@ -111,13 +112,13 @@ class Layouts:
             f"in {part}, {', '.join(layout.meanings)}" for part, layout in parts.items() if layout.meanings
         ]
 
-    def explain_request(self, args: Any) -> Any:
+    def explain_request(self, args: Any, cache: EntryCache | None = None) -> Any:
         """Arguments with the paper's fields, in entries too."""
         shown = self.request.explain(args)
         key = key_of(shown, "entries")
         if not self.entry.places or key is None or type(shown[key]) is not list:
             return shown
-        return shown | {key: [self.entry.explain(entry) for entry in shown[key]]}
+        return shown | {key: (cache or EntryCache()).map(self.entry.explain, shown[key])}
 
 
 @dataclass(frozen=True, slots=True)
@@ -168,11 +169,11 @@ class MethodLayouts:
         kinds = [each for each in self.kinds if (each[1].kind is MessageKind.INSTALL_SNAPSHOT) is wanted]
         return MethodLayouts(tuple(kinds))
 
-    def explain_request(self, args: Any) -> tuple[MessageKind, Any] | None:
+    def explain_request(self, args: Any, cache: EntryCache | None = None) -> tuple[MessageKind, Any] | None:
         """Which of Raft's messages a request is, and its arguments with the paper's fields; None for any other."""
         for mark, layouts in self.kinds:
             if mark is None or mark.fits(args):
-                shown = layouts.explain_request(args)
+                shown = layouts.explain_request(args, cache)
                 if mark is not None and shape_of(args) in layouts.request.shapes:
                     shown = mark.removed(shown)
                 return layouts.kind, shown

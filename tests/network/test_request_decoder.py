@@ -7,6 +7,7 @@ import pytest
 
 from raftkit.cluster.network._request_decoder import RequestDecoder
 from raftkit.trace import decode_for_display
+from raftkit.trace.entry_cache import EntryCache
 
 encode = msgspec.msgpack.encode
 
@@ -40,3 +41,17 @@ def test_any_sequence_of_requests_is_decoded_exactly(seed):
         data = random.choice([append(log)] * 6 + [encode(log), encode({1: log}), append(log)[:-3]])
 
         assert repr(decoder.decode(0, random.randrange(2), data)) == repr(decode_for_display(data))
+
+
+def test_entries_that_are_sent_again_are_translated_once():
+    log, seen, cache = [{"t": number} for number in range(100)], [], EntryCache()
+
+    def translate(entry):
+        seen.append(entry)
+        return entry["t"]
+
+    assert cache.map(translate, log[:60]) == list(range(60))
+    assert cache.map(translate, log) == list(range(100))
+    assert cache.map(translate, log[:50]) == list(range(50))
+    assert len(seen) == 100
+    assert cache.map(translate, [log[0], {"t": -1}, *log[2:]]) == [0, -1, *range(2, 100)]
