@@ -49,11 +49,15 @@ def _studies(
     named = {
         kind: study(run, calls, numbering) for kind, calls in kinds.items() if kind_of(kind[0]) is study.kind
     }
-    if named:
+    # A method called Heartbeat may never carry entries. Then another method does.
+    lacks_entries = (
+        study is _Appends and not run.is_legacy and not any(each.is_certain for each in named.values())
+    )
+    if named and not lacks_entries:
         return named
     others = {kind: study(run, calls, numbering) for kind, calls in kinds.items() if kind_of(kind[0]) is None}
     fitting = {kind: each for kind, each in others.items() if each.is_certain}
-    return fitting if len(fitting) == 1 else {}
+    return named | fitting if len(fitting) == 1 else named
 
 
 class _Study:

@@ -3,6 +3,7 @@
 import re
 from dataclasses import replace
 from pathlib import Path
+from shutil import copyfile
 
 import pytest
 from renamed import MUTANTS, SHAPES, write
@@ -87,6 +88,18 @@ class Raft(Plain):
         status = OK if reply.success else STALE if args.term < reply.term else why
         return Reply(reply.term, status, reply.conflict_index)
 """
+HEARTBEATS_APART = """
+from reference import Raft as Plain
+
+
+class Raft(Plain):
+    heartbeat = sync = Plain.append_entries
+
+    def _call(self, peer, method, args, on_reply):
+        if method == "append_entries":
+            method = "sync" if args.entries else "heartbeat"
+        super()._call(peer, method, args, on_reply)
+"""
 VALUES = {
     "zero-is-yes": ("0, 1, 2, 3", "int"),
     "one-is-yes": ("1, 0, 2, 3", "int"),
@@ -133,6 +146,13 @@ def test_the_services_index_is_not_taken_for_the_logs(tmp_path: Path, more: str,
     assert result.verdict is Verdict.PASSED, result.reason
     found = Lessons(request(file, "TestSnapshotInstall2D"), snapshots=True)("install_snapshot")
     assert found.kinds[0][1].request.places.get("last_included_index") == learned
+
+
+def test_entries_are_found_beside_a_method_for_heartbeats(tmp_path: Path) -> None:
+    copyfile(MUTANTS / "reference.py", tmp_path / "reference.py")
+    (tmp_path / "raft.py").write_text(HEARTBEATS_APART)
+    result = run(tmp_path / "raft.py", "TestRejoin2B")
+    assert (result.verdict, result.not_judged) == (Verdict.PASSED, ())
 
 
 def test_a_failure_names_the_learned_meanings(tmp_path: Path) -> None:

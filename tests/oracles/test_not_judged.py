@@ -4,6 +4,7 @@ import re
 from pathlib import Path
 
 import pytest
+from history import History
 
 from raftkit.contract import PAPER_FIELDS, PAPER_METHODS
 from raftkit.model import Limits, NotJudged, Result, Verdict
@@ -218,3 +219,16 @@ def test_its_author_is_told_what_to_write_and_where(language: str, line: str) ->
 
 def test_what_oracles_need_is_said_by_all_of_them() -> None:
     assert {name for name, make in ORACLES.items() if make().needs} >= {"elected", "one_vote", "log_matching"}
+
+
+def test_readable_entries_are_not_blamed_for_a_request_without_its_index() -> None:
+    sight = UnreadableMessages({"log_matching": (MessageView.APPEND,)})
+    history = History().start(0, "a", 1, 1)
+    history.send(0, 1, "append_entries", term=1, logs=[{"index": 1, "term": 1, "command": "a"}])
+    for event in history.events:
+        sight(event)
+    (blind,) = sight.not_judged
+    assert (blind.instead, blind.missing) == (
+        "append_entries has term, logs",
+        ("prev_log_index", "prev_log_term"),
+    )
