@@ -30,11 +30,13 @@ SITES: list[CodeLocation] = []
 _running: dict[tuple[CodeType, int], int] = {}
 
 
-def running(frame: FrameType | None) -> int:
-    """The number of the place that is running, in the innermost frame that is not of this package."""
-    while frame is not None and is_raftkit_file(frame.f_code.co_filename):
+def running(frame: FrameType) -> int:
+    """The number of the place that is running, in the innermost frame that is not of this package.
+
+    A thread of an adapter may have no such frame. Then it is the outermost frame.
+    """
+    while frame.f_back is not None and is_raftkit_file(frame.f_code.co_filename):
         frame = frame.f_back
-    assert frame is not None
     key = (frame.f_code, frame.f_lineno)
     if key not in _running:
         _running[key] = number(

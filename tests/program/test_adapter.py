@@ -6,12 +6,15 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from raftkit.contract.adapter import Adapter
-from raftkit.model import Result, Verdict
+from raftkit.model import USUAL_MODE, Limits, Result, Verdict
+from raftkit.runner import RunRequest
+from raftkit.runner.run_test import run_test
 
 ROOT = Path(__file__).parents[2]
 LIBRARY = Path(__file__).parent / "library"
@@ -24,6 +27,24 @@ PYSYNCOBJ = ROOT / "impls/guests/pysyncobj"
 def test_a_library_without_threads_and_clock_passes(run_lab: Callable[..., Result], test: str) -> None:
     """Its answers are messages of their own, and it begins each term with an empty entry."""
     result = run_lab(LIBRARY, test)
+    assert result.verdict is Verdict.PASSED, result.reason
+
+
+@pytest.mark.parametrize("option", ["race", "preempt"])
+def test_an_adapter_runs_with_interrupted_threads(option: str) -> None:
+    """Its own threads send messages without any frame of the implementation."""
+    mode = replace(USUAL_MODE, **{option: True})
+    suite = str(ROOT / "suites/2B.yaml")
+    result = run_test(
+        RunRequest(
+            suite=suite,
+            test="TestFailAgree2B",
+            implementation=str(LIBRARY),
+            seed=1,
+            limits=Limits(),
+            mode=mode,
+        )
+    )
     assert result.verdict is Verdict.PASSED, result.reason
 
 
