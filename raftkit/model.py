@@ -260,7 +260,7 @@ SCHEDULE = 3
 """The schedule of runs that begin today; see :attr:`RunMode.schedule`."""
 
 
-CHECKS = 9
+CHECKS = 10
 """Grows when a check comes, goes or judges otherwise: what was judged by an older number may end another way today."""
 
 
