@@ -137,6 +137,18 @@ def test_canvas_gets_only_people_and_this_lab(course: Course, capsys: pytest.Cap
     assert capsys.readouterr().out.count("which may be a group") == 1
 
 
+def test_an_export_whose_columns_were_moved_is_still_recognized(course: Course) -> None:
+    """Also with headings in capitals."""
+    rows = [row[::-1] for row in csv.reader(WORKSHEET.replace("Group", "GROUP").splitlines())]
+    course.grade(GROUPS[:1], "\n".join(map(",".join, rows)))
+    assert course.cells("import.csv", "Identifier", "Grade") == [
+        ("Participant 21", "10"),
+        ("Participant 22", "10"),
+    ]
+    course.grade(("group1_12_6_raft.py",), "SECTION,ID,STUDENT,Lab 2 (2)\nA,12,Rick Roe,\n")
+    assert course.cells("import.csv", "ID", "Lab 2 (2)") == [("12", "10")]
+
+
 def test_anonymous_files_of_canvas_are_one_student_for_each_id(
     course: Course, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -94,6 +94,8 @@ DATES = """\
         pytest.param(JEPSEN, (":value 3, :process 0, :time 37", ":value 4, :process 0, :time 37"), id="jepsen-register"),
         pytest.param(TABLE.replace(",", ", "), (" 2\n", " 1\n"), id="table-with-spaces"),
         pytest.param(TABLE.replace("\n", "\n   \n"), (",2\n", ",1\n"), id="table-with-blank-lines"),
+        pytest.param("sep=,\nRun 4, all keys\n\n" + TABLE, (",2\n", ",1\n"), id="table-below-titles"),
+        pytest.param(FRESH.replace('"client": 1', '"client": 1.0'), ("2}\n", "1}\n"), id="client-as-a-float"),
         pytest.param(KEY_BESIDE_INPUT, ('put": 1', 'put": 2'), id="key-beside-input"),
         pytest.param(KEY_FIELDS, ('""', '"1"'), id="porcupine-keys"),
         pytest.param(KEY_FIELDS.replace("process 0", 'process "c"'), ('""', '"1"'), id="named-process"),

@@ -61,10 +61,10 @@ _ASSIGNMENT = re.compile(
 _GRADE_ITEM = re.compile(r"[^:]+: (?P<title>.+) \([^()]+\)")
 """Of Moodle's gradebook: ``Assignment: Lab 2 (Real)``."""
 _PARTICIPANT = re.compile(r"(?P<word>\D{3,})(?P<number>\d+)")
-"""The first cell of a row in Moodle's grading worksheet: ``Participant 12``, ``Teilnehmer/in12``."""
+"""The identifier in Moodle's grading worksheet: ``Participant 12``, ``Teilnehmer/in12``."""
 CANVAS_PEOPLE = (
-    "Student", "LastName", "FirstName", "ID", "SIS User ID", "SIS Login ID", "Integration ID", "Root Account",
-    "Section",
+    "student", "lastname", "firstname", "id", "sis user id", "sis login id", "integration id", "root account",
+    "section",
 )  # fmt: skip
 """The columns by which Canvas identifies people. Its import takes the cells of other columns as changes."""
 _ROUNDED = re.compile(r"\d([.,]\d+)?E\+\d+", re.IGNORECASE)
@@ -148,12 +148,13 @@ class Roster:
     @property
     def is_worksheet(self) -> bool:
         """Whether it is Moodle's grading worksheet, which has the numbers of participants."""
-        found = [_PARTICIPANT.fullmatch(self._cell(row, 0)) for row in self._people]
+        found = [_PARTICIPANT.fullmatch(self._cell(row, self._columns["id"] or 0)) for row in self._people]
         return all(found) and len({match["word"] for match in found if match}) == 1
 
     @property
     def _is_canvas(self) -> bool:
-        return self._headings[0] in ("Student", "LastName") and {"ID", "Section"} <= set(self._headings)
+        headings = {heading.casefold() for heading in self._headings}
+        return {"id", "section"} <= headings and bool({"student", "lastname"} & headings)
 
     # --- who there is ---
 
@@ -201,8 +202,9 @@ class Roster:
         skipped = self._grade, self._columns["group"]
         cells = ["" if place in skipped else self._cell(row, place) for place in range(len(self._headings))]
         number = self._number(row)
-        if is_worksheet and (match := _PARTICIPANT.fullmatch(cells[0])):
-            cells[0], number = match["word"], match["number"]  # with hidden names, folders have this word
+        first = self._columns["id"] or 0
+        if is_worksheet and (match := _PARTICIPANT.fullmatch(cells[first])):
+            cells[first], number = match["word"], match["number"]  # with hidden names, folders have this word
         login, email, group = (self._cell(row, self._columns[role]) for role in ("login", "email", "group"))
         return RosterRow(
             name=self._name(row), number=number, login=login, email=email, group=group, cells=tuple(cells)
@@ -389,9 +391,13 @@ class Roster:
     def _other_grades(self) -> set[int]:
         """Return the columns that an import would write, apart from this lab's points."""
         if (modified := self._modified_column) is not None:
-            found = set(range(modified + 1, len(self._headings)))  # the feedback comments
+            found = set(range(modified + 1, len(self._headings))) - set(
+                self._columns.values()
+            )  # feedback comments
         elif self._is_canvas:
-            found = {place for place, text in enumerate(self._headings) if text not in CANVAS_PEOPLE}
+            found = {
+                place for place, text in enumerate(self._headings) if text.casefold() not in CANVAS_PEOPLE
+            }
         else:
             known = self._columns.values()
             found = {

@@ -11,6 +11,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 from datetime import datetime
+from itertools import islice
 from typing import Any
 
 import msgspec
@@ -40,6 +41,8 @@ FORMATS = """\
        CSV          client,call,return,op,key,value,output
        Jepsen       {:process 0, :type :invoke, :f :write, :value 3}
        Jepsen's log 0  :invoke  :write  3"""
+MOST_TITLE_LINES = 30
+"""Lines in which the names of a table's columns are looked for."""
 _DATE = re.compile(r"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d)?)(?:[.,](\d+))? ?(Z|[+-]\d\d:?\d\d)?")
 _BOOLEANS = {"true": True, "false": False}
 _BRACKET = re.compile(r'"(?:[^"\\]|\\.)*+"?|([\[{])|([\]}])')
@@ -51,7 +54,7 @@ _Moment = int | float
 
 
 class _Row(msgspec.Struct):
-    client: int | str
+    client: int | float | str
     call: int | float | str
     return_: int | float | str | None = msgspec.field(default=None, name="return")
     input: dict[str, Any] | list[Any] | msgspec.UnsetType = msgspec.UNSET
@@ -164,11 +167,11 @@ def _check_depth(text: str, where: str) -> None:
 
 def _table(text: str, file: str) -> _Rows:
     """Fields as in JSON are columns; an empty cell of ``return`` or ``key`` says that there is none."""
-    header = next(line for line in lines_of(text) if line.strip()).rstrip("\n")
+    above, header = _header(text)
     delimiter = max(",;\t", key=header.count)
     is_padded = " " in header and any(name != name.strip() for name in header.split(delimiter))
     reader = csv.reader(lines_of(text), delimiter=delimiter, skipinitialspace=is_padded)
-    rows = (cells for cells in reader if any(map(str.strip, cells)))
+    rows = (cells for cells in reader if reader.line_num > above and any(map(str.strip, cells)))
     try:
         columns = [name.strip().lower() for name in next(rows, [])]
         _check_columns(columns, file)
@@ -188,6 +191,14 @@ def _table(text: str, file: str) -> _Rows:
             yield where, fields
     except csv.Error as error:
         raise HistoryError(f"{file}:{reader.line_num}: {error}") from None
+
+
+def _header(text: str) -> tuple[int, str]:
+    """Return how many lines stand above the names of the columns, and their line. Titles and ``sep=,`` are skipped."""
+    lines = [
+        (above, line.rstrip("\n")) for above, line in enumerate(islice(lines_of(text), MOST_TITLE_LINES))
+    ]
+    return max(lines, key=lambda line: len(_FIELDS.intersection(re.findall(r"\w+", line[1].lower()))))
 
 
 def _check_columns(columns: list[str], file: str) -> None:
@@ -284,7 +295,7 @@ def _request(row: _Row, clock: _Clock, where: str, ignored: set[str]) -> Request
     if action.kind in (Kind.PUT, Kind.APPEND) and output not in (msgspec.UNSET, None, ""):
         ignored.add(f"output of {action.kind}")
     return Request(
-        client=row.client,
+        client=f"{row.client:.15g}" if isinstance(row.client, float) else row.client,  # pandas writes 3.0
         action=action,
         called=call,
         returned=end,
