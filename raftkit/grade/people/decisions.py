@@ -117,7 +117,7 @@ class Decisions:
             for name in list(
                 decision.tests
             ):  # from here on, each test has the name that it has in the rubric
-                decision.tests[name_among(name, tests)] = decision.tests.pop(name)
+                decision.tests[name_among(test, tests)] = decision.tests.pop(test)
             if unknown := decision.tests.keys() - set(tests):
                 raise key.place.error(
                     f"the rubric has no test `{min(unknown)}`",
