@@ -138,8 +138,10 @@ def test_canvas_gets_only_people_and_this_lab(course: Course, capsys: pytest.Cap
 
 
 def test_an_export_whose_columns_were_moved_is_still_recognized(course: Course) -> None:
-    """Also with headings in capitals."""
-    rows = [row[::-1] for row in csv.reader(WORKSHEET.replace("Group", "GROUP").splitlines())]
+    """Also with headings in capitals, and a sum below."""
+    rows = [
+        row[::-1] for row in csv.reader([*WORKSHEET.replace("Group", "GROUP").splitlines(), "Total,,,,40,,"])
+    ]
     course.grade(GROUPS[:1], "\n".join(map(",".join, rows)))
     assert course.cells("import.csv", "Identifier", "Grade") == [
         ("Participant 21", "10"),

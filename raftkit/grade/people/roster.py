@@ -149,7 +149,10 @@ class Roster:
     def is_worksheet(self) -> bool:
         """Whether it is Moodle's grading worksheet, which has the numbers of participants."""
         found = [_PARTICIPANT.fullmatch(self._cell(row, self._columns["id"] or 0)) for row in self._people]
-        return all(found) and len({match["word"] for match in found if match}) == 1
+        words = [match["word"] for match in found if match]
+        return (
+            2 * len(words) > len(found) and len(set(words)) == 1
+        )  # somebody may have added a row with a sum
 
     @property
     def _is_canvas(self) -> bool:
