@@ -114,9 +114,7 @@ class Decisions:
         found = {one.key: one for one in submissions}
         named: dict[str, SourceLocation] = {}
         for key, decision in self._entries.values():
-            for name in list(
-                decision.tests
-            ):  # from here on, each test has the name that it has in the rubric
+            for test in list(decision.tests):  # from here on, with the names of the rubric
                 decision.tests[name_among(test, tests)] = decision.tests.pop(test)
             if unknown := decision.tests.keys() - set(tests):
                 raise key.place.error(
