@@ -39,7 +39,7 @@ def run_tests(
             metavar="NAMES",
             autocompletion=complete_tests,
             help="Parts (2A or 3A), tests (TestFigure82C) or files (my.yaml, my.yaml::TestX). Default: 2A to "
-            "2D, and then the storm tests, which have many faults.",
+            "2D, and then the storm tests and some scenarios of chaos, which have many faults.",
         ),
     ] = None,
     impl: ImplOption = None,
@@ -92,7 +92,7 @@ def run_tests(
         bool,
         typer.Option(
             "--no-storm",
-            help="Do not run the storm tests. If you give no NAMES, they normally run after 2A to 2D.",
+            help="Run only 2A to 2D. If you give no NAMES, the storm tests and some scenarios normally follow.",
         ),
     ] = False,
     isolate: Annotated[

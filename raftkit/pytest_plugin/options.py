@@ -17,7 +17,7 @@ from typing import Any, TypeVar
 
 import pytest
 
-from raftkit.model import SCHEDULE, SECOND, STORM, Clock, Limits, OracleSet, RunMode
+from raftkit.model import CHAOS, SCHEDULE, SECOND, STORM, Clock, Limits, OracleSet, RunMode
 from raftkit.option_values import (
     SEED_BOUND,
     draw_seed,
@@ -128,7 +128,7 @@ class Settings:
         live_logs: Whether log lines are shown.
         mode: How tests are run.
         check_determinism: Whether every test is run twice.
-        storms_last: Whether storms wait until all other tests have passed, and have seeds of their own.
+        storms_last: Whether storms and scenarios wait until all other tests have passed. Storms then have more seeds.
     """
 
     implementation: str
@@ -317,7 +317,7 @@ def plan(config: pytest.Config) -> SharedDecisions:
 
 def waits(part: str, config: pytest.Config) -> bool:
     """Whether the tests of a part wait until all others have passed."""
-    return part == STORM and settings(config).storms_last
+    return part in (STORM, CHAOS) and settings(config).storms_last
 
 
 def storm_seeds(seeds: list[int]) -> list[int]:

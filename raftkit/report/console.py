@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from zlib import crc32
 
 from raftkit.course_names import shown_part
-from raftkit.model import SECOND, STORM, Result, Verdict
+from raftkit.model import CHAOS, SECOND, STORM, Result, Verdict
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.lab_output import ending, heading
 from raftkit.report.remarks import RemarksTold
@@ -155,7 +155,7 @@ class Console:
         is_known = has_failed and not is_new and self._headed != result.id
         if is_known or (self._is_quiet and result.verdict.is_fine):
             return
-        is_last = self._storms_last and result.part == STORM  # these come test by test, and not seed by seed
+        is_last = self._storms_last and result.part in (STORM, CHAOS)  # test by test, not seed by seed
         if not is_last:
             self._show_seed(result.seed)
         if self._headed != result.id:

@@ -64,7 +64,7 @@ class OracleRunner:
         self.by_suite = Remarks()
         """What the suite's own steps remark on."""
         self.by_suite.listener = self._note
-        self.record = Record()
+        self.record = Record(test.schedule_in(mode.schedule))
         self._subscribe(self.record)
         for oracle in self._oracles.values():
             self._subscribe(oracle)

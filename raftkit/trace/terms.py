@@ -63,8 +63,15 @@ def _by_request(event: RpcSent) -> TermEvidence | None:
 
 def _by_reply(event: RpcReplied, asked_term: int) -> TermEvidence | None:
     kind, term = kind_of(event.method), number(event.reply, "term")
-    if term is None or term < asked_term:
+    if term is None:
         return None
+    if term < asked_term:
+        # Some Rafts fill in the reply before they adopt the request's term. They were in the reply's term then.
+        # But 0 may be a field that was never set, and some refusals carry the term of a log entry.
+        accepts = kind is MessageKind.INSTALL_SNAPSHOT or any(
+            flag(event.reply, name) for name in ("granted", "success")
+        )
+        return TermEvidence(event.target, term, event, "answered {message}") if accepts and term > 0 else None
     if term > asked_term:  # whatever else it says, to whoever reads that it is a refusal
         return TermEvidence(event.target, term, event, "answered an older {message}")
     if kind is MessageKind.REQUEST_VOTE and flag(event.reply, "granted"):

@@ -175,3 +175,25 @@ tests:
           when: elections >= 7
           text: followers start an election after only one lost heartbeat; make the election timeout longer
       - check_liveness
+
+  TestSlowRepairAfterTransferChaos:
+    title: a follower that lacks entries is far away, and the preferred server leads
+    source: Raft §5.2, Figure 2
+    servers: 3
+    must_happen: [restarted_with_state]
+    steps:
+      # The variant of TestSlowRepairChaos for leadership transfer: it begins when the transfers have ended.
+      - agree: {command: random, servers: all, retry: true}
+      - sleep: 10s
+      - check_one_leader: {save: leader}
+      - let: {behind: leader + 1}
+      - crash: behind
+      - repeat: 5
+        steps:
+          - agree: {command: random, servers: 2, retry: true}
+      - delay: {from: behind, to: leader, by: 900ms}
+      - check_terms: {save: term}
+      - restart: behind
+      - sleep: 5s
+      - check_terms: {save: later}
+      - check: {that: later == term, text: a follower that is being repaired stands for election, unless: election_had_reason}

@@ -236,3 +236,70 @@ tests:
       - heal
       - restart: crashed
       - check_liveness
+
+  TestEmptyLogAfterRestartChaos:
+    title: a server restarts with only a snapshot, and a candidate has nothing
+    source: Raft §5.4.1, §7
+    servers: 3
+    service: snapshotting
+    must_happen: [snapshot_taken, restarted_with_snapshot]
+    steps:
+      # The variant of TestEmptyLogChaos for leadership transfer: it does not matter which server leads.
+      - crash: 2
+      - repeat: 9
+        steps:
+          - agree: {command: random, servers: 2, retry: true}
+      - sleep: 300ms
+      - crash: [0, 1]
+      - restart: 2
+      - repeat: 20          # server 1 restarts before its election timer ends
+        steps:
+          - {if: current_leader == none, steps: [{restart: 1}, {sleep: 120ms}]}
+      - check:
+          that: current_leader != 2
+          text: a server without a single entry leads those that have committed nine
+      - restart: all
+      - check_liveness
+
+  TestSnapshotNotSavedChaos:
+    title: the save of a snapshot fails, and the server restarts later
+    source: Raft §7, Figure 13
+    servers: 3
+    service: snapshotting
+    must_happen: [snapshot_taken, restarted_with_snapshot]
+    must_bite: any
+    steps:
+      # A server may crash on the error, or go on with its whole log. Which save is the snapshot's depends on the
+      # implementation, so each round lets a later one fail.
+      - repeat: 3
+        as: nth
+        from: 1
+        steps:
+          # Its own snapshot: the service makes them at 9, 19, 29, ...
+          - agree: {command: random, servers: all, retry: true, save: last}
+          - repeat: 9
+            steps:
+              - if: last % 10 != 8
+                steps: [{agree: {command: random, servers: all, retry: true, save: last}}]
+          - sleep: 300ms
+          - disk_error: {servers: all, nth: nth}
+          - start: {server: all, command: random}
+          - sleep: 500ms
+          - heal
+          - agree: {command: random, servers: all, retry: true}
+          - restart: all
+          - agree: {command: random, servers: all, retry: true}
+
+          # The snapshot of its leader.
+          - check_one_leader: {save: leader}
+          - crash: leader + 1
+          - repeat: 11
+            steps:
+              - agree: {command: random, servers: 2, retry: true}
+          - restart: leader + 1
+          - disk_error: {servers: leader + 1, nth: nth}
+          - sleep: 500ms
+          - heal
+          - agree: {command: random, servers: all, retry: true}
+          - restart: leader + 1
+      - check_liveness

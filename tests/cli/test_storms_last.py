@@ -1,4 +1,4 @@
-"""``raftkit test`` without names: the lab's tests, and storms once these have passed."""
+"""``raftkit test`` without names: the lab's tests, and storms and some scenarios once these have passed."""
 
 import json
 import re
@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from raftkit.model import USUAL_MODE, Limits
+from raftkit.pytest_plugin.default_scenarios import DEFAULT_SCENARIOS
 from raftkit.pytest_plugin.session import Options
 from raftkit.pytest_plugin.storms_reminder import storms_left_out
 
@@ -14,7 +15,11 @@ LAB = 28
 """Tests of 2A-2D."""
 STORMS = 8
 SEEDS = 4
-AS_THEIR_PART = "part = {'part': 'storm', 'title': request.test} if 'Storm' in request.test else {}"
+SCENARIOS = sorted(name.partition("::")[2] for name in DEFAULT_SCENARIOS)
+AS_THEIR_PART = (
+    "part = {'part': request.test[-5:].lower(), 'title': request.test} "
+    "if request.test.endswith(('Storm', 'Chaos')) else {}"
+)
 PASS = (AS_THEIR_PART, "return part")
 ONE_FAILS = (AS_THEIR_PART, "return part | ({'verdict': Verdict.FAILED} if request.test == %r else {})")
 
@@ -37,11 +42,19 @@ def test_storms_follow_with_four_seeds(lab, raftkit, jobs: str) -> None:
     seeds = ran(folder)
     storms = {test: found for test, found in seeds.items() if "Storm" in test}
     assert list(storms.values()) == [[7, 8, 9, 10]] * STORMS
-    assert [found for test, found in seeds.items() if "Storm" not in test] == [[7]] * LAB
-    assert list(seeds)[-STORMS:] == list(storms)
+    assert [found for test, found in seeds.items() if "Storm" not in test] == [[7]] * (LAB + len(SCENARIOS))
+    assert list(seeds)[LAB : LAB + STORMS] == list(storms)
+    assert sorted(list(seeds)[LAB + STORMS :]) == SCENARIOS
     assert len(re.findall(r"Test \(storm\)", done.stdout)) == STORMS
     assert re.search(rf"\nstorm +{STORMS * SEEDS}/{STORMS * SEEDS} ", done.stdout)
-    assert f"\nPASS  {LAB + STORMS * SEEDS} passed  " in done.stdout
+    assert f"\nPASS  {LAB + STORMS * SEEDS + len(SCENARIOS)} passed  " in done.stdout
+
+
+def test_no_storm_runs_only_the_labs_tests(lab, raftkit) -> None:
+    """No scenario, either."""
+    folder = lab(*PASS)
+    assert raftkit("test", "--no-storm", "--seed", "7", "-j", "1", "--json", "r.json").returncode == 0
+    assert len(ran(folder)) == LAB
 
 
 def test_after_a_failure_there_are_none(lab, raftkit) -> None:
@@ -78,5 +91,5 @@ def test_a_storm_that_fails_fails_the_run(lab, raftkit) -> None:
 def test_a_run_knows_which_storms_it_left_out(names: list[str], command: str) -> None:
     """Those that take for granted what has been tested, and no others."""
     options = Options(names=names, implementation=None, seeds=[7], limits=Limits(), jobs=1, mode=USUAL_MODE)
-    wanted = f"not run: the storm tests. To run them: raftkit test {command} --impl my_raft.py --seeds 7..10"
-    assert storms_left_out(options, "my_raft.py") == (wanted if command else "")
+    wanted = f"not run: the storm tests. To run them: raftkit test {command} --impl reference --seeds 7..10"
+    assert storms_left_out(options, "reference") == (wanted if command else "")

@@ -82,7 +82,22 @@ def a_copy_of_what_it_had_accepted_is_refused_before_the_restart():
     return read(history.answer(call).restart(1), 1, 2)
 
 
+def answer_snapshot(history, term, says):
+    call = history.deliver(history.send(0, 1, "install_snapshot", term=term, last_included_index=9, last_included_term=2))  # fmt: skip
+    return history.answer(history.reply(call, term=says))
+
+
+def it_answers_a_snapshot_with_an_earlier_term():
+    return answer_snapshot(in_term_3(), term=3, says=2)
+
+
+def it_says_so_long_after_though_its_latest_term_is_new():
+    history = read(in_term_3(), 1, 4, after_ns=2 * SECOND)
+    return read(history, 1, 2, after_ns=2 * SECOND)
+
+
 ILLEGAL = [
+    it_answers_a_snapshot_with_an_earlier_term, it_says_so_long_after_though_its_latest_term_is_new,
     it_accepts_an_earlier_leader, it_votes_in_an_earlier_term, it_stood_in_a_later_term, it_refuses_with_an_earlier_term,
     it_says_so_long_after, it_stands_again_after_a_restart, it_has_an_earlier_term_after_a_restart,
     it_led_and_votes_below_after_a_restart, it_has_forgotten_after_the_second_restart,
@@ -169,7 +184,16 @@ def another_server_is_in_an_earlier_term():
     return read(in_term_3(), 2, 1, after_ns=2 * SECOND)
 
 
+def it_fills_in_the_reply_before_it_adopts_the_term():
+    return answer_snapshot(in_term_3(), term=5, says=3)
+
+
+def a_refusal_carries_the_term_of_an_entry():
+    return refuse(in_term_3(), 0, 1, term=3, current=1)
+
+
 LEGAL = [
+    it_fills_in_the_reply_before_it_adopts_the_term, a_refusal_carries_the_term_of_an_entry,
     it_would_vote_in_a_term_that_has_not_begun,
     the_answer_was_read_before_and_told_after, old_messages_leave_late, a_vote_is_overtaken_by_a_later_term_on_its_way,
     the_term_moves_on_while_it_answers, a_refusal_echoes_the_term_of_its_request, a_reply_has_no_term_of_its_own,

@@ -12,8 +12,9 @@ from raftkit.trace.messages import (
     AppendRequest,
     MessageKind,
     flag,
+    is_pre_vote,
     kind_of,
-    normalize_name,
+    names_a_pre_vote,
     number,
     parse_append_request,
     parse_vote_request,
@@ -88,7 +89,7 @@ class PreVotes:
 
     def shows(self, event: Event) -> bool:
         """Whether too few would vote for it: one says no, or it has to ask again in the same term."""
-        if type(event) is RpcSent and _is_pre_vote(event):
+        if type(event) is RpcSent and is_pre_vote(event):
             self._calls.add(event.call)
             pair, term = (event.source, event.target), number(event.args, "term")
             before = self._rounds.get(pair)
@@ -97,18 +98,6 @@ class PreVotes:
         return (
             type(event) is RpcReplied and event.call in self._calls and flag(event.reply, "granted") is False
         )
-
-
-def _is_pre_vote(request: RpcSent) -> bool:
-    """Whether a message asks for a vote in a term in which nobody stands yet: by its name, or by a mark in it."""
-    if kind_of(request.method) is MessageKind.REQUEST_VOTE:
-        return number(request.args, "term") is not None and parse_vote_request(request) is None
-    return _names_a_pre_vote(request.method)
-
-
-def _names_a_pre_vote(method: str) -> bool:
-    name = normalize_name(method.rpartition(".")[2])
-    return "pre" in name and "vote" in name
 
 
 class Transfers:
@@ -124,7 +113,7 @@ class Transfers:
             if (
                 event.source == leader
                 and kind_of(event.method) is None
-                and not _names_a_pre_vote(event.method)
+                and not names_a_pre_vote(event.method)
             ):
                 before = self._told.get((event.target, event.method), -SECOND)
                 self._told[event.target, event.method] = event.at_ns

@@ -4,7 +4,7 @@ from raftkit.model import Verdict
 
 SAFETY_ORACLES = (
     "election_safety", "elected", "terms_never_go_back", "one_vote", "log_matching", "consistency_check",
-    "promises_kept", "leader_completeness", "commit_safety", "saved_first", "saved_term",
+    "promises_kept", "leader_completeness", "commit_safety", "saved_first", "saved_term", "up_to_date",
 )  # fmt: skip
 """The others look at memory, pace and habits."""
 
@@ -13,7 +13,7 @@ FAILURES_IN_MESSAGES = frozenset({
     "ElectionSafetyViolated", "ElectedWithoutMajority", "TermWentBack", "VotedTwice", "AskedAfterVoting",
     "LogMatchingViolated", "ImpossibleLog", "AcceptedOnAnotherLog", "AcknowledgedEntryLost",
     "LeaderCompletenessViolated", "CommittedWithoutMajority", "CommittedOldTerm", "AppliedUncommitted",
-    "AnsweredBeforeSaving", "TermNotSaved",
+    "AnsweredBeforeSaving", "TermNotSaved", "VotedForOutdatedLog",
     # told by copies of servers that are started from what was saved
     "EntriesNotSaved", "VoteNotSaved", "VoteNotKept",
 })  # fmt: skip

@@ -277,6 +277,14 @@ RULES: dict[str, PaperRule] = {
         "if it restarts. If a server votes twice, a term can have two leaders.",
         "Check each place where voted_for is set, compared, saved or read back.",
     ),
+    "VotedForOutdatedLog": PaperRule(
+        "Raft §5.4.1, Figure 2 (RequestVote, rule 2)",
+        "A server refuses its vote if its own log is more up-to-date than the candidate's. The log whose last "
+        "entry has the later term is more up-to-date. If the terms are equal, the longer log is. Without this "
+        "rule, a new leader may lack committed entries, and overwrite them.",
+        "Check that each path which grants a vote compares both logs. Then check that the log keeps all entries "
+        "that the server has acknowledged.",
+    ),
     "EntriesNotSaved": _PERSISTENCE,
     "TermNotSaved": PaperRule(
         "Raft §5.1, Figure 2 (persistent state)",

@@ -27,6 +27,7 @@ ABOUT_AN_INDEX = frozenset({
     "AppliedUncommitted", "StateMachineSafetyViolated", "LeaderCompletenessViolated", "AnsweredBeforeSaving",
     "LogMatchingViolated", "CommandLost", "WrongCommand", "AppliedOutOfOrder", "AcknowledgedEntryLost",
     "NothingCommits", "NotCaughtUp", "ImpossibleLog", "AcceptedOnAnotherLog", "EntriesNotSaved",
+    "VotedForOutdatedLog",
 })  # fmt: skip
 PROMISED_VOTE = frozenset({"VoteNotSaved", "VoteNotKept"})
 """One vote that was given is the whole story: a copy of the voter showed that it is not kept."""
@@ -40,7 +41,7 @@ AT_AN_EVENT = frozenset({
     "StateMachineSafetyViolated", "AppliedOutOfOrder", "UnknownCommand", "ElectedWithoutMajority", "TermNotSaved",
     "AskedAfterVoting", "AcknowledgedEntryLost", "ImpossibleLog", "AcceptedOnAnotherLog",
     "SnapshotMismatch", "SnapshotWentBack", "SnapshotCorrupt", "SnapshotDiffers", "SavedStateGrows", "TermWentBack",
-    "TooManyHeartbeats", "EarlyElection",
+    "TooManyHeartbeats", "EarlyElection", "VotedForOutdatedLog",
 })  # fmt: skip
 """Failures that a single event shows: the last one of the run. Of others the tester becomes aware by and by."""
 

@@ -20,6 +20,7 @@ from raftkit.report.explain.causes._lost_entries import Loss
 from raftkit.report.explain.causes._misused_objects import advice_on_misuse
 from raftkit.report.explain.causes._mixed_snapshot import mixed_by_sender
 from raftkit.report.explain.causes._moved_twice import moved_twice
+from raftkit.report.explain.causes._outdated_vote import cause_of_outdated_vote
 from raftkit.report.explain.causes._own_snapshot import own_snapshot
 from raftkit.report.explain.causes._refusal_that_cuts import cut_by_refusal
 from raftkit.report.explain.causes._replaced_entry import applied_replaced_entry
@@ -27,6 +28,7 @@ from raftkit.report.explain.causes._resent import resent_request
 from raftkit.report.explain.causes._second_vote import second_vote
 from raftkit.report.explain.causes._silent_leader import cause_of_silence
 from raftkit.report.explain.causes._suite_checks import cause_of_failed_check, never_committed
+from raftkit.report.explain.causes._term_of_snapshot import took_term_of_snapshot
 from raftkit.report.explain.causes._unrest import cause_of_unrest
 from raftkit.report.explain.causes._votes import second_leader
 from raftkit.report.explain.causes._waiting_for_old_leader import cause_of_waiting
@@ -57,7 +59,7 @@ from raftkit.trace.causality import server_of
 _ITSELF = frozenset({
     "CommittedWithoutMajority", "CommittedOldTerm", "AppliedUncommitted", "AppliedOutOfOrder", "UnknownCommand",
     "SnapshotMismatch", "SnapshotWentBack", "SnapshotCorrupt", "RpcFlood", "AcknowledgedEntryLost",
-    "TermWentBack", "TooManyHeartbeats", "SavedStateGrows", "SnapshotDiffers", "AskedAfterVoting",
+    "TooManyHeartbeats", "SavedStateGrows", "SnapshotDiffers", "AskedAfterVoting",
     "ImpossibleLog", "AcceptedOnAnotherLog",
 })  # fmt: skip
 """Failures that whoever acts last has caused alone."""
@@ -165,6 +167,10 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
         )
     if kind == "VotedTwice" and subject.term is not None and isinstance(last, RpcReplied | RpcSent):
         return second_vote(events, subject.term, last)
+    if kind == "VotedForOutdatedLog" and subject.index is not None and isinstance(last, RpcReplied):
+        return cause_of_outdated_vote(events, last, subject.index)
+    if kind == "TermWentBack":
+        return took_term_of_snapshot(events, last) or _bare(last)
     if kind == "AnsweredBeforeSaving" and subject.servers:
         return unsaved_answer(events, subject.servers[0], subject.index, subject.term) or _bare(last)
     if kind in PROMISED_VOTE and isinstance(last, RpcReplied):

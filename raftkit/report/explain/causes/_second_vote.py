@@ -16,6 +16,7 @@ from raftkit.trace import (
     ServerCreated,
     StateRead,
 )
+from raftkit.trace.messages import is_pre_vote
 
 REACTION_NS = 10 * MS
 """A server saves at once what a reply has made it change, but a thread may be held up."""
@@ -24,6 +25,9 @@ IS_NONE = "test `voted_for is None` before each vote: `not voted_for` is also tr
 ONE_LOCK = "test and set voted_for under one lock, and do not release the lock in between"
 ONE_LOCK_AND_NONE = "test `voted_for is None` and set voted_for under one lock"
 KEEP = "after a lost election, keep current_term and voted_for as they are"
+ONLY_IN_A_NEW_TERM = (
+    "clear voted_for only when current_term grows: not for a PreVote, nor when a leader steps down"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,6 +58,8 @@ def second_vote(events: Sequence[Event], term: int, last: RpcReplied | RpcSent) 
                 "check each place that sets current_term: it must never get smaller",
             )
         match event:
+            case RpcSent() if is_pre_vote(event):
+                pass
             case RpcSent() if is_vote(event.method) and term_of(event.args) == term:
                 asked.add(event.call)
                 if event.source == voter:
@@ -84,9 +90,18 @@ def second_vote(events: Sequence[Event], term: int, last: RpcReplied | RpcSent) 
             KEEP,
         )
     whom = "itself" if first.request is None else f"S{first.candidate}"
-    return Cause(
-        f"{text}; its first vote was for {whom}, at t={seconds(first.at_ns)}", IS_NONE if is_zero else ""
-    )
+    text += f"; its first vote was for {whom}, at t={seconds(first.at_ns)}"
+    for event in reversed(events):
+        if (
+            type(event) is RpcSent
+            and event.source == voter
+            and event.at_ns > first.at_ns
+            and is_pre_vote(event)
+        ):
+            return Cause(
+                f"{text}. In between, it began a PreVote at t={seconds(event.at_ns)}", ONLY_IN_A_NEW_TERM
+            )
+    return Cause(text, IS_NONE if is_zero else "")
 
 
 def _handled_together(events: Sequence[Event], first: _Vote, last: RpcReplied | RpcSent) -> bool:

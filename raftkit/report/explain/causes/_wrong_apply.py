@@ -12,6 +12,7 @@ from raftkit.report.explain.causes._append_calls import (
     delivered_to,
     own_term,
 )
+from raftkit.report.explain.causes._failed_save import cut_after_failed_save
 from raftkit.report.explain.causes._lost_snapshot import cause_of_lost_snapshot
 from raftkit.report.explain.causes._skipped_index import LATEST_NS, came_later, skipped_index
 from raftkit.text import short_repr
@@ -136,7 +137,7 @@ def out_of_order(events: Sequence[Event], last: Applied, observed: str = "") -> 
     if came_later(observed):
         return skipped_index(events, last, applied, observed)
     if restart is not None and not applied:
-        if lost := cause_of_lost_snapshot(events, restart):
+        if lost := cut_after_failed_save(events, restart, index) or cause_of_lost_snapshot(events, restart):
             return lost
         restarted = f"S{server} restarted at t={seconds(restart.at_ns)}"
         if restored[0] == restart.incarnation:
