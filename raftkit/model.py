@@ -272,6 +272,10 @@ LEARNING_SCHEDULE = 0
 """The first schedule, of runs that are never judged nor repeated: messages look as they do today."""
 
 
+LARGEST_CLOCK_FACTOR = 100
+"""Enough for election timeouts of a minute and more."""
+
+
 class Clock(StrEnum):
     """What a run's time is."""
 
@@ -296,6 +300,7 @@ class RunMode:
             their fields. 3: the clients of the churn tests offer a bounded number of commands.
             What was recorded before schedules had numbers has none, and means 1.
         fail_on_remarks: Whether a remark fails the test in which it is made.
+        clock_factor: How many seconds pass on the servers' clocks during one second of the test.
     """
 
     isolate: bool = False
@@ -306,6 +311,7 @@ class RunMode:
     clock: Clock = Clock.VIRTUAL
     schedule: int = 1
     fail_on_remarks: bool = False
+    clock_factor: int = 1
 
     @property
     def instrumentation(self) -> Instrumentation:

@@ -19,6 +19,8 @@ RUN_OPTIONS = {
     "passes the lab's tests although the lab's instructions forbid it.",
     "--clock": "Which clock to use: virtual or real. Use real for a Go lab that has a loop that never waits. "
     "Runs on the real clock cannot be repeated.",
+    "--clock-factor": "Let the servers' clocks run N times as fast, for a Raft whose election timeouts are longer "
+    "than about a second.",
     "--schedule": "The version of the rules that turn a seed into a run. Use 1 to repeat runs of an older raftkit.",
     "--check-determinism": "Run every test twice and compare the traces.",
 }

@@ -10,6 +10,7 @@ from raftkit.cli.completion import complete_tests
 from raftkit.cli.naming import answer_as_asked
 from raftkit.cli.options import (
     ApartOption,
+    ClockFactorOption,
     DaskOption,
     GoRunOption,
     JsonOption,
@@ -88,6 +89,7 @@ def bisect(
     oracles: OraclesOption = OracleSet.ALL,
     preempt: PreemptOption = False,
     race: RaceOption = False,
+    clock_factor: ClockFactorOption = 1,
     output: Annotated[
         Path | None,
         typer.Option(
@@ -123,7 +125,13 @@ def bisect(
             dask=dask,
             fits=read_filter(keyword, go_run),
             mode=replace(
-                USUAL_MODE, isolate=isolate, apart=apart, oracles=oracles, preempt=preempt, race=race
+                USUAL_MODE,
+                isolate=isolate,
+                apart=apart,
+                oracles=oracles,
+                preempt=preempt,
+                race=race,
+                clock_factor=clock_factor,
             ),
             output=output,
             json=json,

@@ -10,7 +10,7 @@ from typing import Annotated, TypeVar
 import typer
 
 from raftkit.files import take_standard_output
-from raftkit.model import SCHEDULE, Clock, Limits, OracleSet
+from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, Clock, Limits, OracleSet
 from raftkit.name_filter import NameFilter, parse_go_pattern, parse_keywords
 from raftkit.option_values import nanoseconds, parse_duration, parse_size
 from raftkit.run_options import RUN_OPTIONS
@@ -122,6 +122,9 @@ ClockOption = Annotated[
         metavar="WHICH",
         help=RUN_OPTIONS["--clock"],
     ),
+]
+ClockFactorOption = Annotated[
+    int, typer.Option(metavar="N", min=1, max=LARGEST_CLOCK_FACTOR, help=RUN_OPTIONS["--clock-factor"])
 ]
 ScheduleOption = Annotated[
     int,

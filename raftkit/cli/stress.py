@@ -10,6 +10,7 @@ from raftkit.cli.naming import answer_as_asked
 from raftkit.cli.options import (
     ApartOption,
     ArchiveOption,
+    ClockFactorOption,
     CpuLimitOption,
     DaskOption,
     ForOption,
@@ -92,6 +93,7 @@ def stress(
     oracles: OraclesOption = OracleSet.ALL,
     preempt: PreemptOption = False,
     race: RaceOption = False,
+    clock_factor: ClockFactorOption = 1,
     fail_on_remarks: RemarksOption = False,
     test_limit: TestLimitOption = "120s",
     cpu_limit: CpuLimitOption = "120s",
@@ -130,6 +132,7 @@ def stress(
                 oracles=oracles,
                 preempt=preempt,
                 race=race,
+                clock_factor=clock_factor,
                 fail_on_remarks=fail_on_remarks,
             ),
             json=json,

@@ -11,6 +11,7 @@ from raftkit.cli.completion import complete_tests
 from raftkit.cli.naming import answer_as_asked
 from raftkit.cli.options import (
     ApartOption,
+    ClockFactorOption,
     ClockOption,
     GoRunOption,
     ImplOption,
@@ -103,6 +104,7 @@ def run_tests(
     oracles: OraclesOption = OracleSet.ALL,
     preempt: PreemptOption = False,
     race: RaceOption = False,
+    clock_factor: ClockFactorOption = 1,
     fail_on_remarks: RemarksOption = False,
     clock: ClockOption = Clock.VIRTUAL,
     schedule: ScheduleOption = SCHEDULE,
@@ -159,6 +161,7 @@ def run_tests(
         oracles=oracles,
         preempt=preempt,
         race=race,
+        clock_factor=clock_factor,
         clock=clock,
         schedule=schedule,
         fail_on_remarks=fail_on_remarks,

@@ -17,7 +17,17 @@ from typing import Any, TypeVar
 
 import pytest
 
-from raftkit.model import CHAOS, SCHEDULE, SECOND, STORM, Clock, Limits, OracleSet, RunMode
+from raftkit.model import (
+    CHAOS,
+    LARGEST_CLOCK_FACTOR,
+    SCHEDULE,
+    SECOND,
+    STORM,
+    Clock,
+    Limits,
+    OracleSet,
+    RunMode,
+)
 from raftkit.option_values import (
     SEED_BOUND,
     draw_seed,
@@ -56,6 +66,7 @@ _FLAGS = ("--isolate", "--apart", "--preempt", "--race", "--fail-on-remarks", "-
 _CHOICES: dict[str, dict[str, Any]] = {
     "--oracles": {"choices": [each.value for each in OracleSet], "default": OracleSet.ALL.value},
     "--clock": {"choices": [each.value for each in Clock], "default": Clock.VIRTUAL.value},
+    "--clock-factor": {"type": int, "metavar": "N", "default": 1},
     "--schedule": {"type": int, "choices": range(1, SCHEDULE + 1), "default": SCHEDULE},
 }
 _USUAL_LIMITS = {
@@ -184,6 +195,7 @@ def _understand(config: pytest.Config) -> Settings:
             clock=Clock(config.getoption("raftkit_clock", Clock.VIRTUAL.value)),
             schedule=config.getoption("raftkit_schedule", SCHEDULE),
             fail_on_remarks=bool(config.getoption("raftkit_fail_on_remarks", False)),
+            clock_factor=_clock_factor(config.getoption("raftkit_clock_factor", 1)),
         ),
         check_determinism=bool(config.getoption("raftkit_check_determinism", False)),
         storms_last=bool(config.getoption("raftkit_storms_last", False)),
@@ -226,6 +238,12 @@ def _seeds(one: str | None, many: str | None) -> list[int]:
         return parse_seeds(one or many or "") if one or many else []
     except ValueError as error:
         raise pytest.UsageError(f"{'--seed' if one else '--seeds'}: {error}") from None
+
+
+def _clock_factor(factor: int) -> int:
+    if not 1 <= factor <= LARGEST_CLOCK_FACTOR:
+        raise pytest.UsageError(f"--clock-factor: {factor} is not between 1 and {LARGEST_CLOCK_FACTOR}")
+    return factor
 
 
 def _limits(given: Any) -> Limits:
@@ -272,6 +290,7 @@ def mode_options(mode: RunMode) -> list[str]:
         "--preempt": mode.preempt,
         "--race": mode.race,
         f"--clock={mode.clock.value}": mode.clock is not Clock.VIRTUAL,
+        f"--clock-factor={mode.clock_factor}": mode.clock_factor != 1,
         f"--schedule={mode.schedule}": mode.schedule != SCHEDULE,
         "--fail-on-remarks": mode.fail_on_remarks,
     }

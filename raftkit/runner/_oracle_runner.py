@@ -29,6 +29,7 @@ from raftkit.oracles import (
     Warns,
     offers,
 )
+from raftkit.oracles.rpc_flood import RpcFlood
 from raftkit.suite import Test
 from raftkit.trace import Event, RanOn, Trace, Warned
 from raftkit.worlds import AfterKillState
@@ -60,6 +61,7 @@ class OracleRunner:
             if mode.oracles is OracleSet.ALL
             and name not in test.not_judged_by
             and (test.judged_by == "all" or name in SAFETY_ORACLES)
+            and (mode.clock_factor == 1 or name != "heartbeats")  # its limit is for timers that fit the lab
         }
         self.by_suite = Remarks()
         """What the suite's own steps remark on."""
@@ -68,6 +70,8 @@ class OracleRunner:
         self._subscribe(self.record)
         for oracle in self._oracles.values():
             self._subscribe(oracle)
+            if isinstance(oracle, RpcFlood):
+                oracle.budget *= mode.clock_factor
             if offers(oracle, ReadsTheRecord):
                 oracle.record = self.record
             if offers(oracle, MakesRemarks):

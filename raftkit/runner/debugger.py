@@ -80,15 +80,17 @@ class DebuggedServers:
 
     Args:
         worlds: Those that there are now.
+        clock_factor: How much faster time passes in them than in the test, whose time is shown.
     """
 
-    def __init__(self, worlds: Callable[[], Sequence[InlineWorld]]) -> None:
+    def __init__(self, worlds: Callable[[], Sequence[InlineWorld]], *, clock_factor: int = 1) -> None:
         self._worlds = worlds
+        self._clock_factor = clock_factor
 
     @property
     def now_ns(self) -> int:
         """The time of whoever runs: nobody's clock is ahead of it."""
-        return max(world.kernel.now_ns for world in self._worlds())
+        return max(world.kernel.now_ns for world in self._worlds()) // self._clock_factor
 
     @property
     def roots(self) -> tuple[str, ...]:
@@ -102,7 +104,8 @@ class DebuggedServers:
     def timers(self) -> list[tuple[int, Task]]:
         """Tasks that go on by themselves, and when, soonest first."""
         timers = [timer for world in self._worlds() for timer in world.kernel.timers()]
-        return sorted(timers, key=lambda timer: timer[0])
+        timers.sort(key=lambda timer: timer[0])
+        return [(at_ns // self._clock_factor, task) for at_ns, task in timers]
 
 
 class TimeDebugger:

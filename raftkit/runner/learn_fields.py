@@ -98,7 +98,8 @@ class Lessons:
 
     @cached_property
     def _digest(self) -> str:
-        return implementation("", self._request.implementation).digest
+        """Names what is learned from: with another clock factor, the servers send other messages."""
+        return f"{implementation('', self._request.implementation).digest}/{self._request.mode.clock_factor}"
 
 
 def names_of(implementation: str, lessons: Lessons | None = None) -> NameTranslator:
@@ -120,6 +121,7 @@ def observe(request: RunRequest, test: Test) -> list[Event]:
     mode = RunMode(
         isolate=request.mode.isolate,
         clock=request.mode.clock,
+        clock_factor=request.mode.clock_factor,
         oracles=OracleSet.LAB,
         schedule=LEARNING_SCHEDULE,
     )

@@ -14,6 +14,7 @@ from raftkit.runner.isolation import SharedWatchdog, hidden_from, isolated_world
 from raftkit.runner.request import RunRequest
 from raftkit.suite import Test
 from raftkit.worlds import PerServerWorld, SingleServerWorld, World
+from raftkit.worlds.faster_clocks import FasterClocks
 from raftkit.worlds.inline import InlineWorld
 from raftkit.worlds.program import LockedProgram, ProgramProcess, ProgramWorld
 from raftkit.worlds.sandbox import startup_progress
@@ -55,17 +56,22 @@ def make_world(request: RunRequest, test: Test, seed: str, debugger: "TimeDebugg
             deviations=test.deviations,
             schedule=schedule,
         )
+    world: World
     if request.mode.apart or location.is_program:
-        return PerServerWorld(lambda server, incarnation: make(f"{seed}/server/{server}/{incarnation}"))
-    return make(seed)
+        world = PerServerWorld(lambda server, incarnation: make(f"{seed}/server/{server}/{incarnation}"))
+    else:
+        world = make(seed)
+    return world if request.mode.clock_factor == 1 else FasterClocks(world, request.mode.clock_factor)
 
 
 def debugged_servers(world: World) -> "DebuggedServers":
     """What a debugger may ask of a world of this process."""
     from raftkit.runner.debugger import DebuggedServers  # pdb and more: only who debugs needs it
 
+    inner, factor = (world.inner, world.factor) if isinstance(world, FasterClocks) else (world, 1)
     return DebuggedServers(
-        lambda: cast("list[InlineWorld]", world.members if isinstance(world, PerServerWorld) else [world])
+        lambda: cast("list[InlineWorld]", inner.members if isinstance(inner, PerServerWorld) else [inner]),
+        clock_factor=factor,
     )
 
 

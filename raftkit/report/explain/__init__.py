@@ -25,7 +25,7 @@ from raftkit.report.explain.moments._traffic import busiest
 from raftkit.trace import Event
 from raftkit.trace.causality import past
 
-__all__ = ["explain", "go_text", "result_in_go"]
+__all__ = ["explain", "go_text", "lacks_candidates", "result_in_go"]
 
 _ABOUT_TRAFFIC = frozenset({"RpcFlood", "TooManyHeartbeats", "TooManyRPCs", "TooManyBytes"})
 _ABOUT_FOLLOWERS = frozenset({"NothingCommits", "NotCaughtUp"})
@@ -67,6 +67,12 @@ def explain(failure: Failure, events: Sequence[Event]) -> Failure:
         details="\n".join(filter(None, (cause.thread, failure.details))),
         explanation=explanation,
     )
+
+
+def lacks_candidates(failure: Failure, events: Sequence[Event]) -> bool:
+    """Whether a test failed for want of a leader, after seconds in which no server became a candidate."""
+    is_leaderless = failure.kind == "NoLeader" or is_refused_everywhere(failure, events)
+    return is_leaderless and Elections(events).has_long_pause
 
 
 def _steps(events: Sequence[Event], cause: Cause) -> list[ExplanationStep]:

@@ -240,11 +240,19 @@ class Elections:
             advice,
         )
 
-    def _pauses(self, recent: dict[int, _Term], since_ns: int) -> list[Cause]:
-        """The longest time in which nobody stood."""
+    @property
+    def has_long_pause(self) -> bool:
+        """Whether no server became a candidate for too long, in the seconds before the end."""
+        return self._longest_pause(self._recent(), self._since_ns)[0] >= SILENCE_NS
+
+    def _longest_pause(self, recent: dict[int, _Term], since_ns: int) -> tuple[int, int]:
+        """The length and the start of the longest time without a new candidate."""
         stood = sorted(at_ns for story in recent.values() for at_ns, _ in story.candidates.values())
         moments = [since_ns, *(at_ns for at_ns in stood if at_ns >= since_ns), self.end_ns]
-        length, start = max((end - start, start) for start, end in pairwise(moments))
+        return max((end - start, start) for start, end in pairwise(moments))
+
+    def _pauses(self, recent: dict[int, _Term], since_ns: int) -> list[Cause]:
+        length, start = self._longest_pause(recent, since_ns)
         if length < SILENCE_NS:
             return []
         if sum(start < at_ns < start + length for at_ns in self._asked_ns) >= TERMS_TOLD:
