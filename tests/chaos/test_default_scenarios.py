@@ -12,7 +12,7 @@ from raftkit.runner.run_test import run_test
 from raftkit.suite import find_tests, suites_dir
 
 IMPLS = Path(__file__).parents[2] / "impls"
-SCENARIOS = {test.id: test for test in find_tests(["chaos"], suites_dir=suites_dir())}
+TESTS = {test.id: test for test in find_tests(["2B", "2C", "chaos"], suites_dir=suites_dir())}
 DEFAULT = {test.id: test for test in find_tests(DEFAULT_SCENARIOS, suites_dir=suites_dir())}
 PRE_VOTE = IMPLS / "sound/stands_only_if_it_can_win.py"
 
@@ -20,7 +20,7 @@ PRE_VOTE = IMPLS / "sound/stands_only_if_it_can_win.py"
 def run(test: str, implementation: Path, folder: Path, seed: int = 1, mode: RunMode = USUAL_MODE) -> Result:
     return run_test(
         RunRequest(
-            suite=str(Path(SCENARIOS[test].suite).absolute()),
+            suite=str(Path(TESTS[test].suite).absolute()),
             test=test,
             implementation=str(implementation),
             seed=seed,
@@ -65,6 +65,22 @@ def test_a_log_that_is_cut_without_a_saved_snapshot_is_convicted(tmp_path: Path)
     assert failure is not None
     assert failure.explanation is not None
     assert "a save failed with an OSError, and its snapshot up to index" in failure.explanation.broken_by
+
+
+@pytest.mark.parametrize(
+    ("mutant", "test", "cause"),
+    [
+        ("compares_lengths_first", "TestRejoin2B", "which is more up-to-date"),
+        ("forgets_its_log", "TestPersist22C", "before its restart"),
+        ("takes_a_compacted_log_for_an_empty_one", "TestEmptyLogAfterRestartChaos", "had a snapshot up to"),
+    ],
+)
+def test_a_vote_for_an_outdated_log_has_its_cause(tmp_path: Path, mutant: str, test: str, cause: str) -> None:
+    failure = run(test, IMPLS / f"mutants/{mutant}.py", tmp_path).failure
+    assert failure is not None
+    assert failure.kind == "VotedForOutdatedLog"
+    assert failure.explanation is not None
+    assert cause in failure.explanation.broken_by
 
 
 def test_a_go_lab_can_run_every_default_scenario() -> None:

@@ -167,8 +167,8 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
         )
     if kind == "VotedTwice" and subject.term is not None and isinstance(last, RpcReplied | RpcSent):
         return second_vote(events, subject.term, last)
-    if kind == "VotedForOutdatedLog" and subject.index is not None and isinstance(last, RpcReplied):
-        return cause_of_outdated_vote(events, last, subject.index)
+    if kind == "VotedForOutdatedLog" and isinstance(last, RpcReplied):
+        return cause_of_outdated_vote(events, last, failure.observed)
     if kind == "TermWentBack":
         return took_term_of_snapshot(events, last) or _bare(last)
     if kind == "AnsweredBeforeSaving" and subject.servers:

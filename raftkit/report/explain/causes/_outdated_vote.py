@@ -1,5 +1,6 @@
 """Why a server voted for a candidate whose log is behind its own."""
 
+import re
 from collections.abc import Sequence
 from itertools import pairwise
 
@@ -7,10 +8,12 @@ from raftkit.model import seconds
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
 from raftkit.report.explain._messages import granted, is_vote, term_of
 from raftkit.report.explain.causes._append_calls import delivered_to
-from raftkit.report.explain.causes._voters_log import cause_in_voters_log, events_before
+from raftkit.report.explain.causes._voters_log import KEEP_ENTRIES, cause_in_voters_log, events_before
 from raftkit.trace import Event, Persisted, RpcReplied, RpcSent, ServerCrashed, ServerCreated
 from raftkit.trace.causality import server_of
 from raftkit.trace.messages import number
+
+_ENTRY = re.compile(r"index (-?\d+) of term (-?\d+)")
 
 COMPARE = "compare the terms of both last entries; if they are equal, compare their indexes"
 ONE_SAVE = (
@@ -22,13 +25,12 @@ READ_BACK = (
 )
 
 
-def cause_of_outdated_vote(events: Sequence[Event], vote: RpcReplied, index: int) -> Cause:
-    """Return what the voter did wrong; ``index`` is that of the entry which the candidate lacks."""
+def cause_of_outdated_vote(events: Sequence[Event], vote: RpcReplied, observed: str) -> Cause:
+    """Return what the voter did wrong; ``observed`` begins with the voter's entry that the candidate lacks."""
+    index, term = map(int, _ENTRY.findall(observed)[0])
     before = events_before(events, vote)
     request = next(event for event in before if type(event) is RpcSent and event.call == vote.call)
     last_index, last_term = number(request.args, "last_log_index"), number(request.args, "last_log_term")
-    if known := cause_in_voters_log(events, vote, index, last_index or 0):
-        return known
     voter = vote.target
     text = (
         f"S{voter} at t={seconds(vote.at_ns)}: in term {term_of(request.args)}, it voted for S{vote.source}, whose "
@@ -50,10 +52,14 @@ def cause_of_outdated_vote(events: Sequence[Event], vote: RpcReplied, index: int
         and server_of(event) == voter
     ]
     restart = next((event for event in since if type(event) is ServerCreated), None)
+    known = cause_in_voters_log(events, vote, index, last_index or 0)
     if restart is None:
-        return Cause(f"{text}. The log of S{voter}, with index {index}, is more up-to-date", COMPARE)
+        own = f"S{voter} itself had index {index} of term {term}, which is more up-to-date"
+        return known or Cause(f"{text}. {own}", COMPARE)
+    if known and known.advice != KEEP_ENTRIES:  # a log that is lost at a restart looks like a deletion
+        return known
     return _interrupted_vote(before, since, vote, text) or Cause(
-        f"{text}. S{voter} had acknowledged index {index} before its restart at t={seconds(restart.at_ns)}",
+        f"{text}. S{voter} had acknowledged index {index} of term {term} before its restart at t={seconds(restart.at_ns)}",
         READ_BACK,
     )
 
