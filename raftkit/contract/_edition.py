@@ -49,6 +49,11 @@ class Edition:
         return self.year < 2020
 
     @property
+    def always_retries(self) -> bool:
+        """Whether its tester offers every command again that is not committed within two seconds."""
+        return self.year < 2018
+
+    @property
     def allows_loose_applies(self) -> bool:
         """Whether its tester accepts a command twice, and a restarted server that does not apply its log again."""
         return self.year <= 2021

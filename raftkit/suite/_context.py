@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from raftkit.contract import Edition
 from raftkit.errors import RunFailed, SuiteError
 from raftkit.model import Failure, FailureLocation, Remark, Verdict
 from raftkit.suite._cluster_interface import (
@@ -79,7 +80,7 @@ class SuiteRun:
     workload: WorkloadProtocol
     on_step: Callable[[StepMark], None]
     on_remark: Callable[[Remark], None]
-    allows_term_zero: bool = False
+    edition: Edition = field(default_factory=Edition)
     schedule: int = 1
     background: list[TaskProtocol] = field(default_factory=list)
     wakes_ns: int = 0

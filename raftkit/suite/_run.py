@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 
+from raftkit.contract import Edition
 from raftkit.model import Remark
 from raftkit.suite._cluster_interface import ClusterProtocol, FaultInjectorProtocol, WorkloadProtocol
 from raftkit.suite._context import Context, StepMark, SuiteRun
@@ -17,7 +18,7 @@ def run_steps(
     *,
     on_step: Callable[[StepMark], None],
     on_remark: Callable[[Remark], None] = lambda _: None,
-    allows_term_zero: bool = False,
+    edition: Edition | None = None,
     schedule: int = FIRST_SCHEDULE,
 ) -> None:
     """Run a test's steps, one after the other, in the task that calls.
@@ -28,7 +29,7 @@ def run_steps(
     remark on to ``on_remark``. At the
     end what still runs in the background is waited for, clients are stopped, and what a ``workload`` saw is judged.
 
-    With ``allows_term_zero``, a first leader in term 0 is only a remark, as the lab's tests allowed it until 2018.
+    Steps allow what the tester of the lab's ``edition`` allows.
 
     Raises:
         RunFailed: A check failed; ``failure.where`` says at which step. When the suite itself went wrong,
@@ -36,7 +37,7 @@ def run_steps(
     """
     assert cluster.n == test.servers
     run = SuiteRun(
-        test.id, test.suite, cluster, nemesis, workload, on_step, on_remark, allows_term_zero, schedule
+        test.id, test.suite, cluster, nemesis, workload, on_step, on_remark, edition or Edition(), schedule
     )
     context = Context(run, {})
     for number, plague in enumerate(test.background, 1):

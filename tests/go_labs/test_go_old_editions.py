@@ -73,6 +73,20 @@ def test_a_lab_of_2017_passes_with_the_habits_that_its_tester_allows(tmp_path: P
         assert outcome(run(lab, test)) == (Verdict.NOT_APPLICABLE, ["NotInEdition"])
 
 
+@pytest.mark.parametrize(
+    ("edits", "verdict"), [([TESTER_2017, *OLD_MESSAGE], Verdict.PASSED), ([], Verdict.FAILED)]
+)
+def test_until_2017_a_command_is_always_offered_again(
+    edits: list[Edit], verdict: Verdict, tmp_path: Path, run: Run
+) -> None:
+    """This lab loses the first command that it accepts."""
+    loses = "\tif lost++; lost == 1 {\n\t\treturn 1, rf.currentTerm, true\n\t}\n\trf.log.append(Entry{"
+    lab = edited(
+        tmp_path, *edits, ("raft.go", "\trf.log.append(Entry{", loses), ("raft.go", "", "var lost int\n")
+    )
+    assert run(lab, "TestBasicAgree2B").verdict is verdict
+
+
 def test_a_lab_of_2022_fails_with_these_habits(tmp_path: Path, run: Run) -> None:
     """Its own tests do not allow them."""
     lab = edited(tmp_path, *SAVES_LAST_APPLIED, BEGINS_BELOW_ZERO)
@@ -132,6 +146,11 @@ def test_methods_with_other_parameters_are_named(tmp_path: Path, run: Run) -> No
     lab = edited(
         tmp_path,
         ("snapshot.go", "term int, index int, snapshot", "term int, index int, id int, snapshot"),
+        (
+            "snapshot.go",
+            "\trf.lastApplied = args.LastIncludedIndex\n",
+            "",
+        ),  # as if CondInstallSnapshot did this
         ("raft.go", "Kill() {", "Kill(why string) {"),
     )
     result = run(lab, "TestSnapshotInstall2D")

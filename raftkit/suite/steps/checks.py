@@ -59,7 +59,7 @@ class CheckTerms(Step):
         advice = (
             "start in term 0, and let a candidate increment its term before it asks for votes (Raft §5.2)"
         )
-        if (term, least) == (0, 1) and context.run_state.allows_term_zero:
+        if (term, least) == (0, 1) and context.run_state.edition.allows_term_zero:
             context.run_state.on_remark(
                 Remark(
                     kind="LeaderInTermZero",

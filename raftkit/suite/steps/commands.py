@@ -95,7 +95,9 @@ class Agree(Step):
     def run(self, context: Context) -> None:
         """Agree, then look at the index."""
         command = context.command(self.command)
-        index = context.cluster.agree(command, context.number(self.servers), context.truth(self.retry))
+        servers = context.number(self.servers)
+        retry = context.truth(self.retry) or context.run_state.edition.always_retries
+        index = context.cluster.agree(command, servers, retry)
         if self.index is not None and not allows(allowed := context.value(self.index), index):
             raise context.fail(
                 "WrongIndex",

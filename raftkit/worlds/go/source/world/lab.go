@@ -45,8 +45,8 @@ func (l *lab) installs(term int, index int, data []byte) (agrees bool, isKnown b
 		return exact.CondInstallSnapshot(term, index, data), true
 	}
 	found, values := l.bind("CondInstallSnapshot", term, index, data)
-	if !found.IsValid() {
-		return true, true
+	if !found.IsValid() || needs(found) != 3 {
+		return true, true // raftkit names a method with more or fewer parameters before the run
 	}
 	if values == nil || found.Type().NumOut() == 0 || found.Type().Out(0).Kind() != reflect.Bool {
 		return false, false
@@ -67,14 +67,7 @@ func (l *lab) method(name string, arguments ...interface{}) func() {
 // bind returns a method, and the arguments in the types that it takes; these are nil if they do not fit.
 func (l *lab) bind(name string, arguments ...interface{}) (reflect.Value, []reflect.Value) {
 	found := reflect.ValueOf(l.rf).MethodByName(name)
-	if !found.IsValid() {
-		return found, nil
-	}
-	needed := found.Type().NumIn()
-	if found.Type().IsVariadic() {
-		needed--
-	}
-	if needed != len(arguments) {
+	if !found.IsValid() || needs(found) != len(arguments) {
 		return found, nil
 	}
 	values := make([]reflect.Value, len(arguments))
@@ -86,6 +79,14 @@ func (l *lab) bind(name string, arguments ...interface{}) (reflect.Value, []refl
 		values[i] = value.Convert(wanted)
 	}
 	return found, values
+}
+
+// needs counts the arguments that a call must have.
+func needs(method reflect.Value) int {
+	if method.Type().IsVariadic() {
+		return method.Type().NumIn() - 1
+	}
+	return method.Type().NumIn()
 }
 
 // misfit says why a method cannot be called.
