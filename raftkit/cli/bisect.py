@@ -1,7 +1,6 @@
 """``raftkit bisect``: two versions of an implementation, the same seeds."""
 
 from dataclasses import replace
-from pathlib import Path
 from typing import Annotated
 
 import typer
@@ -13,10 +12,14 @@ from raftkit.cli.options import (
     ClockFactorOption,
     DaskOption,
     GoRunOption,
+    JobsOption,
     JsonOption,
+    KeywordOption,
     OraclesOption,
+    OutputOption,
     PreemptOption,
     RaceOption,
+    SeedsOption,
     parse_jobs,
     parse_option,
     parse_runs,
@@ -48,9 +51,7 @@ def bisect(
     runs: Annotated[
         str, typer.Option("--runs", "-n", metavar="N", help="How many seeds to use. Default: 100.")
     ] = "",
-    seeds: Annotated[
-        str, typer.Option(metavar="LIST", help="Which seeds to use, such as 1..50 or 1,2,5. Default: random.")
-    ] = "",
+    seeds: SeedsOption = "",
     neighbourhood: Annotated[
         str,
         typer.Option(
@@ -59,25 +60,9 @@ def bisect(
             "delays. Default: 0.",
         ),
     ] = "",
-    jobs: Annotated[
-        str,
-        typer.Option(
-            "--jobs",
-            "-j",
-            "-p",
-            metavar="N",
-            help="How many tests to run at the same time. Default: one for each core.",
-        ),
-    ] = "",
+    jobs: JobsOption = "",
     dask: DaskOption = "",
-    keyword: Annotated[
-        str,
-        typer.Option(
-            "-k",
-            metavar="EXPR",
-            help="Run only tests whose name or title matches EXPR, such as 'Snapshot and not Crash'.",
-        ),
-    ] = "",
+    keyword: KeywordOption = "",
     go_run: GoRunOption = "",
     isolate: Annotated[
         bool,
@@ -90,15 +75,7 @@ def bisect(
     preempt: PreemptOption = False,
     race: RaceOption = False,
     clock_factor: ClockFactorOption = 1,
-    output: Annotated[
-        Path | None,
-        typer.Option(
-            "--output",
-            "-o",
-            metavar="DIR",
-            help="Folder for the results. Default: a new folder in .raftkit/runs.",
-        ),
-    ] = None,
+    output: OutputOption = None,
     json: JsonOption = None,
 ) -> int:
     """Run two versions with the same seeds, and show which failures are fixed and which are new.

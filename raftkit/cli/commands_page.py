@@ -8,14 +8,15 @@ from typer.main import get_command
 
 from raftkit.chaos import NEMESES
 from raftkit.cli.commands import app
-from raftkit.cli.help_text import arguments, meaning, options, usage
+from raftkit.cli.help_text import arguments, grouped, meaning, options, usage
 from raftkit.cli.help_text import name as name_of
 
 PAGE = Path(__file__).parents[2] / "docs" / "commands.md"
 _HEAD = """\
 # Commands
 
-Every command and option, as `raftkit COMMAND --help` shows them. This page is made from the code.
+Every command and option. `raftkit COMMAND --help` shows the same, without a few rare options. This page is made from
+the code.
 
 | word | meaning |
 | --- | --- |
@@ -52,9 +53,8 @@ def _section(name: str, command: Any) -> str:
     taken = arguments(command)
     heading = " ".join([f"raftkit {name}", *map(usage, taken)])
     text = "\n".join(line.strip() for line in (command.help or "").splitlines()).strip()
-    rows = "".join(
-        f"| `{_cell(name_of(each))}` | {_cell(meaning(each))} |\n" for each in [*taken, *options(command)]
-    )
+    listed = [each for group in grouped(command, options(command)).values() for each in group]
+    rows = "".join(f"| `{_cell(name_of(each))}` | {_cell(meaning(each))} |\n" for each in [*taken, *listed])
     head = "\n| | |\n| --- | --- |\n" if rows else ""
     return f"\n## `{heading}`\n\n{text}\n{head}{rows}{_BELOW.get(name, '')}"
 

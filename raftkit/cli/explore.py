@@ -80,10 +80,12 @@ def explore(
         typer.Option("--output", "-o", metavar="FILE", help="The file for the first run that fails."),
     ] = Path("explored.yaml"),
 ) -> int:
-    """Try every possible run of a small cluster, until one run fails.
+    """Try all runs of a small cluster within bounds, until one run fails.
 
-    The runs cover every order in which servers can time out, and every place where a fault can happen. Runs without
-    faults come first, then runs with one fault, and so on. The first run that fails is saved as a suite.
+    The default bounds are three servers, two commands, and one fault in a run. Within the bounds, raftkit tries each
+    fixed order in which servers time out, and a fault at each message and each save. It does not vary the order of
+    threads. Runs without faults come first, then runs with one fault, and so on. The first run that fails is saved
+    as a suite.
 
     If you name a test, raftkit adds faults to the steps of this test. In that case, a run fails only if it breaks
     Raft's safety rules, or if the code itself has an error. So a correct Raft always passes.

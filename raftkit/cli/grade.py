@@ -8,6 +8,7 @@ import typer
 
 from raftkit.cli.options import (
     DaskOption,
+    JobsOption,
     PageOption,
     RemarksOption,
     parse_jobs,
@@ -32,15 +33,7 @@ def grade(
         ),
     ],
     out: Annotated[Path, typer.Option("--out", "-o", metavar="DIR", help="Folder for the results.")],
-    jobs: Annotated[
-        str,
-        typer.Option(
-            "--jobs",
-            "-j",
-            metavar="N",
-            help="How many tests to run at the same time. Default: one for each core.",
-        ),
-    ] = "",
+    jobs: JobsOption = "",
     dask: DaskOption = "",
     share: Annotated[
         str,

@@ -4,12 +4,77 @@ Newer versions of typer add Python's types and bounds, such as ``<list[str]>`` a
 accepted, so these are left out, and help looks the same with every version.
 """
 
+import shutil
+import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
 import typer
-from typer.core import TyperCommand
+from typer.core import TyperCommand, TyperGroup
 from typer.models import CommandFunctionType
+
+STUDENTS_COMMANDS = {
+    "Start": ("new", "test", "gotest", "doctor"),
+    "Understand a failure": ("why", "logs", "timeline", "replay", "shrink"),
+    "Test harder": ("stress", "chaos", "explore"),
+}
+OTHER_COMMANDS = {
+    "Teach": ("grade", "grade init-gradescope", "zoo"),
+    "More": ("bisect", "chaos show", "diff", "export", "linearizable", "runs", "suites"),
+}
+FULL_HELP_ROWS = 44
+"""A terminal with fewer rows gets the short list of commands, so that the first ones stay on the screen."""
+
+OPTION_GROUPS = {
+    "What to run": "--impl -k -run --profile --no-storm --seed --seeds --runs --neighbourhood --columns --mutants "
+    "--rubric --roster --share --join --resume --again --dry-run",
+    "Cluster and faults": "--servers --workload --service --nemesis --without --harsh --commands --faults --only "
+    "--all-timeouts --later-timeouts",
+    "Which lines to show": "--just --ignore --server --term --from --to --around-failure --grep",
+    "When to stop": "--fail-fast --until-fail --for --loop",
+    "What to check": "--oracles --preempt --race --fail-on-remarks --check-determinism",
+    "How to run": "--jobs --dask --sequential --isolate --apart --trust --trust-go --clock --real --clock-factor "
+    "--schedule -s",
+    "Limits": "--test-limit --total-limit --cpu-limit --memory-limit",
+    "Output": "--quiet --verbose --output --out --trace --keep --archive --json --junit --page --update --headers "
+    "--follow --color --pager --width --help",
+}
+"""Each heading, with its options by their longest names."""
+OTHER_HEADINGS = {("logs", "--columns"): "Output"}
+"""Where an option means something else in one command."""
+MOST_UNGROUPED = 9
+"""A list of so many options, with ``--help``, is short enough without headings."""
+
+
+class HelpGroup(TyperGroup):
+    """``raftkit`` itself: its help lists the commands under headings."""
+
+    def format_options(self, ctx: Any, formatter: Any) -> None:
+        """Write the lists of commands and options."""
+        if sys.stdout.isatty() and shutil.get_terminal_size().lines < FULL_HELP_ROWS:
+            self._format_short(formatter)
+            return
+        width = max(map(len, self.commands))
+        for heading, names in (STUDENTS_COMMANDS | OTHER_COMMANDS).items():
+            with formatter.section(heading):
+                formatter.write_dl(self._rows(names, width))
+        with formatter.section("Options"):
+            formatter.write_dl([(name(each).ljust(width), meaning(each)) for each in options(self, ctx)])
+
+    def _format_short(self, formatter: Any) -> None:
+        """Fit into 24 rows: only the student's commands have their summaries."""
+        formatter.write_paragraph()
+        width = max(len(each) for names in STUDENTS_COMMANDS.values() for each in names)
+        for heading, names in STUDENTS_COMMANDS.items():
+            formatter.write_heading(heading)
+            with formatter.indentation():
+                formatter.write_dl(self._rows(names, width))
+        for heading, names in OTHER_COMMANDS.items():
+            formatter.write_text(f"{heading}: {', '.join(names)}")
+        formatter.write_text("See also: raftkit COMMAND --help, --version, --install-completion")
+
+    def _rows(self, names: tuple[str, ...], width: int) -> list[tuple[str, str]]:
+        return [(each.ljust(width), self.commands[each].short_help or "") for each in names]
 
 
 class HelpCommand(TyperCommand):
@@ -21,10 +86,12 @@ class HelpCommand(TyperCommand):
 
     def format_options(self, ctx: Any, formatter: Any) -> None:
         """Write the lists of arguments and options."""
-        for title, parameters in (("Arguments", arguments(self)), ("Options", options(self, ctx))):
-            if rows := [(name(each), meaning(each)) for each in parameters]:
-                with formatter.section(title):
-                    formatter.write_dl(rows)
+        groups = {"Arguments": arguments(self), **grouped(self, options(self, ctx))}
+        width = max(len(name(each)) for parameters in groups.values() for each in parameters)
+        for heading, parameters in groups.items():
+            if parameters:
+                with formatter.section(heading):
+                    formatter.write_dl([(name(each).ljust(width), meaning(each)) for each in parameters])
 
 
 class CommandGroup(typer.Typer):
@@ -43,9 +110,21 @@ def arguments(command: Any) -> list[Any]:
 
 
 def options(command: Any, context: Any = None) -> list[Any]:
-    """The options of a command; with a context ``--help`` among them."""
-    found = command.get_params(context) if context else command.params
-    return [each for each in found if each.param_type_name == "option" and not each.hidden]
+    """The options of a command. With a context, those of its help: with ``--help``, and without hidden ones."""
+    found = [each for each in command.get_params(context) if not each.hidden] if context else command.params
+    return [each for each in found if each.param_type_name == "option"]
+
+
+def grouped(command: Any, listed: list[Any]) -> dict[str, list[Any]]:
+    """Sort the options of a command under headings, if there are many."""
+    if len(listed) <= MOST_UNGROUPED:
+        return {"Options": listed}
+    groups: dict[str, list[Any]] = {heading: [] for heading in (*OPTION_GROUPS, "Options")}
+    for option in listed:
+        long_name = max(option.opts, key=len)
+        usual = next((each for each, names in OPTION_GROUPS.items() if long_name in names.split()), "Options")
+        groups[OTHER_HEADINGS.get((command.name, long_name), usual)].append(option)
+    return groups
 
 
 def usage(argument: Any) -> str:

@@ -132,6 +132,7 @@ ScheduleOption = Annotated[
         metavar="N",
         min=1,
         max=SCHEDULE,
+        hidden=True,
         help=RUN_OPTIONS["--schedule"],
     ),
 ]
@@ -167,31 +168,12 @@ def refuse_jobs_with(dask: str, jobs: str) -> None:
         )
 
 
-# -- Options of the commands that make run after run: ``raftkit stress`` and ``raftkit chaos``
-# Most short names are those of ``dstest``, a script for the Go lab.
-
-
-KEEPS = ("few", "failing", "all")
 MOST_RUNS = 100_000_000
 
-RunsOption = Annotated[
-    str,
-    typer.Option(
-        "--runs",
-        "-n",
-        metavar="N",
-        help="How many seeds to use. Default: 100, or no limit with --for, -x or -l.",
-    ),
-]
 SeedsOption = Annotated[
     str,
     typer.Option(metavar="LIST", help="Which seeds to use, such as 1000..1999 or 1,2,5. Default: random."),
 ]
-ForOption = Annotated[
-    str, typer.Option("--for", metavar="TIME", help="Stop after this much real time, such as 10m or 8h.")
-]
-UntilFailOption = Annotated[bool, typer.Option("--until-fail", "-x", help="Stop at the first failure.")]
-LoopOption = Annotated[bool, typer.Option("--loop", "-l", help="Run until Ctrl-C.")]
 OutputOption = Annotated[
     Path | None,
     typer.Option(
@@ -201,15 +183,6 @@ OutputOption = Annotated[
         help="Folder for the results. Default: a new folder in .raftkit/runs.",
     ),
 ]
-KeepOption = Annotated[
-    str,
-    typer.Option(
-        metavar="WHICH",
-        help="Which traces to keep: few (three for each kind of failure), failing (every failed run) or all "
-        "(every run). Default: few.",
-    ),
-]
-ArchiveOption = Annotated[bool, typer.Option("--archive", "-a", help="The same as --keep all.")]
 JsonOption = Annotated[
     Path | None,
     typer.Option(
@@ -218,9 +191,6 @@ JsonOption = Annotated[
         callback=take_standard_output,
     ),
 ]
-VerboseOption = Annotated[
-    bool, typer.Option("--verbose", "-v", help="Print every failure, not only the first of each kind.")
-]
 PageOption = Annotated[
     bool,
     typer.Option("--page", help="Also show the progress on a web page, which only this machine can open."),
@@ -228,6 +198,7 @@ PageOption = Annotated[
 IsolateOption = Annotated[bool, typer.Option("--isolate", help=RUN_OPTIONS["--isolate"])]
 TestLimitOption = Annotated[str, typer.Option(metavar="TIME", help=RUN_OPTIONS["--test-limit"])]
 CpuLimitOption = Annotated[str, typer.Option(metavar="TIME", help=RUN_OPTIONS["--cpu-limit"])]
+TotalLimitOption = Annotated[str, typer.Option(metavar="TIME", help=RUN_OPTIONS["--total-limit"])]
 MemoryLimitOption = Annotated[str, typer.Option(metavar="SIZE", help=RUN_OPTIONS["--memory-limit"])]
 
 
@@ -240,26 +211,19 @@ def read_limits(test_limit: str, cpu_limit: str, memory_limit: str) -> Limits:
     )
 
 
-def refuse_what_does_not_fit(*, seeds: str, runs: str, dask: str, jobs: str, keep: str) -> None:
-    """Refuse options that contradict each other.
-
-    Raises:
-        typer.BadParameter: Some do.
-    """
-    if seeds and runs:
-        raise typer.BadParameter("use only one of --seeds and -n", param_hint="--seeds")
-    refuse_jobs_with(dask, jobs)
-    if keep and keep not in KEEPS:
-        raise typer.BadParameter(
-            f"{keep!r} is not known: choose from {', '.join(KEEPS)}", param_hint="--keep"
-        )
-
-
 def parse_runs(text: str) -> int:
     """Return a number of runs."""
     return whole_number("number of runs", text.replace("_", "").replace(",", ""), MOST_RUNS)
 
 
+KeywordOption = Annotated[
+    str,
+    typer.Option(
+        "-k",
+        metavar="EXPR",
+        help="Run only tests whose name or title matches EXPR, such as 'Snapshot and not Crash'.",
+    ),
+]
 GoRunOption = Annotated[
     str,
     typer.Option(

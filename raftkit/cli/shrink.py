@@ -7,7 +7,7 @@ import typer
 
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.naming import answer_about_run, answer_as_asked
-from raftkit.cli.options import parse_jobs, parse_option
+from raftkit.cli.options import JobsOption, parse_jobs, parse_option
 from raftkit.option_values import parse_duration, parse_seed
 
 USUAL_SECONDS = 60.0
@@ -47,15 +47,7 @@ def shrink(
     duration: Annotated[
         str, typer.Option("--for", metavar="TIME", help="How long to search, in real time. Default: 60s.")
     ] = "",
-    jobs: Annotated[
-        str,
-        typer.Option(
-            "--jobs",
-            "-j",
-            metavar="N",
-            help="How many tests to run at the same time. Default: one for each core.",
-        ),
-    ] = "",
+    jobs: JobsOption = "",
     output: Annotated[
         Path | None,
         typer.Option(

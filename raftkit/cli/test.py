@@ -13,14 +13,20 @@ from raftkit.cli.options import (
     ApartOption,
     ClockFactorOption,
     ClockOption,
+    CpuLimitOption,
     GoRunOption,
     ImplOption,
+    IsolateOption,
     JsonOption,
+    KeywordOption,
+    MemoryLimitOption,
     OraclesOption,
     PreemptOption,
     RaceOption,
     RemarksOption,
     ScheduleOption,
+    TestLimitOption,
+    TotalLimitOption,
     parse_jobs,
     parse_option,
     read_filter,
@@ -55,10 +61,10 @@ def run_tests(
             help="How many tests to run at the same time. Default: one for each core, or fewer if the tests are short.",
         ),
     ] = "",
-    test_limit: Annotated[str, typer.Option(metavar="TIME", help=RUN_OPTIONS["--test-limit"])] = "120s",
-    total_limit: Annotated[str, typer.Option(metavar="TIME", help=RUN_OPTIONS["--total-limit"])] = "600s",
-    cpu_limit: Annotated[str, typer.Option(metavar="TIME", help=RUN_OPTIONS["--cpu-limit"])] = "120s",
-    memory_limit: Annotated[str, typer.Option(metavar="SIZE", help=RUN_OPTIONS["--memory-limit"])] = "1GiB",
+    test_limit: TestLimitOption = "120s",
+    total_limit: TotalLimitOption = "600s",
+    cpu_limit: CpuLimitOption = "120s",
+    memory_limit: MemoryLimitOption = "1GiB",
     trace: Annotated[
         Path | None,
         typer.Option(
@@ -70,14 +76,7 @@ def run_tests(
     junit: Annotated[
         Path | None, typer.Option(metavar="FILE", help="Write the results to FILE as a JUnit report.")
     ] = None,
-    keyword: Annotated[
-        str | None,
-        typer.Option(
-            "-k",
-            metavar="EXPR",
-            help="Run only tests whose name or title matches EXPR, such as 'Snapshot and not Crash'.",
-        ),
-    ] = None,
+    keyword: KeywordOption = "",
     go_run: GoRunOption = "",
     profile: Annotated[
         Profile,
@@ -96,10 +95,7 @@ def run_tests(
             help="Run only 2A to 2D. If you give no NAMES, the storm tests and some scenarios normally follow.",
         ),
     ] = False,
-    isolate: Annotated[
-        bool,
-        typer.Option("--isolate", help=RUN_OPTIONS["--isolate"]),
-    ] = False,
+    isolate: IsolateOption = False,
     apart: ApartOption = False,
     oracles: OraclesOption = OracleSet.ALL,
     preempt: PreemptOption = False,
@@ -180,7 +176,7 @@ def run_tests(
         from raftkit.cli.debug import debug_session
 
         return debug_session(names, impl, chosen, limits, mode)
-    fits = read_filter(keyword or "", go_run)
+    fits = read_filter(keyword, go_run)
     if profile is Profile.LIBRARY:
         fits = read_filter(f"({keyword}) and {NO_LAB_DEMANDS}" if keyword else NO_LAB_DEMANDS, go_run)
     for option, path in (("--json", json), ("--junit", junit)):

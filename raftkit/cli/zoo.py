@@ -18,7 +18,10 @@ def zoo(
             metavar="MUTANTS", help="Names of mutants. Default: all mutants, and also a correct Raft."
         ),
     ] = None,
-    seeds: Annotated[str, typer.Option(metavar="N", help="Use the seeds 1 to N.")] = str(USUAL_SEEDS),
+    runs: Annotated[
+        str, typer.Option("--runs", "-n", metavar="N", help=f"Use the seeds 1 to N. Default: {USUAL_SEEDS}.")
+    ] = "",
+    seeds: Annotated[str | None, typer.Option(metavar="N", hidden=True, help="The same as -n.")] = None,
     columns: Annotated[
         str,
         typer.Option(
@@ -66,10 +69,13 @@ def zoo(
     """
     from raftkit.zoo.session import ZooOptions, run_zoo
 
+    if runs and seeds is not None:
+        raise typer.BadParameter("use only one of --seeds and -n", param_hint="--seeds")
+    option, count = ("-n", runs or str(USUAL_SEEDS)) if seeds is None else ("--seeds", seeds)
     return run_zoo(
         ZooOptions(
             names=names or [],
-            seeds=required("--seeds", parse_seed_count, seeds),
+            seeds=required(option, parse_seed_count, count),
             columns=[name for name in columns.replace(" ", "").split(",") if name],
             mutants=mutants,
             jobs=parse_option("--jobs", parse_jobs, jobs),

@@ -18,7 +18,7 @@ harder scenarios. The command also writes this page:
 ```sh
 raftkit zoo                                  # all mutants: 20 seeds for each mutant and column; an hour or more
 raftkit zoo votes_twice keeps_a_tail         # only these two
-raftkit zoo --columns lab --seeds 5 -j 2     # one column, fewer seeds, two runs at a time
+raftkit zoo --columns lab -n 5 -j 2          # one column, fewer seeds, two runs at a time
 raftkit zoo --mutants my_zoo --out zoo.md    # a folder of your own
 raftkit zoo --resume                         # continue after Ctrl-C, or with more seeds or mutants
 raftkit zoo my_mutant --update zoo.json --out zoo.md    # add one mutant; the other results stay

@@ -1,5 +1,7 @@
 """Help on a terminal of 80 columns: whole sentences, and no word of Python's."""
 
+import re
+import sys
 from collections.abc import Iterator
 from typing import Any
 
@@ -8,6 +10,12 @@ from typer.main import get_command
 from typer.testing import CliRunner
 
 from raftkit.cli import app
+from raftkit.cli.commands import run
+from raftkit.cli.commands_page import commands_page
+from raftkit.cli.help_text import FULL_HELP_ROWS, OTHER_COMMANDS, STUDENTS_COMMANDS
+from raftkit.exit_codes import Exit
+from raftkit.stress.session import StressOptions
+from raftkit.zoo.session import ZooOptions
 
 
 def names(group: Any, before: str = "") -> Iterator[str]:
@@ -29,3 +37,68 @@ def test_help_fits_and_nothing_is_cut(name: str) -> None:
         assert not line.endswith("...")
         assert "<str>" not in line
         assert "<=x" not in line
+
+
+def help_of(*command: str) -> str:
+    return CliRunner().invoke(app, [*command, "--help"], env={"COLUMNS": "80"}).output
+
+
+def headings(text: str) -> list[str]:
+    return re.findall(r"^(\w[\w ]*):$", text, re.MULTILINE)
+
+
+def test_every_command_stands_under_one_heading_and_the_students_come_first() -> None:
+    shown = help_of()
+    assert headings(shown) == ["Start", "Understand a failure", "Test harder", "Teach", "More", "Options"]
+    listed = re.findall(r"^  (\w[\w -]*?)  +[A-Z]", shown, re.MULTILINE)
+    commands: Any = get_command(app)
+    assert sorted(listed) == sorted(name for name, each in commands.commands.items() if not each.hidden)
+    assert len(shown.splitlines()) < FULL_HELP_ROWS
+
+
+def test_all_commands_fit_on_a_terminal_of_24_rows(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
+    monkeypatch.setenv("COLUMNS", "80")
+    monkeypatch.setenv("LINES", "24")
+    assert run(["--help"]) == 0
+    shown = capsys.readouterr().out
+    assert len(shown.splitlines()) <= 23  # and the shell's prompt
+    assert all(name in shown for names in (STUDENTS_COMMANDS | OTHER_COMMANDS).values() for name in names)
+
+
+@pytest.mark.parametrize(
+    "name", ["test", "gotest", "stress", "chaos", "explore", "bisect", "zoo", "grade", "logs"]
+)
+def test_each_option_of_a_long_list_has_a_heading(name: str) -> None:
+    found = headings(help_of(name))
+    assert "Output" in found
+    assert "Options" not in found
+
+
+@pytest.mark.parametrize(
+    ("name", "option"),
+    [("test", "--schedule"), ("stress", "--schedule"), ("chaos", "--archive"), ("zoo", "--seeds")],
+)
+def test_a_rare_option_is_only_in_the_manual(name: str, option: str) -> None:
+    assert option not in help_of(name)
+    section = commands_page().split(f"## `raftkit {name} ")[1].split("\n## ")[0]
+    assert option in section
+
+
+@pytest.mark.parametrize("name", ["stress", "chaos"])
+def test_stress_and_chaos_read_the_same_options(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    given: list[StressOptions] = []
+    monkeypatch.setattr("raftkit.stress.session.run_stress", given.append)
+    assert run([name, "--impl", "reference", "--page", "--schedule", "1", "--archive", "-n", "7"]) == 0
+    assert [(each.page, each.mode.schedule, each.keep, each.runs) for each in given] == [(True, 1, "all", 7)]
+
+
+@pytest.mark.parametrize(("options", "seeds"), [([], 20), (["-n", "3"], 3), (["--seeds", "3"], 3)])
+def test_the_zoo_counts_seeds_with_n(options: list[str], seeds: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    given: list[ZooOptions] = []
+    monkeypatch.setattr("raftkit.zoo.session.run_zoo", given.append)
+    assert run(["zoo", *options]) == 0
+    assert [each.seeds for each in given] == [seeds]
+    assert run(["zoo", "-n", "3", "--seeds", "3"]) == Exit.USAGE
