@@ -149,8 +149,9 @@ tests:
     must_bite: any
     must_happen: [leader_crashed, restarted_with_state]
     steps:
-      # A vote may take up to three saves. V votes for itself in three rounds, and for B in the other three.
-      - repeat: 6
+      # A vote may take three saves, so V crashes after the first or the second. It votes for itself in two rounds, and
+      # for B in the other two.
+      - repeat: 4
         as: round
         steps:
           # V votes for A.
@@ -172,13 +173,13 @@ tests:
 
           # V crashes during its vote in the next term.
           - crash: b
-          - crash: {servers: v, when: after_save, nth: round % 3 + 1}
-          - {if: round >= 3, steps: [{restart: b}]}
+          - crash: {servers: v, when: after_save, nth: round % 2 + 1}
+          - {if: round >= 2, steps: [{restart: b}]}
           - repeat: 18
             steps:
               - if: v in alive and current_leader == none
                 steps:
-                  - {if: round >= 3, steps: [{restart: v}]}
+                  - {if: round >= 2, steps: [{restart: v}]}
                   - sleep: 120ms
           - heal
           - crash: [b, v]

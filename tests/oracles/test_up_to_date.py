@@ -1,10 +1,12 @@
 """``up_to_date`` convicts a vote for a log that lacks the voter's last entry, and only where the trace proves it."""
 
+from contextlib import nullcontext
+
 import pytest
 from history import History, judge
 
 from raftkit.errors import RunFailed
-from raftkit.oracles import Record, UpToDateVotes
+from raftkit.oracles import OneVote, Record, UpToDateVotes
 
 VOTER, CANDIDATE = 1, 2
 
@@ -84,3 +86,14 @@ def test_a_run_of_an_older_schedule_goes_on():
     oracle = UpToDateVotes()
     oracle.record = Record(schedule=2)
     judge(oracle, vote(with_entries()))
+
+
+@pytest.mark.parametrize(("replied_term", "votes_twice"), [(3, True), (5, False)])
+def test_a_grant_with_a_later_term_is_no_vote_in_the_term_of_its_request(replied_term, votes_twice):
+    """Some Rafts answer an old request like a new one. The candidate steps down when it reads the term."""
+    history = History().vote(0, VOTER, term=3)
+    history.reply(
+        history.deliver(history.stand(CANDIDATE, VOTER, term=3)), term=replied_term, vote_granted=True
+    )
+    with pytest.raises(RunFailed, match="voted twice") if votes_twice else nullcontext():
+        judge(OneVote(), history)

@@ -59,7 +59,8 @@ def cause_of_outdated_vote(events: Sequence[Event], vote: RpcReplied, observed: 
     if known and known.advice != KEEP_ENTRIES:  # a log that is lost at a restart looks like a deletion
         return known
     return _interrupted_vote(before, since, vote, text) or Cause(
-        f"{text}. S{voter} had acknowledged index {index} of term {term} before its restart at t={seconds(restart.at_ns)}",
+        f"{text}. S{voter} had acknowledged index {index} of term {term} before its restart at "
+        f"t={seconds(restart.at_ns)}",
         READ_BACK,
     )
 
