@@ -11,6 +11,8 @@ import os
 import sys
 import threading
 import time
+from collections.abc import Iterator
+from itertools import count
 from types import FrameType
 
 import msgspec
@@ -26,6 +28,8 @@ _ALIGNMENT = 16
 """Python allocates in multiples of this many bytes."""
 MEASURES = 4
 """How often the harness's objects are added up while the process grows by its limit. Adding them up is slow."""
+OBJECTS_PER_LOOK = 200_000
+"""Adding up continues at the next look after this many objects: while it runs, no heartbeat is sent."""
 
 
 class HarnessUse:
@@ -41,6 +45,7 @@ class HarnessUse:
         self._measured_at_bytes = _resident_bytes()
         self._cpu_seconds = 0.0
         self._memory_bytes = 0
+        self._sums: Iterator[int] = iter(())
 
     def look(self) -> Heartbeat:
         """Return what the harness has used since the test began."""
@@ -48,11 +53,18 @@ class HarnessUse:
         if not _runs_the_world(frame):
             self._cpu_seconds += time.process_time() - self._cpu_at_look
         began = time.thread_time()
-        if (resident := _resident_bytes()) - self._measured_at_bytes > self._step_bytes:
-            self._measured_at_bytes, self._memory_bytes = resident, held_bytes(progress.harness())
+        self._measure_memory()
         self._cpu_seconds += time.thread_time() - began
         self._cpu_at_look = time.process_time()
         return Heartbeat(self._cpu_seconds, self._memory_bytes)
+
+    def _measure_memory(self) -> None:
+        """Keep the highest sum: the process does not give back what the harness has held once."""
+        held = next(self._sums, None)
+        if held is None and (resident := _resident_bytes()) - self._measured_at_bytes > self._step_bytes:
+            self._measured_at_bytes, self._sums = resident, held_bytes(progress.harness())
+            held = next(self._sums)
+        self._memory_bytes = max(self._memory_bytes, held or 0)
 
 
 def _resident_bytes() -> int:
@@ -71,10 +83,14 @@ def _runs_the_world(frame: FrameType | None) -> bool:
     return False
 
 
-def held_bytes(roots: list[object]) -> int:
-    """Add up the sizes of the harness's objects and plain data that can be reached from ``roots``."""
+def held_bytes(roots: list[object]) -> Iterator[int]:
+    """Add up the sizes of the harness's objects and plain data below ``roots``. Yield partial sums, then the total."""
     total, seen, pending = 0, set(), list(roots)
-    while pending:
+    for looked in count(1):
+        if not pending:
+            break
+        if looked % OBJECTS_PER_LOOK == 0:
+            yield total
         value = pending.pop()
         kind = type(value)
         if id(value) not in seen and (kind in _PLAIN or str(kind.__module__).startswith(_HARNESS_MODULES)):
@@ -83,5 +99,5 @@ def held_bytes(roots: list[object]) -> int:
             if isinstance(value, msgspec.Struct):  # the collector does not see into all of these
                 pending += msgspec.structs.astuple(value)
             else:
-                pending += gc.get_referents(value)
-    return total
+                pending += [part for part in gc.get_referents(value) if id(part) not in seen]
+    yield total

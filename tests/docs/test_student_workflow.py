@@ -18,6 +18,6 @@ def test_the_workflow_fails_a_wrong_raft_and_explains_it(tmp_path):
         shlex.split(step["run"])[1:] for step in job["steps"] if step.get("run", "").startswith("raftkit")
     )
 
-    assert run_raftkit(*test, "-x", cwd=tmp_path).returncode == 1
-    assert "NoLeader" in run_raftkit(*why, cwd=tmp_path).stdout
+    assert run_raftkit(*test, "-x", "-j", "1", cwd=tmp_path).returncode == 1
+    assert "repeat" in run_raftkit(*why, cwd=tmp_path).stdout
     assert len(WORKFLOW.splitlines()) == 10

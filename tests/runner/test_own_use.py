@@ -11,7 +11,7 @@ from raftkit.model import Limits, RunMode, Verdict
 from raftkit.paths import impls_dir
 from raftkit.processes.stats import Sample, descendants_cpu_seconds
 from raftkit.runner import RunRequest
-from raftkit.runner._harness_use import held_bytes
+from raftkit.runner._harness_use import OBJECTS_PER_LOOK, held_bytes
 from raftkit.runner._watchdog import LimitHit, Watchdog
 from raftkit.runner.abnormal_result import RunInfo
 from raftkit.runner.child_client import RunnerClient
@@ -111,7 +111,15 @@ def test_the_harness_holds_its_own_data_once_and_nothing_of_the_implementation()
 
     shared = b"h" * MIB
 
-    assert MIB < held_bytes([{"a": [shared], "b": (shared, Raft())}]) < 1.01 * MIB
+    assert MIB < max(held_bytes([{"a": [shared], "b": (shared, Raft())}])) < 1.01 * MIB
+
+
+def test_much_memory_is_added_up_between_heartbeats():
+    """Adding it up in one go left the parent without heartbeats, and a correct Raft was said to hang."""
+    sums = list(held_bytes([list(range(1_000, 1_000 + 2 * OBJECTS_PER_LOOK))]))
+
+    assert len(sums) == 3
+    assert sums == sorted(sums)
 
 
 def test_the_time_of_a_process_that_still_runs_is_counted():
