@@ -3,7 +3,7 @@
 Written by somebody who added PreVote to the code that begins an election. A second candidate of that term gets the vote.
 """
 # breaks: safety | Raft §5.2, Figure 2: one vote in a term
-# caught: chaos 1 TestVoteKeptWithPreVoteChaos
+# caught: lab - | oracles - | storm - | chaos 1 TestVoteKeptWithPreVoteChaos
 
 from reference import FOLLOWER, LEADER, RequestVoteArgs, RequestVoteReply
 from reference import Raft as Reference

@@ -4,7 +4,7 @@ Written by somebody who takes a snapshot for an optimization that may fail. The 
 old snapshot.
 """
 # breaks: safety | Raft §7: entries are discarded only when their snapshot is saved
-# caught: chaos 1 TestSnapshotNotSavedChaos
+# caught: lab - | oracles - | storm - | chaos 1 TestSnapshotNotSavedChaos
 
 from reference import Raft as Reference
 

@@ -4,7 +4,7 @@ Written by somebody whose storage holds one value under each key. After a crash 
 of an earlier term has the vote of this term.
 """
 # breaks: safety | Raft §5.4.1, Figure 2: a vote only for a log that is at least as up-to-date
-# caught: chaos 1 TestCrashWhileVotingChaos
+# caught: lab - | oracles - | storm - | chaos 1 TestCrashWhileVotingChaos
 
 from reference import CANDIDATE, FOLLOWER, RequestVoteArgs, RequestVoteReply
 from reference import Raft as Reference

@@ -4,7 +4,7 @@ Written by somebody who loads a leader's snapshot with the code that loads one a
 the term, so the bug seldom shows.
 """
 # breaks: safety | Raft §5.1: a server's term only grows
-# caught: chaos 1 TestSnapshotOfOldTermChaos
+# caught: lab - | oracles 1 TestSnapshotInstallUnreliable2D | storm 1 TestSnapshotStorm | chaos 1 TestSnapshotOfOldTermChaos
 
 from reference import Raft as Reference
 
