@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from contextlib import ExitStack, closing
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,6 +17,7 @@ from raftkit.exit_codes import Exit
 from raftkit.files import check_writable
 from raftkit.model import Limits, RunMode
 from raftkit.name_filter import NameFilter
+from raftkit.report.terminal import print_error
 from raftkit.report.totals import EXITS
 from raftkit.stress import StressError
 from raftkit.stress.executors import Executor
@@ -70,7 +70,7 @@ def run_bisect(options: BisectOptions) -> int:
 def _run(options: BisectOptions, hands: Executor, stack: ExitStack) -> int:
     compared = _begin(options, hands.jobs, stack)
     if compared is None:
-        print("no test matches", file=sys.stderr)
+        print_error("no test matches")
         return Exit.NOTHING
     book = compared.book
     rounds = Rounds(book, open_view(), StopCondition(), hands)

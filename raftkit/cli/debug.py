@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from raftkit.course_names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.model import MS, SECOND, Limits, RunMode
+from raftkit.report.terminal import print_text
 
 if TYPE_CHECKING:
     from raftkit.runner.debugger import Breakpoints
@@ -58,7 +59,6 @@ def restart_with_fixed_hash_seed() -> None:
 
 def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: Limits, mode: RunMode) -> int:
     """Run tests one by one in this process, stopping where the implementation calls ``breakpoint()``."""
-    import typer
 
     from raftkit.contract import default_implementation, title_of
     from raftkit.exit_codes import Exit
@@ -77,18 +77,18 @@ def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: 
     named = impl or default_implementation()
     spec = check_implementation(named, impls=impls_dir())
     if not impl:
-        typer.echo(f"raftkit: {title_of(named)}")
+        print_text(f"raftkit: {title_of(named)}")
     failed = 0
     for seed in seeds:
         for test in find_tests(names, suites_dir=suites_dir()):
             request = RunRequest(
                 suite=test.suite, test=test.id, implementation=spec, seed=seed, limits=limits, mode=mode
             )
-            typer.echo(heading(test.part, test.title))
+            print_text(heading(test.part, test.title))
             result = run_test(request, debugger=TimeDebugger(Breakpoints()))
-            typer.echo(ending(result))
+            print_text(ending(result))
             if result.failure is not None:
                 failed += 1
                 repeat = repeat_command([test.id], named, seed, mode_options(mode))
-                typer.echo(rename_tests(failure_text(ReportedResult(result=result, repeat=repeat))))
+                print_text(rename_tests(failure_text(ReportedResult(result=result, repeat=repeat))))
     return Exit.FAILED if failed else Exit.PASSED

@@ -13,9 +13,8 @@ from enum import StrEnum
 from importlib import metadata
 from pathlib import Path
 
-import typer
-
 from raftkit.exit_codes import Exit
+from raftkit.report.terminal import print_text
 
 OLDEST_PYTHON = (3, 11)
 
@@ -43,11 +42,11 @@ def doctor() -> int:
     findings = [finding for look in LOOKS for finding in look()]
     width = max(len(finding.what) for finding in findings)
     for finding in findings:
-        typer.echo(f"{finding.state:<8}{finding.what:<{width}}  {finding.found}".rstrip())
+        print_text(f"{finding.state:<8}{finding.what:<{width}}  {finding.found}".rstrip())
         if finding.cure:
-            typer.echo(f"{'':<8}{'':<{width}}  to fix this: {finding.cure}")
+            print_text(f"{'':<8}{'':<{width}}  to fix this: {finding.cure}")
     broken = [finding.what for finding in findings if finding.state is FindingStatus.BROKEN]
-    typer.echo(f"\nBROKEN: {', '.join(broken)}" if broken else "\nraftkit works here.")
+    print_text(f"\nBROKEN: {', '.join(broken)}" if broken else "\nraftkit works here.")
     return Exit.FAULT if broken else Exit.PASSED
 
 

@@ -9,6 +9,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.options import parse_option
+from raftkit.report.terminal import print_error, print_text
 
 
 def init_gradescope(
@@ -33,13 +34,13 @@ def init_gradescope(
         made = make_autograder(folder, rubric)
     except OSError as error:
         raise typer.BadParameter(f"{folder} cannot be made: {error}", param_hint="DIR") from None
-    typer.echo(f"made {relative_path(str(folder))}: {pluralize(made.runs, 'run')} for each submission")
+    print_text(f"made {relative_path(str(folder))}: {pluralize(made.runs, 'run')} for each submission")
     if hides_total(made):
-        typer.echo(
+        print_text(
             "note: some tests are hidden (students_see: nothing), so Gradescope does not show students their total"
         )
-    typer.echo(f"next: read {relative_path(str(folder / 'README.md'))}, then")
-    typer.echo(f"  (cd {shlex.quote(str(folder))} && zip -r ../autograder.zip .)")
+    print_text(f"next: read {relative_path(str(folder / 'README.md'))}, then")
+    print_text(f"  (cd {shlex.quote(str(folder))} && zip -r ../autograder.zip .)")
 
 
 def autograder(
@@ -68,7 +69,7 @@ def autograder(
     asked = fitted(load_rubric(rubric))
     isolation, warning = (TRUSTED, "") if trust else isolation_line()
     if warning:
-        typer.echo(f"warning: {warning}", err=True)
+        print_error(f"warning: {warning}")
     with tempfile.TemporaryDirectory(prefix="raftkit-grade-") as folder:
         grade = grade_one(
             asked,
@@ -78,4 +79,4 @@ def autograder(
             isolation=isolation,
             is_over=lambda: time.monotonic() >= ends_at,
         )
-    typer.echo(student_line(grade)[0])
+    print_text(student_line(grade)[0])

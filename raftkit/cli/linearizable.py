@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from raftkit.exit_codes import Exit
+from raftkit.report.terminal import print_error, print_text
 
 if TYPE_CHECKING:
     from raftkit.linearizability import Counterexample, Operation
@@ -40,7 +41,7 @@ def linearizable(
 
     history = read_history(file, initial)
     if not history.operations:
-        typer.echo("The history has no operations.", err=True)
+        print_error("The history has no operations.")
         return Exit.NOTHING
     result = check(history.operations, history.model)
     keys = len({operation.action.key for operation in history.operations})
@@ -48,28 +49,28 @@ def linearizable(
     judged = f"{pluralize(result.operations, 'operation')} of {pluralize(clients, 'client')}"
     judged += f" on {pluralize(keys, 'key')}"
     if history.torn:
-        typer.echo(f"The file's last {history.torn}, so it was ignored.")
+        print_text(f"The file's last {history.torn}, so it was ignored.")
     if history.ignored:
         fields = shorten(sanitize_line(", ".join(history.ignored)), LONGEST_FIELDS)
-        typer.echo(
+        print_text(
             f"These fields were ignored: {fields}. If they change what an operation does, the result may be wrong."
         )
     if result.finding is HistoryVerdict.LINEARIZABLE:
-        typer.echo(f"Linearizable: {judged}.")
+        print_text(f"Linearizable: {judged}.")
         return Exit.PASSED
     if result.counterexample is None:
         names = sanitize_line(", ".join(result.unknown[:5]))
-        typer.echo(f"Unknown: {judged}. The operations on {names} have too many possible orders.")
-        typer.echo("  try: use fewer operations on each key, or fewer operations without a result")
+        print_text(f"Unknown: {judged}. The operations on {names} have too many possible orders.")
+        print_text("  try: use fewer operations on each key, or fewer operations without a result")
         return Exit.FAULT
     if history.lacks_operation:
-        typer.echo(
+        print_text(
             f"Unknown: {judged}. No order explains the results, but the ignored line may contain a missing operation."
         )
         return Exit.FAULT
-    typer.echo(f"Not linearizable: {judged}.")
+    print_text(f"Not linearizable: {judged}.")
     for line in _explain(result.counterexample, history):
-        typer.echo(line)
+        print_text(line)
     return Exit.FAILED
 
 

@@ -7,6 +7,8 @@ from typing import Annotated
 
 import typer
 
+from raftkit.report.terminal import print_text
+
 
 def new(
     folder: Annotated[Path, typer.Argument(metavar="DIR", help="The new folder.")],
@@ -23,14 +25,14 @@ def new(
         (_copy_go if go else _copy_python)(folder)
     except OSError as error:
         raise typer.BadParameter(f"{folder} cannot be made: {error.strerror}", param_hint="DIR") from None
-    typer.echo(f"made {folder}/")
+    print_text(f"made {folder}/")
     for path in sorted(folder.rglob("*")):
         if path.is_file():
-            typer.echo(f"  {path.relative_to(folder)}")
+            print_text(f"  {path.relative_to(folder)}")
     first = f"raftkit test 2A --impl {shlex.quote(str(folder / 'raft' if go else folder))}"
-    typer.echo("next:")
-    typer.echo(f"  {first}   see the first tests fail, and why")
-    typer.echo(f"  {'raftkit suites':<{len(first)}}   see what is tested")
+    print_text("next:")
+    print_text(f"  {first}   see the first tests fail, and why")
+    print_text(f"  {'raftkit suites':<{len(first)}}   see what is tested")
 
 
 def _copy_python(folder: Path) -> None:

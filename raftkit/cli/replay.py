@@ -11,6 +11,7 @@ from raftkit.cli.completion import complete_runs
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import parse_jobs, parse_option
 from raftkit.exit_codes import Exit
+from raftkit.report.terminal import print_text
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -176,12 +177,12 @@ def diff(
 
     parting = compare(find_trace(first), find_trace(second))
     if parting is None:
-        typer.echo("both runs are the same")
+        print_text("both runs are the same")
         return Exit.PASSED
     for line in _told_lines(describe_difference(parting), "first", "second"):
-        typer.echo(line)
+        print_text(line)
     if parting.chosen.keys() & {"test", "seed", "servers"}:
-        typer.echo(
+        print_text(
             "runs with different settings always differ: compare two runs of the same test with the same seed"
         )
     return Exit.FAILED

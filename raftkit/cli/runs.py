@@ -8,6 +8,7 @@ from raftkit.cli.completion import complete_runs
 from raftkit.cli.help_text import CommandGroup
 from raftkit.cli.naming import answer_about_run
 from raftkit.course_names import rename_tests
+from raftkit.report.terminal import open_screen, print_error, print_text
 
 app = CommandGroup(
     help="List past runs, show one, or remove old ones.", invoke_without_command=True, rich_markup_mode=None
@@ -30,11 +31,10 @@ def list_runs() -> None:
 
     found = past_runs()
     if not found:
-        typer.echo(f"there are no runs in {RUNS}: `raftkit test` makes one")
+        print_text(f"there are no runs in {RUNS}: `raftkit test` makes one")
         return
-    width = None if not _is_terminal() else _terminal_width()
-    for line in runs_table(found, last=last_run_id(), width=width):
-        typer.echo(line)
+    for line in runs_table(found, last=last_run_id(), width=open_screen().width):
+        print_text(line)
 
 
 @app.command(short_help="Show the results of a run.")
@@ -56,7 +56,7 @@ def show(
 
     answer_about_run(run)
     for line in run_text(find_run(run)):
-        typer.echo(rename_tests(line))
+        print_text(rename_tests(line))
 
 
 @app.command()
@@ -69,21 +69,9 @@ def prune(
 
     pruned = prune_runs(keep)
     size = f"{pruned.bytes / 1e6:.1f} MB"
-    typer.echo(
+    print_text(
         f"removed {pruned.removed} {'run' if pruned.removed == 1 else 'runs'}, {size}; {pruned.kept} kept"
     )
     for refusal in pruned.refused:
-        typer.echo(refusal, err=True)
+        print_error(refusal)
     return Exit.FAULT if pruned.refused else Exit.PASSED
-
-
-def _is_terminal() -> bool:
-    import sys
-
-    return sys.stdout.isatty()
-
-
-def _terminal_width() -> int:
-    import shutil
-
-    return shutil.get_terminal_size((100, 50)).columns

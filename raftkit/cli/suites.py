@@ -10,6 +10,7 @@ from raftkit.cli.help_text import CommandGroup
 from raftkit.cli.naming import answer_as_asked
 from raftkit.course_names import rename_tests, shown_part
 from raftkit.exit_codes import Exit
+from raftkit.report.terminal import print_error, print_text
 
 app = CommandGroup(
     help="List suites and tests, show a test, or check a suite.",
@@ -34,9 +35,9 @@ def list_suites() -> None:
     answer_as_asked(None)
     for path in sorted(suites_dir().rglob("*.yaml")):
         suite = load_suite(path)
-        typer.echo(f"{shown_part(suite.part)}  {suite.title}  ({len(suite.tests)} tests)")
+        print_text(f"{shown_part(suite.part)}  {suite.title}  ({len(suite.tests)} tests)")
         for test in suite.tests:
-            typer.echo(f"  {rename_tests(test.id):<34} {pluralize(test.servers, 'server'):<9}  {test.title}")
+            print_text(f"  {rename_tests(test.id):<34} {pluralize(test.servers, 'server'):<9}  {test.title}")
 
 
 @app.command()
@@ -56,9 +57,9 @@ def check(
             suite = load_suite(path)
         except SuiteError as error:
             refused += 1
-            typer.echo(str(error), err=True)
+            print_error(str(error))
         else:
-            typer.echo(f"{path}: ok, {len(suite.tests)} tests")
+            print_text(f"{path}: ok, {len(suite.tests)} tests")
     return Exit.USAGE if refused else Exit.PASSED
 
 
@@ -76,4 +77,4 @@ def show(
 
     answer_as_asked(None, name)
     for test in find_tests([name], suites_dir=suites_dir()):
-        typer.echo(rename_tests(describe_test(test)))
+        print_text(rename_tests(describe_test(test)))

@@ -6,6 +6,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
+from raftkit.report.terminal import print_text
 
 
 def timeline(
@@ -49,6 +50,6 @@ def timeline(
         write_report(trace, result if is_in_run and result.exists() else None, page)
     except OSError as error:
         raise typer.BadParameter(f"{page} cannot be written: {error.strerror}", param_hint="-o") from None
-    typer.echo(relative_path(str(page)))
+    print_text(relative_path(str(page)))
     if open_it:
         typer.launch(page.resolve().as_uri())

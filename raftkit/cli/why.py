@@ -1,5 +1,6 @@
 """``raftkit why``: a failure in full."""
 
+import sys
 from typing import Annotated
 
 import typer
@@ -22,10 +23,16 @@ def why(
 ) -> None:
     """Explain a failure in full: its cause, the events before it, the rule that was broken, and where to look."""
     from raftkit.past_runs.lookup import find_failure
-    from raftkit.past_runs.text import failure_lines
-    from raftkit.report.terminal import open_screen
+    from raftkit.past_runs.text import failure_in_short, failure_lines
+    from raftkit.report.folding import fit
+    from raftkit.report.terminal import open_screen, terminal_size
 
     answer_about_run(run)
-    screen = open_screen()
-    for line in failure_lines(find_failure(run), screen.width):
-        screen.line(line)
+    screen, size, failure = open_screen(), terminal_size(sys.stdout), find_failure(run)
+    rows = fit("\n".join(failure_lines(failure, screen.width)), screen.width).split("\n")
+    for row in rows:
+        screen.line(row)
+    if size and len(rows) >= size.lines:  # the beginning has left the screen
+        screen.line("\nIn short:", "bold")
+        for row in failure_in_short(failure, screen.width):
+            screen.line(row)

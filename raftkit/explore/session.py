@@ -22,7 +22,7 @@ from raftkit.report.failure_layout import relative_path
 from raftkit.report.reported_result import ReportedResult, repeat_command
 from raftkit.report.server_names import short_headline
 from raftkit.report.short_failure import FailureGroup
-from raftkit.report.terminal import Screen, fit, open_screen
+from raftkit.report.terminal import Screen, open_screen
 from raftkit.runner.recipe import implementation
 from raftkit.runner.request import RunRequest
 from raftkit.shrink.suite_tree import suite_text
@@ -153,10 +153,10 @@ def _counted(bounds: Bounds) -> str:
 def _tell_none(screen: Screen, search: Exploration) -> None:
     judged = search.runs - search.unjudged
     told = f"none of these {judged:,} runs failed: {search.bounds}"
-    screen.line(fit(told, screen.width), "bold green")
+    screen.line(told, "bold green")
     if search.unjudged:
         why = ": a step of the test failed, or the fault came too late" if search.bounds.only_safety else ""
-        screen.line(fit(f"{pluralize(search.unjudged, 'more run')} could not be judged{why}", screen.width))
+        screen.line(f"{pluralize(search.unjudged, 'more run')} could not be judged{why}")
 
 
 def _tell_story(screen: Screen, search: Exploration, broken: BrokenRun, named: str, path: Path) -> None:
@@ -174,7 +174,7 @@ def _tell_story(screen: Screen, search: Exploration, broken: BrokenRun, named: s
         f"This run fails with {pluralize(faults, 'fault')}:" if faults else "This run fails without a fault:"
     )
     for line in story:
-        screen.line(fit(f"    {line}", screen.width))
+        screen.line(f"    {line}")
     screen.line("")
     screen.line(headline, "bold red")
     for line in rest:
@@ -182,7 +182,7 @@ def _tell_story(screen: Screen, search: Exploration, broken: BrokenRun, named: s
     screen.line("")
     fewer = f"; no run with fewer {_counted(search.bounds)}s fails" if broken.story.strikes else ""
     screen.line(f"runs      {search.runs:,}{fewer}")
-    screen.line(fit(f"bounds    {search.bounds}", screen.width))
+    screen.line(f"bounds    {search.bounds}")
     screen.line(f"written   {relative_path(str(path))}")
 
 

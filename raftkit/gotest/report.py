@@ -112,7 +112,7 @@ class GoTestReport:
         self._screen.close()
         if self._is_repeated and self._results:
             for text, style in counts_table(
-                (test, count) for test, count in self._counts.items() if count.done
+                ((test, count) for test, count in self._counts.items() if count.done), self._screen.width
             ):
                 self._screen.line(text, style)
         self._console.summary(verdict, self._results, self._options.seeds_text, self._seconds)

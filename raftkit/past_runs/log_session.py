@@ -8,11 +8,16 @@ import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import chain, islice
+from pathlib import Path
 
+from raftkit.errors import NoSuchRun
 from raftkit.exit_codes import Exit
+from raftkit.model import Verdict
 from raftkit.past_runs.log_source import STDIN, open_source, resolve
 from raftkit.report.log_view import Line, LogFilter, Page, filter_lines, fitting_columns, least_width
 from raftkit.report.pager import Write, paged
+from raftkit.report.terminal import print_error
+from raftkit.runner.recipe import load_failure
 from raftkit.trace import TraceError
 
 PIPE_WIDTH = 160
@@ -59,18 +64,29 @@ def _show(options: LogsOptions) -> int:
     topics: set[str] = set()
     with (
         open_source(source, grows=options.follow) as lines,
-        paged(options.pager and not options.follow) as write,
+        paged(
+            options.pager and not options.follow, at_end=_opens_at_failure(source, options.wanted)
+        ) as write,
     ):
         peeked, lines = _peek(lines, 1 if source == STDIN or options.follow else PEEKED_LINES)
         page = _page(options, _servers(peeked))
         picked = filter_lines(_noting(topics, lines), options.wanted)
         shown = _write(picked, page, _ascii_fallback(write))
     if shown == 0 and topics and (options.wanted.picks or options.wanted.ignore):
-        print(
+        print_error(
             f"raftkit logs: no line matches; the log has these topics: {' '.join(sorted(topics))}",
-            file=sys.stderr,
         )
     return Exit.PASSED
+
+
+def _opens_at_failure(source: str, wanted: LogFilter) -> bool:
+    """Whether this is the trace of a failure, which ends with the failure, and no beginning was asked for."""
+    if source == STDIN or wanted.from_ns or wanted.around_end_ns is not None:
+        return False
+    try:
+        return not Verdict(load_failure(Path(source).parent).verdict).is_fine and source.endswith(".jsonl")
+    except (NoSuchRun, ValueError):
+        return False
 
 
 def _noting(topics: set[str], lines: Lines) -> Lines:
@@ -143,10 +159,9 @@ def _columns(options: LogsOptions, servers: int, width: int | None) -> tuple[int
         return ()
     needed, room = least_width(len(there)), width or _terminal_width()
     if needed > room:
-        print(
+        print_error(
             f"raftkit logs: {len(there)} columns need {needed} characters, but a line has only {room}. So raftkit "
             "shows a list instead. To get columns, choose fewer servers, such as --server 0-2",
-            file=sys.stderr,
         )
         return ()
     return there

@@ -14,6 +14,7 @@ from pathlib import Path
 
 from raftkit.past_runs.lookup import find_trace
 from raftkit.report.log_view import Line, events_to_lines, plain_lines
+from raftkit.report.terminal import print_error
 from raftkit.trace import Event, TestEnded, TraceError, TraceReader, name_of, open_lines
 
 # -- The lines of a file that still grows
@@ -140,4 +141,4 @@ def _say_what_we_wait_for() -> None:
     except (OSError, ValueError):
         return
     if not is_there:
-        print("raftkit logs: reading standard input; `raftkit logs last` shows the last run", file=sys.stderr)
+        print_error("raftkit logs: reading standard input; `raftkit logs last` shows the last run")

@@ -16,6 +16,7 @@ from raftkit.report.decided import load_decided
 from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text, relative_path
 from raftkit.report.reported_result import ReportedResult, repeat_stored
 from raftkit.report.server_names import short_headline
+from raftkit.report.short_failure import in_short
 from raftkit.runner.recipe import Recipe
 from raftkit.text import sanitize_line
 
@@ -127,6 +128,12 @@ def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
     elif _is_worth_a_search(test):
         folder = relative_path(str(run.path / run.case))
         yield f"  {'more':<{LABEL_WIDTH}} {sanitize_line(shlex.join(['raftkit', 'replay', folder, '--when-decided']))}"
+
+
+def failure_in_short(run: SavedRun, width: int | None = None) -> list[str]:
+    """Return the headline, the cause and the advice of the failure that ``failure_lines`` shows in full."""
+    record = _record(run, run.load_test(TestReport(folder=run.case)))
+    return in_short(record, run.report.implementation if run.report else "", width)
 
 
 def _is_worth_a_search(test: TestReport) -> bool:

@@ -11,7 +11,7 @@ from raftkit.report.lab_output import ending, heading
 from raftkit.report.remarks import RemarksTold
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import FailureGroup, cause_key, paragraphs
-from raftkit.report.terminal import Screen, fit
+from raftkit.report.terminal import Screen
 from raftkit.report.totals import RunVerdict, Totals, UncheckedSummary, by_part, totals
 from raftkit.text import sanitize_line
 
@@ -181,7 +181,7 @@ class Console:
         """Print a sentence for the reader, once."""
         if text not in self._warned:
             self._warned.add(text)
-            self._screen.line(fit(f"warning: {sanitize_line(text)}", self._screen.width), "yellow")
+            self._screen.line(f"warning: {sanitize_line(text)}", "yellow")
 
     def summary(
         self,

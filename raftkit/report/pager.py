@@ -20,10 +20,11 @@ class PagerClosed(Exception):
 
 
 @contextmanager
-def paged(wanted: bool) -> Iterator[Write]:
+def paged(wanted: bool, *, at_end: bool = False) -> Iterator[Write]:
     """Yield a function that writes rows, each with its line break, to a pager or to standard output.
 
-    Leaving early, by quitting the pager or closing the pipe, ends the block without a word.
+    With ``at_end``, less opens at the last row. Leaving early, by quitting the pager or closing the pipe, ends the
+    block without a word.
     """
     command = _pager() if wanted and sys.stdout.isatty() else None
     if command is None:
@@ -32,6 +33,8 @@ def paged(wanted: bool) -> Iterator[Write]:
             _flush()
         return
     environment = {"LESS": _LESS_OPTIONS, "LV": "-c", **os.environ}
+    if at_end:
+        environment["LESS"] += " +G"
     pager = subprocess.Popen(command, shell=True, stdin=subprocess.PIPE, env=environment)
     try:
         with suppress(PagerClosed, KeyboardInterrupt):  # Ctrl-C is the pager's

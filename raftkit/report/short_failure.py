@@ -54,21 +54,10 @@ class FailureGroup:
 
     def lines(self, implementation: str, width: int | None) -> list[str]:
         """Return the paragraph; ``width`` is what a terminal has room for."""
-        room = PLAIN_WIDTH if width is None else max(NARROWEST, min(width, PLAIN_WIDTH))
-        result = self.first.result
-        failure = _failure(self.first)
-        head = _cut("", sanitize_line(f"{failure.kind}: {_summary(failure)}"), room, LONGEST_HEAD)
-        to_do = "" if own_line(failure) else first_to_do(implementation, result.part)
-        place = _row("to do", to_do, room) if to_do else []
-        if code := code_of(failure):
-            place = [_whole("code", code)]
-        again = _whole("again" if result.clock is Clock.REAL else "repeat", self.first.repeat)
-        label, text = cause_of(failure)
-        cause = _row(label, text, room, LONGEST_TEXT) if text else []
-        to_try = failure.advice or ("" if code else _look(failure))
-        advice = [] if to_do or not to_try else _row("try", to_try, room, LONGEST_TEXT)
+        room, failure = _room(width), _failure(self.first)
+        again = _whole("again" if self.first.result.clock is Clock.REAL else "repeat", self.first.repeat)
         assumes = _row("assumes", assumptions(failure), room, LONGEST_TEXT) if failure.learned else []
-        return [*head, *cause, *place, *advice, *assumes, again, *self._list(room)]
+        return [*in_short(self.first, implementation, width), *assumes, again, *self._list(room)]
 
     def _list(self, room: int) -> list[str]:
         """The tests that failed so, where there are several results."""
@@ -76,6 +65,25 @@ class FailureGroup:
             return []
         names = [name if times == 1 else f"{name} ({times} seeds)" for name, times in self.tests.items()]
         return _row("tests", f"{len(names)}: {', '.join(names)}", room, 2)
+
+
+def in_short(record: ReportedResult, implementation: str, width: int | None) -> list[str]:
+    """Return what broke, its cause, the place in the code, and what to try."""
+    room, failure = _room(width), _failure(record)
+    head = _cut("", sanitize_line(f"{failure.kind}: {_summary(failure)}"), room, LONGEST_HEAD)
+    to_do = "" if own_line(failure) else first_to_do(implementation, record.result.part)
+    place = _row("to do", to_do, room) if to_do else []
+    if code := code_of(failure):
+        place = [_whole("code", code)]
+    label, text = cause_of(failure)
+    cause = _row(label, text, room, LONGEST_TEXT) if text else []
+    to_try = failure.advice or ("" if code else _look(failure))
+    advice = [] if to_do or not to_try else _row("try", to_try, room, LONGEST_TEXT)
+    return [*head, *cause, *place, *advice]
+
+
+def _room(width: int | None) -> int:
+    return PLAIN_WIDTH if width is None else max(NARROWEST, min(width, PLAIN_WIDTH))
 
 
 def cause_key(record: ReportedResult) -> tuple[str, ...]:

@@ -1,16 +1,12 @@
 """Where lines go: a terminal with colours and a live line, or a pipe with plain text."""
 
 import os
-import re
 import sys
 from collections.abc import Callable
-from textwrap import wrap
 from typing import Any, Protocol, TextIO
 
 from raftkit.course_names import rename_tests
-
-NARROWEST = 40
-"""Where there is less room for a text, the terminal breaks its lines itself."""
+from raftkit.report.folding import fit
 
 
 class Screen(Protocol):
@@ -83,11 +79,11 @@ class TerminalScreen:
         self.is_broken = False
 
     def line(self, text: str, style: str = "") -> None:
-        """Print a line above the live one."""
+        """Print a line above the live one, in several rows if it is too wide."""
         if self.is_broken:
             return
         try:
-            self._console.print(rename_tests(text), style=style, soft_wrap=True)
+            self._console.print(fit(rename_tests(text), self.width), style=style, soft_wrap=True)
         except OSError:  # the terminal was closed
             self._break()
 
@@ -152,30 +148,26 @@ def silence_stream(stream: TextIO) -> None:
     _silenced.add(descriptor)
 
 
-_LABEL = re.compile(r"\s*(?:\S+(?: ×)?\s\s+|warning: )?")
-"""What stands in front of a row's text."""
+def terminal_size(stream: TextIO) -> os.terminal_size | None:
+    """The columns and rows of the terminal to which a stream leads; None for a pipe or a file."""
+    try:
+        size = os.get_terminal_size(stream.fileno()) if is_terminal(stream) else None
+    except (OSError, ValueError):
+        return None
+    return size if size and size.columns else None
 
 
-def fit(text: str, width: int | None) -> str:
-    """Return a text whose lines a terminal need not break; paths and commands stay whole, to be copied."""
-    if width is None:
-        return text
-    return "\n".join(part for line in text.split("\n") for part in _folded(line, width))
-
-
-def _folded(line: str, width: int) -> list[str]:
-    label = _LABEL.match(line)
-    begin = label.end() if label else 0
-    if len(line) <= width or width - begin < NARROWEST or line.startswith(os.sep, begin):
-        return [line]
-    return wrap(line, width, subsequent_indent=" " * begin, break_long_words=False, break_on_hyphens=False)
+def print_text(text: str, stream: TextIO | None = None) -> None:
+    """Print text for people, on standard output by default. On a terminal, no line is wider than the terminal."""
+    stream = stream or sys.stdout
+    size = terminal_size(stream)
+    print(fit(text, size.columns if size else None), file=stream, flush=True)
 
 
 def print_error(text: str) -> None:
     """Print a sentence on standard error, if anybody can see it."""
     try:
-        width = os.get_terminal_size(sys.stderr.fileno()).columns if is_terminal(sys.stderr) else None
-        print(fit(rename_tests(text), width), file=sys.stderr, flush=True)
+        print_text(rename_tests(text), sys.stderr)
     except OSError:
         silence_stream(sys.stderr)
 

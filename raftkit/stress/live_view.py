@@ -125,7 +125,7 @@ class LiveView(TerminalScreen):
             self._live.start()
         while book.news:
             for text, style in new_failure_lines(book, *book.news.pop(0)):
-                self._console.print(rename_tests(text), style=style, soft_wrap=True)
+                self.line(text, style)
         self._live.update(self._page(book), refresh=True)
 
     def _page(self, book: RunProgress) -> Any:

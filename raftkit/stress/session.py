@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import sys
 import time
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import ExitStack, closing, suppress
@@ -29,7 +28,7 @@ from raftkit.past_runs.store import RunWriter
 from raftkit.paths import impls_dir
 from raftkit.pytest_plugin.environment import UNUSED_PLUGINS, without_user_pytest_config
 from raftkit.report.failure_layout import relative_path
-from raftkit.report.terminal import open_screen
+from raftkit.report.terminal import open_screen, print_error, print_text
 from raftkit.report.totals import EXITS
 from raftkit.runner.recipe import Implementation, implementation
 from raftkit.stress.chaos_suites import tested_chaos
@@ -213,7 +212,7 @@ def open_hands(jobs: int | None, dask: str) -> Executor:
 def _run(options: StressOptions, hands: Executor, stack: ExitStack) -> int:
     book = _reopen(options, hands.jobs, stack) if options.resume else _begin(options, hands.jobs, stack)
     if book is None:
-        print("no test matches", file=sys.stderr)
+        print_error("no test matches")
         return Exit.NOTHING
     book.tells_all = options.verbose
     until = StopCondition(seconds=options.seconds, failure=options.until_fail)
@@ -268,7 +267,7 @@ def _planned_tests(tests: list[Test], version: Implementation) -> tuple[PlannedT
 
     kept, left_out = tests_for(edition_of(locate(version.spec)), tests)
     if left_out:
-        typer.echo(left_out)
+        print_text(left_out)
     return name_tests(kept)
 
 

@@ -12,7 +12,6 @@ from raftkit.past_runs.history import RUNS
 from raftkit.report.console import WORDS
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.server_names import short_headline
-from raftkit.report.terminal import fit
 from raftkit.report.totals import RunVerdict
 from raftkit.stress.chaos_suites import repeat_run
 from raftkit.stress.failure_groups import Count, Group
@@ -82,14 +81,13 @@ def summary_lines(book: RunProgress, width: int | None = None) -> Iterator[Line]
         yield "", ""
     groups = tally.groups
     for group in groups[:GROUPS_TOLD]:
-        yield from _group(book, group, width)
+        yield from _group(book, group)
     if len(groups) > GROUPS_TOLD:
         yield f"and {pluralize(len(groups) - GROUPS_TOLD, 'other kind')} of failure; --json lists all", ""
     if groups:
         yield "", ""
-    yield fit(sentence(tally.all.rate), width), "bold"
-    open_runs = (fit(text, width) for text in _inconclusive(tally.all))
-    for text in (*open_runs, *tally.unjudged.lines(), *tally.remarks.lines()):
+    yield sentence(tally.all.rate), "bold"
+    for text in (*_inconclusive(tally.all), *tally.unjudged.lines(), *tally.remarks.lines()):
         yield text, "yellow"
     verdict = book.verdict
     names = sanitize_line(title_of(book.asked.versions[0].named))
@@ -163,10 +161,10 @@ def _name_in_shell(folder: Path) -> str:
     return shlex.quote(folder.name if is_usual else relative_path(str(folder)))
 
 
-def _group(book: RunProgress, group: Group, width: int | None) -> Iterator[Line]:
+def _group(book: RunProgress, group: Group) -> Iterator[Line]:
     style = "yellow" if group.verdict.is_inconclusive else "red"
-    yield fit(f"{format_count(group.count):>5} ×  {failure_title(group.broke)}", width), style
-    yield fit(f"         in       {tests_of(group)}", width), ""
+    yield f"{format_count(group.count):>5} ×  {failure_title(group.broke)}", style
+    yield f"         in       {tests_of(group)}", ""
     yield f"         repeat   {repeat_command(book, group.first[0].test, group.first[0].seed)}", ""
     if group.kept:
         yield f"         look     raftkit logs {run_name(book)}/{group.kept[0].folder}", ""
