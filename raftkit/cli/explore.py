@@ -109,6 +109,10 @@ def explore(
         )
     else:
         bounds = _bounds_of_test(name, servers, commands, most_faults, kinds)
+    given = {"--servers": servers, "--commands": commands, "--only": only, "--faults": str(most_faults + 1)}
+    given["--later-timeouts"] = "" if later_timeouts == "0" else later_timeouts
+    wider = [name, *(word for pair in given.items() if pair[1] for word in pair)]
+    wider += ["--all-timeouts"] if all_timeouts else []
     return run_explore(
         ExploreOptions(
             implementation=impl,
@@ -116,6 +120,7 @@ def explore(
             jobs=parse_option("--jobs", parse_jobs, jobs),
             resume=resume,
             output=output,
+            wider=tuple(wider) if most_faults < MOST_FAULTS else (),
         )
     )
 

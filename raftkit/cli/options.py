@@ -237,3 +237,8 @@ def read_filter(keyword: str, go_run: str) -> NameFilter | None:
     given = (parse_option("-k", parse_keywords, keyword), parse_option("-run", parse_go_pattern, go_run))
     filters = [fits for fits in given if fits is not None]
     return (lambda name: all(fits(name) for fits in filters)) if filters else None
+
+
+def filter_options(keyword: str, go_run: str) -> tuple[str, ...]:
+    """Return ``-k`` and ``-run`` as they are written in a command."""
+    return (*(("-k", keyword) if keyword else ()), *(("-run", go_run) if go_run else ()))

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from raftkit.runner.debugger import TimeDebugger
     from raftkit.runner.recipe import SavedFailure
 
-_STYLES = {"REPEATED": "bold green", "NOT REPEATED": "bold red"}
+_STYLES = {"REPEATED": "bold green", "NOT REPEATED": "bold red", "PASSES NOW": "bold green"}
 
 
 def replay(
@@ -128,8 +128,9 @@ def replay(
             debugger_for=debugger_for,
         )
     screen = open_screen()
-    for line in _replay_lines(done):
-        screen.line(line, _STYLES.get(line.partition("  ")[0], ""))
+    for line in _replay_lines(done, is_brief=done.passes_now and screen.width is not None):
+        word = line.partition("  ")[0]
+        screen.line(line, "" if done.passes_now and word == "NOT REPEATED" else _STYLES.get(word, ""))
     if plan is not None and not done.is_repeated:
         screen.line(
             "--when-decided needs a failure that repeats: run the test again, and use its new failure"
@@ -191,16 +192,17 @@ def diff(
 # --- as text ---
 
 
-def _replay_lines(done: Replay) -> list[str]:
+def _replay_lines(done: Replay, *, is_brief: bool) -> list[str]:
+    """``is_brief`` leaves out the events around the first difference, so that the first line stays on the screen."""
     from raftkit.report.lab_output import ending, heading
     from raftkit.text import sanitize_line
 
     kept, result = done.kept, done.result
-    assert kept.recipe is not None
-    lines = [f"raftkit: {sanitize_line(kept.recipe.implementation.named)}   {kept.id}, seed {kept.seed}"]
+    lines = [f"PASSES NOW  {sanitize_line(kept.id)} passes with seed {kept.seed}"] if done.passes_now else []
+    lines += [f"raftkit: {sanitize_line(done.named)}   {kept.id}, seed {kept.seed}"]
     lines += [f"note: {sanitize_line(change)}" for change in done.changes]
     lines += [heading(result.part, result.title), ending(result)]
-    return [*lines, *(_repeated(done) if done.is_repeated else _not_repeated(done))]
+    return [*lines, *(_repeated(done) if done.is_repeated else _not_repeated(done, is_brief))]
 
 
 def _repeated(done: Replay) -> list[str]:
@@ -218,7 +220,7 @@ def _repeated(done: Replay) -> list[str]:
     ]
 
 
-def _not_repeated(done: Replay) -> list[str]:
+def _not_repeated(done: Replay, is_brief: bool) -> list[str]:
     from raftkit.report.failure_layout import relative_path
     from raftkit.report.server_names import short_headline
     from raftkit.report.trace_diff import describe_difference
@@ -233,7 +235,9 @@ def _not_repeated(done: Replay) -> list[str]:
     if done.parting is None:
         lines += ["NOT REPEATED  the same trace, but a different verdict"]
     else:
-        lines += _told_lines(describe_difference(done.parting), "before", "now", "NOT REPEATED  ")
+        difference = describe_difference(done.parting)
+        told = _told_lines(difference, "before", "now", "NOT REPEATED  ")
+        lines += told[: told.index("") + 1] if is_brief else told
     if done.is_judged_earlier:
         lines += [
             "the new run fails because this version of raftkit has new checks. Before this failure, both runs are "
@@ -244,7 +248,19 @@ def _not_repeated(done: Replay) -> list[str]:
             "your files have not changed since the first run: to find the cause, run "
             "`raftkit test --check-determinism`"
         ]
-    return [*lines, f"more: {shlex.join(['raftkit', 'logs', relative_path(result.trace_file)])}"]
+    lines += [f"more: {shlex.join(['raftkit', 'logs', relative_path(result.trace_file)])}"]
+    return [*lines, _next_step(done)] if done.passes_now else lines
+
+
+def _next_step(done: Replay) -> str:
+    """One seed proves little: a change to the code moves every later message."""
+    from raftkit.past_runs.test_names import test_name
+    from raftkit.pytest_plugin.options import mode_options
+    from raftkit.report.reported_result import next_line
+
+    request = done.request
+    name = test_name(request.suite, request.test)
+    return next_line("other seeds", ["stress", name, "--impl", done.named, *mode_options(request.mode)])
 
 
 def _told_lines(told: DifferenceText, first: str, second: str, head: str = "") -> list[str]:

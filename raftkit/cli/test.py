@@ -27,6 +27,7 @@ from raftkit.cli.options import (
     ScheduleOption,
     TestLimitOption,
     TotalLimitOption,
+    filter_options,
     parse_jobs,
     parse_option,
     read_filter,
@@ -176,9 +177,10 @@ def run_tests(
         from raftkit.cli.debug import debug_session
 
         return debug_session(names, impl, chosen, limits, mode)
-    fits = read_filter(keyword, go_run)
+    wanted, fits = keyword, read_filter(keyword, go_run)
     if profile is Profile.LIBRARY:
-        fits = read_filter(f"({keyword}) and {NO_LAB_DEMANDS}" if keyword else NO_LAB_DEMANDS, go_run)
+        wanted = f"({keyword}) and {NO_LAB_DEMANDS}" if keyword else NO_LAB_DEMANDS
+        fits = read_filter(wanted, go_run)
     for option, path in (("--json", json), ("--junit", junit)):
         check_writable(option, path)
     _check_folder("--trace", trace)
@@ -195,6 +197,7 @@ def run_tests(
             json=json,
             junit=junit,
             fits=fits,
+            filter_options=filter_options(wanted, go_run),
             fail_fast=fail_fast,
             check_determinism=check_determinism,
             mode=mode,

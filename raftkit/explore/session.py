@@ -19,7 +19,7 @@ from raftkit.files import check_writable
 from raftkit.model import Limits, Result, RunMode
 from raftkit.paths import impls_dir
 from raftkit.report.failure_layout import relative_path
-from raftkit.report.reported_result import ReportedResult, repeat_command
+from raftkit.report.reported_result import A_WHILE, ReportedResult, next_line, repeat_command
 from raftkit.report.server_names import short_headline
 from raftkit.report.short_failure import FailureGroup
 from raftkit.report.terminal import Screen, open_screen
@@ -46,6 +46,8 @@ class ExploreOptions:
     jobs: int | None
     resume: bool
     output: Path
+    wider: tuple[str, ...] = ()
+    """The arguments of the same search with one more fault; empty if no more faults are allowed."""
 
 
 def run_explore(options: ExploreOptions) -> int:
@@ -83,9 +85,16 @@ def run_explore(options: ExploreOptions) -> int:
             screen.close()
     if broken is None:
         _tell_none(screen, search)
+        screen.line(_next_step(options, named))
         return Exit.PASSED
     _tell_story(screen, search, broken, named, options.output)
     return Exit.FAILED
+
+
+def _next_step(options: ExploreOptions, named: str) -> str:
+    if not options.wider:
+        return next_line("random faults", ["chaos", "--impl", named, *A_WHILE])
+    return next_line("one more fault, in far more runs", ["explore", *options.wider, "--impl", named])
 
 
 def _interrupted(runs: int, *, can_resume: bool) -> str:

@@ -8,6 +8,7 @@ from raftkit.gotest import ClockMode
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.name_filter import NameFilter
 from raftkit.pytest_plugin.options import run_options
+from raftkit.report.reported_result import next_line
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -27,6 +28,7 @@ class GoTestOptions:
         json: Where results are written, too.
         verbose: Whether what tests print is shown.
         has_processes: Whether the tests start servers as processes; in virtual time these become goroutines.
+        filter_options: The options that give ``fits``.
     """
 
     names: list[str]
@@ -41,6 +43,7 @@ class GoTestOptions:
     json: Path | None
     verbose: bool
     has_processes: bool = False
+    filter_options: tuple[str, ...] = ()
 
     @property
     def words(self) -> str:
@@ -59,6 +62,16 @@ class GoTestOptions:
         if self.runs == 1:
             return f"seed {self.seed}"
         return f"seeds {self.seed}..{'' if self.runs is None else self.seed + self.runs - 1}"
+
+    @property
+    def next_step(self) -> str:
+        """The line that follows a pass: raftkit's own checks, after all tests; else the same tests more often."""
+        impl = ["--impl", self.implementation]
+        if not self.names and self.fits is None:
+            return next_line("more checks and faults", ["test", *impl])
+        way = [] if self.way is ClockMode.VIRTUAL else [f"--{self.way}"]
+        same = [*self.names, *self.filter_options, *impl, *way, *run_options(self.limits, USUAL_MODE)]
+        return next_line("more runs", ["gotest", *same, "-n", str(10 * (self.runs or 1))])
 
     def repeat(self, test: str, seed: int) -> str:
         """The command that runs a test again."""

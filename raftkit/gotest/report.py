@@ -115,7 +115,8 @@ class GoTestReport:
                 ((test, count) for test, count in self._counts.items() if count.done), self._screen.width
             ):
                 self._screen.line(text, style)
-        self._console.summary(verdict, self._results, self._options.seeds_text, self._seconds)
+        next_step = self._options.next_step if verdict is RunVerdict.PASSED else ""
+        self._console.summary(verdict, self._results, self._options.seeds_text, self._seconds, next_step)
         self._write(verdict)
         return verdict
 

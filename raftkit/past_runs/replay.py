@@ -143,6 +143,8 @@ class Replay:
 
     Attributes:
         kept: What was recorded.
+        named: The implementation that ran now, as the user named it.
+        request: The run that was made now.
         result: What happened now.
         trace: What was recorded, event by event.
         parting: Where the two traces part, or None.
@@ -150,6 +152,8 @@ class Replay:
     """
 
     kept: SavedFailure
+    named: str
+    request: RunRequest
     result: Result
     trace: Path
     parting: FirstDifference | None
@@ -159,6 +163,12 @@ class Replay:
     def is_repeated(self) -> bool:
         """Whether the same happened, event by event, and came to the same."""
         return self.parting is None and self.result.verdict.value == self.kept.verdict
+
+    @property
+    def passes_now(self) -> bool:
+        """Whether a test that did not pass has passed after a change."""
+        had_passed = self.kept.verdict == Verdict.PASSED.value
+        return bool(self.changes) and self.result.verdict is Verdict.PASSED and not had_passed
 
     @property
     def is_judged_earlier(self) -> bool:
@@ -203,6 +213,8 @@ def replay(
     result = _run(request, failure.about, debugger_for(failure.kept) if debugger_for else None)
     return Replay(
         kept=failure.kept,
+        named=failure.named,
+        request=request,
         result=result,
         trace=trace,
         parting=first_difference(trace, failure.kept.trace_digest, result),

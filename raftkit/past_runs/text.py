@@ -23,6 +23,9 @@ from raftkit.text import sanitize_line
 _HEADINGS = ("run", "when", "verdict", "passed", "virtual s", "seed", "first failure")
 _NUMBERS = frozenset({"passed", "virtual s", "seed"})
 _GAP = "  "
+_SPARE = frozenset({"when", "virtual s", "seed"})
+"""Columns that a narrow terminal does without: a run's id has its time and its seed."""
+_WIDE = 120
 
 
 def runs_table(runs: Sequence[SavedRun], *, last: str = "", width: int | None = None) -> Iterator[str]:
@@ -33,6 +36,7 @@ def runs_table(runs: Sequence[SavedRun], *, last: str = "", width: int | None = 
         cells = [
             text.rjust(size) if heading in _NUMBERS else text.ljust(size)
             for text, size, heading in zip(row, widths, _HEADINGS, strict=True)
+            if width is None or width >= _WIDE or heading not in _SPARE
         ]
         line = _GAP.join(cells).rstrip()
         yield line if width is None or len(line) <= width else line[: width - 1] + "…"

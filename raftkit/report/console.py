@@ -122,7 +122,7 @@ class Console:
         self._screen = screen
         self._implementation = implementation
         self._seeds = seeds
-        self._is_quiet = quiet
+        self.is_quiet = quiet
         self._storms_last = storms_last
         self._in_full = in_full
         self._groups: dict[tuple[str, ...], FailureGroup] = {}
@@ -137,7 +137,7 @@ class Console:
 
     def started(self, test: str, part: str, title: str) -> None:
         """Name a test before its log lines; its result then comes without the name."""
-        if not self._is_quiet and self._headed != test:
+        if not self.is_quiet and self._headed != test:
             self._screen.line(heading(part, title))
             self._headed = test
 
@@ -153,7 +153,7 @@ class Console:
         has_failed = not (result.verdict.is_fine or result.verdict is Verdict.NOT_RUN)
         is_new = has_failed and self._group(record)
         is_known = has_failed and not is_new and self._headed != result.id
-        if is_known or (self._is_quiet and result.verdict.is_fine):
+        if is_known or (self.is_quiet and result.verdict.is_fine):
             return
         is_last = self._storms_last and result.part in (STORM, CHAOS)  # test by test, not seed by seed
         if not is_last:
@@ -189,14 +189,14 @@ class Console:
         results: Sequence[Result],
         seeds: str,
         wall_seconds: float,
-        left_out: str = "",
+        next_step: str = "",
         cpu_seconds: float = 0.0,
     ) -> None:
-        """Print the table, what was left out, and the last line."""
+        """Print the table, the next step, and the verdict. The verdict stays the last line: scripts read it."""
         self._screen.close()
         self._explain()
         remarks = RemarksTold(result.remarks for result in results).lines()
-        if self._is_quiet:
+        if self.is_quiet:
             for line in remarks:
                 self._screen.line(line, "yellow")
         elif results:
@@ -210,8 +210,8 @@ class Console:
                 self._screen.line(line, "yellow")
             if (printed := sum(result.printed_lines for result in results)) and not self._in_full:
                 self._screen.line(f"the implementation printed {printed:,} lines; -v shows them")
-            if left_out:
-                self._screen.line(left_out)
+        if next_step:
+            self._screen.line(next_step)
         line = last_line(verdict, results, self._implementation, seeds, wall_seconds, cpu_seconds)
         self._screen.line(line, _RUN_STYLES.get(verdict, "bold yellow"))
 
@@ -221,7 +221,7 @@ class Console:
             self._screen.line("")
         for line in paragraphs([*self._groups.values()], self._implementation, self._screen.width):
             self._screen.line(line, "bold" if line and not line.startswith(" ") else "")
-        if self._groups and self._is_quiet:
+        if self._groups and self.is_quiet:
             self._screen.line("")
 
     def _show_seed(self, seed: int) -> None:

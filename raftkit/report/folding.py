@@ -35,7 +35,7 @@ def _fold(line: str, width: int) -> list[str]:
     if len(line) <= width:
         return [line]
     command = _COMMAND.search(line)
-    if command and not _PUNCTUATION.search(_QUOTED.sub("", line[command.end() :])):
+    if command and not _PUNCTUATION.search(_QUOTED.sub("x", line[command.end() :])):
         return _fold_command(line[: command.end()], line[command.end() :], width)
     return _fold_prose(line.rstrip(), width)
 

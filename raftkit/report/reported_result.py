@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from raftkit.model import SCHEDULE, Result
+from raftkit.text import sanitize_line
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -29,6 +30,15 @@ def repeat_command(names: Sequence[str], implementation: str, seed: int, options
     """Return the command that runs these tests again, quoted for a shell."""
     words = ["raftkit", "test", *names, "--impl", implementation, "--seed", str(seed), *options]
     return shlex.join(words)
+
+
+A_WHILE = ("--for", "5m")
+"""Ends a command that ``next_line`` suggests, which could otherwise take an hour."""
+
+
+def next_line(purpose: str, arguments: Sequence[str]) -> str:
+    """Return the line that follows a pass: the one command that tests harder, and what it adds."""
+    return sanitize_line(f"next, {purpose}: {shlex.join(['raftkit', *arguments])}")
 
 
 def repeat_stored(repeat: str, recipe: Any) -> str:

@@ -15,6 +15,7 @@ from raftkit.report.server_names import short_headline
 from raftkit.report.totals import RunVerdict
 from raftkit.stress.chaos_suites import repeat_run
 from raftkit.stress.failure_groups import Count, Group
+from raftkit.stress.next_step import next_step
 from raftkit.stress.progress import RunProgress
 from raftkit.text import format_count, format_duration, pluralize, sanitize_line
 
@@ -91,7 +92,11 @@ def summary_lines(book: RunProgress, width: int | None = None) -> Iterator[Line]
         yield text, "yellow"
     verdict = book.verdict
     names = sanitize_line(title_of(book.asked.versions[0].named))
-    yield from last_lines(book, WORDS[verdict], names, _STYLES.get(verdict, "bold yellow"))
+    *lines, last = last_lines(book, WORDS[verdict], names, _STYLES.get(verdict, "bold yellow"))
+    yield from lines
+    if verdict is RunVerdict.PASSED and (harder := next_step(book.asked, book.done)):
+        yield harder, ""
+    yield last
 
 
 def last_lines(book: RunProgress, word: str, names: str, style: str) -> Iterator[Line]:

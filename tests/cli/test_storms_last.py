@@ -8,8 +8,8 @@ import pytest
 
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.pytest_plugin.default_scenarios import DEFAULT_SCENARIOS
+from raftkit.pytest_plugin.next_step import next_step
 from raftkit.pytest_plugin.session import Options
-from raftkit.pytest_plugin.storms_reminder import storms_left_out
 
 LAB = 28
 """Tests of 2A-2D."""
@@ -91,5 +91,6 @@ def test_a_storm_that_fails_fails_the_run(lab, raftkit) -> None:
 def test_a_run_knows_which_storms_it_left_out(names: list[str], command: str) -> None:
     """Those that take for granted what has been tested, and no others."""
     options = Options(names=names, implementation=None, seeds=[7], limits=Limits(), jobs=1, mode=USUAL_MODE)
-    wanted = f"not run: the storm tests. To run them: raftkit test {command} --impl reference --seeds 7..10"
-    assert storms_left_out(options, "reference") == (wanted if command else "")
+    storms = f"next, the storm tests: raftkit test {command} --impl reference --seeds 7..10"
+    stress = f"next, many seeds: raftkit stress {' '.join(names)} --impl reference --for 5m"
+    assert next_step(options, "reference") == (storms if command else stress)

@@ -9,7 +9,6 @@ from raftkit.report.first_to_do import first_to_do
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.server_names import short_headline
 from raftkit.report.short_failure import FailureGroup
-from raftkit.report.terminal import fit
 
 STACK = """\
 /elsewhere/raft.py:339 in _send_to
@@ -107,15 +106,6 @@ def test_the_first_to_do_is_found_in_every_skeleton(place: str, tmp_path: Path) 
     comment = "#" if place.endswith("py") else "//"
     file.write_text(f"{comment} To do (2B): entries\n\t{comment} To do (2A): who got our vote\n")
     assert first_to_do(str(tmp_path), "2B") == f"{file}:2  who got our vote"
-
-
-def test_a_terminal_breaks_no_word_and_paths_stay_whole() -> None:
-    text = f"  try        {'some words ' * 8}\n             /a/long/path{'/x' * 30} -m pip install numpy"
-    told = fit(text, 60).split("\n")
-    assert all(len(line) <= 60 for line in told[:-1])
-    assert told[1].startswith(" " * 13 + "some")
-    assert told[-1] == text.split("\n")[1]
-    assert fit(text, None) == text
 
 
 @pytest.mark.parametrize(

@@ -7,6 +7,7 @@ watched and checked like any world in a process.
 
 from raftkit.worlds.go._build import build, build_notes, build_progress, refusal, run_go
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
+from raftkit.worlds.go._fake_dates import with_virtual_times
 from raftkit.worlds.go._overlay import needed_release, write_module
 from raftkit.worlds.go._patched_stdlib import check_toolchain, patch_virtual_time
 from raftkit.worlds.go._process import GoProcess, environment
@@ -38,5 +39,6 @@ __all__ = [
     "unsent_fields",
     "unusable_for_snapshots",
     "unusable_method",
+    "with_virtual_times",
     "write_module",
 ]

@@ -1,19 +1,34 @@
-"""Which storms a run of the lab's tests has left out, as a command."""
+"""The command that tests harder, after ``raftkit test`` has passed."""
 
 from __future__ import annotations
 
-import shlex
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from raftkit.model import STORM
+from raftkit.model import STORM, Clock, Limits
 from raftkit.option_values import seeds_text
+from raftkit.report.reported_result import A_WHILE, next_line
 
 if TYPE_CHECKING:
     from raftkit.pytest_plugin.session import Options
     from raftkit.suite import Test
 
 
-def storms_left_out(options: Options, implementation: str) -> str:
+def next_step(options: Options, implementation: str) -> str:
+    """Return the line with that command: the storms that were left out, or else the same tests with many seeds."""
+    from raftkit.pytest_plugin.options import run_options
+
+    if storms := _storms_left_out(options, implementation):
+        return storms
+    same = [*options.names, *options.filter_options, "--impl", implementation]
+    if options.mode.clock is Clock.REAL:  # stress has no real clock
+        seeds = ["--seeds", f"1..{10 * len(options.seeds)}"]
+        return next_line("more runs", ["test", *same, *run_options(options.limits, options.mode), *seeds])
+    limits = replace(options.limits, total_ns=Limits().total_ns)  # nor has it a total limit
+    return next_line("many seeds", ["stress", *same, *run_options(limits, options.mode), *A_WHILE])
+
+
+def _storms_left_out(options: Options, implementation: str) -> str:
     """Return a line that says how to run them; empty when the run had them, or had no part that they build on."""
     from raftkit.contract import edition_of, locate
     from raftkit.paths import impls_dir
@@ -30,11 +45,11 @@ def storms_left_out(options: Options, implementation: str) -> str:
     if not fitting:
         return ""
     command = [
-        *("raftkit", "test", *([STORM] if len(fitting) == len(possible) else fitting)),
+        *("test", *([STORM] if len(fitting) == len(possible) else fitting)),
         *("--impl", implementation, "--seeds", seeds_text(storm_seeds(options.seeds))),
         *run_options(options.limits, options.mode),
     ]
-    return f"not run: the storm tests. To run them: {shlex.join(command)}"
+    return next_line("the storm tests", command)
 
 
 def _builds_on(test: Test) -> str:

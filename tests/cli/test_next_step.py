@@ -1,0 +1,107 @@
+"""A pass names the one command that tests harder, and raftkit accepts that command."""
+
+import shlex
+from dataclasses import replace
+from typing import Any
+
+import pytest
+from typer.main import get_command
+
+from raftkit.batch.seeds import Seeds
+from raftkit.batch.spec import BatchSpec
+from raftkit.chaos import ChaosOptions
+from raftkit.cli import app
+from raftkit.cli.commands import run
+from raftkit.explore.session import ExploreOptions
+from raftkit.gotest import ClockMode
+from raftkit.gotest.options import GoTestOptions
+from raftkit.model import SECOND, USUAL_MODE, Clock, Limits, RunMode
+from raftkit.pytest_plugin.next_step import next_step as after_test
+from raftkit.pytest_plugin.session import Options
+from raftkit.stress.chaos_suites import tested_chaos as chaos_test
+from raftkit.stress.next_step import next_step as after_stress
+from raftkit.stress.session import load_implementation, name_tests
+from raftkit.suite import find_tests, suites_dir
+
+
+def command_of(line: str) -> str:
+    """Return the command's arguments, after the command line's parser has accepted them."""
+    assert line.startswith("next, ")
+    arguments = line.partition(": raftkit ")[2]
+    name, *words = shlex.split(arguments)
+    root: Any = get_command(app)
+    root.commands[name].make_context(name, words)
+    return arguments
+
+
+@pytest.mark.parametrize(
+    ("changes", "command"),
+    [
+        ({"storms_last": True}, "stress --impl reference --for 5m"),
+        ({"fits": bool, "filter_options": ("-k", "a or b")}, "stress -k 'a or b' --impl reference --for 5m"),
+        (
+            {"names": ["2A"], "mode": replace(USUAL_MODE, isolate=True), "limits": Limits(total_ns=SECOND)},
+            "stress 2A --impl reference --isolate --for 5m",
+        ),
+        (
+            {"names": ["2A"], "mode": replace(USUAL_MODE, clock=Clock.REAL)},
+            "test 2A --impl reference --clock=real --seeds 1..10",
+        ),
+    ],
+)
+def test_after_test(changes: dict[str, Any], command: str) -> None:
+    options = Options(names=[], implementation=None, seeds=[7], limits=Limits(), jobs=1, mode=USUAL_MODE)
+    assert command_of(after_test(replace(options, **changes), "reference")) == command
+
+
+@pytest.mark.parametrize(
+    ("tested", "mode", "command"),
+    [
+        ([], USUAL_MODE, "chaos --impl reference --for 5m"),
+        (["2A", "TestBackup2B"], USUAL_MODE, "stress 2A TestBackup2B --impl reference --race --for 5m"),
+        (["2A"], replace(USUAL_MODE, race=True), "stress 2A --impl reference --race -n 1000"),
+        (ChaosOptions(), USUAL_MODE, "explore --impl reference"),
+        (ChaosOptions(), replace(USUAL_MODE, isolate=True), "chaos --impl reference --isolate -n 3000"),
+        (ChaosOptions(without=("crash",)), USUAL_MODE, "chaos --without crash --impl reference -n 3000"),
+    ],
+)
+def test_after_stress_and_chaos(tested: list[str] | ChaosOptions, mode: RunMode, command: str) -> None:
+    """No command needs a part that was not tested, and none drops the isolation."""
+    if isinstance(tested, ChaosOptions):
+        tests = (chaos_test(tested),)
+    else:
+        tests = name_tests(find_tests(tested, suites_dir=suites_dir()))
+    versions = (load_implementation("reference"),)
+    asked = BatchSpec(versions=versions, tests=tests, seeds=Seeds(), limits=Limits(), mode=mode)
+    assert command_of(after_stress(asked, 300)) == command
+
+
+@pytest.mark.parametrize(
+    ("names", "command"), [([], "test --impl lab"), (["3A"], "gotest 3A --impl lab -n 10")]
+)
+def test_after_gotest(names: list[str], command: str) -> None:
+    options = GoTestOptions(
+        names=names, implementation="lab", runs=1, until_fail=False, jobs=1, seed=1, fits=None,
+        way=ClockMode.VIRTUAL, limits=Limits(), json=None, verbose=False,
+    )  # fmt: skip
+    assert command_of(options.next_step) == command
+
+
+@pytest.mark.parametrize(("faults", "wider"), [("1", "2A --only lost --faults 2"), ("4", "")])
+def test_after_explore(faults: str, wider: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    given: list[ExploreOptions] = []
+    monkeypatch.setattr("raftkit.explore.session.run_explore", given.append)
+    assert run(["explore", "2A", "--only", "lost", "--faults", faults]) == 0
+    assert " ".join(given[0].wider) == wider
+
+
+@pytest.mark.parametrize("command", ["test 2A.yaml", "stress 2A.yaml -n 1"])
+def test_only_a_pass_has_a_next_step_and_the_verdict_stays_last(command: str, lab, raftkit) -> None:
+    lab()
+    *_, step, verdict = raftkit(*command.split(), "-j", "1").stdout.splitlines()
+    assert command_of(step).startswith("stress 2A.yaml --impl raft.py ")
+    assert verdict.startswith("PASS  ")
+    lab("return {'verdict': Verdict.FAILED}")
+    failed = raftkit(*command.split(), "-j", "1")
+    assert failed.returncode == 1
+    assert "next, " not in failed.stdout
