@@ -22,6 +22,10 @@ CHAOS = "chaos"
 """The part of the named scenarios, and of drawn ones."""
 NO_SNAPSHOTS = "NoSnapshots"
 """The kind of a result that is not applicable because the implementation has no snapshots."""
+NO_SAVING = "NoSaving"
+"""The same for an implementation that declares that it saves nothing."""
+MISSING_PARTS = {NO_SAVING: "saving", NO_SNAPSHOTS: "snapshots"}
+"""The part of Raft that each of these kinds is about."""
 
 US = 1_000
 MS = 1_000_000

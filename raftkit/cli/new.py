@@ -15,31 +15,45 @@ def new(
     go: Annotated[
         bool, typer.Option("--go", help="Instead of a Python file, make a Go module with the lab's packages.")
     ] = False,
+    adapter: Annotated[
+        bool,
+        typer.Option("--adapter", help="Make an adapter for a Raft that you already have. It runs as it is."),
+    ] = False,
 ) -> None:
-    """Make a folder with an unfinished Raft, for you to complete."""
+    """Make a folder with an unfinished Raft, for you to complete, or with an adapter for your own Raft."""
     if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
         raise typer.BadParameter(
             f"{folder} already exists, and raftkit does not overwrite it", param_hint="DIR"
         )
     try:
-        (_copy_go if go else _copy_python)(folder)
+        if adapter:
+            _copy_skeleton("skeleton_adapter_go" if go else "skeleton_adapter", folder)
+        elif go:
+            _copy_go(folder)
+        else:
+            _copy_skeleton("skeleton", folder)
     except OSError as error:
         raise typer.BadParameter(f"{folder} cannot be made: {error.strerror}", param_hint="DIR") from None
     print_text(f"made {folder}/")
     for path in sorted(folder.rglob("*")):
         if path.is_file():
             print_text(f"  {path.relative_to(folder)}")
+    if adapter:
+        print_text("next:")
+        print_text(f"  raftkit test --profile library --impl {shlex.quote(str(folder))}")
+        print_text(f"  then put your Raft in place of the stand-in, as raft.{'go' if go else 'py'} explains")
+        return
     first = f"raftkit test 2A --impl {shlex.quote(str(folder / 'raft' if go else folder))}"
     print_text("next:")
     print_text(f"  {first}   see the first tests fail, and why")
     print_text(f"  {'raftkit suites':<{len(first)}}   see what is tested")
 
 
-def _copy_python(folder: Path) -> None:
+def _copy_skeleton(name: str, folder: Path) -> None:
     from raftkit.paths import impls_dir
 
     ignored = shutil.ignore_patterns("__pycache__", "*.pyc")
-    shutil.copytree(impls_dir() / "skeleton", folder, dirs_exist_ok=True, ignore=ignored)
+    shutil.copytree(impls_dir() / name, folder, dirs_exist_ok=True, ignore=ignored)
 
 
 def _copy_go(folder: Path) -> None:

@@ -199,8 +199,7 @@ class Driver:
 
     def send(self, to: int, kind: str, message: Message) -> None:
         """Send a message as the reply to a request that waits, or else in a call of its own."""
-        self._stamp = (self._stamp[0], self._stamp[1] + 1)
-        message = {**message, "kind": kind, "stamp": self._stamp, "sender": self.me}
+        message = self._labelled(kind, message)
         request = self._requests.get(to)
         if request is None or request.reply is not None or request.reply_kind not in (None, kind):
             self._begin_call(to, kind, message)
@@ -208,6 +207,10 @@ class Driver:
         request.reply = message
         if request.answered is not None:
             request.answered.set()
+
+    def _labelled(self, kind: str, message: Message) -> Message:
+        self._stamp = (self._stamp[0], self._stamp[1] + 1)
+        return {**message, "kind": kind, "stamp": self._stamp, "sender": self.me}
 
     def _begin_call(self, to: int, kind: str, message: Message) -> None:
         raise NotImplementedError

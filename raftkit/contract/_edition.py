@@ -7,11 +7,12 @@ from. Test files decide only the names of the parts, because a Dask worker does 
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from raftkit.contract._go_text import apply_msg_fields, built_files, find_make, package_code, read_text
 from raftkit.contract._locate import Location
+from raftkit.contract._missing_parts import SAVING, missing_parts
 
 _TEST_OF_PART = {"2A": "InitialElection", "2B": "BasicAgree", "2C": "Figure8", "2D": "SnapshotBasic"}
 """For each part, a test that every edition with this part has."""
@@ -31,12 +32,14 @@ class Edition:
         part_names: The edition's name for each of raftkit's parts: ``{"2A": "3A", ...}``. The names are empty in 2016.
         has_persister: Whether ``Make`` takes a persister.
         has_snapshots: Whether the service calls ``Snapshot``, as in part 2D.
+        missing: The parts that the implementation itself declares to be missing. The two above take them into account.
     """
 
     year: int = 2022
     part_names: Mapping[str, str] = field(default_factory=lambda: _numbered(2))
     has_persister: bool = True
     has_snapshots: bool = True
+    missing: frozenset[str] = frozenset()
 
     @property
     def counts_bytes(self) -> bool:
@@ -60,10 +63,22 @@ class Edition:
 
 
 def edition_of(location: Location) -> Edition:
-    """Return the edition of an implementation."""
-    if not location.is_go:
-        return Edition()
-    package = location.path.parent
+    """Return the edition of an implementation.
+
+    Raises:
+        ContractError: Its declaration of missing parts is not understood.
+    """
+    edition = _of_go_lab(location.path.parent) if location.is_go else Edition()
+    missing = missing_parts(location)
+    return replace(
+        edition,
+        has_persister=edition.has_persister and SAVING not in missing,
+        has_snapshots=edition.has_snapshots and not missing,  # snapshots are saved, too
+        missing=missing,
+    )
+
+
+def _of_go_lab(package: Path) -> Edition:
     code = package_code(package)
     make = find_make(code)
     has_persister = make is None or "Persister" in make[1]

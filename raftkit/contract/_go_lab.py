@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 from raftkit.contract._go_text import built_files, find_make, package_code, read_text
-from raftkit.contract._other_raft import ADAPTER, other_raft
+from raftkit.contract._other_raft import GO_ADAPTER, other_raft
 from raftkit.contract._walk import walk
 from raftkit.errors import ContractError
 
@@ -68,7 +68,7 @@ def refuse_go_without_raft(path: Path) -> None:
                 found=", ".join(go[:8]) or "a go.mod, but no package raft beside it",
                 wanted=WANTED,
                 advice="give the folder of your package raft, as in --impl 6.824/src/raft. "
-                f"If your Raft has another interface, {ADAPTER}",
+                f"If your Raft has another interface, {GO_ADAPTER}",
             )
 
 
@@ -104,7 +104,7 @@ def go_module(file: Path) -> tuple[Path, str]:
         found="no go.mod in the folders above the package, and no folder labrpc/ beside the package",
         wanted="the lab's layout: src/go.mod, src/raft, src/labrpc, src/labgob",
         advice="give the path of the package in the lab's own folders, or run `go mod init 6.824` in the folder "
-        "above raft/",
+        f"above raft/. If your Raft is not a lab of the course, {GO_ADAPTER}",
     )
 
 

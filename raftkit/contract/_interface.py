@@ -1,11 +1,14 @@
 """Does a class have the shape of a Raft implementation? Checked before any test runs."""
 
 import difflib
+import dis
 import inspect
-from dataclasses import dataclass
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
 from types import ModuleType
 from typing import Any
 
+from raftkit.contract._mismatches import all_mismatches
 from raftkit.contract._other_raft import ADAPTER
 from raftkit.contract._rpc_names import check_names
 from raftkit.contract._types import SnapshottingRaft
@@ -35,6 +38,18 @@ REQUIRED_METHODS = {
     ),
 }
 """What the harness calls, and with what. Without ``snapshot`` an implementation runs 2A to 2C."""
+
+ADAPTER_METHODS = {
+    "open": _MethodSpec((), "def open(self) -> None"),
+    "tick": _MethodSpec((), "def tick(self) -> None"),
+    "step": _MethodSpec(("sender", "kind", "message"), "def step(self, sender, kind, message) -> None"),
+    "propose": _MethodSpec(("command",), "def propose(self, command) -> int", needed=False),
+    "state": _MethodSpec((), "def state(self) -> tuple[int, bool]   # current term, is_leader"),
+    "compact": _MethodSpec(
+        ("applied", "snapshot"), "def compact(self, applied, snapshot) -> None", needed=False
+    ),
+}
+"""What the base class of an adapter calls."""
 
 _OTHER_NAMES = {
     "start": ("Start", "propose", "submit"),
@@ -94,32 +109,95 @@ def check_interface(cls: type, *, file: str) -> None:
     """Check that the harness can construct and call ``cls``.
 
     Raises:
-        ContractError: A method is missing, misnamed, or takes other parameters; the implementer's own
-            signature stands beside the wanted one.
+        ContractError: Methods are missing, misnamed, or take other parameters. It names all of them, with the
+            implementer's own signatures beside the wanted ones.
     """
+    is_adapter = hasattr(cls, "_raftkit_handlers")
+    errors = [*_contract_mismatches(cls, file), *(_adapter_mismatches(cls, file) if is_adapter else ())]
+    advice = (
+        "see docs/library.md; `raftkit new --adapter DIR` makes an adapter that runs"
+        if is_adapter
+        else f"see {PAGE}. If your Raft has another interface, {ADAPTER}"
+    )
+    try:
+        check_names(cls, file=file)
+    except ContractError as error:
+        if not errors:
+            raise
+        errors.append(error)
+    if errors:
+        raise all_mismatches(cls.__name__, errors, where=f"{file}:{_line(cls)}", advice=advice)
+
+
+def _contract_mismatches(cls: type, file: str) -> Iterator[ContractError]:
     for name, wanted in REQUIRED_METHODS.items():
         method = inspect.getattr_static(cls, name, None)
         if name == "__init__" and method is object.__init__:
             method = None
         if method is not None and method is inspect.getattr_static(SnapshottingRaft, name, None):
             method = None  # only inherited from the contract's Protocol, which does nothing
-        if method is None:
-            if wanted.needed:
-                raise _missing(cls, name, wanted, file)
-            continue
-        _check_parameters(cls, name, wanted, file)
-    check_names(cls, file=file)
+        if method is not None:
+            yield from _wrong_parameters(cls, name, wanted, file)
+        elif wanted.needed:
+            yield _missing(cls, name, wanted, file)
 
 
-def _check_parameters(cls: type, name: str, wanted: _MethodSpec, file: str) -> None:
+def _adapter_mismatches(cls: type, file: str) -> list[ContractError]:
+    errors: list[ContractError] = []
+    optional: list[ContractError] = []  # no reason to refuse: elections can be tested without these
+    is_async = any(base.__name__ == "AsyncAdapter" and _is_raftkits(base) for base in cls.__mro__)
+    for name, plain in ADAPTER_METHODS.items():
+        must_be_async = is_async and name != "state"
+        wanted = replace(plain, text=f"async {plain.text}") if must_be_async else plain
+        method = getattr(cls, name)
+        if not _is_raftkits(method):
+            errors += _wrong_parameters(cls, name, wanted, file)
+            # A plain function may return a coroutine, as a decorator's does.
+            if inspect.iscoroutinefunction(method) and not must_be_async:
+                base = "" if is_async or name == "state" else ", but the base class is not AsyncAdapter"
+                message = f"{cls.__name__}.{name} is async{base}"
+                errors.append(ContractError(message, where=f"{file}:{_line(method)}", wanted=wanted.text))
+        elif _is_called(cls, name, is_async=is_async) and not _may_assign(cls, name):
+            error = ContractError(
+                f"{cls.__name__} has no method {name}", where=f"{file}:{_line(cls)}", wanted=wanted.text
+            )
+            (errors if wanted.needed else optional).append(error)
+    return errors and errors + optional
+
+
+def _is_called(cls: type, name: str, *, is_async: bool) -> bool:
+    """Whether raftkit calls this method of an adapter in tests without snapshots, and has no default for it."""
+    caller = {"state": "get_state", "propose": "start"}.get(name)
+    if caller is not None:
+        return _is_raftkits(getattr(cls, caller))
+    return name != "compact" and not (is_async and name == "tick")
+
+
+def _may_assign(cls: type, name: str) -> bool:
+    """Whether an adapter may get a method at run time, as in ``self.tick = self.node.tick``."""
+    own = (each for base in cls.__mro__ if not _is_raftkits(base) for each in vars(base).values())
+    return any(
+        step.opname == "STORE_ATTR" and step.argval == name
+        for function in own
+        if inspect.isfunction(function)
+        for step in dis.get_instructions(function)
+    )
+
+
+def _is_raftkits(thing: object) -> bool:
+    return str(getattr(thing, "__module__", "")).startswith("raftkit.")
+
+
+def _wrong_parameters(cls: type, name: str, wanted: _MethodSpec, file: str) -> Iterator[ContractError]:
     method = getattr(cls, name)
     if not callable(method):
-        raise ContractError(
+        yield ContractError(
             f"{cls.__name__}.{name} is not a method",
             where=file,
             found=f"{name} = {type(method).__name__}",
             wanted=wanted.text,
         )
+        return
     try:
         signature = inspect.signature(method)
     except (TypeError, ValueError):
@@ -129,14 +207,12 @@ def _check_parameters(cls: type, name: str, wanted: _MethodSpec, file: str) -> N
     try:
         signature.bind(*arguments)
     except TypeError as error:
-        shown = "__init__" if name == "__init__" else name
-        raise ContractError(
-            f"raftkit cannot call {cls.__name__}.{shown}: {error}",
+        yield ContractError(
+            f"raftkit cannot call {cls.__name__}.{name}: {error}",
             where=f"{file}:{_line(method)}",
-            found=f"def {shown}{signature}",
+            found=f"def {name}{signature}",
             wanted=wanted.text,
-            advice=f"see {PAGE}",
-        ) from None
+        )
 
 
 def _missing(cls: type, name: str, wanted: _MethodSpec, file: str) -> ContractError:
@@ -151,7 +227,6 @@ def _missing(cls: type, name: str, wanted: _MethodSpec, file: str) -> ContractEr
         where=f"{file}:{_line(cls)}",
         found="methods: " + (", ".join(public) or "none"),
         wanted=wanted.text,
-        advice=f"see {PAGE}" + ("" if other else f". If your Raft has another interface, {ADAPTER}"),
     )
 
 

@@ -22,7 +22,8 @@ _NAMES = re.compile(
     r"(?i:request_?vote|append_?entries)|\b(?:class|struct|type|interface|trait|defmodule) +\w{0,40}Raft(?!kit)"
 )
 _WORDS = [re.compile(rf"(?<![a-z]){word}|{word.title()}") for word in ("vote", "term(?!i)", "leader")]
-ADAPTER = "write an adapter for it (docs/library.md), or let it speak raftkit's protocol (docs/protocol.md)"
+ADAPTER = "start an adapter for it with `raftkit new --adapter DIR` (docs/library.md)"
+GO_ADAPTER = ADAPTER.replace("--adapter", "--adapter --go")
 
 
 def refuse_other_raft(folder: Path) -> None:
@@ -41,7 +42,7 @@ def other_raft(folder: Path, files: list[Path]) -> ContractError:
     wanted, advice = {
         ".py": ("a class with the methods start, get_state and kill (docs/contract.md)", ADAPTER),
         ".ipynb": ("a Python file", "write its code to a file: jupyter nbconvert --to script"),
-        ".go": ("a package with `type Raft struct` and the lab's func Make (docs/go.md)", ADAPTER),
+        ".go": ("a package with `type Raft struct` and the lab's func Make (docs/go.md)", GO_ADAPTER),
     }.get(
         files[0].suffix,
         (

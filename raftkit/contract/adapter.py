@@ -58,6 +58,17 @@ class Adapter(AdapterBase):
         """Remove the service's first ``applied`` commands from the log, and save the rest with the snapshot."""
         raise NotImplementedError("for snapshots (2D), an adapter needs a method compact()")
 
+    # -- for the library's own threads to call ----------------------------------
+
+    def call(self, to: int, kind: str, message: Message, timeout: float | None = None) -> Message | None:
+        """Send a request, as an RPC client does, and return the reply that the other server's ``step`` sends back.
+
+        The result is None if the request or the reply is lost, or if ``timeout`` seconds pass first. The reply is not
+        given to ``step``. Do not call this from ``tick``, ``step`` or ``propose``: the server would answer nothing
+        meanwhile.
+        """
+        return self._raftkit.call(to, kind, message, timeout)
+
     # -- the contract ----------------------------------------------------------
 
     def start(self, command: Any) -> tuple[int, int, bool]:
@@ -119,6 +130,21 @@ class _Driver(Driver):
                 return {}
             self._take(message, Request(None))
             return self._end_request(message["sender"], kind)
+
+    def call(self, to: int, kind: str, message: Message, timeout: float | None) -> Message | None:
+        """Send a request, and wait for its reply."""
+        request = self._labelled(kind, message)
+        answers: queue.SimpleQueue[Message | None] = queue.SimpleQueue()
+        threading.Thread(
+            target=lambda: answers.put(self.peers[to].call(kind, request)), name=f"{kind} to S{to}"
+        ).start()
+        try:
+            answer = answers.get(timeout=timeout)
+        except queue.Empty:
+            return None
+        if not answer or "stamp" not in answer:
+            return None
+        return {key: value for key, value in answer.items() if key not in ("kind", "stamp", "sender")}
 
     def _await_reply(self, kind: str, message: Message, request: Request) -> Message:
         with self._turns[message["sender"]]:

@@ -25,7 +25,7 @@ import msgspec
 
 from raftkit.batch.failure_signature import FailureSignature
 from raftkit.files import AtomicFile
-from raftkit.model import NO_SNAPSHOTS, Failure, NotJudged, Verdict
+from raftkit.model import MISSING_PARTS, Failure, NotJudged, Verdict
 from raftkit.text import shorten
 
 BOOK_FILE = "grades.json"
@@ -83,7 +83,7 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     @property
     def is_vacuous(self) -> bool:
         """Whether nothing broke, and what the test is about never happened, or cannot happen."""
-        if self.broke is not None and self.broke.kind == NO_SNAPSHOTS:
+        if self.broke is not None and self.broke.kind in MISSING_PARTS:
             return False  # missing work, not a design: it gets no points
         return self.verdict in (Verdict.VACUOUS, Verdict.NOT_APPLICABLE)
 

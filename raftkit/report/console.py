@@ -1,11 +1,11 @@
 """A run on the console: the lab's lines in suite order, a paragraph for each cause of failures, and a table."""
 
 import time
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from zlib import crc32
 
 from raftkit.course_names import shown_part
-from raftkit.model import CHAOS, SECOND, STORM, Result, Verdict
+from raftkit.model import CHAOS, MISSING_PARTS, SECOND, STORM, Result, Verdict
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.lab_output import ending, heading
 from raftkit.report.remarks import RemarksTold
@@ -76,17 +76,22 @@ def last_line(
     seeds: str,
     wall_seconds: float,
     cpu_seconds: float = 0.0,
+    missing: Collection[str] = (),
 ) -> str:
     """Return the last line of a run: verdict, counts, implementation, seed, seconds.
 
-    ``cpu_seconds`` is the processor time of the whole command, which includes that of the tests.
+    ``cpu_seconds`` is the processor time of the whole command, which includes that of the tests. Tests that
+    need the ``missing`` parts of the implementation were left out.
     """
     whole = totals("all", results)
     cpu_seconds = max(cpu_seconds, whole.cpu_seconds)
     counts = [f"{whole.passed} passed"]
     counts += [f"{whole.failed} failed"] if whole.failed else []
     counts += [f"{whole.inconclusive} inconclusive"] if whole.inconclusive else []
+    kinds = {result.failure.kind for result in results if result.failure is not None}
+    parts = " and ".join(part for kind, part in MISSING_PARTS.items() if kind in kinds or part in missing)
     counts += [f"{whole.not_applicable} not applicable"] if whole.not_applicable else []
+    counts += [f"not applicable: {parts}"] if parts else []
     return (
         f"{WORDS[verdict]}  {', '.join(counts)}  {sanitize_line(implementation)}  {seeds}"
         f"  {whole.lab_seconds:.1f} s virtual, {wall_seconds:.1f} s real, {cpu_seconds:.1f} s CPU"
@@ -117,12 +122,14 @@ class Console:
         quiet: bool,
         storms_last: bool = False,
         in_full: bool = False,
+        missing: Collection[str] = (),
     ) -> None:
         """``in_full`` shows the first failure of each cause with all that is known of it, as soon as it comes."""
         self._screen = screen
         self._implementation = implementation
         self._seeds = seeds
         self.is_quiet = quiet
+        self._missing = missing
         self._storms_last = storms_last
         self._in_full = in_full
         self._groups: dict[tuple[str, ...], FailureGroup] = {}
@@ -212,7 +219,9 @@ class Console:
                 self._screen.line(f"the implementation printed {printed:,} lines; -v shows them")
         if next_step:
             self._screen.line(next_step)
-        line = last_line(verdict, results, self._implementation, seeds, wall_seconds, cpu_seconds)
+        line = last_line(
+            verdict, results, self._implementation, seeds, wall_seconds, cpu_seconds, self._missing
+        )
         self._screen.line(line, _RUN_STYLES.get(verdict, "bold yellow"))
 
     def _explain(self) -> None:

@@ -1,4 +1,4 @@
-"""Finds out whether slow election timers are the reason why a test found no leader.
+"""Finds out whether slow election timers are the reason why a test found no leader, or no agreement in time.
 
 The trace shows only that no server asked for votes: a timer may be slow, or may have stopped. Two more runs tell these
 apart. The first measures the timeouts, and the second repeats the test with clocks that are fast enough for them.
@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from raftkit.cluster import Cluster, ClusterOptions, Simulation
 from raftkit.errors import RunFailed
-from raftkit.model import LARGEST_CLOCK_FACTOR, SECOND, Clock, Failure, Result, RunMode
+from raftkit.model import LARGEST_CLOCK_FACTOR, MS, SECOND, Clock, Failure, Result, RunMode
 from raftkit.runner import progress
 from raftkit.runner.make_world import make_world
 from raftkit.runner.recipe import implementation
@@ -21,8 +21,8 @@ from raftkit.worlds.sandbox import startup_progress
 
 SLOW_NS = 2 * SECOND
 """With a longer timeout, one split vote uses up the 5 s that the tests wait for a leader."""
-FITTING_NS = 1 * SECOND
-"""The longest timeout at the recommended factor."""
+FITTING_NS = 1_100 * MS
+"""The longest timeout at the recommended factor: a second, and some time to start."""
 LONGEST_NS = 60 * SECOND
 """How long the servers are watched."""
 FACTORS = (3, 5, 10, 20, 50, LARGEST_CLOCK_FACTOR)
@@ -36,7 +36,7 @@ _measured: dict[tuple[str, RunMode], list[int]] = {}
 def with_slow_timers(
     failure: Failure, request: RunRequest, test: Test, run: Callable[[RunRequest], Result]
 ) -> Failure:
-    """Return a failure without a leader, with slow timers as its cause if they are; otherwise unchanged."""
+    """Return a failure by which something came too late, with slow timers as its cause if they are; otherwise unchanged."""
     if failure.explanation is None or request.mode.clock is Clock.REAL:
         return failure
     key = implementation("", request.implementation).digest, request.mode
@@ -49,13 +49,15 @@ def with_slow_timers(
     if factor is None:
         return failure
     faster = run(replace(request, mode=replace(request.mode, clock_factor=factor), trace_file=""))
-    if faster.verdict.is_inconclusive or (faster.failure and faster.failure.kind == failure.kind):
+    if faster.failure is not None and (
+        failure.kind != "NoLeader" or faster.failure.kind == "NoLeader" or faster.verdict.is_inconclusive
+    ):
         return failure
     shortest, longest = (f"{ns / SECOND:.1f}" for ns in (min(waits), max(waits)))
     span = longest if shortest == longest else f"{shortest} to {longest}"
     outcome = "passes" if faster.failure is None else f"ends with {faster.failure.kind} instead"
     cause = (
-        f"The election timers are too slow for this test: new servers wait {span} s before their first request. "
+        f"The timers are too slow for this test: new servers wait {span} s before their first request. "
         f"With clocks {factor} times as fast, the test {outcome}."
     )
     return replace(

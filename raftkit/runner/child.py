@@ -206,20 +206,22 @@ def _prepare(faults: int) -> None:
 
 
 def _check_isolated(implementation: str) -> str:
-    from raftkit.contract import locate
+    from raftkit.contract import locate, missing_parts
     from raftkit.runner.go_lab import refuse_mode
     from raftkit.runner.isolation import check_isolated  # only whoever asks for it needs it
 
     location = locate(implementation)
+    missing_parts(location)
     refuse_mode(location, RunMode(isolate=True))
     return location.spec if location.is_program else check_isolated(implementation)
 
 
 def _check(implementation: str) -> str:
-    from raftkit.contract import locate
+    from raftkit.contract import locate, missing_parts
     from raftkit.worlds.inline import check_implementation
 
     location = locate(implementation)
+    missing_parts(location)
     if location.is_program:
         return location.spec  # it shows what it is when it is run
     if not location.is_go:

@@ -1,23 +1,40 @@
-"""Leaves out the tests that need something which the edition of a lab does not have."""
+"""Leaves out the tests that need a part which the lab's edition lacks, or which the implementation declares missing."""
 
 from collections import Counter
 from collections.abc import Sequence
 
-from raftkit.contract import Edition
+from raftkit.contract import SAVING, SNAPSHOTS, Edition
 from raftkit.errors import RunFailed
-from raftkit.model import Verdict
+from raftkit.model import NO_SAVING, NO_SNAPSHOTS, Verdict
 from raftkit.suite import Test
 
 
 def lacking(edition: Edition, test: Test) -> str:
     """Return what a test needs and an edition lacks; empty if the test can run."""
-    if not edition.has_persister and (test.part in ("2C", "2D") or test.needs_persister):
+    if part := declared_missing(edition, test):
+        return f"no {part}"
+    if not edition.has_persister and _needs_saving(test):
         return "no persister"
     if not edition.has_snapshots and test.takes_snapshots:
         return "no snapshots"
     if not edition.counts_bytes and test.id == "TestRPCBytes2B":
         return "no limit on the bytes in RPCs"
     return ""
+
+
+def declared_missing(edition: Edition, test: Test) -> str:
+    """Return a part that a test needs and the implementation declares to be missing; mostly empty."""
+    if SNAPSHOTS in edition.missing and test.takes_snapshots:
+        return SNAPSHOTS
+    return SAVING if SAVING in edition.missing and (_needs_saving(test) or test.takes_snapshots) else ""
+
+
+def _needs_saving(test: Test) -> bool:
+    return test.part in ("2C", "2D") or test.needs_persister
+
+
+def _owner(edition: Edition) -> str:
+    return "this implementation" if edition.missing else "this lab's edition"
 
 
 def tests_for(edition: Edition, tests: Sequence[Test]) -> tuple[list[Test], str]:
@@ -27,7 +44,7 @@ def tests_for(edition: Edition, tests: Sequence[Test]) -> tuple[list[Test], str]
     if not reasons:
         return kept, ""
     counted = [f"{reason} ({count} test{'s' * (count > 1)})" for reason, count in reasons.most_common()]
-    return kept, f"left out: this lab's edition has {', '.join(counted)}"
+    return kept, f"left out: {_owner(edition)} has {', '.join(counted)}"
 
 
 def refuse_lacking(edition: Edition, test: Test) -> None:
@@ -36,6 +53,13 @@ def refuse_lacking(edition: Edition, test: Test) -> None:
     Raises:
         RunFailed: The test is not applicable.
     """
+    if part := declared_missing(edition, test):
+        raise RunFailed.of(
+            NO_SNAPSHOTS if part == SNAPSHOTS else NO_SAVING,
+            f"this test needs {part}, which the implementation declares to be missing",
+            advice=f"to run this test, remove the word {part} from the comment raftkit:missing",
+            verdict=Verdict.NOT_APPLICABLE,
+        )
     if reason := lacking(edition, test):
         raise RunFailed.of(
             "NotInEdition",

@@ -18,7 +18,7 @@ from raftkit.batch.live_page import open_page
 from raftkit.batch.seeds import Seeds
 from raftkit.batch.spec import ASKED_FILE, BatchSpec, PlannedTest, StressError, load_spec
 from raftkit.chaos import NEED_A_PERSISTER, ChaosOptions
-from raftkit.contract import default_implementation, edition_of, locate, title_of
+from raftkit.contract import SAVING, default_implementation, edition_of, locate, title_of
 from raftkit.exit_codes import Exit
 from raftkit.files import AtomicFile, check_writable
 from raftkit.model import USUAL_MODE, Limits, RunMode
@@ -282,8 +282,15 @@ def _possible(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> Ch
     )
     if not edition.has_snapshots:
         if chaos.service not in ("", "plain"):
-            raise typer.BadParameter("this lab's edition has no snapshots", param_hint="--service")
+            raise typer.BadParameter("this implementation has no snapshots", param_hint="--service")
         chaos = replace(chaos, service="plain")
+    if edition.missing:
+        typer.echo(f"not applicable: {' and '.join(sorted(edition.missing))}")
+    if SAVING in edition.missing and (named := sorted(NEED_A_PERSISTER.intersection(chaos.nemeses))):
+        raise typer.BadParameter(
+            f"this implementation saves nothing, so these faults do not work: {', '.join(named)}",
+            param_hint="--nemesis",
+        )
     if named := sorted(impossible.intersection(chaos.nemeses)):
         raise typer.BadParameter(
             f"for this Go lab, these faults do not work: {', '.join(named)}; docs/go.md says why",

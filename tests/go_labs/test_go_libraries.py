@@ -17,7 +17,7 @@ from raftkit.worlds.go import find_toolchain
 
 SOURCES = Path("/usr/share/gocode/src")
 LIBRARIES = {"etcd": "go.etcd.io/etcd/raft", "hashicorp": "github.com/hashicorp/raft"}
-OURS = Path(__file__).parent / "library"
+OURS = ROOT / "impls/skeleton_adapter_go"
 
 
 def need(name: str) -> None:
@@ -47,7 +47,7 @@ def test_an_adapter_without_snapshots_is_told_what_it_lacks(tmp_path: Path, run:
 
 WAITING = """
 func (rf *Raft) Waiting() (count int) {
-	for _, entry := range rf.Log[rf.Node.Applied-rf.Base:] {
+	for _, entry := range rf.node.Log[rf.node.Applied-rf.node.Base:] {
 		if entry.Command != nil {
 			count++
 		}
@@ -69,7 +69,7 @@ def test_an_adapter_that_saves_commands_in_a_form_of_its_own_counts_them(
     for old, new in (
         ('import (\n', 'import (\n\t"encoding/json"\n'),
         ("rf.Load(&state)\n", 'text := "{}"\n\tstate.Snapshot, _ = rf.Load(&text)\n\tjson.Unmarshal([]byte(text), &state)\n'),
-        ("rf.Save(rf.Node.State)\n", "text, _ := json.Marshal(rf.Node.State)\n\trf.Save(string(text), rf.Node.Snapshot)\n"),
+        ("rf.Save(rf.node.State)\n", "text, _ := json.Marshal(rf.node.State)\n\trf.Save(string(text), rf.node.Snapshot)\n"),
     ):  # fmt: skip
         assert text.count(old) == 1
         text = text.replace(old, new)

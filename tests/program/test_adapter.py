@@ -74,7 +74,7 @@ def test_checks_see_a_bug_in_declared_replies(
     run_lab: Callable[..., Result], adapter: str, tmp_path: Path
 ) -> None:
     """The leader commits what one follower of four has."""
-    library = changed_library(tmp_path, "steps.py", "[len(self.others) // 2]", "[-2]")
+    library = changed_library(tmp_path, "stand_in.py", "[len(self.others) // 2]", "[-2]")
     assert run_lab(library / adapter, "TestFailNoAgree2B").failure.kind == "CommittedWithoutMajority"
 
 
@@ -152,3 +152,9 @@ def test_pysyncobj_alone_applies_different_commands() -> None:
         "".join(re.findall(r"'(.)'", line)) for line in done.stdout.splitlines() if "has applied" in line
     ]
     assert applied == [*"yzzyz", "x", "vwyz", "vwyz", "xy", "xz"]
+
+
+def test_a_call_returns_the_reply_or_nothing_after_its_timeout(run_lab: Callable[..., Result]) -> None:
+    """The test disconnects a follower, whose calls the network holds for seconds."""
+    result = run_lab(LIBRARY / "with_calls.py", "TestFailAgree2B")
+    assert result.verdict is Verdict.PASSED, result.reason

@@ -47,6 +47,8 @@ COMMANDS = [
     (f"export {FAILURE} --chrome-trace", 0, "traceEvents"),
     ("linearizable history.edn", 0, "Linearizable: 1 operation"),
     ("new mylab", 0, "mylab"),
+    ("new --adapter mine", 0, "stand_in.py"),
+    ("new --adapter --go mine_go", 0, "standin/node.go"),
     ("doctor", 0, "/.venv/"),
     ("runs list", 0, "FAIL"),
     ("runs show last", 0, "verdict"),

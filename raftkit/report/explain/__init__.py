@@ -70,9 +70,8 @@ def explain(failure: Failure, events: Sequence[Event]) -> Failure:
 
 
 def lacks_candidates(failure: Failure, events: Sequence[Event]) -> bool:
-    """Whether a test failed for want of a leader, after seconds in which no server became a candidate."""
-    is_leaderless = failure.kind == "NoLeader" or is_refused_everywhere(failure, events)
-    return is_leaderless and Elections(events).has_long_pause
+    """Whether a leader or an agreement did not come in time, after seconds without a new candidate."""
+    return (failure.kind == "NoLeader" or failure.kind in _ABOUT_PROGRESS) and Elections(events).has_long_pause
 
 
 def _steps(events: Sequence[Event], cause: Cause) -> list[ExplanationStep]:

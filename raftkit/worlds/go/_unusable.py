@@ -15,6 +15,15 @@ _METHODS = {
     "CondInstallSnapshot": "lastIncludedTerm int, lastIncludedIndex int, snapshot []byte",
 }
 """The parameters of the methods that a lab may leave out. The compiler checks ``Start`` and ``GetState``."""
+_OF_A_LAB = {"Start": "command interface{}", "GetState": ""}
+_OF_AN_ADAPTER = {
+    "Tick": "",
+    "Step": "message Message",
+    "Propose": "command []byte",
+    "Flush": "",
+    "State": "",
+}
+_EMBEDDED = re.compile(r"^\s*\*?(?!sync\.|adapter\.)\w[\w.]*(?:\[.*\])?\s*$", re.MULTILINE)
 _SNAPSHOT_FIELDS = ("SnapshotValid", "Snapshot", "SnapshotTerm", "SnapshotIndex")
 
 
@@ -48,13 +57,30 @@ def unusable_for_snapshots(package: Path) -> Unusable | None:
     )
 
 
+def unusable_methods(package: Path, *, compiler_said: str) -> list[Unusable | None]:
+    """Check each method that a lab or an adapter needs, except those that the compiler has complained about."""
+    code = package_code(package)
+    fields = re.search(r"\bRaft\s+struct\s*\{(.{0,8000}?)(?:^\}|\}\s*^(?:func|type))", code, re.M | re.S)
+    may_inherit = fields is None or _EMBEDDED.search(fields[1].replace(";", "\n")) is not None
+    found: list[Unusable | None] = []
+    for name, parameters in (_OF_AN_ADAPTER if "adapter.Adapter[" in code else _OF_A_LAB).items():
+        if re.search(rf"method {name}\b|call to \w+\.{name}\b", compiler_said):
+            continue
+        if may_inherit or re.search(rf"\)\s*{name}\(", code):
+            found.append(unusable_method(package, name))
+        else:
+            found.append(Unusable(f"Raft has no method {name}", f"{name}({parameters})"))
+    return [*found, unusable_method(package, "Kill"), unusable_method(package, "Snapshot")]
+
+
 def unusable_method(package: Path, name: str) -> Unusable | None:
     """Find a method of this name that takes more or fewer arguments than the lab's."""
     declared = re.search(rf"\*?Raft\)\s*{name}\(((?:[^()]|\([^()]*\)){{0,500}})\)", package_code(package))
-    if declared is None or _needed(declared[1]) == _needed(_METHODS[name]):
+    wanted = (_METHODS | _OF_A_LAB | _OF_AN_ADAPTER)[name]
+    if declared is None or _needed(declared[1]) == _needed(wanted):
         return None
     parameters = " ".join(declared[1].split())
-    return Unusable(f"raftkit cannot call {name}({parameters})", f"{name}({_METHODS[name]})")
+    return Unusable(f"raftkit cannot call {name}({parameters})", f"{name}({wanted})")
 
 
 def _needed(parameters: str) -> int:

@@ -7,7 +7,7 @@ from difflib import get_close_matches
 from importlib.util import decode_source
 from pathlib import Path
 
-from raftkit.contract import Location, check_interface, find_class, locate
+from raftkit.contract import ADAPTER, Location, check_interface, find_class, locate
 from raftkit.errors import ContractError
 from raftkit.model import SECOND, Verdict, seconds
 from raftkit.simulator import Refused, Task
@@ -38,6 +38,7 @@ def check_implementation(spec: str, *, impls: Path | None = None) -> str:
     return location.spec
 
 
+_OWN_NETWORK = f"If your Raft has its own network or storage, {ADAPTER}"
 _FOR_MAIN = (
     'remove this call, or put it below `if __name__ == "__main__":`; what you log is in the trace anyway'
 )
@@ -83,7 +84,7 @@ class _Trial(InlineWorld):
                 where=str(self.location.path),
                 found=output.details.rstrip(),
                 wanted=output.expected,
-                advice=_FOR_MAIN if output.kind == "OutsideWorld" else output.advice,
+                advice=f"{_FOR_MAIN}. {_OWN_NETWORK}" if output.kind == "OutsideWorld" else output.advice,
             )
 
 
@@ -118,7 +119,7 @@ def _cannot_load(location: Location, error: BaseException) -> ContractError:
             f"{location.path.name} cannot be imported: {error}",
             where=str(location.path),
             found=details.rstrip(),
-            advice="" if isinstance(error, Refused) else _how_to_import(location, error),
+            advice=_OWN_NETWORK if isinstance(error, Refused) else _how_to_import(location, error),
         )
     return ContractError(
         f"{location.path.name} raises while it is imported: {summary}",

@@ -4,7 +4,7 @@ import asyncio
 import pickle
 from typing import ClassVar
 
-from steps import Node
+from stand_in import Node
 
 from raftkit.contract.async_adapter import AsyncAdapter
 

@@ -1,4 +1,4 @@
-"""A Raft library, as others write theirs: it has no threads, no clock and no files, and knows nothing of raftkit."""
+"""A small Raft that stands in for yours. It has no threads, no clock and no files, and knows nothing of raftkit."""
 
 import random
 

@@ -1,6 +1,6 @@
-// Package steps is a Raft library, as others write theirs: it has no goroutines, no clock and no files, and knows nothing
-// of raftkit.
-package steps
+// Package standin is a small Raft that stands in for yours. It has no goroutines, no clock and no files, and knows
+// nothing of raftkit.
+package standin
 
 import (
 	"math/rand"
