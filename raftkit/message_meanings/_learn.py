@@ -204,7 +204,7 @@ class _Appends(_Study):
         request, found = self.request, {}
         known = request.places.get("entries")
         for place in [known] if known else request.lists():
-            entries = [entry for call in calls for entry in value_at(call.args, place) or ()]
+            entries = [entry for call in calls for entry in _as_list(value_at(call.args, place))]
             fields = Fields([(entry, entry) for entry in entries], ENTRY_FIELDS)
             fields.learn("command", fields.find(lambda _: self.run.entries))
             if "command" in fields.places:
@@ -220,7 +220,8 @@ class _Appends(_Study):
     def _learn_numbering(self, calls: list[Call]) -> None:
         request = self.request
         if "prev_log_index" in request.places:
-            first = min(0, *(request.say("prev_log_index", call.args) for call in calls))
+            indexes = (request.say("prev_log_index", call.args) for call in calls)
+            first = min([0, *(index for index in indexes if type(index) is int)])
         else:
             found: dict[Place, int] = {}
             for first in (0, -1):
@@ -249,14 +250,14 @@ class _Appends(_Study):
         return self.run.entries.get(command, ()) if type(command) is int else ()
 
     def _prev_index(self, first: int, call: Call) -> Collection[int]:
-        entries = self.request.say("entries", call.args)
+        entries = _as_list(self.request.say("entries", call.args))
         if not entries:
             return range(first, self.run.last_index + first + 1)
         return {index - 1 + first for index, _ in self._places_of(entries[0])}
 
     def _last_index(self, call: Call) -> int:
         """The service's index of the last entry that a message brings; 0 for none."""
-        entries = self.request.say("entries", call.args)
+        entries = _as_list(self.request.say("entries", call.args))
         return max((index for index, _ in self._places_of(entries[-1])), default=0) if entries else 0
 
     def _prev_term(self, call: Call) -> Collection[int] | None:
@@ -293,10 +294,15 @@ class _Appends(_Study):
             for other in self._calls
             if other.target == call.target and 0 <= other.delivered < call.replied
         )
-        entries = (entry for other in earlier for entry in self.request.say("entries", other.args) or ())
+        entries = (entry for other in earlier for entry in _as_list(self.request.say("entries", other.args)))
         return self.numbering.is_exact and not any(
             term == its_term for entry in entries for _, its_term in self._places_of(entry)
         )
+
+
+def _as_list(entries: Any) -> list[Any]:
+    """A field called entries may hold anything, such as one entry or None. Only a list is understood."""
+    return entries if type(entries) is list else []
 
 
 class _Installs(_Study):

@@ -36,7 +36,7 @@ _measured: dict[tuple[str, RunMode], list[int]] = {}
 def with_slow_timers(
     failure: Failure, request: RunRequest, test: Test, run: Callable[[RunRequest], Result]
 ) -> Failure:
-    """Return a failure by which something came too late, with slow timers as its cause if they are; otherwise unchanged."""
+    """Name slow timers as the cause of a failure, if they are; otherwise return it unchanged."""
     if failure.explanation is None or request.mode.clock is Clock.REAL:
         return failure
     key = implementation("", request.implementation).digest, request.mode

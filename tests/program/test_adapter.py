@@ -154,6 +154,23 @@ def test_pysyncobj_alone_applies_different_commands() -> None:
     assert applied == [*"yzzyz", "x", "vwyz", "vwyz", "xy", "xz"]
 
 
+def test_entries_that_are_no_list_do_not_break_raftkit(
+    run_lab: Callable[..., Result], tmp_path: Path
+) -> None:
+    """The flag's unknown name makes raftkit study the messages."""
+    library = shutil.copytree(LIBRARY, tmp_path / "library")
+    text = (library / "stand_in.py").read_text()
+    for old, new in (
+        ("entries=entries,", 'entries={"all": entries},'),
+        ('message["entries"]', 'message["entries"]["all"]'),
+        ("success", "outcome"),
+    ):
+        text = text.replace(old, new)
+    (library / "stand_in.py").write_text(text)
+    result = run_lab(library / "raft.py", "TestBasicAgree2B")
+    assert result.verdict is Verdict.PASSED, result.reason
+
+
 def test_a_call_returns_the_reply_or_nothing_after_its_timeout(run_lab: Callable[..., Result]) -> None:
     """The test disconnects a follower, whose calls the network holds for seconds."""
     result = run_lab(LIBRARY / "with_calls.py", "TestFailAgree2B")
