@@ -46,8 +46,9 @@ _READING = _Reading()
 class Service:
     """The state machine above one incarnation of a server.
 
-    Until 2021, the lab's tester accepted a command a second time, and remembered over a restart what a server had
-    applied. With ``ClusterOptions.loose_applies``, this service does both, and remarks on it.
+    Until 2021, the lab's tester accepted a command a second time, remembered over a restart what a server had applied,
+    and never read a saved snapshot. With ``ClusterOptions.loose_applies``, this service allows the same, and remarks
+    on it.
 
     Attributes:
         last_applied: Highest index that it has taken; 0 at first.
@@ -63,6 +64,7 @@ class Service:
         self._log: list[Any] = [None]
         self.last_applied = 0
         self._may_resume = cluster.options.loose_applies and incarnation > 1
+        self._has_unread_snapshot = False
         self.task: Task = cluster.kernel.spawn(self._read, name=f"service of S{server}")
 
     @property
@@ -84,6 +86,15 @@ class Service:
     def restore(self, snapshot: bytes) -> None:
         """Start from the snapshot that the server has saved."""
         if not snapshot:
+            return
+        if self._may_resume and _contents(snapshot) is None:
+            self._has_unread_snapshot = True
+            self._remark(
+                "SnapshotSavedInOwnForm",
+                f"server {self._server} saves a snapshot in a form of its own, which its service cannot read",
+                expected="after a restart, the service reads the bytes that it passed to Snapshot from the persister",
+                advice="save the snapshot's bytes unchanged, and its index and term with the Raft state",
+            )
             return
         index, commands = self._open(snapshot)
         self._log = commands
@@ -151,22 +162,23 @@ class Service:
             cluster.sleep(RESUME_POLL_NS)
         else:
             return
-        self._remark(
-            "LogNotAppliedAgain",
-            f"after a restart, server {self._server} begins to apply at index {index}, not {self.last_applied + 1}",
-            advice="do not save lastApplied: a service that keeps its state in memory needs all commands again",
-        )
+        if not self._has_unread_snapshot:
+            self._remark(
+                "LogNotAppliedAgain",
+                f"after a restart, server {self._server} begins to apply at index {index}, not {self.last_applied + 1}",
+                advice="do not save lastApplied: a service that keeps its state in memory needs all commands again",
+            )
         self._log += [cluster.committed_command[each][1] for each in range(self.last_applied + 1, index)]
         self.last_applied = index - 1
         cluster.remember(self._server, self._log)
         cluster.service_began(self._server, self.commands)
 
-    def _remark(self, kind: str, summary: str, *, advice: str) -> None:
+    def _remark(self, kind: str, summary: str, *, advice: str, expected: str = "") -> None:
         self._cluster.on_remark(
             Remark(
                 kind=kind,
                 summary=summary,
-                expected=f"index {self.last_applied + 1} comes next (Raft §5.3)",
+                expected=expected or f"index {self.last_applied + 1} comes next (Raft §5.3)",
                 observed="the tester of this lab's edition allows this; from 2022 on, it is an error",
                 advice=advice,
                 at_ns=self._cluster.now_ns,
@@ -212,11 +224,7 @@ class Service:
         cluster.service_began(self._server, self.commands)
 
     def _open(self, snapshot: bytes) -> tuple[int, list[Any]]:
-        try:
-            index, commands = _decode_snapshot(snapshot)
-        except (msgspec.DecodeError, UnicodeDecodeError):
-            index, commands = 0, []
-        if index != len(commands) - 1:
+        if (contents := _contents(snapshot)) is None:
             raise RunFailed.of(
                 "SnapshotCorrupt",
                 f"server {self._server} gave its service a snapshot that no service had made",
@@ -226,7 +234,16 @@ class Service:
                 else "no bytes at all: the snapshot was not saved with the state, or not sent",
                 advice="save and send the bytes of a snapshot unchanged",
             )
-        return index, commands
+        return contents
+
+
+def _contents(snapshot: bytes) -> tuple[int, list[Any]] | None:
+    """The index and the commands in a snapshot; None if no service has made these bytes."""
+    try:
+        index, commands = _decode_snapshot(snapshot)
+    except (msgspec.DecodeError, UnicodeDecodeError):
+        return None
+    return (index, commands) if index == len(commands) - 1 else None
 
 
 def _command(data: bytes) -> Any:

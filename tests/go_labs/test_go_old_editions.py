@@ -87,6 +87,21 @@ def test_until_2017_a_command_is_always_offered_again(
     assert run(lab, "TestBasicAgree2B").verdict is verdict
 
 
+@pytest.mark.parametrize(
+    ("edits", "expected"),
+    [([ASKS], (Verdict.PASSED, ["SnapshotSavedInOwnForm"])), ([], (Verdict.FAILED, ["SnapshotCorrupt"]))],
+    ids=["2021", "2022"],
+)
+def test_until_2021_a_saved_snapshot_may_have_a_form_of_its_own(edits, expected, tmp_path, run):
+    """This lab also reads its persister's fields, which the package may do."""
+    wraps = [
+        ("persistence.go", "SaveStateAndSnapshot(rf.encoded(), rf.snapshot)", "SaveStateAndSnapshot(rf.encoded(), append([]byte{1}, rf.snapshot...))"),
+        ("persistence.go", "", "func unwrapped(ps *Persister) []byte {\n\tps.mu.Lock()\n\tdefer ps.mu.Unlock()\n\t_ = ps.raftstate\n\treturn ps.snapshot[min(1, len(ps.snapshot)):]\n}\n"),
+        ("raft.go", "persister.ReadSnapshot()", "unwrapped(persister)"),
+    ]  # fmt: skip
+    assert outcome(run(edited(tmp_path, *edits, *wraps), "TestSnapshotAllCrash2D")) == expected
+
+
 def test_a_lab_of_2022_fails_with_these_habits(tmp_path: Path, run: Run) -> None:
     """Its own tests do not allow them."""
     lab = edited(tmp_path, *SAVES_LAST_APPLIED, BEGINS_BELOW_ZERO)

@@ -71,7 +71,9 @@ def explain(failure: Failure, events: Sequence[Event]) -> Failure:
 
 def lacks_candidates(failure: Failure, events: Sequence[Event]) -> bool:
     """Whether a leader or an agreement did not come in time, after seconds without a new candidate."""
-    return (failure.kind == "NoLeader" or failure.kind in _ABOUT_PROGRESS) and Elections(events).has_long_pause
+    return (failure.kind == "NoLeader" or failure.kind in _ABOUT_PROGRESS) and Elections(
+        events
+    ).has_long_pause
 
 
 def _steps(events: Sequence[Event], cause: Cause) -> list[ExplanationStep]:

@@ -1,11 +1,15 @@
 package RAFTKIT_PACKAGE
 
+import "sync"
+
 // A Persister stands in the place of the lab's: what is saved goes to the harness, and stays here to be read.
 type Persister struct {
-	state    []byte
-	snapshot []byte
-	saving   func()
-	saved    func(state []byte, snapshot []byte, both bool)
+	// These three have the lab's names: the package raft may read them.
+	mu        sync.Mutex
+	raftstate []byte
+	snapshot  []byte
+	saving    func()
+	saved     func(state []byte, snapshot []byte, both bool)
 }
 
 // MakePersister returns one that is of no server.
@@ -16,21 +20,21 @@ func MakePersister() *Persister {
 // RaftkitPersister returns one with what a server had saved before; saving is called before anything is saved, and may take
 // time; saved is told of all that has been.
 func RaftkitPersister(state []byte, snapshot []byte, saving func(), saved func([]byte, []byte, bool)) *Persister {
-	return &Persister{state, snapshot, saving, saved}
+	return &Persister{raftstate: state, snapshot: snapshot, saving: saving, saved: saved}
 }
 
 func raftkitCopy(data []byte) []byte { return append([]byte{}, data...) }
 
 // Copy returns another with the same content.
 func (ps *Persister) Copy() *Persister {
-	return RaftkitPersister(ps.state, ps.snapshot, func() {}, func([]byte, []byte, bool) {})
+	return RaftkitPersister(ps.raftstate, ps.snapshot, func() {}, func([]byte, []byte, bool) {})
 }
 
 // SaveRaftState replaces the state.
 func (ps *Persister) SaveRaftState(state []byte) {
 	state = raftkitCopy(state)
 	ps.saving()
-	ps.state = state
+	ps.raftstate = state
 	ps.saved(state, nil, false)
 }
 
@@ -38,7 +42,7 @@ func (ps *Persister) SaveRaftState(state []byte) {
 func (ps *Persister) SaveStateAndSnapshot(state []byte, snapshot []byte) {
 	state, snapshot = raftkitCopy(state), raftkitCopy(snapshot)
 	ps.saving()
-	ps.state, ps.snapshot = state, snapshot
+	ps.raftstate, ps.snapshot = state, snapshot
 	ps.saved(state, snapshot, true)
 }
 
@@ -47,20 +51,20 @@ func (ps *Persister) SaveSnapshot(snapshot []byte) {
 	snapshot = raftkitCopy(snapshot)
 	ps.saving()
 	ps.snapshot = snapshot
-	ps.saved(ps.state, snapshot, true)
+	ps.saved(ps.raftstate, snapshot, true)
 }
 
 // Save replaces both, in the words of newer editions.
 func (ps *Persister) Save(state []byte, snapshot []byte) { ps.SaveStateAndSnapshot(state, snapshot) }
 
 // ReadRaftState returns what was saved last.
-func (ps *Persister) ReadRaftState() []byte { return raftkitCopy(ps.state) }
+func (ps *Persister) ReadRaftState() []byte { return raftkitCopy(ps.raftstate) }
 
 // ReadSnapshot returns what was saved last.
 func (ps *Persister) ReadSnapshot() []byte { return raftkitCopy(ps.snapshot) }
 
 // RaftStateSize returns the size of the state in bytes.
-func (ps *Persister) RaftStateSize() int { return len(ps.state) }
+func (ps *Persister) RaftStateSize() int { return len(ps.raftstate) }
 
 // SnapshotSize returns the size of the snapshot in bytes.
 func (ps *Persister) SnapshotSize() int { return len(ps.snapshot) }
