@@ -3,14 +3,14 @@ package raft
 import (
 	"bytes"
 
-	"6.824/labgob"
+	"6.5840/labgob"
 )
 
 // A Log is numbered as in Raft: the first entry has index 1. It is complete: use it as it is.
 //
 // Each entry is turned into bytes only once, when it is added. So it is fast to save even a long log.
 type Log struct {
-	base     int // the last entry that a snapshot has replaced (2D); 0 before that
+	base     int // the last entry that a snapshot has replaced (3D); 0 before that
 	baseTerm int
 	entries  []Entry
 	saved    [][]byte
@@ -57,7 +57,7 @@ func (l *Log) cutFrom(index int) {
 	l.saved = l.saved[:index-l.base-1]
 }
 
-// compact removes all entries up to index, which has this term, because a snapshot contains them now (2D).
+// compact removes all entries up to index, which has this term, because a snapshot contains them now (3D).
 func (l *Log) compact(index int, term int) {
 	l.entries = append([]Entry{}, l.entries[index-l.base:]...) // copies, so that the memory of the old entries is freed
 	l.saved = append([][]byte{}, l.saved[index-l.base:]...)

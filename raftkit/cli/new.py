@@ -43,7 +43,7 @@ def new(
         print_text(f"  raftkit test --profile library --impl {shlex.quote(str(folder))}")
         print_text(f"  then put your Raft in place of the stand-in, as raft.{'go' if go else 'py'} explains")
         return
-    first = f"raftkit test 2A --impl {shlex.quote(str(folder / 'raft' if go else folder))}"
+    first = f"raftkit test {'3A' if go else '2A'} --impl {shlex.quote(str(folder))}"
     print_text("next:")
     print_text(f"  {first}   see the first tests fail, and why")
     print_text(f"  {'raftkit suites':<{len(first)}}   see what is tested")
@@ -57,12 +57,9 @@ def _copy_skeleton(name: str, folder: Path) -> None:
 
 
 def _copy_go(folder: Path) -> None:
-    """The lab's module as of 2022, with a skeleton in the place of its Raft."""
+    """The lab's module in the course's layout of 2026, with a skeleton in the place of its Raft."""
     from raftkit.paths import impls_dir
 
-    lab = impls_dir() / "go" / "2022" / "src"
-    for package in ("labgob", "labrpc"):
-        shutil.copytree(lab / package, folder / package)
-    shutil.copytree(impls_dir() / "skeleton_go", folder / "raft")
-    shutil.copyfile(lab / "raft" / "persister.go", folder / "raft" / "persister.go")
-    shutil.copyfile(lab / "go.mod", folder / "go.mod")
+    source = folder / "src"
+    shutil.copytree(impls_dir() / "go" / "2025" / "src", source, ignore=shutil.ignore_patterns("raft1"))
+    shutil.copytree(impls_dir() / "skeleton_go", source / "raft1")

@@ -3,10 +3,11 @@
 import re
 from pathlib import Path
 
+from raftkit.course_names import own_part
 from raftkit.report.failure_layout import relative_path
 
 _TO_DO = re.compile(r"^\s*(?:#|//) To do \((?P<parts>[^)]*)\): *(?P<text>.*)$")
-_FILES = ("raft.go", "raft/raft.go", "src/raft/raft.go", "raft.py")
+_FILES = ("raft.go", "raft/raft.go", "src/raft/raft.go", "raft1/raft.go", "src/raft1/raft.go", "raft.py")
 """Where the skeleton's file is in a folder that is an implementation."""
 LONGEST_FILE = 1 << 20
 """Bytes; nobody writes a longer one by hand."""
@@ -28,8 +29,9 @@ def first_to_do(implementation: str, part: str) -> str:
         lines = path.read_text(errors="replace").splitlines()
     except (OSError, ValueError):
         return ""
-    open_ones = [(found["parts"], number, found["text"]) for number, line in enumerate(lines, 1)
-                 if (found := _TO_DO.match(line)) and found["parts"] <= part]  # fmt: skip
+    to_dos = [(own_part(found["parts"]) or found["parts"], number, found["text"])
+              for number, line in enumerate(lines, 1) if (found := _TO_DO.match(line))]  # fmt: skip
+    open_ones = [to_do for to_do in to_dos if to_do[0] <= part]
     if not open_ones:
         return ""
     _, number, text = min(open_ones)

@@ -90,6 +90,8 @@ func TestWrites2A(t *testing.T) {
 		t.Fatal(err)
 	}
 	fmt.Println("VERBOSE is", os.Getenv("VERBOSE"), os.Getenv("RAFTKIT_CLOCK"))
+	time.Sleep(61 * time.Second)
+	log.Print("late")
 }
 """
 
@@ -98,7 +100,7 @@ func TestWrites2A(t *testing.T) {
 def test_nothing_is_written_beside_the_package(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A folder that cannot be written to will do; log files go to a folder that is gone afterwards; -v shows output."""
     monkeypatch.setenv("VERBOSE", "2")
-    lab = make_package(tmp_path / "lab", LITTERS, "fmt os testing")
+    lab = make_package(tmp_path / "lab", LITTERS, "fmt log os testing time")
     before = sorted(lab.rglob("*"))
     (lab / "src/raft").chmod(0o500)
     try:
@@ -107,6 +109,7 @@ def test_nothing_is_written_beside_the_package(tmp_path: Path, monkeypatch: pyte
         (lab / "src/raft").chmod(0o700)
     assert done.returncode == 0, done.stdout + done.stderr
     assert "VERBOSE is 2 \n" in done.stdout
+    assert "\nt=61s late\n" in done.stdout, "the virtual time stands in the place of the date"
     assert sorted(lab.rglob("*")) == before
     assert list(tmp_path.iterdir()) == [lab]
 

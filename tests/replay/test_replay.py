@@ -75,6 +75,10 @@ def test_a_mended_implementation_is_told_by_what_it_does_now(raftkit: Raftkit) -
     output = raftkit("replay")
 
     assert (output.returncode, output.stderr) == (1, "")
+    assert output.stdout.startswith("PASSES NOW  TestReElection2A passes with seed 1\n")
+    assert output.stdout.endswith(
+        "next, other seeds: raftkit stress TestReElection2A --impl two_leaders.py\n"
+    )
     assert "note: two_leaders.py has changed since the failure\n" in output.stdout
     assert "    now: passed\n" in output.stdout
     assert (

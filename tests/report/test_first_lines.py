@@ -99,12 +99,13 @@ def test_a_failure_without_advice_says_what_to_look_at_unless_it_has_a_line_of_c
     assert ("  try     Read the steps." in told) is is_shown
 
 
-@pytest.mark.parametrize("place", ["raft.py", "raft.go", "raft/raft.go"])
+@pytest.mark.parametrize("place", ["raft.py", "raft.go", "raft/raft.go", "raft1/raft.go"])
 def test_the_first_to_do_is_found_in_every_skeleton(place: str, tmp_path: Path) -> None:
     file = tmp_path / place
     file.parent.mkdir(exist_ok=True)
     comment = "#" if place.endswith("py") else "//"
-    file.write_text(f"{comment} To do (2B): entries\n\t{comment} To do (2A): who got our vote\n")
+    lab = 3 if place.startswith("raft1") else 2
+    file.write_text(f"{comment} To do ({lab}B): entries\n\t{comment} To do ({lab}A): who got our vote\n")
     assert first_to_do(str(tmp_path), "2B") == f"{file}:2  who got our vote"
 
 

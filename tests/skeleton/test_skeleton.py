@@ -40,7 +40,7 @@ def follow(text: str, answers: Path, comment: str) -> str:
 
 @pytest.mark.parametrize(
     ("language", "options", "file", "comment"),
-    [("python", [], "raft.py", "#"), ("go", ["--go"], "raft/raft.go", "//")],
+    [("python", [], "raft.py", "#"), ("go", ["--go"], "src/raft1/raft.go", "//")],
     ids=["python", "go"],
 )
 def test_the_to_dos_lead_through_the_lab(
@@ -55,8 +55,9 @@ def test_the_to_dos_lead_through_the_lab(
     monkeypatch.chdir(tmp_path)
     assert run(["new", *options, "mine"]) == 0
     raft = tmp_path / "mine" / file
-    for part, tests in PARTS.items():
-        raft.write_text(follow(raft.read_text(), Path(__file__).parent / language / f"{part}.txt", comment))
+    answers = sorted((Path(__file__).parent / language).glob("*.txt"))
+    for (part, tests), answer in zip(PARTS.items(), answers, strict=True):
+        raft.write_text(follow(raft.read_text(), answer, comment))
         done = run_raftkit(
             "test",
             *tests,

@@ -1,0 +1,72 @@
+"""The screens of a failure on a terminal of 80 columns and 24 rows."""
+
+import os
+import pty
+import re
+import subprocess
+import sys
+import termios
+from contextlib import suppress
+from pathlib import Path
+
+import pytest
+from raftkit_command import run_raftkit
+
+ROOT = Path(__file__).parents[2]
+ROWS, COLUMNS = 24, 80
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A folder in which a test has failed."""
+    folder = tmp_path_factory.mktemp("user")
+    wrong = ROOT / "impls/mutants/forgets_its_log.py"
+    assert run_raftkit("test", "TestPersist12C", "--impl", wrong, "--seed", "1", cwd=folder).returncode == 1
+    return folder
+
+
+def screen(folder: Path, *arguments: str, rows: int = ROWS, **environment: str) -> list[str]:
+    """Return all lines that a command writes to the terminal, without colours."""
+    ours, theirs = pty.openpty()
+    termios.tcsetwinsize(theirs, (rows, COLUMNS))
+    inherited = {
+        name: value for name, value in os.environ.items() if name not in ("COLUMNS", "LINES", "LESS")
+    }
+    with subprocess.Popen(
+        [sys.executable, "-m", "raftkit", *arguments], stdin=theirs, stdout=theirs, stderr=theirs,
+        cwd=folder, env={**inherited, "TERM": "xterm", **environment},
+    ):  # fmt: skip
+        os.close(theirs)
+        shown = b""
+        with suppress(OSError):  # the other end is closed
+            while part := os.read(ours, 65536):
+                shown += part
+    os.close(ours)
+    return re.sub(r"\x1b\[[\d;?]*[A-Za-z]", "", shown.decode()).splitlines()
+
+
+def test_why_ends_with_the_cause_if_the_text_is_taller_than_the_screen(folder: Path) -> None:
+    lines = screen(folder, "why")
+    assert max(map(len, lines)) <= COLUMNS
+    assert "In short:" in lines[1 - ROWS :]
+    assert any(line.startswith("  cause ") for line in lines[1 - ROWS :])
+    assert "In short:" not in screen(folder, "why", rows=200)
+
+
+def test_replay_of_a_fix_fits_on_the_screen(folder: Path) -> None:
+    lines = screen(folder, "replay", "--impl", "reference")
+    assert lines[0].startswith("PASSES NOW  ")
+    assert len(lines) < ROWS
+    assert max(map(len, lines)) <= COLUMNS
+
+
+@pytest.mark.parametrize(("options", "less"), [([], "FRX +G"), (["--from", "1s"], "FRX")])
+def test_logs_opens_at_the_failure_unless_a_beginning_is_given(
+    folder: Path, options: list[str], less: str
+) -> None:
+    assert screen(folder, "logs", *options, RAFTKIT_PAGER="printenv LESS") == [less]
+
+
+@pytest.mark.parametrize("command", ["runs", "runs show", "suites", "doctor", "test --for 1s"])
+def test_no_line_is_wider_than_the_terminal(folder: Path, command: str) -> None:
+    assert max(map(len, screen(folder, *command.split()))) <= COLUMNS
