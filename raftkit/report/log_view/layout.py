@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from functools import lru_cache
 
 from raftkit.model import SECOND, US
+from raftkit.report.folding import fit
 from raftkit.report.log_view.cells import BAD, BOLD, DIM, GOOD, Span, joined, paint, topic_code, width, wrap
 from raftkit.report.log_view.lifelines import WHOLE
 from raftkit.report.log_view.line import Line, LineStyle
@@ -88,7 +89,7 @@ class Page:
     def _rule(self, line: Line) -> Iterator[str]:
         code = self._style(line.look, line.topic)
         if not line.is_timed:
-            yield self._paint(line.text, code)
+            yield from (self._paint(row, code) for row in fit(line.text, self.width).split("\n"))
             return
         stroke = _STROKES.get(line.look, "─")
         head = f"{_clock(line.at_ns)} {stroke * 2} "
