@@ -17,6 +17,13 @@ from raftkit.exit_codes import Exit
 from raftkit.report.terminal import print_text
 
 OLDEST_PYTHON = (3, 11)
+CONTAINER_COMMAND = """\
+# If a Go lab does not run, use Linux. Run this in your clone of raftkit,
+# with your lab's folder in the place of ~/6.5840:
+docker run --rm -it -v "$PWD":/raftkit:ro -v ~/6.5840:/lab \\
+  -v raftkit-cache:/root/.cache -w /lab python:3.13 \\
+  sh -c "pip install '/raftkit[go]' && raftkit test --impl ."\
+"""
 
 
 class FindingStatus(StrEnum):
@@ -24,6 +31,7 @@ class FindingStatus(StrEnum):
 
     OK = "ok"
     MISSING = "missing"  # a feature does without it
+    UNTRIED = "untried"  # a feature should work, but has not been run on this system
     BROKEN = "BROKEN"  # raftkit does not work
 
 
@@ -35,6 +43,8 @@ class Finding:
     state: FindingStatus
     found: str
     cure: str = ""
+    command: str = ""
+    """A way out, printed as it is so that it can be pasted."""
 
 
 def doctor() -> int:
@@ -45,6 +55,9 @@ def doctor() -> int:
         print_text(f"{finding.state:<8}{finding.what:<{width}}  {finding.found}".rstrip())
         if finding.cure:
             print_text(f"{'':<8}{'':<{width}}  to fix this: {finding.cure}")
+    for finding in findings:
+        if finding.command:
+            print(f"\n{finding.command}")  # not wrapped: a shell must be able to read it
     broken = [finding.what for finding in findings if finding.state is FindingStatus.BROKEN]
     print_text(f"\nBROKEN: {', '.join(broken)}" if broken else "\nraftkit works here.")
     return Exit.FAULT if broken else Exit.PASSED
@@ -82,7 +95,7 @@ def _packages() -> list[Finding]:
         ]
     findings = []
     for requirement in requirements:
-        if "extra ==" in requirement:
+        if "extra ==" in requirement or ("sys_platform !=" in requirement and sys.platform in requirement):
             continue
         name = requirement.split(";")[0].strip()
         for mark in "<>=!~ ":
@@ -199,7 +212,11 @@ def _go() -> list[Finding]:
         check_toolchain(toolchain)
     except ContractError as error:
         return [Finding("Go labs", FindingStatus.MISSING, error.message, error.advice or error.wanted)]
-    return [Finding("Go labs", FindingStatus.OK, f"{toolchain.version} ({toolchain.go})")]
+    found = Finding("Go labs", FindingStatus.OK, f"{toolchain.version} ({toolchain.go})")
+    if sys.platform != "darwin":
+        return [found]
+    caveat = "Go labs build for macOS, but have never been run on a Mac"
+    return [found, Finding("macOS", FindingStatus.UNTRIED, caveat, command=CONTAINER_COMMAND)]
 
 
 def _developers() -> list[Finding]:

@@ -3,8 +3,14 @@
 import contextlib
 import os
 import resource
+import subprocess
+import sys
 import time
 from dataclasses import dataclass
+
+_USES_PROC = sys.platform == "linux"
+if not _USES_PROC:
+    import psutil  # type: ignore[import-untyped]
 
 
 @dataclass(frozen=True, slots=True)
@@ -13,7 +19,7 @@ class Sample:
 
     Attributes:
         cpu_seconds: All its threads, user and system.
-        state: ``R`` runs or wants to, ``S`` waits for something, ``?`` unknown.
+        state: ``R`` runs or wants to, ``S`` waits for something, ``Z`` has ended, ``?`` unknown.
         resident_bytes: Memory that it has in the machine's own.
     """
 
@@ -21,15 +27,49 @@ class Sample:
     state: str = "?"
     resident_bytes: int = 0
 
+    def is_asleep(self) -> bool:
+        """Whether the process waits for something other than a processor. Outside Linux, this runs ``ps``."""
+        return self.state == "S"
+
+
+@dataclass(frozen=True, slots=True)
+class _PsutilSample(Sample):
+    """On macOS, psutil reports every living process as running. Only ``ps`` looks at the states of its threads."""
+
+    pid: int = 0
+
+    def is_asleep(self) -> bool:
+        try:
+            asked = subprocess.run(["ps", "-o", "state=", "-p", str(self.pid)], capture_output=True)
+        except OSError:
+            return False
+        return asked.stdout.lstrip().startswith((b"S", b"I"))  # I: asleep for more than 20 s
+
 
 def sample_of(pid: int) -> Sample | None:
-    """Return a sample; None without /proc, or if the process has gone."""
+    """Return a sample; None if the process has gone, or on a Linux without /proc."""
+    if not _USES_PROC:
+        return _psutil_sample(pid)
     if not (fields := _stat(pid)):
         return None
     ticks = int(fields[11]) + int(fields[12])
     return Sample(
         ticks / os.sysconf("SC_CLK_TCK"), fields[0].decode(), int(fields[21]) * os.sysconf("SC_PAGE_SIZE")
     )
+
+
+def _psutil_sample(pid: int) -> Sample | None:
+    try:
+        process = psutil.Process(pid)
+        with process.oneshot():
+            if process.status() == psutil.STATUS_ZOMBIE:
+                return Sample(state="Z")
+            times = process.cpu_times()
+            return _PsutilSample(times.user + times.system, "?", process.memory_info().rss, pid)
+    except psutil.ZombieProcess:
+        return Sample(state="Z")
+    except psutil.Error:
+        return None
 
 
 def descendants_cpu_seconds() -> float:

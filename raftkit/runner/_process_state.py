@@ -15,6 +15,7 @@ from operator import itemgetter
 from types import ModuleType
 from typing import Any
 
+from raftkit.processes.stats import sample_of
 from raftkit.simulator import install_guard, leaked_task_count
 
 KEPT_BYTES = 30 * 2**20
@@ -112,8 +113,5 @@ def _look(what: str, names: Any, keys: list[str]) -> tuple[str, Callable[[], Any
 
 
 def _resident_bytes() -> int:
-    try:
-        with open("/proc/self/statm", "rb") as file:
-            return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
-    except OSError:
-        return 0
+    sample = sample_of(os.getpid())
+    return sample.resident_bytes if sample else 0

@@ -16,6 +16,8 @@ BURNING_SHARE = 0.5
 """Of the idle limit, spent as CPU: from here on the child was busy, not starved."""
 ASLEEP_LOOKS = 5
 """How often in a row it must be found asleep: whoever is busy sleeps for a moment, too, when memory is short."""
+ASKING_SECONDS = 1.0
+"""How long before the idle limit we begin to ask whether it is asleep. On macOS each question starts a process."""
 AWAY_SECONDS = 1.0
 """We look ten times a second; after a longer pause we were stopped ourselves, or blocked by a pager."""
 STARVED_FACTOR = 12.0
@@ -88,8 +90,9 @@ class Watchdog:
         if now - self._looked_at > AWAY_SECONDS:  # nobody was there to see it move
             self.beat(now, sample)
         self._looked_at = now
-        self._asleep = self._asleep + 1 if sample is None or sample.state == "S" else 0
         idle, limit = self.idle_seconds(now), self._limits.idle_seconds
+        is_asleep = idle > limit - ASKING_SECONDS and (sample is None or sample.is_asleep())
+        self._asleep = self._asleep + 1 if is_asleep else 0
         if idle <= limit:
             return None
         burned = _cpu(sample) - self._cpu_at_move

@@ -9,7 +9,6 @@ import (
 	"runtime"
 	"strconv"
 	"syscall"
-	"unsafe"
 )
 
 const raftkitClock = "RAFTKIT_CLOCK"
@@ -26,11 +25,11 @@ func init() {
 
 func raftkitPrint(p []byte) {
 	for len(p) > 0 {
-		n, _, err := syscall.RawSyscall(syscall.SYS_WRITE, 1, uintptr(unsafe.Pointer(&p[0])), uintptr(len(p)))
+		n, err := syscall.RaftkitRawWrite(1, p)
 		if err == syscall.EINTR {
 			continue
 		}
-		if err != 0 {
+		if err != nil {
 			return
 		}
 		p = p[n:]

@@ -52,12 +52,12 @@ def find_toolchain(needed: tuple[int, int] = (0, 0)) -> Toolchain:
     Raises:
         ContractError: There is none, or it does not work.
     """
-    if sys.platform != "linux":
+    if sys.platform not in ("linux", "darwin"):
         raise ContractError(
-            "raftkit can run Go labs only on Linux",
+            "raftkit can run Go labs only on Linux and macOS",
             where="this system",
             found=sys.platform,
-            wanted="Linux",
+            wanted="Linux or macOS",
         )
     commands = [go for go in (_packaged(), shutil.which("go")) if go is not None]
     if not commands:
@@ -91,15 +91,15 @@ def _toolchain(go: str) -> Toolchain:
         env=os.environ | {"GOTOOLCHAIN": "local", "GOENV": "off", "GOFLAGS": ""},
         cwd="/",
     )
-    words = asked.stdout.split()
-    if asked.returncode or len(words) < 2:  # an experiment stands behind the version
+    lines = asked.stdout.strip().splitlines()  # a path may have spaces, as in ~/Library/Application Support
+    if asked.returncode or len(lines) < 2:
         raise ContractError(
             f"{go} does not work",
             where=go,
             found=asked.stderr.strip()[:2_000],
             wanted="a Go toolchain: its `go env` prints GOROOT and GOVERSION",
         )
-    return Toolchain(go, Path(words[0]), words[1])
+    return Toolchain(go, Path(lines[0]), lines[1].split()[0])  # an experiment may follow the version
 
 
 def _packaged() -> str | None:

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import Limits, Verdict
-from raftkit.processes.group import LOOK_SECONDS, end_group, wait_for_end
+from raftkit.processes.group import LOOK_SECONDS, GroupLeader, end_group, wait_for_end
 from raftkit.processes.stats import sample_of
 from raftkit.text import describe_exit_code
 from raftkit.worlds.program._lines import LineProcess
@@ -43,14 +43,13 @@ class ProgramProcess(LineProcess):
         fcntl.fcntl(self._file, fcntl.F_SETFL, os.O_APPEND)
         self._left: CrashOutput | None = None
         try:
-            self._popen = subprocess.Popen(
+            self._popen = GroupLeader(
                 [str(path)],
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 stderr=self._file,
                 bufsize=0,
                 cwd=path.parent,
-                start_new_session=True,
                 preexec_fn=_die_with_us,
             )
         except OSError as error:

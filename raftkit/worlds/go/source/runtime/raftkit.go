@@ -25,6 +25,40 @@ func RaftkitLabels(each func(goid uint64, label unsafe.Pointer)) {
 	})
 }
 
+// RaftkitRead and RaftkitWrite are the runtime's own calls. They return a count of bytes, or a negated errno.
+func RaftkitRead(fd int, p []byte) int32 {
+	return read(int32(fd), unsafe.Pointer(&p[0]), int32(min(len(p), 1<<30)))
+}
+
+func RaftkitWrite(fd int, p []byte) int32 {
+	return write1(uintptr(fd), unsafe.Pointer(&p[0]), int32(min(len(p), 1<<30)))
+}
+
+var raftkitQuitPassedOn bool
+
+// raftkitPassOnQuit sends the first SIGQUIT on to a thread that runs a goroutine, and reports whether it did.
+// Only that thread can print the goroutine's stack, and on macOS a sender cannot choose the thread.
+//
+//go:nowritebarrierrec
+func raftkitPassOnQuit(sig uint32) bool {
+	if sig != _SIGQUIT || raftkitQuitPassedOn || raftkitRunsGoroutine(getg().m) {
+		return false
+	}
+	raftkitQuitPassedOn = true
+	for mp := allm; mp != nil; mp = mp.alllink {
+		if raftkitRunsGoroutine(mp) {
+			signalM(mp, _SIGQUIT)
+			return true
+		}
+	}
+	return false
+}
+
+func raftkitRunsGoroutine(mp *m) bool {
+	gp := mp.curg
+	return gp != nil && readgstatus(gp) == _Grunning
+}
+
 // What the runtime itself writes (panics, stacks, println) goes to descriptor 2, up to a bound.
 const raftkitMostWritten = 1 << 19
 

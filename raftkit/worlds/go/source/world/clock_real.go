@@ -41,7 +41,6 @@ func takeTime(string) {}
 func beforeHandling() {}
 func beforeSaving()   {}
 
-// systemCall lets others have the processor while it takes.
-func systemCall(trap, a, b, c uintptr) (uintptr, uintptr, syscall.Errno) {
-	return syscall.Syscall(trap, a, b, c)
-}
+// readSome and writeSome let other goroutines have the processor while they wait.
+func readSome(fd int, p []byte) (int, error)  { return syscall.Read(fd, p) }
+func writeSome(fd int, p []byte) (int, error) { return syscall.RaftkitWrite(fd, p) }

@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/binary"
 	"syscall"
-	"unsafe"
 )
 
 const (
@@ -13,12 +12,11 @@ const (
 
 func readFull(data []byte) bool {
 	for len(data) > 0 {
-		n, _, err := systemCall(
-			syscall.SYS_READ, requests, uintptr(unsafe.Pointer(&data[0])), uintptr(len(data)))
+		n, err := readSome(requests, data)
 		if err == syscall.EINTR {
 			continue
 		}
-		if err != 0 || n == 0 {
+		if err != nil || n == 0 {
 			return false
 		}
 		data = data[n:]
@@ -46,12 +44,11 @@ func send(body []byte) {
 	sending = append(sending, body...)
 	data := sending
 	for len(data) > 0 {
-		n, _, err := systemCall(
-			syscall.SYS_WRITE, answers, uintptr(unsafe.Pointer(&data[0])), uintptr(len(data)))
-		if err != 0 && err != syscall.EINTR {
+		n, err := writeSome(answers, data)
+		if err != nil && err != syscall.EINTR {
 			return // the next read says that nobody is there
 		}
-		if err == 0 {
+		if err == nil {
 			data = data[n:]
 		}
 	}
@@ -59,5 +56,5 @@ func send(body []byte) {
 
 // leave ends the process at once, past everything that waits for its end.
 func leave() {
-	syscall.RawSyscall(syscall.SYS_EXIT_GROUP, 0, 0, 0)
+	syscall.Exit(0)
 }

@@ -1,0 +1,78 @@
+"""Python implementations, programs and the watch over processes, without /proc and the calls that only Linux has."""
+
+import re
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import psutil
+from imitated_macos import macos_environment, run_on_macos
+
+
+def test_the_lab_runs_without_what_only_linux_has(tmp_path: Path) -> None:
+    tests = ("TestInitialElection2A", "TestBasicAgree2B", "TestPersist12C", "TestSnapshotBasic2D")
+    assert "PASS  4 passed" in run_on_macos("test", *tests, "--seed", "1", "-j", "1", cwd=tmp_path).stdout
+    program = tmp_path / "short.sh"
+    program.write_text("#!/bin/sh\nread line\n")
+    program.chmod(0o755)
+    done = run_on_macos("test", tests[0], "--impl", str(program), cwd=tmp_path)
+    assert "the program ended during the test" in done.stdout
+
+
+def test_doctor_finds_limits_but_little_isolation(tmp_path: Path) -> None:
+    report = run_on_macos("doctor", cwd=tmp_path).stdout
+    assert "have no effect" not in report
+    assert re.search("--isolate +limited", report)
+
+
+STATES = """
+import subprocess, sys, time
+from raftkit.processes.stats import sample_of
+
+for code in ("input()", "while True: pass"):
+    child = subprocess.Popen([sys.executable, "-Ic", f"print(flush=True)\\n{code}"], stdin=-1, stdout=-1)
+    child.stdout.readline()
+    time.sleep(0.5)
+    print(sample_of(child.pid).is_asleep())
+    child.kill()
+    child.wait()
+print(sample_of(child.pid))
+"""
+
+
+def test_a_sleeping_process_is_told_from_a_running_one() -> None:
+    """A process that only waits for a processor must not be failed as hung."""
+    done = subprocess.run(
+        [sys.executable, "-c", STATES], env=macos_environment(), capture_output=True, text=True, timeout=60
+    )
+    assert done.stdout.split() == ["True", "False", "None"], done.stderr
+
+
+LEADER = """
+from raftkit.processes.group import GroupLeader
+
+print(GroupLeader(["sleep", "60"]).pid, flush=True)
+input()
+"""
+
+
+def test_a_process_ends_when_raftkit_is_killed() -> None:
+    with subprocess.Popen(
+        [sys.executable, "-c", LEADER], env=macos_environment(), stdin=-1, stdout=-1
+    ) as parent:
+        child = psutil.Process(int(parent.stdout.readline()))
+        time.sleep(0.2)
+        assert _is_alive(child)
+        parent.kill()
+    deadline = time.monotonic() + 20
+    while _is_alive(child):
+        assert time.monotonic() < deadline
+        time.sleep(0.02)
+
+
+def _is_alive(process: psutil.Process) -> bool:
+    try:
+        return process.status() != psutil.STATUS_ZOMBIE
+    except psutil.NoSuchProcess:
+        return False
