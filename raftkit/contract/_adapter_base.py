@@ -3,7 +3,7 @@
 import inspect
 import re
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any, ClassVar, cast
@@ -13,6 +13,8 @@ from raftkit.contract import ApplyChannel, ApplyMsg, Peer, Persister
 Message = dict[str, Any]
 WAITS = 4
 """A reply is awaited in so many parts: after a server was frozen, its node still gets time to answer."""
+REORDER_LOOKS = 25
+"""How often a message looks whether the one that it has overtaken has come."""
 _INCREMENT = re.compile(r"\bself\.applied *(\+=|=(?!=).*\bself\.applied\b)")
 
 
@@ -38,6 +40,8 @@ class AdapterBase:
         replies: For each kind of request, the kind of message that answers it. Needed if the node answers after
             ``step`` has returned, or sends other messages before its answer.
         reply_seconds: The longest time that the node needs for such an answer.
+        reorder_seconds: How long a message waits for an earlier one of the same sender that it has overtaken. If the
+            earlier one comes later still, it is lost.
         tick_seconds: The time between two ticks.
         me: This server's number.
         others: The numbers of all other servers.
@@ -49,6 +53,7 @@ class AdapterBase:
     kinds: tuple[str, ...] = ("request_vote", "append_entries", "install_snapshot")
     replies: dict[str, str] | None = None
     reply_seconds = 0.2
+    reorder_seconds = 0.0
     tick_seconds = 0.05
     me: int
     others: list[int]
@@ -182,7 +187,9 @@ class Driver:
         self.applied = AppliedCount(adapter, persister)
         self.compacted = 0
         self._stamp = (time.time_ns(), 0)
-        self._heard: dict[int, tuple[int, int]] = {}
+        self.reorder_seconds = adapter.reorder_seconds
+        self._sent: dict[int, int] = {}  # by receiver: the number of the last message
+        self._heard: dict[int, tuple[int, ...]] = {}
         self._requests: dict[int, Request] = {}  # by sender: only one at a time, so no reply is ambiguous
         for name, value in {"me": me, "others": [*self.others], "persister": persister}.items():
             if not callable(getattr(type(adapter), name, None)):
@@ -199,7 +206,7 @@ class Driver:
 
     def send(self, to: int, kind: str, message: Message) -> None:
         """Send a message as the reply to a request that waits, or else in a call of its own."""
-        message = self._labelled(kind, message)
+        message = self._labelled(to, kind, message)
         request = self._requests.get(to)
         if request is None or request.reply is not None or request.reply_kind not in (None, kind):
             self._begin_call(to, kind, message)
@@ -208,9 +215,22 @@ class Driver:
         if request.answered is not None:
             request.answered.set()
 
-    def _labelled(self, kind: str, message: Message) -> Message:
+    def _labelled(self, to: int, kind: str, message: Message) -> Message:
+        """Add a stamp: the server's start, the message's number, and for reordering the number of the one before."""
         self._stamp = (self._stamp[0], self._stamp[1] + 1)
-        return {**message, "kind": kind, "stamp": self._stamp, "sender": self.me}
+        before = (self._sent.get(to, 0),) if self.reorder_seconds else ()
+        self._sent[to] = self._stamp[1]
+        return {**message, "kind": kind, "stamp": (*self._stamp, *before), "sender": self.me}
+
+    def _pauses_before(self, message: Message) -> Iterator[float]:
+        """Yield times to sleep, until the message that was sent before this one has come, or is taken to be lost."""
+        if not self.reorder_seconds:
+            return
+        began, _, before = message["stamp"]
+        for _ in range(REORDER_LOOKS):
+            if not before or self._heard.get(message["sender"], ()) >= (began, before):
+                return
+            yield self.reorder_seconds / REORDER_LOOKS
 
     def _begin_call(self, to: int, kind: str, message: Message) -> None:
         raise NotImplementedError

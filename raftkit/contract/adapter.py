@@ -122,6 +122,7 @@ class _Driver(Driver):
 
     def receive(self, kind: str, message: Message) -> Message:
         """Give a message to the node, and return its reply."""
+        self._await_earlier(message)
         if self.replies is not None and kind in self.replies:
             return self._await_reply(kind, message, Request(self.replies[kind], threading.Event()))
         with self.lock:
@@ -133,18 +134,32 @@ class _Driver(Driver):
 
     def call(self, to: int, kind: str, message: Message, timeout: float | None) -> Message | None:
         """Send a request, and wait for its reply."""
-        request = self._labelled(kind, message)
+        with self.lock:
+            request = self._labelled(to, kind, message)
         answers: queue.SimpleQueue[Message | None] = queue.SimpleQueue()
-        threading.Thread(
-            target=lambda: answers.put(self.peers[to].call(kind, request)), name=f"{kind} to S{to}"
-        ).start()
+
+        def run() -> None:
+            answer = self.peers[to].call(kind, request)
+            if not answer or "stamp" not in answer:
+                answers.put(None)
+                return
+            if self.reorder_seconds:  # a reply has its place among the messages of its sender, too
+                self._await_earlier(answer)
+                with self.lock:
+                    self._heard[to] = max(self._heard.get(to, ()), tuple(answer["stamp"]))
+            answers.put(
+                {key: value for key, value in answer.items() if key not in ("kind", "stamp", "sender")}
+            )
+
+        threading.Thread(target=run, name=f"{kind} to S{to}").start()
         try:
-            answer = answers.get(timeout=timeout)
+            return answers.get(timeout=timeout)
         except queue.Empty:
             return None
-        if not answer or "stamp" not in answer:
-            return None
-        return {key: value for key, value in answer.items() if key not in ("kind", "stamp", "sender")}
+
+    def _await_earlier(self, message: Message) -> None:
+        for pause in self._pauses_before(message):
+            time.sleep(pause)
 
     def _await_reply(self, kind: str, message: Message, request: Request) -> Message:
         with self._turns[message["sender"]]:
@@ -169,6 +184,7 @@ class _Driver(Driver):
     def _run_call(self, to: int, kind: str, message: Message) -> None:
         answer = self.peers[to].call(kind, message)
         if answer and "stamp" in answer:
+            self._await_earlier(answer)
             with self.lock:
                 self._take(answer)
 

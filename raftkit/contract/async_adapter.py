@@ -103,6 +103,7 @@ class _Driver(Driver):
 
     async def receive(self, kind: str, message: Message) -> Message:
         """Give a message to the node, and return its reply."""
+        await self._await_earlier(message)
         if self.replies is not None and kind in self.replies:
             return await self._await_reply(kind, message, Request(self.replies[kind], asyncio.Event()))
         async with self.lock:
@@ -111,6 +112,10 @@ class _Driver(Driver):
                 return {}
             await self._take(message, Request(None))
             return self._end_request(message["sender"], kind)
+
+    async def _await_earlier(self, message: Message) -> None:
+        for pause in self._pauses_before(message):
+            await asyncio.sleep(pause)
 
     async def _await_reply(self, kind: str, message: Message, request: Request) -> Message:
         async with self._turns[message["sender"]]:
@@ -141,6 +146,7 @@ class _Driver(Driver):
     async def _run_call(self, to: int, kind: str, message: Message) -> None:
         answer = await self.peers[to].call_async(kind, message)
         if answer and "stamp" in answer:
+            await self._await_earlier(answer)
             async with self.lock:
                 await self._take(answer)
 

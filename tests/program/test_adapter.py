@@ -171,6 +171,42 @@ def test_entries_that_are_no_list_do_not_break_raftkit(
     assert result.verdict is Verdict.PASSED, result.reason
 
 
+BURSTS = """
+from raftkit.contract.{module} import {base}
+
+
+class Raft({base}):
+    kinds, replies, reorder_seconds = ("number",), {{}}, {seconds}
+
+    {a}def open(self):
+        self.sent = self.got = 0
+
+    {a}def tick(self):
+        for _ in range(5 * (self.me == 0)):
+            self.sent += 1
+            self.send(1, "number", {{"number": self.sent}})
+
+    {a}def step(self, sender, kind, message):
+        assert self.got < 20 or message["number"] == self.got + 1, "a message is missing"
+        self.got = message["number"]
+
+    def state(self):
+        return 1, self.me == 0
+"""
+
+
+@pytest.mark.parametrize(("seconds", "verdict"), [(0, Verdict.CRASHED), (0.2, Verdict.PASSED)])
+@pytest.mark.parametrize(
+    ("module", "base", "a"), [("adapter", "Adapter", ""), ("async_adapter", "AsyncAdapter", "async ")]
+)
+def test_overtaken_messages_are_lost_unless_later_ones_wait(
+    run_lab, tmp_path, module, base, a, seconds, verdict
+):
+    (tmp_path / "raft.py").write_text(BURSTS.format(module=module, base=base, a=a, seconds=seconds))
+    result = run_lab(tmp_path / "raft.py", "TestInitialElection2A")
+    assert result.verdict is verdict, result.reason
+
+
 def test_a_call_returns_the_reply_or_nothing_after_its_timeout(run_lab: Callable[..., Result]) -> None:
     """The test disconnects a follower, whose calls the network holds for seconds."""
     result = run_lab(LIBRARY / "with_calls.py", "TestFailAgree2B")

@@ -19,7 +19,7 @@ COUNTS_ONE_MORE = ("stand_in.py", "most = sorted([self.last, *self.match.values(
 
 def library(folder, declared, *changes):
     copy = shutil.copytree(LIBRARY, folder)
-    for file, old, new in (*changes, ("raft.py", "    kinds = ", f"    {declared}\n    kinds = ")):
+    for file, old, new in (*changes, ("raft.py", "reorder_seconds = 0.1", declared or "pass")):
         text = (copy / file).read_text()
         assert old in text
         (copy / file).write_text(text.replace(old, new))

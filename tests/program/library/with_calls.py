@@ -8,6 +8,7 @@ from raftkit.contract.adapter import Adapter
 
 class Raft(Adapter):
     kinds = ("copy", "copied")
+    reorder_seconds = 0.05
 
     def open(self):
         self.commands, self.copied, self.commit, self.is_killed = [], dict.fromkeys(self.others, 0), 0, False
