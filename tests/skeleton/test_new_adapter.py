@@ -5,11 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.batch.failure_signature import FailureSignature
 from raftkit.cli.commands import run
 from raftkit.contract import edition_of, locate
 from raftkit.errors import ContractError
-from raftkit.grade.gradebook import RunGrade
 from raftkit.model import NO_SAVING, NO_SNAPSHOTS, USUAL_MODE, Limits, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.go_lab import check_go
@@ -72,11 +70,21 @@ def test_only_declared_parts_are_missing(tmp_path: Path, language: str) -> None:
 @pytest.mark.parametrize(
     ("test", "kind"), [("TestPersist12C", NO_SAVING), ("TestSnapshotBasic2D", NO_SNAPSHOTS)]
 )
-def test_a_missing_part_is_not_applicable_and_earns_no_points(tmp_path: Path, test: str, kind: str) -> None:
+def test_a_missing_part_is_not_applicable(tmp_path: Path, test: str, kind: str) -> None:
     result = result_of(new(tmp_path, "python", DECLARE["python"]), test)
     assert (result.verdict, result.failure.kind) == (Verdict.NOT_APPLICABLE, kind)
-    grade = RunGrade(seed=1, verdict=result.verdict, broke=FailureSignature(kind=kind))
-    assert (grade.has_passed, grade.is_vacuous) == (False, False)
+
+
+def test_a_missing_part_earns_no_points_and_needs_no_decision(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    new(tmp_path / "class", "python", DECLARE["python"])
+    (tmp_path / "rubric.yaml").write_text(
+        "title: Lab\nseeds: 1\nparts:\n  2C: {points: 10}\n  2D: {points: 10}\n"
+    )
+    monkeypatch.chdir(tmp_path)
+    assert run(["grade", "class", "--rubric", "rubric.yaml", "-o", "grades", "--trust", "-j", "1"]) == 0
+    assert " 0 of 20" in capfd.readouterr().out
 
 
 def test_the_last_line_names_the_missing_parts(

@@ -12,7 +12,7 @@ from raftkit.batch.journal import JOURNAL_FILE, Journal, JournalReader
 from raftkit.batch.spec import PlannedTest
 from raftkit.grade.execution.run_conditions import RunConditions
 from raftkit.grade.execution.worker import GradingOutcome
-from raftkit.model import CHECKS, SCHEDULE, SECOND, NotJudged, Verdict
+from raftkit.model import CHECKS, MISSING_PARTS, SCHEDULE, SECOND, NotJudged, Result, Verdict
 
 
 class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -132,7 +132,7 @@ class GradingJournal:
             verdict=result.verdict if result else Verdict.PASSED,
             refused=outcome.refused,
             unjudged=outcome.unjudged,
-            broke=failure_signature(result, task.implementation) if result else None,
+            broke=_signature(result, task.implementation) if result else None,
             lab_ns=result.lab_ns if result else 0,
             cpu_seconds=round(result.cpu_seconds, 3) if result else 0.0,
             tries=outcome.tries,
@@ -161,6 +161,13 @@ def _needs_package(look: JournalEntry) -> bool:
 
 def _without_isolation(terms: RunConditions) -> RunConditions:
     return msgspec.structs.replace(terms, isolate=False)
+
+
+def _signature(result: Result, implementation: str) -> FailureSignature | None:
+    """A missing part is no failure in other commands, but here it is the reason why a run earns no points."""
+    if result.failure is not None and result.failure.kind in MISSING_PARTS:
+        return FailureSignature(kind=result.failure.kind, summary=result.failure.summary)
+    return failure_signature(result, implementation)
 
 
 def _key(line: JournalEntry) -> tuple[str, str, str, int]:
