@@ -9,6 +9,8 @@ from collections.abc import Iterator
 
 NARROWEST = 40
 """The least room that an indented text keeps. A narrower terminal breaks its lines itself."""
+LONGEST_LABEL = 20
+"""After a longer label, a command that is too wide begins in a row of its own."""
 CONTINUED = " \\"
 
 _COMMAND = re.compile(
@@ -19,7 +21,7 @@ _COMMAND = re.compile(
 _SHELL_WORD = re.compile(r"""(?:'[^']*'|"[^"]*"|\S)+""")
 _PUNCTUATION = re.compile(r"[,;:] |\w\.(?: |$)|  ")
 _QUOTED = re.compile(r"'[^']*'")
-_LABEL = re.compile(r" *(?:\S+(?: ×)?  +|(?:warning|note|error): )?")
+_LABEL = re.compile(r" *(?:\S+(?: ×)?  +|(?:warning|note|error|try|was|now): )?")
 _GAP = re.compile(r"(?<=\S)  +")
 _PATH_PART = re.compile(r"[^/]*/+|[^/]+")
 
@@ -73,7 +75,7 @@ def _path_parts(word: str, room: int) -> list[str]:
 
 def _fold_command(label: str, command: str, width: int) -> list[str]:
     room = width - len(CONTINUED)
-    if len(label) <= width - NARROWEST:
+    if len(label) <= min(LONGEST_LABEL, width - NARROWEST):
         rows, indent = [label], len(label) + 2
     else:
         rows, indent = [*_fold_prose(label.rstrip(), width), "  "], 4
