@@ -19,7 +19,7 @@ from raftkit.past_runs.replay import ReplayPlan
 from raftkit.paths import impls_dir
 from raftkit.report.decided import Decided
 from raftkit.runner import RunRequest
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.recipe import SavedFailure
 from raftkit.suite import find_tests, suites_dir
 from raftkit.trace import read_trace

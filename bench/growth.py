@@ -14,8 +14,8 @@ from page import write_section
 
 from raftkit.model import SECOND, USUAL_MODE, Limits, Result, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
 
 ROOT = Path(__file__).parents[1]
 SUITE = """

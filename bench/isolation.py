@@ -16,8 +16,8 @@ from dataclasses import dataclass
 from raftkit.model import Limits, Result, RunMode
 from raftkit.option_values import parse_seeds
 from raftkit.runner import RunRequest
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
 from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.worlds.sandbox import isolation_here
 

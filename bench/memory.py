@@ -11,8 +11,8 @@ from pathlib import Path
 
 from raftkit.model import Limits, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
 from raftkit.suite import find_tests, suites_dir
 
 REFERENCE = Path(__file__).parents[1] / "impls" / "reference" / "raft.py"

@@ -19,8 +19,8 @@ from raftkit.model import Limits, Result, seconds
 from raftkit.option_values import parse_seeds
 from raftkit.report.trace_diff import compare, describe_difference
 from raftkit.runner import RunRequest
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
 from raftkit.suite import Test, find_tests, suites_dir
 
 ROOT = Path(__file__).parents[1]

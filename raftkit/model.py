@@ -24,6 +24,8 @@ NO_SNAPSHOTS = "NoSnapshots"
 """The kind of a result that is not applicable because the implementation has no snapshots."""
 NO_SAVING = "NoSaving"
 """The same for an implementation that declares that it saves nothing."""
+TOTAL_LIMIT = "TotalLimit"
+"""The kind of failure for tests that together took more virtual time than ``--total-limit`` allows."""
 MISSING_PARTS = {NO_SAVING: "saving", NO_SNAPSHOTS: "snapshots"}
 """The part of Raft that each of these kinds is about."""
 

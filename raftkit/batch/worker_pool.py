@@ -6,7 +6,7 @@ from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from itertools import islice
 from typing import Generic, ParamSpec, Protocol, TypeVar
 
-from raftkit.runner.child_client import never_cancel
+from raftkit.runner.child.client import never_cancel
 
 AHEAD = 2
 """Items that wait for each worker: enough that none is idle, few enough that an end comes soon."""

@@ -24,7 +24,7 @@ from raftkit.grade.output._gradescope import gradescope_results
 from raftkit.grade.rubric import Rubric
 from raftkit.grade.rubric.reader import load_rubric
 from raftkit.grade.submissions.submission import submission_at
-from raftkit.runner.child_client import RunCancelled
+from raftkit.runner.child.client import RunCancelled
 from raftkit.suite import suites_dir
 
 KEY = "submission"

@@ -13,8 +13,8 @@ from pathlib import Path
 from raftkit.model import Failure, Result, Verdict, seconds
 from raftkit.past_runs.replay import first_difference
 from raftkit.report.trace_diff import DifferenceText, FirstDifference, describe_difference
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient, never_cancel
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient, never_cancel
 from raftkit.runner.request import RunRequest
 
 NOT_REPEATABLE = "NotRepeatable"

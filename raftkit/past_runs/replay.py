@@ -7,11 +7,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from raftkit.errors import NoSuchRun
-from raftkit.model import Clock, Result, Verdict
+from raftkit.model import TOTAL_LIMIT, Clock, Result, Verdict
 from raftkit.past_runs.history import TRACE_FILE, SavedRun
 from raftkit.report.trace_diff import FirstDifference, compare
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.recipe import (
     SUITE_COPY,
     Implementation,
@@ -22,7 +22,6 @@ from raftkit.runner.recipe import (
     text_digest,
 )
 from raftkit.runner.request import RunRequest
-from raftkit.runner.result_order import TOTAL_LIMIT
 from raftkit.trace import TestEnded
 
 if TYPE_CHECKING:

@@ -12,7 +12,7 @@ from raftkit.paths import is_harness_frame, is_implementation_file
 
 _FRAME = re.compile(r'^  File "(?P<file>.*)", line (?P<line>\d+) in (?P<function>.*)$')
 _THREAD = re.compile(r"^(?:Current t|T)hread .*$", re.MULTILINE)
-_PULSE = str(Path(raftkit.__file__).parent / "runner" / "child.py")
+_PULSE = str(Path(raftkit.__file__).parent / "runner" / "child" / "main.py")
 
 _Frame = tuple[str, int, str]
 

@@ -11,8 +11,8 @@ from raftkit.model import Limits, Verdict
 from raftkit.paths import impls_dir
 from raftkit.processes.stats import Sample
 from raftkit.runner import progress
-from raftkit.runner._watchdog import LimitHit, Watchdog
-from raftkit.runner.abnormal_result import CHECK_LIMITS
+from raftkit.runner.child.abnormal_result import CHECK_LIMITS
+from raftkit.runner.child.watchdog import LimitHit, Watchdog
 from raftkit.runner.request import RunRequest
 from raftkit.suite import suites_dir
 from raftkit.worlds.sandbox import (

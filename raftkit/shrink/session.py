@@ -21,7 +21,7 @@ from raftkit.paths import impls_dir
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.server_names import short_headline
 from raftkit.report.terminal import Screen, open_screen
-from raftkit.runner.child_client import RunCancelled
+from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.request import RunRequest
 from raftkit.shrink.candidate_check import CandidateChecker, ShrinkTarget, bound
 from raftkit.shrink.output import page, repeat_line

@@ -7,8 +7,8 @@ from dataclasses import replace
 from raftkit.batch.worker_pool import WorkerPool
 from raftkit.model import Result
 from raftkit.processes.scratch_folder import ScratchFolder
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunCancelled, RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunCancelled, RunnerClient
 from raftkit.runner.request import RunRequest
 from raftkit.shrink.size import servers_of
 from raftkit.shrink.suite_tree import Tree, suite_text, test_path

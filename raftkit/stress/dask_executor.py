@@ -17,7 +17,7 @@ from raftkit.batch.failure_signature import failure_signature
 from raftkit.batch.spec import BatchSpec, Chunk, Round
 from raftkit.errors import ContractError
 from raftkit.past_runs.history import TRACE_FILE
-from raftkit.runner.child_client import RunCancelled
+from raftkit.runner.child.client import RunCancelled
 from raftkit.stress.executors import CompletedRun, RoundResult, SuiteRunner
 from raftkit.stress.failure_groups import KEPT_OF_A_GROUP
 from raftkit.stress.result_writer import ResultWriter, is_kept

@@ -7,8 +7,8 @@ from typing import Protocol
 
 from raftkit.batch.spec import BatchSpec, Round
 from raftkit.model import Result
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.request import RunRequest
 from raftkit.stress.chaos_suites import suite_of, with_relative_suite
 

@@ -15,7 +15,7 @@ import pytest
 from raftkit.batch.spec import ROUND_FILE, Chunk, Round, read_round
 from raftkit.errors import ContractError
 from raftkit.past_runs.history import TRACE_FILE
-from raftkit.runner.child_client import RunCancelled
+from raftkit.runner.child.client import RunCancelled
 from raftkit.stress.executors import SuiteRunner
 from raftkit.stress.result_writer import ResultWriter, remove
 from raftkit.stress.xdist_executor import StopFiles

@@ -7,7 +7,7 @@ from raftkit.batch.worker_pool import WorkerPool
 from raftkit.errors import RaftkitError
 from raftkit.model import Result, Verdict
 from raftkit.past_runs.replay import ReplayPlan
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.request import Continuation
 from raftkit.when_decided.search import NEXT_LOOK, SAMPLE
 

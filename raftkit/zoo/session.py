@@ -16,7 +16,7 @@ from raftkit.files import AtomicFile, check_writable
 from raftkit.model import Limits
 from raftkit.paths import impls_dir
 from raftkit.report.terminal import Screen, open_screen
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.client import RunnerClient
 from raftkit.text import pluralize
 from raftkit.zoo import (
     COLUMNS,

@@ -18,8 +18,8 @@ from pathlib import Path
 from raftkit.errors import ContractError
 from raftkit.model import USUAL_MODE, Limits, Result
 from raftkit.runner import RunRequest
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
 
 HERE = Path(__file__).parent
 SUITES = HERE.parents[1] / "suites"

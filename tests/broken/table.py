@@ -13,7 +13,7 @@ from pathlib import Path
 from expectations import SOUND, Expectation, Seen, attempt, expectations, run, story_of
 
 from raftkit.model import Limits
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.client import RunnerClient
 
 ROOT = Path(__file__).parents[2]
 PAGE = Path(__file__).with_name("README.md")

@@ -29,8 +29,8 @@ from expectations import (
 from table import PAGE, missing_from
 
 from raftkit.model import Limits, Verdict
-from raftkit.runner import abnormal_result
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child import abnormal_result
+from raftkit.runner.child.client import RunnerClient
 
 LIMITS = Limits(idle_seconds=1.0, memory_bytes=320 * 2**20)
 """A call that never returns need not cost five seconds here, nor memory that grows a whole gibibyte.
@@ -133,7 +133,7 @@ def runner_children() -> set[int]:
     lines = subprocess.run(["ps", "-eo", "pid=,ppid="], capture_output=True, text=True, check=True).stdout
     processes = [line.split() for line in lines.splitlines()]
     ours = {int(pid) for pid, parent in processes if parent == str(os.getpid())}
-    return {pid for pid in ours if "raftkit.runner.child" in _command_line(pid)}
+    return {pid for pid in ours if "raftkit.runner.child.main" in _command_line(pid)}
 
 
 def _command_line(pid: int) -> str:

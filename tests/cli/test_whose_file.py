@@ -32,5 +32,5 @@ def test_raftkit_in_the_folder_of_an_implementation_is_not_part_of_it() -> None:
     """People make their venv beside their Raft."""
     folders = (str(PACKAGE.parent),)
     assert is_implementation_file(f"{PACKAGE.parent}/raft.py", folders)
-    assert not is_implementation_file(f"{PACKAGE}/runner/child.py", folders)
+    assert not is_implementation_file(f"{PACKAGE}/runner/child/main.py", folders)
     assert not is_implementation_file(f"{PACKAGE.parent}2/raft.py", folders)

@@ -38,7 +38,7 @@ class LocalDaskCluster:
 
     def runner_children(self) -> list[int]:
         """The processes in which tests run."""
-        return [pid for pid, command in self._processes() if "raftkit.runner.child" in command]
+        return [pid for pid, command in self._processes() if "raftkit.runner.child.main" in command]
 
     def workshops(self) -> list[Path]:
         """The folders with what was sent."""

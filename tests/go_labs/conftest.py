@@ -9,8 +9,8 @@ from variants import LIMITS, ROOT
 
 from raftkit.model import USUAL_MODE, Limits, Result, RunMode
 from raftkit.runner import RunRequest
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
 
 
 @pytest.fixture(scope="module")

@@ -13,8 +13,8 @@ from variants import LAB, LIMITS, needs_go
 from raftkit.chaos import ChaosOptions, draw_suite
 from raftkit.model import USUAL_MODE, Result
 from raftkit.runner import RunRequest
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
 
 pytestmark = needs_go
 

@@ -9,7 +9,7 @@ from variants import LAB, copy_lab, needs_go
 
 from raftkit.contract import locate
 from raftkit.errors import ContractError
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.client import RunnerClient
 from raftkit.worlds.go import _toolchain, find_toolchain
 
 COMPILE = "raft/raft.go"

@@ -21,7 +21,7 @@ import sys
 from functools import partial
 from raftkit.contract import locate
 from raftkit.model import Clock, Limits
-from raftkit.runner._watchdog import Watchdog
+from raftkit.runner.child.watchdog import Watchdog
 from raftkit.worlds.messages import CreateServer
 from raftkit.worlds.go import GoProcess, GoWorld, build
 

@@ -15,8 +15,8 @@ from raftkit.report.json_report import json_test
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import FailureGroup
 from raftkit.runner import RunRequest
-from raftkit.runner.learn_fields import Lessons
 from raftkit.runner.run_test import run_test
+from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import suites_dir
 
 HIDDEN_NO_OPS = Path(__file__).parents[1] / "sound/numbers_commands_alone.py"

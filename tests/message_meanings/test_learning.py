@@ -8,8 +8,8 @@ from renamed import SHAPES, Shape, write
 
 from raftkit.model import USUAL_MODE, Limits, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.learn_fields import Lessons
 from raftkit.runner.run_test import run_test
+from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import suites_dir
 from raftkit.trace.messages import REQUEST_FIELDS, MessageKind
 

@@ -11,7 +11,7 @@ import pytest
 from raftkit.message_meanings import learn
 from raftkit.model import Limits
 from raftkit.runner import RunRequest
-from raftkit.runner.learn_fields import observe, script
+from raftkit.runner.side_runs.learn_fields import observe, script
 from raftkit.trace import Event, RpcReplied, RpcSent
 from raftkit.trace.layouts import Layouts
 from raftkit.trace.messages import ENTRY_FIELDS, REPLY_FIELDS, REQUEST_FIELDS, MessageKind, kind_of

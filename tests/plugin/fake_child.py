@@ -7,7 +7,7 @@ import runpy
 
 from raftkit.errors import ContractError
 from raftkit.model import SECOND, Result, Verdict
-from raftkit.runner.child import main
+from raftkit.runner.child.main import main
 
 
 def run_case(request, *, on_log):

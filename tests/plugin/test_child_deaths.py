@@ -10,8 +10,8 @@ import pytest
 
 from raftkit.errors import ContractError
 from raftkit.model import Limits, Result, Verdict
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunCancelled, RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunCancelled, RunnerClient
 from raftkit.runner.request import LogEvent, RunRequest
 
 ABOUT = RunInfo(part="2A", title="initial election", servers=3)
@@ -91,7 +91,7 @@ def test_the_python_stack_shows_the_line_where_it_hung_or_died(
     assert result.failure is not None
     assert "in behave" in result.failure.details
     assert body in result.failure.details
-    assert "raftkit/runner/child.py" not in result.failure.details  # frames of ours are left out
+    assert "raftkit/runner/child/main.py" not in result.failure.details  # frames of ours are left out
     assert "fake_child.py" not in result.failure.details
 
 
@@ -129,7 +129,7 @@ def test_an_implementation_of_the_wrong_shape_is_refused_and_the_child_lives_on(
 def test_a_module_that_never_finishes_loading_is_a_contract_error(
     child: RunnerClient, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("raftkit.runner.abnormal_result.CHECK_LIMITS", LIMITS)
+    monkeypatch.setattr("raftkit.runner.child.abnormal_result.CHECK_LIMITS", LIMITS)
     path = tmp_path / "endless.py"
     path.write_text("while True: pass\n")
 

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from raftkit.processes.stacks import python_stacks
-from raftkit.runner._last_events import LastEvents
+from raftkit.runner.child.last_events import LastEvents
 
 
 def test_the_end_of_a_trace_tells_moment_step_and_events(tmp_path: Path) -> None:

@@ -9,8 +9,8 @@ import pytest
 
 from raftkit.model import USUAL_MODE, Limits, Result
 from raftkit.runner import RunRequest
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
 
 ROOT = Path(__file__).parents[2]
 

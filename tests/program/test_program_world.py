@@ -10,7 +10,7 @@ import pytest
 
 from raftkit.errors import RunFailed
 from raftkit.model import Limits, Verdict
-from raftkit.runner._watchdog import Watchdog
+from raftkit.runner.child.watchdog import Watchdog
 from raftkit.worlds import (
     Answer,
     ApplyMessage,

@@ -5,7 +5,7 @@ import queue
 import pytest
 
 from raftkit.model import SECOND
-from raftkit.runner._idle_threads import idle_threads, missing_threads
+from raftkit.runner.idle_threads import idle_threads, missing_threads
 from raftkit.worlds import StuckThread
 
 

@@ -10,9 +10,9 @@ import pytest
 
 from raftkit.model import Limits, Result, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner._process_state import ProcessStateCheck
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.child.process_state import ProcessStateCheck
 
 SUITE = """\
 part: mini
@@ -43,7 +43,7 @@ CLEAN = "time.sleep(0.1)"
 @pytest.fixture(autouse=True)
 def _without_other_tests_leftovers(monkeypatch: pytest.MonkeyPatch) -> None:
     """In pytest's own process the kernel's tests have left tasks behind on purpose; a runner child begins anew."""
-    monkeypatch.setattr("raftkit.runner._process_state.leaked_task_count", lambda: 0)
+    monkeypatch.setattr("raftkit.runner.child.process_state.leaked_task_count", lambda: 0)
 
 
 Run = Callable[[str], tuple[Result, int]]

@@ -9,8 +9,8 @@ import pytest
 from raftkit.errors import ContractError
 from raftkit.model import Limits, Result, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
 
 LIMIT = Limits(memory_bytes=64 * 2**20)
 SUITE = """\

@@ -11,10 +11,10 @@ from raftkit.model import Limits, RunMode, Verdict
 from raftkit.paths import impls_dir
 from raftkit.processes.stats import Sample, descendants_cpu_seconds
 from raftkit.runner import RunRequest
-from raftkit.runner._harness_use import OBJECTS_PER_LOOK, held_bytes
-from raftkit.runner._watchdog import LimitHit, Watchdog
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.child.harness_use import OBJECTS_PER_LOOK, held_bytes
+from raftkit.runner.child.watchdog import LimitHit, Watchdog
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
 
@@ -97,7 +97,7 @@ def test_the_watchdog_takes_the_harness_off(only_harness, reported, used, strike
 
 
 def test_a_harness_past_its_own_limit_blames_no_implementation(tmp_path, monkeypatch):
-    monkeypatch.setattr("raftkit.runner._watchdog.HARNESS_FACTOR", 0.001)
+    monkeypatch.setattr("raftkit.runner.child.watchdog.HARNESS_FACTOR", 0.001)
 
     result = run(tmp_path, "pass", BUSY_HARNESS, Limits())
 

@@ -18,8 +18,8 @@ from hostile_table import FILES, HOSTILE, said, table
 
 from raftkit.model import Limits, Result, RunMode
 from raftkit.runner import RunRequest
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
 from raftkit.suite import suites_dir
 from raftkit.text import sanitize_lines
 from raftkit.worlds.sandbox import Level, isolation_here

@@ -8,7 +8,7 @@ import pytest
 from raftkit.contract import locate
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import Limits, Verdict
-from raftkit.runner._watchdog import Watchdog
+from raftkit.runner.child.watchdog import Watchdog
 from raftkit.worlds.messages import CreateServer, LogLine
 from raftkit.worlds.sandbox import (
     Isolation,

@@ -15,7 +15,7 @@ import sys, time
 from functools import partial
 from raftkit.contract import locate
 from raftkit.model import Limits
-from raftkit.runner._watchdog import Watchdog
+from raftkit.runner.child.watchdog import Watchdog
 from raftkit.worlds.messages import CreateServer
 from raftkit.worlds.sandbox import SandboxWorld, SandboxProcess, _zygote_client, spawn_request_for
 

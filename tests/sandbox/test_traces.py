@@ -8,8 +8,8 @@ import pytest
 
 from raftkit.model import Limits, Result, RunMode
 from raftkit.runner import RunRequest
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
 from raftkit.suite import suites_dir
 
 ROOT = Path(__file__).parents[2]

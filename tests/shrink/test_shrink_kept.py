@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 
 from raftkit.model import Limits, Result, Verdict
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.request import RunRequest
 from raftkit.shrink.size import servers_of, steps_of
 from raftkit.shrink.suite_tree import suite_text, tree_of

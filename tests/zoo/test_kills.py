@@ -10,7 +10,7 @@ import pytest
 
 from raftkit.model import Limits
 from raftkit.paths import impls_dir
-from raftkit.runner.child_client import RunnerClient
+from raftkit.runner.child.client import RunnerClient
 from raftkit.suite import Test
 from raftkit.zoo import COLUMNS, Column, Detection, Mutant, MutantRun, read_mutants
 

@@ -19,7 +19,7 @@ from raftkit.batch.dask.worker_folder import WorkerFolder, is_cancelled, worksho
 from raftkit.errors import ContractError
 from raftkit.grade.execution.worker import GradingOutcome, GradingTask, GradingWorker, not_judged
 from raftkit.past_runs.history import TRACE_FILE
-from raftkit.runner.child_client import RunCancelled
+from raftkit.runner.child.client import RunCancelled
 
 _ASK = "from raftkit.worlds.sandbox import isolation_here; print(isolation_here().level)"
 

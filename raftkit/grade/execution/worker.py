@@ -19,8 +19,8 @@ from raftkit.grade.execution.machine_health import machine_problem, possible_mac
 from raftkit.grade.gradebook import STARVED
 from raftkit.model import SCHEDULE, Failure, Limits, Result, RunMode, Verdict
 from raftkit.past_runs.history import TRACE_FILE
-from raftkit.runner.abnormal_result import RunInfo
-from raftkit.runner.child_client import RunnerClient, never_cancel
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient, never_cancel
 from raftkit.runner.request import RunRequest
 
 # -- One run as plain data, so that it can be made in this process's children or on another machine

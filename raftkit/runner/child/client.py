@@ -14,9 +14,8 @@ from raftkit.errors import ContractError
 from raftkit.model import Result, Verdict
 from raftkit.processes.stacks import folder_of
 from raftkit.processes.stats import Sample
-from raftkit.runner import abnormal_result
-from raftkit.runner._child_process import GOODBYE_SECONDS, Process
-from raftkit.runner._messages import (
+from raftkit.runner.child import abnormal_result
+from raftkit.runner.child.messages import (
     CheckCommand,
     CheckPassed,
     CheckRefused,
@@ -30,7 +29,8 @@ from raftkit.runner._messages import (
     Ready,
     RunCommand,
 )
-from raftkit.runner._watchdog import LimitHit, Watchdog
+from raftkit.runner.child.process import GOODBYE_SECONDS, Process
+from raftkit.runner.child.watchdog import LimitHit, Watchdog
 from raftkit.runner.request import LogEvent, RunRequest
 from raftkit.text import describe_exit_code
 

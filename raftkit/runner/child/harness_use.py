@@ -19,7 +19,7 @@ import msgspec
 
 from raftkit.processes.stats import sample_of
 from raftkit.runner import progress
-from raftkit.runner._messages import Heartbeat
+from raftkit.runner.child.messages import Heartbeat
 
 _INLINE_WORLD = "raftkit.worlds.inline"
 _HARNESS_MODULES = ("raftkit.cluster", "raftkit.oracles", "raftkit.runner", "raftkit.trace")

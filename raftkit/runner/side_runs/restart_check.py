@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from raftkit.cluster import Cluster
 from raftkit.model import Failure, seconds
 from raftkit.oracles import Record, TakesByKind
-from raftkit.runner._second_life import Disk, SecondLife
-from raftkit.runner._vote_trial import Vote, find_forgotten_vote
 from raftkit.runner.request import RunRequest
+from raftkit.runner.side_runs.restarted_copy import Disk, SecondLife
+from raftkit.runner.side_runs.vote_trial import Vote, find_forgotten_vote
 from raftkit.suite import Test
 from raftkit.trace import Event, RpcDelivered, RpcReplied
 from raftkit.trace.messages import AppendRequest, flag, number

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from raftkit.model import MS, Failure, seconds
-from raftkit.runner._second_life import Disk, SecondLife
+from raftkit.runner.side_runs.restarted_copy import Disk, SecondLife
 from raftkit.trace import Event, RpcReplied, RpcSent
 from raftkit.trace.messages import flag, number, parse_vote_request
 

@@ -7,9 +7,9 @@ from dataclasses import dataclass, replace
 from raftkit.model import Failure, FailureLocation, Limits, Result, Verdict
 from raftkit.option_values import size_text
 from raftkit.processes.stacks import python_stacks
-from raftkit.runner._child_process import Process
-from raftkit.runner._last_events import LastEvents
-from raftkit.runner._watchdog import LimitHit, harness_limits
+from raftkit.runner.child.last_events import LastEvents
+from raftkit.runner.child.process import Process
+from raftkit.runner.child.watchdog import LimitHit, harness_limits
 from raftkit.runner.request import MEMORY_LIMIT, RunRequest
 from raftkit.text import describe_exit_code
 

@@ -9,10 +9,8 @@ So the verdict does not depend on the number of cores. Storms and chaos are no p
 from collections.abc import Collection
 from dataclasses import replace
 
-from raftkit.model import CHAOS, SECOND, STORM, Failure, Result, Verdict
+from raftkit.model import CHAOS, SECOND, STORM, TOTAL_LIMIT, Failure, Result, Verdict
 
-TOTAL_LIMIT = "TotalLimit"
-"""The kind of a failure that is the run's, not the test's."""
 CHAOS_SHARE = 2
 """Times the total limit: the named scenarios take almost 600 s on a sound Raft that elects slowly."""
 
