@@ -6,6 +6,7 @@ It reads the source and runs nothing of it.
 import ast
 import importlib
 from collections.abc import Collection
+from operator import attrgetter
 from pathlib import Path
 
 import pytest
@@ -251,16 +252,34 @@ def test_a_room_explains_itself_and_lists_what_it_offers(room: str) -> None:
 
 
 def test_public_names_are_explained() -> None:
-    """Every public module, class, function and method of the package has a docstring."""
+    """Every public module, class, function and method has a docstring, unless it would only repeat a name."""
     wrong = []
     for path in FILES:
         if not ast.get_docstring(TREES[path]):
             wrong.append(f"{_name(path)}: the module")
-        wrong += [f"{_name(path)}:{line} {name}" for name, line in _unexplained(TREES[path].body, "")]
+        module = ".".join(path.relative_to(ROOT.parent).with_suffix("").parts).removesuffix(".__init__")
+        wrong += [f"{_name(path)}:{line} {name}" for name, line in _unexplained(TREES[path].body, module)]
     assert wrong == []
 
 
-def _unexplained(body: list[ast.stmt], prefix: str) -> list[tuple[str, int]]:
+def test_only_overrides_and_one_line_properties_need_no_docstring() -> None:
+    source = """
+class RaftkitError:
+    'An exception, so it overrides what BaseException has.'
+    def add_note(self, note): pass
+    def new_method(self): pass
+    @property
+    def short(self): return 1
+    @property
+    def long(self):
+        one = 1
+        return one
+"""
+    found = _unexplained(ast.parse(source).body, "raftkit.errors")
+    assert [name for name, _ in found] == ["RaftkitError.new_method", "RaftkitError.long"]
+
+
+def _unexplained(body: list[ast.stmt], module: str, prefix: str = "") -> list[tuple[str, int]]:
     found = []
     for node in body:
         if not isinstance(
@@ -270,11 +289,17 @@ def _unexplained(body: list[ast.stmt], prefix: str) -> list[tuple[str, int]]:
         decorators = {ast.unparse(decorator) for decorator in node.decorator_list}
         if any("overload" in text or text.endswith(".setter") for text in decorators):
             continue
-        if not ast.get_docstring(node):
+        is_short_property = any(text.endswith("property") for text in decorators) and len(node.body) == 1
+        if not (ast.get_docstring(node) or is_short_property or _is_override(module, prefix, node.name)):
             found.append((prefix + node.name, node.lineno))
-        is_protocol = isinstance(node, ast.ClassDef) and "Protocol" in map(ast.unparse, node.bases)
-        if (
-            isinstance(node, ast.ClassDef) and not is_protocol
-        ):  # whoever keeps a protocol explains its methods
-            found += _unexplained(node.body, f"{node.name}.")
+        # The methods of a protocol are explained in the classes that implement it.
+        if isinstance(node, ast.ClassDef) and "Protocol" not in map(ast.unparse, node.bases):
+            found += _unexplained(node.body, module, f"{prefix}{node.name}.")
     return found
+
+
+def _is_override(module: str, prefix: str, method: str) -> bool:
+    if not prefix:
+        return False
+    cls = attrgetter(prefix.removesuffix("."))(importlib.import_module(module))
+    return any(method in vars(base) for base in cls.__mro__[1:])
