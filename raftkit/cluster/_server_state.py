@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 import msgspec
 
-from raftkit.cluster._service import Service
+from raftkit.cluster.raft_group._service import Service
 from raftkit.simulator import Task
 
 

@@ -10,7 +10,7 @@ keeps them from it, so elections have more time than standing still.
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from raftkit.cluster._tester_checks import AGREE_WAIT_NS, Checks
+from raftkit.cluster.raft_group._group import AGREE_WAIT_NS, Checks
 from raftkit.errors import RunFailed
 from raftkit.model import MS, SECOND, seconds
 

@@ -9,9 +9,9 @@ all servers. If half of them have logs that are too old to win, these can be the
 
 from typing import Any
 
-from raftkit.cluster._majority import ELECTION_NS
-from raftkit.cluster._tester_checks import AGREE_WAIT_NS, Checks
 from raftkit.cluster.network import LEARNS_AFTER_MS
+from raftkit.cluster.raft_group._group import AGREE_WAIT_NS, Checks
+from raftkit.cluster.raft_group._majority import ELECTION_NS
 from raftkit.errors import RunFailed
 from raftkit.model import MS, seconds
 
