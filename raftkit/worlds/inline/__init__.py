@@ -1,6 +1,6 @@
-"""The world in this process: fast, and for implementations that one trusts.
+"""The world that runs in this process: fast, and only for trusted implementations.
 
-It may know the contract and the kernel. It knows nothing of links, suites or verdicts.
+It depends on the contract and the kernel, and knows nothing of links, suites or verdicts.
 """
 
 from raftkit.worlds.inline._load_check import check_implementation

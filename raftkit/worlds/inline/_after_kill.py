@@ -1,7 +1,8 @@
-"""What is left of servers that have been told their end: threads that run on, and entries that are still held.
+"""What remains of servers after ``kill()``: threads that keep running, and log entries that are still held.
 
-A crash ends a server's threads by force, since its process would be gone. Here nobody does, as in the lab, where
-``Kill()`` is all that ends a server: its network is gone, its service takes what still comes, and some time passes.
+A simulated crash ends a server's threads by force, since its process would be gone. Here nothing is
+forced. As in the lab, only ``Kill()`` ends a server: its network is gone, its service takes the
+remaining messages, and some time passes.
 """
 
 import gc
@@ -21,20 +22,20 @@ if TYPE_CHECKING:
     from raftkit.worlds.inline._world import InlineWorld
 
 
-# -- Log entries that a server can still reach, whatever it has told its persister
+# -- Log entries that a server can still reach, whatever it has saved to its persister
 
 
 UNKNOWN = -1
-"""No object looks like an entry."""
+"""The count of entries if no object looks like a log entry."""
 MOST = 500_000
-"""Objects that are looked at."""
+"""The most objects that the search for entries visits."""
 _CONTAINERS = (dict, list, tuple, set, frozenset, deque)
 _TERMS = frozenset({"term"})
 _COMMANDS = frozenset({"command", "cmd"})
 
 
 def count_retained_entries(server: Server) -> int:
-    """How many entries a server holds; ``UNKNOWN`` where no object looks like one."""
+    """Count the log entries that a server holds; ``UNKNOWN`` if no object looks like one."""
     entries: dict[type, bool] = {}
     found = 0
     seen: set[int] = set()
@@ -61,7 +62,7 @@ def _roots(server: Server) -> Iterator[Any]:
 def _is_entry(thing: Any) -> bool:
     try:
         names = {name.replace("_", "").lower() for name in _fields(thing)}
-    except Exception:  # its class does as it likes with its attributes
+    except Exception:  # the implementation's class may raise anything on attribute access
         return False
     return bool(names & _TERMS) and bool(names & _COMMANDS)
 
@@ -77,19 +78,20 @@ def _fields(thing: Any) -> list[str]:
 
 SECOND_NS = 1_000_000_000
 RESPITE_NS = 2 * SECOND_NS
-"""How long threads may take to notice: a sleep that is under way may end first."""
+"""How long threads may take to notice ``kill()``: a sleep that has begun may end first."""
 WATCH_NS = 10 * SECOND_NS
-"""How long they are watched then."""
+"""How long the threads are watched after that."""
 OFTEN = 3
-"""Whoever ran so often in that time goes on for ever; whoever slept for longer may run once, and end."""
+"""A server with this many steps while it is watched runs forever. A long sleeper may run once and end."""
 MOST_STEPS = 200_000
-"""Steps of all servers, after which nobody needs to see more."""
+"""The most steps of all servers together in one period; more would show nothing new."""
 
 
 def kill_and_inspect(
     world: "InlineWorld", servers: Iterable[Server], *, holdings: bool
 ) -> list[AfterKillState]:
-    """Call ``kill()`` of servers, let time pass, and tell what is left. Nothing of it reaches the harness."""
+    """Call each server's ``kill()``, let time pass, and return what remains. No output reaches the harness.
+    """
     buried = list(servers)
     kernel = world.kernel
     for server in buried:
@@ -127,9 +129,9 @@ def _run(kernel: Kernel, ns: int) -> None:
 
 
 def _survivors(kernel: Kernel, server: Server, ran: set[Task], since_ns: int) -> list[StuckThread]:
-    """Threads that ran lately and have not ended; instead of an event loop, what lives in it.
+    """Return the threads that ran recently and have not ended; for an event loop, its tasks.
 
-    Those that live for long have made the others.
+    If there are long-lived threads, only they are listed, because they have started the others.
     """
     tasks = [task for task in kernel.tasks(server.group) if task in ran and task is not server.loop_task]
     tasks = [task for task in tasks if task.began_ns < since_ns] or tasks

@@ -1,8 +1,9 @@
-"""Tasks of event loops: where they stand, and those that can never go on.
+"""Deadlocks among the tasks of an event loop, and the stacks of such tasks.
 
-As with threads, one waits for a lock whose owner waits in turn. Nothing is certain here, since a task may be
-cancelled by another, and any task may release a lock. So a chain is told only where a call from outside is
-stuck behind it, and after it has hung for long or a test has failed. What gives up by itself ends no chain.
+As with threads, a task waits for a lock whose owner also waits. No such chain is certain: another task
+may cancel a task, and any task may release a lock. So a chain is reported only if a call from the
+harness is stuck behind it, and only after a long wait or a failed test. A wait with a timeout is no
+deadlock.
 """
 
 from collections.abc import Iterable
@@ -14,11 +15,11 @@ from raftkit.worlds.messages import StuckThread
 
 
 def find_stuck_tasks(servers: Iterable[Server], *, before_ns: int) -> list[StuckThread]:
-    """The tasks of the first deadlock, in the order in which each waits for the next; else nothing.
+    """Return the tasks of the first deadlock, each waiting for the next; empty if there is none.
 
     Args:
-        servers: Those that are alive.
-        before_ns: Only who has waited for a lock since before then counts.
+        servers: The live servers.
+        before_ns: Only tasks that have waited since before this time count.
     """
     for server in servers:
         for task in [] if server.loop is None else list(server.loop.asked):
@@ -29,7 +30,7 @@ def find_stuck_tasks(servers: Iterable[Server], *, before_ns: int) -> list[Stuck
 
 
 def _chain(server: Server, task: Any, before_ns: int) -> list[Any]:
-    """Who waits for whom, until somebody appears twice or has ended; empty when somebody can still move."""
+    """Follow the waits until a task appears twice or has ended; empty if one of them can still run."""
     chain = [task]
     while True:
         standing = server.loop.standing(chain[-1])
@@ -44,14 +45,14 @@ def _chain(server: Server, task: Any, before_ns: int) -> list[Any]:
 
 
 def _snapshot_task(server: Server) -> Any:
-    """The service's call of ``snapshot``, if it has not returned: meanwhile it takes nothing."""
+    """Return the service's pending call of ``snapshot``, during which the service takes no message."""
     if server.snapshot_task is None:
         return None
     return next((task for task in server.loop.asked if task.get_name() == "snapshot()"), None)
 
 
 def describe_coroutine(server: Server, task: Any) -> StuckThread:
-    """A task, what it waits for, and where it stands."""
+    """Describe a task: what it waits for, and its stack."""
     if task.done():
         waits = "nothing: it has ended without releasing the lock"
         return StuckThread(server.number, task.get_name(), waits, "", has_ended=True)

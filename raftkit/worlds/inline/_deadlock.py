@@ -1,4 +1,4 @@
-"""Threads that can never go on.
+"""Deadlocks among threads.
 
 A thread waits for a lock; the lock has an owner; the owner waits for something too. Followed to the
 end, such a chain either reaches a thread that can still move, or it proves a deadlock: it comes back
@@ -20,12 +20,13 @@ from raftkit.worlds.messages import StuckThread
 def find_deadlock(
     kernel: Kernel, servers: Iterable[Server], *, waiting_ns: int, certain: bool
 ) -> list[StuckThread]:
-    """The threads of the first deadlock, in the order in which each waits for the next; else nothing.
+    """Return the threads of the first deadlock, each waiting for the next; empty if there is none.
 
     A plain Lock may be released by another thread than its owner, and some programs use one as a
     signal. So only threads that have waited for ``waiting_ns`` count, and a chain is *certain* when
     several threads wait in a circle, or an RLock's owner has ended. The others (a thread that waits for
-    itself, a Lock whose owner has ended) are reported when a call from outside is stuck behind them.
+    itself, a Lock whose owner has ended) are reported when a call from the harness is stuck behind
+    them.
     """
     alive = {server.group: server for server in servers}
     before_ns = kernel.now_ns - waiting_ns
@@ -34,7 +35,7 @@ def find_deadlock(
             continue
         chain = _chain(task, alive, before_ns)
         if any(kernel.has_timeout(link) for link in chain):
-            continue  # one of them gives up in a while, and then the others go on
+            continue  # one of them will time out, and then the others continue
         if chain and (_is_certain(chain) or (not certain and task.served)):
             told = [describe(kernel, link, alive) for link in chain]
             return [*told[:-1], _with_its_lock(told[-1], chain)] if chain[-1].done else told
@@ -50,12 +51,12 @@ def _is_certain(chain: list[Task]) -> bool:
 
 
 def _circle(chain: list[Task]) -> list[Task]:
-    """The part of a chain that closes on itself; its last link is the first one again."""
+    """Return the cycle in a chain; its last element repeats the first."""
     return chain[chain.index(chain[-1]) :]
 
 
 def _chain(task: Task, alive: Mapping[Any, Server], before_ns: int) -> list[Task]:
-    """Who waits for whom, until somebody appears twice or has ended; empty when somebody can still move."""
+    """Follow the waits until a thread appears twice or has ended; empty if one of them can still run."""
     chain = [task]
     while True:
         last = chain[-1]
@@ -70,7 +71,7 @@ def _chain(task: Task, alive: Mapping[Any, Server], before_ns: int) -> list[Task
 
 
 def _waits_for(task: Task, alive: Mapping[Any, Server]) -> Task | None:
-    """The thread that must move before this one can."""
+    """Return the thread that must run before this one can."""
     target = task.waits_for
     if isinstance(target, BaseLock):
         return target.owner
@@ -83,7 +84,7 @@ def _waits_for(task: Task, alive: Mapping[Any, Server]) -> Task | None:
 
 
 def _with_its_lock(ended: StuckThread, chain: list[Task]) -> StuckThread:
-    """A thread that ended and still holds a lock: when it ended, and which line took the lock."""
+    """Add to a thread that ended with a lock held when it ended, and which line took the lock."""
     lock = chain[-2].waits_for
     where = lock.taken_at() if isinstance(lock, BaseLock) else None
     stack = "" if where is None else frame_text(*where)
@@ -91,7 +92,7 @@ def _with_its_lock(ended: StuckThread, chain: list[Task]) -> StuckThread:
 
 
 def describe(kernel: Kernel, task: Task, alive: Mapping[Any, Server]) -> StuckThread:
-    """A thread, what it waits for, and where it stands."""
+    """Describe a thread: what it waits for, and its stack."""
     server = alive.get(task.group)
     if task.done:
         waits = "nothing: it has ended without releasing the lock"

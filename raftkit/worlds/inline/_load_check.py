@@ -20,16 +20,16 @@ IMPORT_NS = 60 * SECOND
 """Virtual time that the modules of an implementation may take to be imported."""
 
 _HIGHEST = 4
-"""So many folders above a file are searched for a module that it imports."""
+"""How many folders above a file are searched for a module that it imports."""
 
 
 def check_implementation(spec: str, *, impls: Path | None = None) -> str:
     """Find, load and check an implementation; returns its absolute spec.
 
-    Runs the module's own top-level code, so it belongs into a process that may be lost.
+    This runs the module's top-level code, so call it in a process that may be lost.
 
     Raises:
-        ContractError: What is wrong, beside what is wanted.
+        ContractError: The implementation cannot be loaded, or does not fit the contract.
     """
     location = locate(spec, impls=impls)
     _check_text(location)
@@ -70,7 +70,7 @@ class _Trial(InlineWorld):
             module = server.space.load(self.location.path, self.location.module)
             check_interface(find_class(module, self.location.class_name), file=str(self.location.path))
         finally:
-            self.kernel.stop = True  # whatever its threads do from here on is of no interest
+            self.kernel.stop = True  # what the module's threads do after the import is irrelevant
 
     def _on_error(self, task: Task, error: BaseException) -> None:
         if self.error is None:
@@ -130,7 +130,7 @@ def _cannot_load(location: Location, error: BaseException) -> ContractError:
 
 
 def _after_raising(error: BaseException, summary: str) -> str:
-    """What helps where it is known why code raises while it is imported."""
+    """Return advice for the known reasons why code raises during its import."""
     if isinstance(error, OSError) and error.errno == errno.EROFS:
         return (
             "isolated code can only read files; without --isolate, a library may write while it is imported"
@@ -143,7 +143,7 @@ def _after_raising(error: BaseException, summary: str) -> str:
 
 
 def _how_to_import(location: Location, error: ImportError) -> str:
-    """What helps: another spelling, a plain import, or an installation into the environment that is used."""
+    """Return advice for a failed import: another spelling, a plain import, or an installation."""
     if "relative import" in str(error):
         return "import modules in the same folder by their names, without a dot: from log import Log"
     name = (error.name or "").partition(".")[0] if type(error.name) is str else ""
@@ -164,7 +164,7 @@ def _how_to_import(location: Location, error: ImportError) -> str:
 
 
 def _no_packages_below(path: Path, name: str) -> list[Path]:
-    """The folders between a file and a module above it that are no packages; empty where there is no such module."""
+    """Return the non-package folders between a file and a module above it; empty if none is found."""
     folders: list[Path] = []
     for folder in path.parents[:_HIGHEST]:
         if (folder / f"{name}.py").is_file() or next((folder / name).glob("*.py"), None):
@@ -211,7 +211,7 @@ def _check_text(location: Location) -> None:
 
 
 def _undecodable_line(text: bytes, encoding: str) -> int:
-    """Return the first line that does not have an encoding; 1 if all do, and the declaration is wrong."""
+    """Return the number of the first line that cannot be decoded; 1 if only the declaration is wrong."""
     try:
         text.decode(encoding)
     except UnicodeDecodeError as error:

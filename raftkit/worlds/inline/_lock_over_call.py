@@ -1,7 +1,8 @@
-"""Locks that are held over a call while others wait for them.
+"""Locks that a thread holds during a blocking call while other threads wait for them.
 
-Looked at when a call has come back: whoever holds a lock then has held it all the time, and whoever waits for it has
-waited since before. Where nobody waits for any lock, that costs one look at an empty list.
+The check runs when the call returns: a lock that the caller holds then was held during the whole call,
+and its waiters began to wait earlier. If no thread waits for any lock, the check costs one test of an
+empty list.
 """
 
 from collections.abc import Iterator
@@ -15,15 +16,15 @@ if TYPE_CHECKING:
     from raftkit.worlds.inline._server import Server
 
 LONG_NS = 10_000_000
-"""So long may somebody wait for a lock: an answer on a network that loses nothing takes a tenth of that."""
+"""The wait for a lock that is reported. A reply on a reliable network takes a tenth of it."""
 
 
 def report_lock_over_call(server: "Server", over: str, since_ns: int) -> None:
-    """Tell of the locks that the running task has held over a call since a moment; each place in the code once.
+    """Report the locks that the running task has held during a call, once for each place in the code.
 
     Args:
-        server: Whose thread it is.
-        over: What it has waited for: ``the reply of S1 to append_entries``.
+        server: The server that the task belongs to.
+        over: What the task has waited for: ``the reply of S1 to append_entries``.
         since_ns: When the call began.
     """
     world = server.world
@@ -49,7 +50,7 @@ def report_lock_over_call(server: "Server", over: str, since_ns: int) -> None:
 
 
 def _held(server: "Server", task: Task, since_ns: int) -> Iterator[tuple[BaseLock, Task, int]]:
-    """Locks of a task for which another has waited for too long, one waiter each."""
+    """Yield the task's locks for which another task has waited too long, each with its longest waiter."""
     now_ns = server.world.kernel.now_ns
     for lock in dict.fromkeys(server.world.locks.contended):
         if lock.owner is not task or not lock.waiters:

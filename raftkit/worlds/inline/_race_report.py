@@ -1,4 +1,4 @@
-"""A data race, as its author wants to read it: what is shared, and who did what to it where, under which locks."""
+"""The report of a data race: the shared object, and the thread, place and locks of both accesses."""
 
 import linecache
 from typing import TYPE_CHECKING
@@ -16,7 +16,7 @@ KIND = "DataRace"
 
 
 def describe_race(server: "Server", race: Race) -> ServerRaised:
-    """What the harness is told of it."""
+    """Describe a data race as an output for the harness."""
     what = _what(race)
     first = _deed(server, race.earlier, race.wrote_earlier)
     second = _deed(server, race.later, race.wrote_later)
@@ -36,7 +36,7 @@ def describe_race(server: "Server", race: Race) -> ServerRaised:
 
 
 def _what(race: Race) -> str:
-    """``Raft.role``, or ``the list self.log``."""
+    """Name the shared object: ``Raft.role``, or ``the list self.log``."""
     if isinstance(race.obj, Variables):
         return f"the variable {race.attribute.rpartition(':')[2]}"
     if race.attribute:
@@ -53,7 +53,7 @@ def _deed(server: "Server", access: Access, is_write: bool) -> str:
 
 
 def _details(server: "Server", race: Race) -> str:
-    """Both places with their lines, in the order in which this run came by."""
+    """List both accesses with their source lines, in the order in which they happened in this run."""
     lines = []
     for access, is_write in ((race.earlier, race.wrote_earlier), (race.later, race.wrote_later)):
         place = access.place
@@ -79,7 +79,7 @@ def _held(server: "Server", held: tuple[BaseLock, ...]) -> str:
 
 
 def _name(server: "Server", lock: BaseLock) -> str:
-    """The attribute of the implementation that holds a lock, itself or by a Condition; else what kind it is."""
+    """Name a lock by the implementation's attribute that holds it or its Condition; else by its kind."""
     for name, value in getattr(server.instance, "__dict__", {}).items():
         if value is lock:
             return f"self.{name}"

@@ -1,7 +1,7 @@
-"""Lists in requests that are their sender's own, and no copies: they grow after the request has been sent.
+"""Lists that a sender put into a request without copying them, and that grew after it was sent.
 
-What was sent does not change with them. But a sender that reads its request again when the reply comes, to see how many
-entries that brought, finds more than it has sent.
+The message on the network does not change. But a sender that reads its request again when the reply
+arrives, to count the entries in it, finds more entries than it has sent.
 """
 
 from typing import Any
@@ -11,11 +11,11 @@ import msgspec
 from raftkit.worlds.messages import GrownList
 
 MOST = 8
-"""Requests of a server that are remembered, the last ones to which a reply came."""
+"""How many answered requests a server remembers; it keeps the latest."""
 
 
 class SentRequest(msgspec.Struct, frozen=True):
-    """A request, and what was sent of it, as MessagePack."""
+    """A request object, and its content at the time of sending, as MessagePack."""
 
     target: int
     method: str
@@ -23,10 +23,10 @@ class SentRequest(msgspec.Struct, frozen=True):
     sent: bytes
 
     def grown_lists(self, server: int) -> list[GrownList]:
-        """Its lists that are longer now."""
+        """Return the lists in the request that are longer now than when it was sent."""
         try:
             now = _fields(self.request)
-        except Exception:  # its class does as it likes with its attributes
+        except Exception:  # the implementation's class may raise anything on attribute access
             return []
         sent = msgspec.msgpack.decode(self.sent)
         if type(sent) is list:
@@ -41,7 +41,7 @@ class SentRequest(msgspec.Struct, frozen=True):
 
 
 def _fields(request: Any) -> dict[Any, Any]:
-    """The values of its fields; whatever its class does when it is asked, it is not asked."""
+    """Return the fields of a request by name, bypassing the accessors of its class."""
     kind = type(request)
     if kind is dict:
         return request  # type: ignore[no-any-return]

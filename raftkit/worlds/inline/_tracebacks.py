@@ -1,4 +1,4 @@
-"""Tracebacks and stacks of an implementation's threads, as its author wants to read them."""
+"""Tracebacks and stacks of an implementation's threads, formatted for its author."""
 
 import inspect
 import linecache
@@ -19,11 +19,11 @@ from raftkit.text import pluralize
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
 MAX_TEXT = 8_000
 ROOM = 4
-"""Characters that are looked at for one that is shown: of an address, at most 22 become 7."""
+"""How many characters are read for each one shown: an address shrinks from at most 22 characters to 7."""
 MAX_FRAMES = 30
 MAX_VALUES = 6
 VALUES = "    where "
-"""Begins the last line of a traceback: no line of Python does."""
+"""The prefix of a traceback's last line, which lists values. No line of Python begins like this."""
 _NAMES = re.compile(r"(?<![\w.])[A-Za-z_]\w*(?:\.\w+)*")
 _LARGEST = 1 << 64
 _SIZED = (list, dict, set, tuple, deque)
@@ -45,7 +45,7 @@ def clip(text: str, limit: int = MAX_TEXT) -> str:
 
 
 def stems_from(error: BaseException | None, kind: type[BaseException]) -> bool:
-    """Whether an exception is of a kind, or was raised over one that is."""
+    """Whether an exception, or one of its causes or contexts, is of the given class."""
     for _ in range(MAX_FRAMES):
         if error is None or isinstance(error, kind):
             return error is not None
@@ -54,25 +54,25 @@ def stems_from(error: BaseException | None, kind: type[BaseException]) -> bool:
 
 
 def type_name(value: object) -> str:
-    """The name of a value's class, which may be as long as its author likes."""
+    """Return the name of a value's class, clipped: the implementation may make it arbitrarily long."""
     return clip(encodable(type(value).__name__), 200)
 
 
 def presentable(text: str, limit: int = MAX_TEXT) -> str:
     """An implementation's text as a trace shows it: no addresses, no lone surrogates, of bounded length.
 
-    A hundred megabytes are cut before they are looked at. What is left of them is long enough for ``limit``
-    characters, however much shorter addresses become.
+    A huge text is cut before it is searched. Enough remains for ``limit`` characters, however much the
+    addresses shrink.
     """
     if len(text) <= limit and text.isascii() and " at 0x" not in text:
-        return text  # as nearly always
+        return text  # the common case
     if len(text) > ROOM * limit:
         return encodable(without_addresses(text[: ROOM * limit]))[:limit] + "… (much more)"
     return clip(encodable(without_addresses(text)), limit)
 
 
 def safe_str(value: object, limit: int = MAX_TEXT) -> str:
-    """``str(value)`` whatever its author did to it."""
+    """Return ``str(value)``, even if the implementation's ``__str__`` raises or returns a huge text."""
     try:
         return presentable(str(value), limit)
     except BaseException:
@@ -80,7 +80,7 @@ def safe_str(value: object, limit: int = MAX_TEXT) -> str:
 
 
 def safe_repr(value: object, limit: int = 200) -> str:
-    """``repr(value)`` whatever its author did to it."""
+    """Return ``repr(value)``, even if the implementation's ``__repr__`` raises or returns a huge text."""
     try:
         return presentable(repr(value), limit)
     except BaseException:
@@ -96,7 +96,7 @@ def describe_error(error: BaseException) -> tuple[str, str]:
 
 
 def _hidden_module(error: BaseException) -> str:
-    """Say so if what is missing is in a module of Python's that a file of the same name hides."""
+    """Return a hint if the error arises because the author's file hides a standard module of that name."""
     name: object = ""
     path: object = ""
     if type(error) is AttributeError and type(error.obj) is ModuleType:
@@ -125,9 +125,9 @@ def _is_own(filename: str) -> bool:
 
 
 def _values_of_code(last: TracebackType) -> str:
-    """``0 items in self.entries, index = 12``: numbers and sizes that the expression names which raised.
+    """List the numbers and sizes in the expression that raised: ``0 items in self.entries, index = 12``.
 
-    Nothing of the implementation's own runs for that.
+    No code of the implementation runs for this.
     """
     code = last.tb_frame.f_code
     line, end_line, start, end = next(islice(code.co_positions(), last.tb_lasti // 2, None))
@@ -146,14 +146,14 @@ def _values_of_code(last: TracebackType) -> str:
 
 
 def _value_of(frame: FrameType, name: str) -> Any:
-    """What a variable or a field holds; ``...`` where code of its author's would have to say."""
+    """Return the value of a variable or field; ``...`` if that would run the implementation's code."""
     variable, *fields = name.split(".")
     value = frame.f_locals.get(variable, ...)
     for each in fields:
         held = inspect.getattr_static(value, each, ...)
         try:
             value = held.__get__(value) if type(held) is MemberDescriptorType else held
-        except AttributeError:  # a slot that nobody has filled
+        except AttributeError:  # an unset slot
             return ...
     return value
 
@@ -165,7 +165,7 @@ def _syntax_place(error: BaseException) -> str:
 
 
 def stack_of(kernel: Kernel, task: Task) -> str:
-    """Where a task stands, innermost frame last; empty when it has not begun."""
+    """Format a task's stack, innermost frame last; empty if the task has not begun."""
     if task is kernel.current:
         frame: FrameType | None = sys._getframe(1)
     else:
@@ -177,7 +177,7 @@ def stack_of(kernel: Kernel, task: Task) -> str:
 
 
 def stack_of_frames(frames: Iterable[FrameType]) -> str:
-    """A stack given frame by frame, innermost last."""
+    """Format the given frames as a stack, innermost last."""
     return _format((frame, frame.f_lineno) for frame in frames)
 
 
@@ -213,7 +213,7 @@ def definition(cls: type | None, method: str) -> str:
 
 
 def short_path(filename: str) -> str:
-    """A path from the current folder where that is shorter."""
+    """Return a path relative to the current folder, if it lies below it."""
     try:
         return str(Path(filename).relative_to(Path.cwd()))
     except ValueError:
