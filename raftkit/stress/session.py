@@ -285,7 +285,7 @@ def _possible(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> Ch
             raise typer.BadParameter("this implementation has no snapshots", param_hint="--service")
         chaos = replace(chaos, service="plain")
     if edition.missing:
-        typer.echo(f"not applicable: {' and '.join(sorted(edition.missing))}")
+        print_text(f"not applicable: {' and '.join(sorted(edition.missing))}")
     if SAVING in edition.missing and (named := sorted(NEED_A_PERSISTER.intersection(chaos.nemeses))):
         raise typer.BadParameter(
             f"this implementation saves nothing, so these faults do not work: {', '.join(named)}",
