@@ -1,4 +1,7 @@
-"""What the options of a run are for, in the words of every help text: raftkit's own and pytest's."""
+"""The options of a run, for raftkit's commands and for pytest: their help texts, and how a command line spells them."""
+
+from raftkit.model import SCHEDULE, SECOND, Clock, Limits, OracleSet, RunMode
+from raftkit.option_values import duration_text, size_text
 
 RUN_OPTIONS = {
     "--impl": "The Raft to test: a Python file, FILE:CLASS, a Python module, a folder, a Go lab, a program, "
@@ -24,3 +27,32 @@ RUN_OPTIONS = {
     "--schedule": "The version of the rules that turn a seed into a run. Use 1 to repeat runs of an older raftkit.",
     "--check-determinism": "Run every test twice and compare the traces.",
 }
+
+
+def run_options(limits: Limits, mode: RunMode) -> list[str]:
+    """The options by which a test runs like this, for pytest as for ``raftkit test``; none for the usual ones."""
+    usual = Limits()
+    chosen = {
+        "--test-limit": limits.test_ns != usual.test_ns and duration_text(limits.test_ns / SECOND),
+        "--total-limit": limits.total_ns != usual.total_ns and duration_text(limits.total_ns / SECOND),
+        "--cpu-limit": limits.cpu_seconds != usual.cpu_seconds and duration_text(limits.cpu_seconds),
+        "--memory-limit": limits.memory_bytes != usual.memory_bytes and size_text(limits.memory_bytes),
+    }
+    options = [word for name, text in chosen.items() if text for word in (name, text)]
+    return [*options, *mode_options(mode)]
+
+
+def mode_options(mode: RunMode) -> list[str]:
+    """The options by which tests run in a mode; none for the usual one."""
+    chosen = {
+        "--isolate": mode.isolate,
+        "--apart": mode.apart,
+        f"--oracles={mode.oracles.value}": mode.oracles is not OracleSet.ALL,
+        "--preempt": mode.preempt,
+        "--race": mode.race,
+        f"--clock={mode.clock.value}": mode.clock is not Clock.VIRTUAL,
+        f"--clock-factor={mode.clock_factor}": mode.clock_factor != 1,
+        f"--schedule={mode.schedule}": mode.schedule != SCHEDULE,
+        "--fail-on-remarks": mode.fail_on_remarks,
+    }
+    return [name for name, is_chosen in chosen.items() if is_chosen]

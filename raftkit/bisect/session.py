@@ -9,6 +9,7 @@ from pathlib import Path
 from raftkit.batch.cores_and_signals import interrupt_on_signals
 from raftkit.batch.seeds import Seeds
 from raftkit.batch.spec import BatchSpec
+from raftkit.batch.subjects import name_tests
 from raftkit.bisect.json_report import bisect_report
 from raftkit.bisect.run import Bisect
 from raftkit.bisect.summary import bisect_ending
@@ -23,16 +24,7 @@ from raftkit.stress import StressError
 from raftkit.stress.executors import Executor
 from raftkit.stress.live_view import open_view
 from raftkit.stress.rounds import Rounds, StopCondition
-from raftkit.stress.session import (
-    begin,
-    first_lines,
-    lock_run,
-    name_tests,
-    open_hands,
-    run_folder,
-    say,
-    write_report,
-)
+from raftkit.stress.session import begin, first_lines, lock_run, open_hands, run_folder, say, write_report
 from raftkit.stress.source_changes import are_same
 from raftkit.text import sanitize_lines
 

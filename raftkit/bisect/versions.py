@@ -7,10 +7,10 @@ import tarfile
 from pathlib import Path
 
 from raftkit.batch.spec import StressError
+from raftkit.batch.subjects import load_implementation
 from raftkit.errors import ContractError
 from raftkit.report.failure_layout import relative_path
 from raftkit.runner.recipe import Implementation
-from raftkit.stress.session import load_implementation
 
 VERSIONS_FOLDER = "versions"
 GIT_SECONDS = 60.0

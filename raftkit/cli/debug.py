@@ -63,10 +63,10 @@ def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: 
     from raftkit.contract import default_implementation, title_of
     from raftkit.exit_codes import Exit
     from raftkit.paths import impls_dir
-    from raftkit.pytest_plugin.options import mode_options
     from raftkit.report.failure_layout import failure_text
     from raftkit.report.lab_output import ending, heading
     from raftkit.report.reported_result import ReportedResult, repeat_command
+    from raftkit.run_options import mode_options
     from raftkit.runner.debugger import Breakpoints, TimeDebugger
     from raftkit.runner.request import RunRequest
     from raftkit.runner.run_test import run_test

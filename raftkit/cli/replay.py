@@ -255,8 +255,8 @@ def _not_repeated(done: Replay, is_brief: bool) -> list[str]:
 def _next_step(done: Replay) -> str:
     """One seed proves little: a change to the code moves every later message."""
     from raftkit.past_runs.test_names import test_name
-    from raftkit.pytest_plugin.options import mode_options
     from raftkit.report.reported_result import next_line
+    from raftkit.run_options import mode_options
 
     request = done.request
     name = test_name(request.suite, request.test)

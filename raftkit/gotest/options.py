@@ -7,8 +7,8 @@ from pathlib import Path
 from raftkit.gotest import ClockMode
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.name_filter import NameFilter
-from raftkit.pytest_plugin.options import run_options
 from raftkit.report.reported_result import next_line
+from raftkit.run_options import run_options
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -2,6 +2,7 @@
 
 import time
 
+from raftkit.batch.counts import Count, counts_table
 from raftkit.batch.journal import Entry
 from raftkit.files import AtomicFile
 from raftkit.gotest import GoTestRun, ProcessResult
@@ -13,8 +14,6 @@ from raftkit.report.lab_output import WORDS
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.terminal import open_screen
 from raftkit.report.totals import RunVerdict, totals
-from raftkit.stress.failure_groups import Count
-from raftkit.stress.summary import counts_table
 from raftkit.text import sanitize_line, sanitize_lines
 
 MOST_TOLD = 10

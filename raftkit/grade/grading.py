@@ -8,13 +8,8 @@ from pathlib import Path
 import msgspec
 
 import raftkit
-from raftkit.grade.execution.evidence import (
-    TRACES,
-    Evidence,
-    evidence_folder,
-    remove_run_folder,
-    trace_folder,
-)
+from raftkit.batch.run_folder import remove_run_folder
+from raftkit.grade.execution.evidence import TRACES, Evidence, evidence_folder, trace_folder
 from raftkit.grade.execution.fingerprint import resume_fingerprint
 from raftkit.grade.execution.joined_gradings import join_gradings
 from raftkit.grade.execution.journal import GradingJournal, key_of

@@ -23,8 +23,8 @@ from raftkit.grade.gradebook import PartGrade, RunGrade, StudentGrade, TestGrade
 from raftkit.grade.rubric import GradedTest, Rubric
 from raftkit.grade.submissions.submission import Person, UnpackedSubmission
 from raftkit.model import RunMode, Verdict
-from raftkit.pytest_plugin.options import run_options
 from raftkit.report.reported_result import repeat_command
+from raftkit.run_options import run_options
 from raftkit.suite import suites_dir
 
 # -- From runs to points: exact until the end, then to cents of a point

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 def next_step(options: Options, implementation: str) -> str:
     """Return the line with that command: the storms that were left out, or else the same tests with many seeds."""
-    from raftkit.pytest_plugin.options import run_options
+    from raftkit.run_options import run_options
 
     if storms := _storms_left_out(options, implementation):
         return storms
@@ -32,7 +32,8 @@ def _storms_left_out(options: Options, implementation: str) -> str:
     """Return a line that says how to run them; empty when the run had them, or had no part that they build on."""
     from raftkit.contract import edition_of, locate
     from raftkit.paths import impls_dir
-    from raftkit.pytest_plugin.options import run_options, storm_seeds
+    from raftkit.pytest_plugin.options import storm_seeds
+    from raftkit.run_options import run_options
     from raftkit.runner.left_out import tests_for
     from raftkit.suite import PARTS, find_tests, part_named, suites_dir
 

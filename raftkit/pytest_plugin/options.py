@@ -31,13 +31,11 @@ from raftkit.model import (
 from raftkit.option_values import (
     SEED_BOUND,
     draw_seed,
-    duration_text,
     nanoseconds,
     parse_duration,
     parse_seeds,
     parse_size,
     seeds_text,
-    size_text,
 )
 from raftkit.pytest_plugin.suite_files import names_suites
 from raftkit.run_options import RUN_OPTIONS
@@ -266,35 +264,6 @@ def _limits(given: Any) -> Limits:
 
 def _path(text: str | None, config: pytest.Config) -> Path | None:
     return None if text is None else config.invocation_params.dir / text
-
-
-def run_options(limits: Limits, mode: RunMode) -> list[str]:
-    """The options by which a test runs like this, for pytest as for ``raftkit test``; none for the usual ones."""
-    usual = Limits()
-    chosen = {
-        "--test-limit": limits.test_ns != usual.test_ns and duration_text(limits.test_ns / SECOND),
-        "--total-limit": limits.total_ns != usual.total_ns and duration_text(limits.total_ns / SECOND),
-        "--cpu-limit": limits.cpu_seconds != usual.cpu_seconds and duration_text(limits.cpu_seconds),
-        "--memory-limit": limits.memory_bytes != usual.memory_bytes and size_text(limits.memory_bytes),
-    }
-    options = [word for name, text in chosen.items() if text for word in (name, text)]
-    return [*options, *mode_options(mode)]
-
-
-def mode_options(mode: RunMode) -> list[str]:
-    """The options by which tests run in a mode; none for the usual one."""
-    chosen = {
-        "--isolate": mode.isolate,
-        "--apart": mode.apart,
-        f"--oracles={mode.oracles.value}": mode.oracles is not OracleSet.ALL,
-        "--preempt": mode.preempt,
-        "--race": mode.race,
-        f"--clock={mode.clock.value}": mode.clock is not Clock.VIRTUAL,
-        f"--clock-factor={mode.clock_factor}": mode.clock_factor != 1,
-        f"--schedule={mode.schedule}": mode.schedule != SCHEDULE,
-        "--fail-on-remarks": mode.fail_on_remarks,
-    }
-    return [name for name, is_chosen in chosen.items() if is_chosen]
 
 
 # --- what was decided here, once, for all processes ---

@@ -3,9 +3,9 @@
 from pathlib import Path
 from textwrap import wrap
 
-from raftkit.pytest_plugin.options import run_options
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.reported_result import repeat_command
+from raftkit.run_options import run_options
 from raftkit.shrink.candidate_check import ShrinkTarget
 from raftkit.shrink.search import Candidate
 from raftkit.shrink.suite_tree import Quoted, Tree, put, suite_text, test_path, the_test

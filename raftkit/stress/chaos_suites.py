@@ -5,14 +5,12 @@ import shlex
 from dataclasses import replace
 from pathlib import Path
 
+from raftkit.batch.run_folder import repeat_test
 from raftkit.batch.spec import BatchSpec, PlannedTest
 from raftkit.chaos import TEST, ChaosOptions, draw_suite
 from raftkit.model import CHAOS, Result
-from raftkit.past_runs.test_names import test_name
-from raftkit.pytest_plugin.options import run_options
-from raftkit.report.reported_result import repeat_command
+from raftkit.run_options import run_options
 from raftkit.runner.recipe import SUITE_COPY, Implementation
-from raftkit.suite import suites_dir
 
 COST = 40.0
 """A drawn scenario takes about 0.6 seconds of processor time, an ordinary test of the lab 0.015."""
@@ -56,10 +54,7 @@ def with_relative_suite(result: Result) -> Result:
 
 def repeat_run(asked: BatchSpec, tested: PlannedTest, implementation: Implementation, seed: int) -> str:
     """Return the command that makes a run again."""
-    options = run_options(asked.limits, asked.mode)
     if tested.chaos is None:
-        is_bundled = Path(tested.suite).is_relative_to(suites_dir())
-        name = test_name(tested.suite, tested.id) if is_bundled else tested.command
-        return repeat_command([name], implementation.named, seed, options)
+        return repeat_test(tested, implementation, seed, asked.limits, asked.mode)
     drawing = [*tested.chaos.of_seed(seed).arguments(), "--impl", implementation.named, "--seeds", str(seed)]
-    return shlex.join(["raftkit", "chaos", *drawing, *options])
+    return shlex.join(["raftkit", "chaos", *drawing, *run_options(asked.limits, asked.mode)])

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import TypeVar
 
+from raftkit.batch.counts import Count
 from raftkit.batch.failure_signature import FailureSignature
 from raftkit.batch.journal import Entry
-from raftkit.batch.statistics import Interval, binomial_interval
 from raftkit.model import Verdict
 from raftkit.report.remarks import RemarksTold
 from raftkit.report.totals import UncheckedSummary
@@ -21,72 +21,6 @@ RECENT = 200
 """Failures whose moments are remembered, for the rate of the last minutes."""
 
 _T = TypeVar("_T")
-
-
-@dataclass(slots=True)
-class Count:
-    """How one test fares, or all of them."""
-
-    passed: int = 0
-    failed: int = 0
-    vacuous: int = 0
-    not_applicable: int = 0
-    errors: int = 0
-    lab_ns: int = 0
-    slowest_ns: int = 0
-    slowest_seed: int = 0
-    wall_seconds: float = 0.0
-    cpu_seconds: float = 0.0
-
-    def add(self, entry: Entry) -> None:
-        """Count a run."""
-        self.passed += entry.verdict is Verdict.PASSED
-        self.failed += entry.has_failed
-        self.vacuous += entry.verdict is Verdict.VACUOUS
-        self.not_applicable += entry.verdict is Verdict.NOT_APPLICABLE
-        self.errors += entry.verdict is Verdict.ERROR
-        self.lab_ns += entry.lab_ns
-        self.wall_seconds += entry.wall_seconds
-        self.cpu_seconds += entry.cpu_seconds
-        if entry.lab_ns > self.slowest_ns:
-            self.slowest_ns, self.slowest_seed = entry.lab_ns, entry.seed
-
-    @classmethod
-    def sum(cls, counts: "Iterable[Count]") -> "Count":
-        """Count several tests as one."""
-        total = cls()
-        for count in counts:
-            total.passed += count.passed
-            total.failed += count.failed
-            total.vacuous += count.vacuous
-            total.not_applicable += count.not_applicable
-            total.errors += count.errors
-            total.lab_ns += count.lab_ns
-            total.wall_seconds += count.wall_seconds
-            total.cpu_seconds += count.cpu_seconds
-            if count.slowest_ns > total.slowest_ns:
-                total.slowest_ns, total.slowest_seed = count.slowest_ns, count.slowest_seed
-        return total
-
-    @property
-    def done(self) -> int:
-        """All runs."""
-        return self.passed + self.failed + self.vacuous + self.errors + self.not_applicable
-
-    @property
-    def rate(self) -> Interval:
-        """The failure rate, of the runs that were judged."""
-        return binomial_interval(self.failed, self.passed + self.failed)
-
-    @property
-    def mean_lab_seconds(self) -> float:
-        """Virtual seconds a run."""
-        return self.lab_ns / 1e9 / self.done if self.done else 0.0
-
-    @property
-    def mean_cpu_seconds(self) -> float:
-        """Processor seconds a run."""
-        return self.cpu_seconds / self.done if self.done else 0.0
 
 
 @dataclass(slots=True)

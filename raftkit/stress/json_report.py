@@ -2,9 +2,10 @@
 
 from typing import Any
 
+from raftkit.batch.counts import Count
 from raftkit.batch.statistics import CONFIDENCE, Interval
 from raftkit.report.json_report import SCHEMA_VERSION
-from raftkit.stress.failure_groups import Count, Group
+from raftkit.stress.failure_groups import Group
 from raftkit.stress.progress import RunProgress
 from raftkit.stress.summary import repeat_command
 

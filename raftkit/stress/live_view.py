@@ -5,10 +5,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, TextIO
 
+from raftkit.batch.counts import Count
 from raftkit.batch.journal import Entry
 from raftkit.course_names import rename_tests, shown_part
 from raftkit.report.terminal import PlainScreen, TerminalScreen, is_terminal
-from raftkit.stress.failure_groups import Count, Group
+from raftkit.stress.failure_groups import Group
 from raftkit.stress.progress import RunProgress
 from raftkit.stress.rounds import View
 from raftkit.stress.summary import failure_title, first_test, progress_text, repeat_command

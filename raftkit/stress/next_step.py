@@ -8,8 +8,8 @@ from raftkit.batch.spec import BatchSpec, PlannedTest
 from raftkit.contract import edition_of, locate
 from raftkit.errors import RaftkitError
 from raftkit.past_runs.test_names import run_names
-from raftkit.pytest_plugin.options import run_options
 from raftkit.report.reported_result import A_WHILE, next_line
+from raftkit.run_options import run_options
 from raftkit.suite import find_tests, suites_dir
 
 LEAST_SEEDS = 100

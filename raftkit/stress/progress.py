@@ -8,6 +8,7 @@ from typing import Any
 import msgspec
 
 from raftkit.batch.journal import JOURNAL_FILE, Entry, JournalReader
+from raftkit.batch.run_folder import remove_run_folder
 from raftkit.batch.spec import BatchSpec, PlannedTest, StressError, load_spec
 from raftkit.files import AtomicFile
 from raftkit.past_runs.history import RUN_FILE
@@ -15,7 +16,6 @@ from raftkit.report.json_report import SCHEMA_VERSION
 from raftkit.report.totals import RunVerdict
 from raftkit.stress.failure_groups import Group, Tally
 from raftkit.stress.planner import Planner
-from raftkit.stress.result_writer import remove
 from raftkit.stress.source_changes import changed_files
 from raftkit.stress.xdist_executor import StopFiles
 
@@ -115,7 +115,7 @@ class RunProgress:
         if beyond is not None and self.asked.keep == "few":
             with contextlib.suppress(ValueError):
                 self._listed.remove(beyond)
-            remove(self.folder / beyond.folder)
+            remove_run_folder(self.folder / beyond.folder)
 
     # --- the run as others see it ---
 

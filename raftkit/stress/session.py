@@ -13,10 +13,13 @@ from typing import Any
 import typer
 
 from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
+from raftkit.batch.counts import Line
 from raftkit.batch.folder_lock import lock_folder
 from raftkit.batch.live_page import open_page
+from raftkit.batch.run_folder import write_timeline
 from raftkit.batch.seeds import Seeds
 from raftkit.batch.spec import ASKED_FILE, BatchSpec, PlannedTest, StressError, load_spec
+from raftkit.batch.subjects import load_implementation, name_tests
 from raftkit.chaos import NEED_A_PERSISTER, ChaosOptions
 from raftkit.contract import SAVING, default_implementation, edition_of, locate, title_of
 from raftkit.exit_codes import Exit
@@ -25,58 +28,22 @@ from raftkit.model import USUAL_MODE, Limits, RunMode
 from raftkit.name_filter import NameFilter
 from raftkit.past_runs.history import RUNS, past_runs
 from raftkit.past_runs.store import RunWriter
-from raftkit.paths import impls_dir
 from raftkit.pytest_plugin.environment import UNUSED_PLUGINS, without_user_pytest_config
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.terminal import open_screen, print_error, print_text
 from raftkit.report.totals import EXITS
-from raftkit.runner.recipe import Implementation, implementation
+from raftkit.runner.recipe import Implementation
 from raftkit.stress.chaos_suites import tested_chaos
 from raftkit.stress.executors import Executor
 from raftkit.stress.json_report import stress_report
 from raftkit.stress.live_view import open_view
 from raftkit.stress.page_view import PageView
 from raftkit.stress.progress import RunProgress, resume_run
-from raftkit.stress.result_writer import write_timeline
 from raftkit.stress.rounds import Rounds, StopCondition
-from raftkit.stress.summary import GROUPS_TOLD, Line, resume_command, summary_lines
+from raftkit.stress.summary import GROUPS_TOLD, resume_command, summary_lines
 from raftkit.stress.xdist_executor import XdistExecutor
 from raftkit.suite import Test, suites_dir
 from raftkit.text import pluralize, sanitize_line, sanitize_lines
-
-
-def name_tests(tests: Sequence[Test]) -> tuple[PlannedTest, ...]:
-    """Name the tests of a run, each unlike all others."""
-    found: dict[str, PlannedTest] = {}
-    for test in tests:
-        suite = os.path.abspath(test.suite)
-        tries = [
-            test.id,
-            f"{test.id}.{Path(suite).stem}",
-            *(f"{test.id}.{n}" for n in range(2, len(tests) + 2)),
-        ]
-        name = next(name for name in tries if name not in found)
-        is_lab = Path(suite).parent == suites_dir().resolve()
-        found[name] = PlannedTest(
-            name=name,
-            id=test.id,
-            command=test.id if is_lab else f"{test.suite}::{test.id}",
-            suite=suite,
-            part=test.part,
-            title=test.title,
-            servers=test.servers,
-            cost=test.cost,
-        )
-    return tuple(found.values())
-
-
-def load_implementation(named: str) -> Implementation:
-    """Find an implementation.
-
-    Raises:
-        ContractError: There is no such thing.
-    """
-    return implementation(named, locate(named, impls=impls_dir()).spec)
 
 
 def run_folder(output: Path | None, seeds: Seeds) -> Path:
@@ -252,7 +219,7 @@ def _chaos_tests(chaos: ChaosOptions, version: Implementation, mode: RunMode) ->
 
 
 def _named_tests(options: StressOptions) -> list[Test]:
-    from raftkit.suite import find_tests, suites_dir
+    from raftkit.suite import find_tests
 
     if options.chaos is not None:
         return []

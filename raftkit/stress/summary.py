@@ -1,12 +1,13 @@
 """What a stress run says at its end: the tests, what broke, and a number that means something."""
 
 import shlex
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
+from raftkit.batch.counts import Count, Line, counts_table
 from raftkit.batch.failure_signature import FailureSignature
 from raftkit.batch.spec import BatchSpec
-from raftkit.batch.statistics import Interval, percent, sentence
+from raftkit.batch.statistics import sentence
 from raftkit.contract import title_of
 from raftkit.past_runs.history import RUNS
 from raftkit.report.console import WORDS
@@ -14,15 +15,10 @@ from raftkit.report.failure_layout import relative_path
 from raftkit.report.server_names import short_headline
 from raftkit.report.totals import RunVerdict
 from raftkit.stress.chaos_suites import repeat_run
-from raftkit.stress.failure_groups import Count, Group
+from raftkit.stress.failure_groups import Group
 from raftkit.stress.next_step import next_step
 from raftkit.stress.progress import RunProgress
 from raftkit.text import format_count, format_duration, pluralize, sanitize_line
-
-# -- How a stress run speaks of times, groups of failures and commands
-
-
-LONGEST_SUMMARY = 100
 
 
 def failure_title(broke: FailureSignature) -> str:
@@ -70,9 +66,6 @@ def progress_text(book: RunProgress) -> str:
 GROUPS_TOLD = 20
 _STYLES = {RunVerdict.PASSED: "bold green", RunVerdict.FAILED: "bold red"}
 
-Line = tuple[str, str]
-"""A text and its style."""
-
 
 def summary_lines(book: RunProgress, width: int | None = None) -> Iterator[Line]:
     """Yield the lines, for a screen of this width."""
@@ -108,47 +101,6 @@ def last_lines(book: RunProgress, word: str, names: str, style: str) -> Iterator
     cpu = sum(tally.all.cpu_seconds for tally in (*book.tallies, book.neighbours))
     runs, wall = pluralize(book.done, "run"), format_duration(book.seconds)
     yield f"{word}  {runs}  {names}  seeds {book.asked.seeds}  {wall} real, {format_duration(cpu)} CPU", style
-
-
-def counts_table(found: Iterable[tuple[str, Count]], width: int | None = None) -> list[Line]:
-    """Return a table of tests: how often each ran and failed, how long it took; a last row for all of them.
-
-    The times are left out if a screen of this width has no room for them.
-    """
-    counts = list(found)
-    if len(counts) > 1:
-        counts.append(("all", Count.sum(count for _, count in counts)))
-    table = list(_rows(counts, with_times=True))
-    if width is None or all(len(text) <= width for text, _ in table):
-        return table
-    return list(_rows(counts, with_times=False))
-
-
-def _rows(counts: list[tuple[str, Count]], *, with_times: bool) -> Iterator[Line]:
-    width = max(4, *(len(sanitize_line(name)) for name, _ in counts))
-    has_open = any(count.vacuous or count.errors for _, count in counts)
-    open_heading = f"{'vacuous':>9}{'errors':>8}" if has_open else ""
-    times_heading = f"{'mean virtual s':>16}{'slowest':>9}" if with_times else ""
-    yield f"{'test':<{width}}{'runs':>9}{'failed':>8}{open_heading}{times_heading}   failure rate", "dim"
-    for name, count in counts:
-        open_cells = f"{format_count(count.vacuous):>9}{format_count(count.errors):>8}" if has_open else ""
-        times = f"{count.mean_lab_seconds:>16.1f}{count.slowest_ns / 1e9:>9.1f}" if with_times else ""
-        text = (
-            f"{sanitize_line(name):<{width}}{format_count(count.done):>9}{format_count(count.failed):>8}{open_cells}"
-            f"{times}   {rate_text(count.rate, gap='  ')}"
-        )
-        yield text, "red" if count.failed else ""
-
-
-def rate_text(found: Interval, gap: str = " ") -> str:
-    """A rate: ``below 0.3 %``, ``1.2 % (0.6 % to 2.1 %)``; ``gap`` is what stands before the interval."""
-    if not found.of:
-        return "unknown"
-    if not found.failed:
-        return f"below {percent(found.high)}"
-    if found.failed == found.of:
-        return f"above {percent(found.low)}"
-    return f"{percent(found.rate)}{gap}({percent(found.low)} to {percent(found.high)})"
 
 
 def run_name(book: RunProgress) -> str:

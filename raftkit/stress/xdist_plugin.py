@@ -12,12 +12,13 @@ from typing import Any
 
 import pytest
 
+from raftkit.batch.run_folder import remove_run_folder
 from raftkit.batch.spec import ROUND_FILE, Chunk, Round, read_round
 from raftkit.errors import ContractError
 from raftkit.past_runs.history import TRACE_FILE
 from raftkit.runner.child.client import RunCancelled
 from raftkit.stress.executors import SuiteRunner
-from raftkit.stress.result_writer import ResultWriter, remove
+from raftkit.stress.result_writer import ResultWriter
 from raftkit.stress.xdist_executor import StopFiles
 
 # -- What a pytest worker does with a chunk: run after run on its bench, each noted as it ends
@@ -60,7 +61,7 @@ class WorkerLoop:
         try:
             made = self._bench.run(version, test, seed, salt, folder / TRACE_FILE)
         except BaseException:
-            remove(folder)
+            remove_run_folder(folder)
             raise
         self._notes.note(made, folder)
 

@@ -9,6 +9,7 @@ from typer.main import get_command
 
 from raftkit.batch.seeds import Seeds
 from raftkit.batch.spec import BatchSpec
+from raftkit.batch.subjects import load_implementation, name_tests
 from raftkit.chaos import ChaosOptions
 from raftkit.cli import app
 from raftkit.cli.commands import run
@@ -20,7 +21,6 @@ from raftkit.pytest_plugin.next_step import next_step as after_test
 from raftkit.pytest_plugin.session import Options
 from raftkit.stress.chaos_suites import tested_chaos as chaos_test
 from raftkit.stress.next_step import next_step as after_stress
-from raftkit.stress.session import load_implementation, name_tests
 from raftkit.suite import find_tests, suites_dir
 
 

@@ -16,8 +16,8 @@ from raftkit.batch.dask.version_check import engine
 from raftkit.batch.journal import Entry, JournalReader
 from raftkit.batch.seeds import Seeds
 from raftkit.batch.spec import BatchSpec, Chunk
+from raftkit.batch.subjects import load_implementation, name_tests
 from raftkit.model import Limits
-from raftkit.stress import session
 from raftkit.stress.dask_executor import bundle_for, heard_chunk, run_chunk
 from raftkit.suite import find_tests, suites_dir
 
@@ -151,8 +151,8 @@ def test_what_cannot_be_plugged_in_is_refused_as_ever(cluster: LocalDaskCluster,
 
 def asked_for(folder: Path) -> BatchSpec:
     return BatchSpec(
-        versions=(session.load_implementation(str(folder / "raft.py")),),
-        tests=session.name_tests(find_tests(["TestInitialElection2A"], suites_dir=suites_dir())),
+        versions=(load_implementation(str(folder / "raft.py")),),
+        tests=name_tests(find_tests(["TestInitialElection2A"], suites_dir=suites_dir())),
         seeds=Seeds(first=1, count=1),
         limits=Limits(),
     )

@@ -9,7 +9,7 @@ import pytest
 
 from raftkit.errors import ContractError
 from raftkit.model import SECOND, USUAL_MODE, Clock, Limits, Result, RunMode, Verdict
-from raftkit.pytest_plugin.options import run_options
+from raftkit.run_options import run_options
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import find_tests, suites_dir

@@ -1,9 +1,7 @@
 """Of each test that fails, one failure is kept with its trace: of the seed that the rubric names first."""
 
-import contextlib
 import re
 import shlex
-import shutil
 import sys
 from dataclasses import replace
 from pathlib import Path, PurePath
@@ -11,14 +9,12 @@ from pathlib import Path, PurePath
 import msgspec
 
 from raftkit.batch.failure_signature import FailureSignature
-from raftkit.batch.seeds import Seeds
-from raftkit.batch.spec import BatchSpec
+from raftkit.batch.run_folder import case_folder, remove_run_folder, repeat_test, write_run_folder
 from raftkit.grade.rubric import GradedTest
 from raftkit.grade.submissions.submission import UnpackedSubmission
 from raftkit.model import Failure, Limits, Result, RunMode, Verdict
 from raftkit.paths import RESULT_FILE
-from raftkit.runner.recipe import implementation
-from raftkit.stress.result_writer import case_folder, write_run_folder
+from raftkit.runner.recipe import implementation, recipe
 
 EVIDENCE, TRACES = "evidence", "traces"
 UNJUDGED = "unjudged"
@@ -79,15 +75,12 @@ class Evidence:
         own.rename(aside)
 
     def _leave(self, folder: Path, test: GradedTest, prepared: UnpackedSubmission, result: Result) -> None:
-        asked = BatchSpec(
-            versions=(),
-            tests=(),
-            seeds=Seeds(listed=(result.seed,)),
-            limits=self._limits,
-            mode=prepared.mode(self._mode),
+        spec, mode = str(prepared.folder / prepared.implementation), prepared.mode(self._mode)
+        version = implementation(spec, spec)
+        run = recipe(version, test.test.suite, result.seed, self._limits, mode)
+        write_run_folder(
+            folder, result, run, repeat_test(test.test, version, result.seed, self._limits, mode)
         )
-        spec = str(prepared.folder / prepared.implementation)
-        write_run_folder(folder, asked, test.test, implementation(spec, spec), result)
 
 
 def failure_of(folder: Path) -> Failure | None:
@@ -105,12 +98,6 @@ def _kept(folder: Path) -> _Kept:
 def is_whole(folder: Path) -> bool:
     """Whether a run has ended, and left all that it leaves; one under way has not."""
     return (folder / RESULT_FILE).is_file()
-
-
-def remove_run_folder(folder: Path) -> None:
-    """Remove a run's folder."""
-    with contextlib.suppress(OSError):
-        shutil.rmtree(folder)
 
 
 # -- Paths as a submission's author knows them: those of the folder that was handed in

@@ -15,6 +15,7 @@ from typing import TypeVar
 
 import msgspec
 
+from raftkit.batch.subjects import name_tests
 from raftkit.course_names import name_among
 from raftkit.errors import SuiteError
 from raftkit.grade.gradebook import Visibility
@@ -23,7 +24,6 @@ from raftkit.grade.rubric import ALL_MUST_PASS, PASS_RATE, GradedTest, PointsFor
 from raftkit.grade.tables import as_typed
 from raftkit.model import Limits
 from raftkit.option_values import nanoseconds, parse_duration, parse_seeds, parse_size
-from raftkit.stress.session import name_tests
 from raftkit.suite import Test, find_tests, load_suite, suites_dir
 from raftkit.suite.yaml_document import (
     DocumentKind,

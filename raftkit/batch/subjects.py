@@ -1,0 +1,45 @@
+"""Finds what a batch of runs is about: the implementation, and tests with unique names."""
+
+import os
+from collections.abc import Sequence
+from pathlib import Path
+
+from raftkit.batch.spec import PlannedTest
+from raftkit.contract import locate
+from raftkit.paths import impls_dir
+from raftkit.runner.recipe import Implementation, implementation
+from raftkit.suite import Test, suites_dir
+
+
+def name_tests(tests: Sequence[Test]) -> tuple[PlannedTest, ...]:
+    """Give each test a name that is unique in this batch."""
+    found: dict[str, PlannedTest] = {}
+    for test in tests:
+        suite = os.path.abspath(test.suite)
+        tries = [
+            test.id,
+            f"{test.id}.{Path(suite).stem}",
+            *(f"{test.id}.{n}" for n in range(2, len(tests) + 2)),
+        ]
+        name = next(name for name in tries if name not in found)
+        is_lab = Path(suite).parent == suites_dir().resolve()
+        found[name] = PlannedTest(
+            name=name,
+            id=test.id,
+            command=test.id if is_lab else f"{test.suite}::{test.id}",
+            suite=suite,
+            part=test.part,
+            title=test.title,
+            servers=test.servers,
+            cost=test.cost,
+        )
+    return tuple(found.values())
+
+
+def load_implementation(named: str) -> Implementation:
+    """Find an implementation.
+
+    Raises:
+        ContractError: It does not exist.
+    """
+    return implementation(named, locate(named, impls=impls_dir()).spec)
