@@ -15,15 +15,9 @@ import re
 
 import msgspec
 
+from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import Failure, Result, Verdict
 
-CHECKS = frozenset({
-    "AgreementFailed", "CheckFailed", "CommandLost", "MajorityStandsStill", "NoAttemptSucceeded", "NoLeader",
-    "NotCaughtUp", "NotCommitted", "NothingAnswered", "NothingCommits", "SavedStateTooLarge", "StartAccepted",
-    "StartRefused", "TermTooLow", "TermsDiffer", "TestLimitExceeded", "TooManyRPCs", "TooManyBytes",
-    "UnexpectedLeader", "UnknownCommand", "WrongCommand", "WrongIndex",
-})  # fmt: skip
-"""Kinds that a step of a test finds: what they mean depends on the step."""
 _FRAME = re.compile(r"^\s*(?P<file>\S.*?):(?P<line>\d+) in (?P<function>\S+)$")
 _THREAD = re.compile(r"^server \d+, thread ")
 _NUMBER = re.compile(r"(?<![A-Za-z])[+-]?\d+(?:\.\d+)?")
@@ -62,7 +56,7 @@ def failure_signature(result: Result, implementation: str) -> FailureSignature |
     failure = result.failure or Failure(kind=result.verdict.value, summary=result.reason)
     place = _own_place(failure, implementation)
     shape = "" if place else _shape(failure.summary)
-    if not place and (failure.kind in CHECKS or result.verdict is Verdict.VACUOUS):
+    if not place and (has_trait(failure.kind, Trait.BY_STEP) or result.verdict is Verdict.VACUOUS):
         place, shape = _step(result, failure), ""
     moment_ns = failure.where.at_ns if failure.where else result.lab_ns
     return FailureSignature(

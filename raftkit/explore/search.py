@@ -16,8 +16,8 @@ from raftkit.explore.bounds import Bounds, TestSteps, pace_for, shortest_for
 from raftkit.explore.drawn_timeouts import find_other_timeouts
 from raftkit.explore.fault_moments import find_strikes
 from raftkit.explore.planned_run import Story, Strike, silent_tree
+from raftkit.failure_kinds import is_unsafe
 from raftkit.model import Result, Verdict
-from raftkit.oracles import is_unsafe
 from raftkit.runner.request import RunRequest
 from raftkit.shrink.suite_tree import Tree
 from raftkit.shrink.tree_runner import TreeRunner

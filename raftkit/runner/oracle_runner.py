@@ -11,7 +11,6 @@ from raftkit.errors import RunFailed
 from raftkit.model import Failure, NotJudged, OracleSet, Remark, RunMode
 from raftkit.oracles import (
     ORACLES,
-    SAFETY_ORACLES,
     ChecksRetainedEntries,
     FaultEffects,
     FetchingFollowers,
@@ -60,7 +59,7 @@ class OracleRunner:
             for name, make in ORACLES.items()
             if mode.oracles is OracleSet.ALL
             and name not in test.not_judged_by
-            and (test.judged_by == "all" or name in SAFETY_ORACLES)
+            and (test.judged_by == "all" or make.judges_safety)
             and (mode.clock_factor == 1 or name != "heartbeats")  # its limit is for timers that fit the lab
         }
         self.by_suite = Remarks()

@@ -6,7 +6,8 @@ from concurrent.futures import Future
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from raftkit.batch.failure_signature import CHECKS, failure_signature
+from raftkit.batch.failure_signature import failure_signature
+from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import Result, Verdict
 from raftkit.runner.request import RunRequest
 from raftkit.shrink.search import Candidate
@@ -170,7 +171,9 @@ class CandidateChecker:
         if not self._subject.sound:
             return Verdict.PASSED
         verdict = Verdict.PASSED
-        for each in dict.fromkeys((seed, *FAIR_SEEDS) if self._sign.kind in CHECKS else (seed,)):
+        for each in dict.fromkeys(
+            (seed, *FAIR_SEEDS) if has_trait(self._sign.kind, Trait.BY_STEP) else (seed,)
+        ):
             found = self._runner.run(tree, self._subject.sound_request_for(each)).verdict
             if found not in (Verdict.PASSED, Verdict.VACUOUS):
                 return found

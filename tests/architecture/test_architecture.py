@@ -20,6 +20,8 @@ ROOMS_UPWARDS = (
     *(
         "errors",
         "model",
+        "paper_rules",
+        "failure_kinds",
         "exit_codes",
         "text",
         "paths",

@@ -1,15 +1,12 @@
 """Explanations: the story of elections, of shortened messages, and a rule for every kind of failure."""
 
-import re
-from pathlib import Path
-
 import pytest
 
-import raftkit.oracles
+from raftkit.failure_kinds import KINDS
 from raftkit.model import MS, SECOND, Failure
+from raftkit.paper_rules import CODE
 from raftkit.report.explain import explain
 from raftkit.report.explain._messages import entry_text
-from raftkit.report.explain._paper_rules import CODE, RULES
 from raftkit.trace import RpcAnswered, RpcReplied, RpcSent, TestBegan
 from raftkit.trace.messages import entry_range
 
@@ -119,7 +116,9 @@ def test_an_entry_is_named_where_the_trace_shows_it(index, expected):
     assert entry_text(RpcSent(0, 1, 0, 1, "AppendEntries", 1, args), index) == expected
 
 
-@pytest.mark.parametrize("kind", [*RULES, "ZeroDivisionError"])
+@pytest.mark.parametrize(
+    "kind", [*(kind for kind, row in KINDS.items() if row.rule is not CODE), "ZeroDivisionError"]
+)
 def test_every_kind_has_a_rule(kind):
     """Where it stands, what it says, where to look; an unknown kind is an exception of the implementation's own."""
     failure = explain(Failure(kind=kind, summary="server 1 did it at index 3 in term 2"), [BEGAN])
@@ -134,17 +133,6 @@ def test_a_refused_call_is_not_explained_as_an_exception():
     """It ends the run even where the implementation catches it."""
     assert "persister" in told_of(Failure(kind="OutsideWorld", summary="")).rule
     assert "exception" in told_of(Failure(kind="ValueError", summary="")).rule
-
-
-def test_what_an_oracle_convicts_of_has_a_rule():
-    """Without one it would be told as an exception of the implementation's own."""
-    oracles = Path(raftkit.oracles.__file__).parent
-    kinds = {
-        kind
-        for file in oracles.glob("*.py")
-        for kind in re.findall(r'RunFailed\.of\(\s*"(\w+)"', file.read_text())
-    }
-    assert {"VotedTwice", "LogMatchingViolated"} <= kinds <= RULES.keys()
 
 
 def test_a_term_that_was_not_tested_is_no_matter_of_match_index():

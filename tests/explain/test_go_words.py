@@ -35,8 +35,8 @@ STAYS = (
 
 def sentences() -> Iterator[tuple[str, str]]:
     """All texts in the rooms that say what is wrong, with the file of each."""
-    for room in ("report/explain", "oracles", "cluster", "runner"):
-        for path in sorted((ROOT / room).rglob("*.py")):
+    for files in ("paper_rules", "report/explain/**/*", "oracles/**/*", "cluster/**/*", "runner/**/*"):
+        for path in sorted(ROOT.glob(f"{files}.py")):
             file = path.relative_to(ROOT).as_posix()
             nodes = [] if file in ONLY_PYTHON else [*ast.walk(ast.parse(path.read_text()))]
             notes = {id(node.value) for node in nodes if isinstance(node, ast.Expr)}

@@ -4,7 +4,7 @@ import pytest
 from history import History, judge
 
 from raftkit.errors import RunFailed
-from raftkit.oracles import ORACLES, SAFETY_ORACLES
+from raftkit.oracles import ORACLES
 
 
 def elected() -> History:
@@ -12,7 +12,7 @@ def elected() -> History:
 
 
 def judge_by_all(history: History) -> None:
-    for name in SAFETY_ORACLES:
+    for name in (name for name, oracle in ORACLES.items() if oracle.judges_safety):
         judge(ORACLES[name](), history)
 
 

@@ -1,13 +1,8 @@
 """``judged_by: safety``: a test's own checks fail nobody, what is wrong in any case does."""
 
-import re
-from pathlib import Path
-
 import pytest
 
-import raftkit.oracles
 from raftkit.model import Verdict
-from raftkit.oracles.shared.safety import SAFETY_FAILURES, SAFETY_ORACLES
 
 RAFT = """
     class Raft:
@@ -43,15 +38,3 @@ def test_only_what_is_wrong_in_any_case_fails(run, implementation, steps, kind, 
     result = run(steps, source, judged_by="safety")
     assert result.verdict is verdict
     assert kind in f"{result.failure.kind} {result.reason}"
-
-
-def test_every_failure_of_an_oracle_for_safety_counts():
-    """A new one must not be taken for a test's own check."""
-    folder = Path(raftkit.oracles.__file__).parent
-    told = {
-        kind
-        for name in SAFETY_ORACLES
-        for kind in re.findall(r'RunFailed\.of\(\s*"(\w+)"', (folder / f"{name}.py").read_text())
-    }
-    assert len(told) > 10
-    assert told <= SAFETY_FAILURES

@@ -3,10 +3,10 @@
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from raftkit.failure_kinds import Trait, has_trait
 from raftkit.grade.execution.journal import JournalEntry
 from raftkit.grade.rubric import GradedTest
 from raftkit.model import Verdict
-from raftkit.oracles import SAFETY_FAILURES
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,7 +64,7 @@ def counted_runs(
 def _break_one_rule(lines: list[JournalEntry]) -> bool:
     """Whether all of these runs, if there are any, fail by the same breach of safety."""
     kinds = {line.broke.kind if line.broke and not line.unjudged else "" for line in lines}
-    return len(kinds) <= 1 and kinds <= SAFETY_FAILURES
+    return len(kinds) <= 1 and all(has_trait(kind, Trait.SAFETY) for kind in kinds)
 
 
 def _is_vacuous(line: JournalEntry) -> bool:

@@ -7,11 +7,11 @@ from collections.abc import Sequence
 from dataclasses import replace
 from heapq import merge
 
+from raftkit.failure_kinds import Trait, has_trait, is_overdue, rule_of
 from raftkit.model import Explanation, ExplanationStep, Failure
 from raftkit.report.explain._cause import Cause
 from raftkit.report.explain._go_words import go_text, result_in_go
-from raftkit.report.explain._paper_rules import CODE, ON_CODE, RULES
-from raftkit.report.explain._subject import ABOUT_A_TERM, NOT_SAVED, PROMISED_VOTE, FailureContext, subject_of
+from raftkit.report.explain._subject import FailureContext, subject_of
 from raftkit.report.explain.causes._blame import broken_by, is_refused_everywhere, unreturned_call
 from raftkit.report.explain.causes._broken_promises import vote_of_copy, vote_story
 from raftkit.report.explain.moments._causal_chain import Chain
@@ -27,13 +27,6 @@ from raftkit.trace.causality import past
 
 __all__ = ["explain", "go_text", "lacks_candidates", "result_in_go"]
 
-_ABOUT_TRAFFIC = frozenset({"RpcFlood", "TooManyHeartbeats", "TooManyRPCs", "TooManyBytes"})
-_ABOUT_FOLLOWERS = frozenset({"NothingCommits", "NotCaughtUp"})
-_ABOUT_PROGRESS = _ABOUT_FOLLOWERS | {"AgreementFailed", "NotCommitted", "MajorityStandsStill"}
-_ABOUT_SNAPSHOTS = frozenset({
-    "SnapshotMismatch", "SnapshotWentBack", "SnapshotCorrupt", "SnapshotDiffers", "SavedStateGrows", "EntriesKept",
-})  # fmt: skip
-
 
 def explain(failure: Failure, events: Sequence[Event]) -> Failure:
     """Return a failure with its explanation, from the events of its run, and with the advice that fits its cause.
@@ -42,7 +35,7 @@ def explain(failure: Failure, events: Sequence[Event]) -> Failure:
     """
     subject = subject_of(failure, events)
     cause = broken_by(failure, events, subject)
-    rule = cause.rule or RULES.get(failure.kind) or ON_CODE.get(failure.kind, CODE)
+    rule = cause.rule or rule_of(failure.kind)
     steps = _steps(events, cause)
     moments = steps or _moments(failure, events, subject)
     key = KeyEvents(events, cause.text, moments, subject.ends)
@@ -71,9 +64,7 @@ def explain(failure: Failure, events: Sequence[Event]) -> Failure:
 
 def lacks_candidates(failure: Failure, events: Sequence[Event]) -> bool:
     """Whether a leader or an agreement did not come in time, after seconds without a new candidate."""
-    return (failure.kind == "NoLeader" or failure.kind in _ABOUT_PROGRESS) and Elections(
-        events
-    ).has_long_pause
+    return is_overdue(failure.kind) and Elections(events).has_long_pause
 
 
 def _steps(events: Sequence[Event], cause: Cause) -> list[ExplanationStep]:
@@ -91,23 +82,23 @@ def _moments(failure: Failure, events: Sequence[Event], subject: FailureContext)
         return Elections(events, failure.details).why_nobody_leads()
     if is_refused_everywhere(failure, events):
         return Elections(events, failure.details).why_nobody_leads()
-    if failure.kind in _ABOUT_TRAFFIC:
+    if has_trait(failure.kind, Trait.TRAFFIC):
         return busiest(events)
     if failure.kind == "Deadlock" and subject.servers and subject.ends:
         return standstill(events, subject.servers[0], subject.ends[-1])
-    if failure.kind not in RULES and subject.servers:
+    if has_trait(failure.kind, Trait.RAISED) and subject.servers:
         return breakdown(events, subject.servers[0])
-    if failure.kind in PROMISED_VOTE and subject.ends:
+    if has_trait(failure.kind, Trait.PROMISED_VOTE) and subject.ends:
         return vote_story(events, subject.ends[0])
-    if failure.kind in _ABOUT_SNAPSHOTS and subject.servers:
+    if has_trait(failure.kind, Trait.SNAPSHOTS) and subject.servers:
         return snapshots(events, subject.servers[0])
     if failure.kind == "TermWentBack" and subject.servers:
         return terms_of(events, subject.servers[0])
     told: list[ExplanationStep] = []
-    if subject.index is not None or failure.kind in ABOUT_A_TERM:
-        about_saving = failure.kind in NOT_SAVED
+    if subject.index is not None or has_trait(failure.kind, Trait.TERM):
+        about_saving = has_trait(failure.kind, Trait.UNSAVED)
         told = Chain(events, past(events, subject.ends), subject, is_about_saving=about_saving).moments
-    if failure.kind in _ABOUT_FOLLOWERS:
+    if has_trait(failure.kind, Trait.FOLLOWERS):
         whom = subject.servers[0] if failure.kind == "NotCaughtUp" and subject.servers else None
         told = [*merge(told, followers(events, subject.index, whom), key=lambda moment: moment.line)]
-    return [*who_lacks_what(events), *told] if failure.kind in _ABOUT_PROGRESS else told
+    return [*who_lacks_what(events), *told] if has_trait(failure.kind, Trait.PROGRESS) else told

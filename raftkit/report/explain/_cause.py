@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from raftkit.report.explain._paper_rules import PaperRule
+from raftkit.paper_rules import PaperRule
 from raftkit.trace import Event
 
 

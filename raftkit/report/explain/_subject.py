@@ -4,6 +4,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import Failure, seconds
 from raftkit.report.explain._messages import granted, is_append, is_vote, term_of
 from raftkit.report.explain.moments._standstill import last_deed, last_news
@@ -17,33 +18,6 @@ _SERVER = re.compile(r"\bserver (\d+)")
 
 ENDED_WITH_A_LOCK = re.compile(r"ended without releasing the lock, at (?P<moment>t=[\d.]+s)")
 """What the details of a deadlock say where a thread is gone, and its lock is not released."""
-
-ABOUT_A_TERM = frozenset({
-    "ElectionSafetyViolated", "VotedTwice", "UnexpectedLeader", "ElectedWithoutMajority", "TermNotSaved",
-    "AskedAfterVoting", "VoteNotSaved", "VoteNotKept",
-})  # fmt: skip
-ABOUT_AN_INDEX = frozenset({
-    "AgreementFailed", "NotCommitted", "CommittedTooEarly", "CommittedWithoutMajority", "CommittedOldTerm",
-    "AppliedUncommitted", "StateMachineSafetyViolated", "LeaderCompletenessViolated", "AnsweredBeforeSaving",
-    "LogMatchingViolated", "CommandLost", "WrongCommand", "AppliedOutOfOrder", "AcknowledgedEntryLost",
-    "NothingCommits", "NotCaughtUp", "ImpossibleLog", "AcceptedOnAnotherLog", "EntriesNotSaved",
-    "VotedForOutdatedLog",
-})  # fmt: skip
-PROMISED_VOTE = frozenset({"VoteNotSaved", "VoteNotKept"})
-"""One vote that was given is the whole story: a copy of the voter showed that it is not kept."""
-LOST = frozenset({"LeaderCompletenessViolated", "StateMachineSafetyViolated"})
-"""A later leader did not have what had been committed: its election is a part of the story."""
-NOT_SAVED = frozenset({"AnsweredBeforeSaving", "TermNotSaved"})
-"""A server promised what it had not saved; when that showed by a crash, what it did before is a part of the story."""
-AT_AN_EVENT = frozenset({
-    "ElectionSafetyViolated", "VotedTwice", "LogMatchingViolated", "LeaderCompletenessViolated",
-    "CommittedWithoutMajority", "CommittedOldTerm", "AppliedUncommitted", "AnsweredBeforeSaving", "RpcFlood",
-    "StateMachineSafetyViolated", "AppliedOutOfOrder", "UnknownCommand", "ElectedWithoutMajority", "TermNotSaved",
-    "AskedAfterVoting", "AcknowledgedEntryLost", "ImpossibleLog", "AcceptedOnAnotherLog",
-    "SnapshotMismatch", "SnapshotWentBack", "SnapshotCorrupt", "SnapshotDiffers", "SavedStateGrows", "TermWentBack",
-    "TooManyHeartbeats", "EarlyElection", "VotedForOutdatedLog",
-})  # fmt: skip
-"""Failures that a single event shows: the last one of the run. Of others the tester becomes aware by and by."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,24 +40,24 @@ class FailureContext:
 def subject_of(failure: Failure, events: Sequence[Event]) -> FailureContext:
     """Find what a failure is about, from its texts and its trace."""
     text = f"{failure.summary} {failure.observed} {failure.expected}"
-    index = _number(_INDEX, text) if failure.kind in ABOUT_AN_INDEX else None
+    index = _number(_INDEX, text) if has_trait(failure.kind, Trait.INDEX) else None
     if failure.kind == "AppliedOutOfOrder" and "left a gap" in failure.summary:
         index = _number(_INDEX, failure.expected) or index  # the one that is missing
-    term = _number(_TERM, text) if failure.kind in ABOUT_A_TERM else None
-    if failure.kind in LOST and index is not None:
+    term = _number(_TERM, text) if has_trait(failure.kind, Trait.TERM) else None
+    if has_trait(failure.kind, Trait.LOST_ENTRY) and index is not None:
         term = _number(_TERM, failure.summary) or _last_leader(events, index)
     servers = tuple(
         dict.fromkeys(int(found) for found in _SERVER.findall(f"{failure.summary} {failure.observed}"))
     )
-    if failure.kind in PROMISED_VOTE and servers:
+    if has_trait(failure.kind, Trait.PROMISED_VOTE) and servers:
         given = _vote_given(events, servers[0], failure.observed)
         return FailureContext(index, term, servers, () if given is None else (given,))
     ends: set[int | None] = {_last(failure, events, servers)}
-    if failure.kind in ABOUT_A_TERM and term is not None:
+    if has_trait(failure.kind, Trait.TERM) and term is not None:
         ends |= _claims(events, term)
     if index is not None:
         ends.add(_first_applied(events, index))
-    if failure.kind in NOT_SAVED and servers:
+    if has_trait(failure.kind, Trait.UNSAVED) and servers:
         ends |= _lost_in_a_crash(events, servers[0])
     return FailureContext(index, term, servers, tuple(sorted(end for end in ends if end is not None)))
 
@@ -100,7 +74,11 @@ def _last(failure: Failure, events: Sequence[Event], servers: tuple[int, ...]) -
         ended = ENDED_WITH_A_LOCK.search(failure.details)
         before = last_news(events, servers[0], ended["moment"]) if ended else None
         return last_deed(events, servers[0]) if before is None else before
-    if failure.kind in AT_AN_EVENT and end > 0 and type(events[end]) is TestEnded:
+    if (
+        has_trait(failure.kind, Trait.AT_EVENT | Trait.OWN_STEP)
+        and end > 0
+        and type(events[end]) is TestEnded
+    ):
         end -= 1
     return end if end >= 0 else None
 

@@ -5,10 +5,11 @@ from collections.abc import Iterator, Sequence
 from itertools import takewhile
 from textwrap import indent
 
+from raftkit.failure_kinds import Trait, has_trait, rule_of
 from raftkit.model import SECOND, Failure, seconds
+from raftkit.paper_rules import GO_CODE, RELEASE, STEP_DOWN
 from raftkit.report.explain._cause import UNKNOWN, Cause
-from raftkit.report.explain._paper_rules import CODE_IN_GO, RELEASE, RULES, STEP_DOWN
-from raftkit.report.explain._subject import ENDED_WITH_A_LOCK, LOST, PROMISED_VOTE, FailureContext
+from raftkit.report.explain._subject import ENDED_WITH_A_LOCK, FailureContext
 from raftkit.report.explain.causes._broken_promises import cut_by, unsaved_answer
 from raftkit.report.explain.causes._early_elections import cause_of_early_election, cause_of_early_elections
 from raftkit.report.explain.causes._ended_threads import cause_of_ended_threads
@@ -56,25 +57,6 @@ from raftkit.trace import (
 )
 from raftkit.trace.causality import server_of
 
-_ITSELF = frozenset({
-    "CommittedWithoutMajority", "CommittedOldTerm", "AppliedUncommitted", "AppliedOutOfOrder", "UnknownCommand",
-    "SnapshotMismatch", "SnapshotWentBack", "SnapshotCorrupt", "RpcFlood", "AcknowledgedEntryLost",
-    "TooManyHeartbeats", "SavedStateGrows", "SnapshotDiffers", "AskedAfterVoting",
-    "ImpossibleLog", "AcceptedOnAnotherLog",
-})  # fmt: skip
-"""Failures that whoever acts last has caused alone."""
-
-
-_STANDS_STILL = frozenset({"TestLimitExceeded", "NoLeader", "AgreementFailed", "NotCommitted"})
-"""Failures that a lock which nobody gives back leads to."""
-_ABOUT_PLACES = frozenset({"CommittedTooEarly", "WrongIndex", "WrongCommand", "CommandLost", "CheckFailed"})
-"""Failures that a command in two places leads to."""
-_ABOUT_ENTRIES = LOST | {"LogMatchingViolated", "ImpossibleLog", "AcceptedOnAnotherLog"}
-"""Failures that entries from another log than the leader's lead to."""
-ABOUT_TRAFFIC = frozenset({"TooManyHeartbeats", "TooManyRPCs", "TooManyBytes"})
-ABOUT_PROGRESS = frozenset({
-    "AgreementFailed", "NotCommitted", "MajorityStandsStill", "NothingCommits", "NotCaughtUp",
-})  # fmt: skip
 _TOO_SHORT = "check where this index comes from: the list is too short for it"
 _AFTER_A_SNAPSHOT = "check that the log has this index: after a snapshot, the log no longer begins at index 1"
 _ON_EXCEPTIONS = {
@@ -108,7 +90,7 @@ def is_refused_everywhere(failure: Failure, events: Sequence[Event]) -> bool:
 
 def _advice_on(failure: Failure, events: Sequence[Event]) -> str:
     """What usually leads to an exception, where that is worth more than its traceback."""
-    if failure.kind in CODE_IN_GO:
+    if rule_of(failure.kind) is GO_CODE:
         advice = next((advice for words, advice in _ON_PANICS.items() if words in failure.summary), "")
     elif not (advice := advice_on_misuse(failure)):
         advice = _ON_NONE if "'NoneType'" in failure.summary else _ON_EXCEPTIONS.get(failure.kind, "")
@@ -120,9 +102,9 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
     """Return who did what, and what to change; UNKNOWN when nobody can be blamed."""
     last = events[subject.ends[-1]] if subject.ends else None
     kind = failure.kind
-    if kind in _STANDS_STILL and (held := held_over_a_call(events)):
+    if has_trait(kind, Trait.HELD_LOCK) and (held := held_over_a_call(events)):
         return held
-    if kind not in RULES and subject.servers and failure.where is not None:  # their code raised
+    if has_trait(kind, Trait.RAISED) and subject.servers and failure.where is not None:
         server = subject.servers[0]
         if known := (
             used_late_answer(events, server, failure)
@@ -145,9 +127,9 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
         return cause_of_waiting(events) or Elections(events, failure.details).cause_of_refusals()
     if last is None:
         return UNKNOWN
-    if kind in _ABOUT_ENTRIES and (resent := resent_request(events, last, subject.index)):
+    if has_trait(kind, Trait.FOREIGN_ENTRY) and (resent := resent_request(events, last, subject.index)):
         return resent
-    if kind in ABOUT_PROGRESS:
+    if has_trait(kind, Trait.PROGRESS):
         cause = (
             applied_elsewhere(events)
             or cause_of_ended_threads(failure, events)
@@ -173,7 +155,7 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
         return took_term_of_snapshot(events, last) or _bare(last)
     if kind == "AnsweredBeforeSaving" and subject.servers:
         return unsaved_answer(events, subject.servers[0], subject.index, subject.term) or _bare(last)
-    if kind in PROMISED_VOTE and isinstance(last, RpcReplied):
+    if has_trait(kind, Trait.PROMISED_VOTE) and isinstance(last, RpcReplied):
         who = f"S{last.target} at t={seconds(last.at_ns)}"
         if kind == "VoteNotKept":
             return Cause(who, failure.advice)
@@ -189,7 +171,7 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
             or cut_by(events, *lost)
             or _bare(last)
         )
-    if kind in LOST and subject.index is not None:
+    if has_trait(kind, Trait.LOST_ENTRY) and subject.index is not None:
         return Loss(events, subject.index).who or _applied_another(events, last)
     if kind == "SnapshotMismatch" and isinstance(last, SnapshotApplied):
         return mixed_by_sender(events, last) or _bare(last)
@@ -205,7 +187,7 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
         if kind == "CommittedOldTerm":
             return old_term(events, last, subject.index)
         return miscounted(events, last, subject.index, failure.observed)
-    if kind in _ABOUT_PLACES:
+    if has_trait(kind, Trait.MISPLACED):
         misplaced = numbered_twice(events) or applied_again(events) or applied_elsewhere(events)
         if kind == "CommandLost":
             return misplaced or never_committed(failure, events)
@@ -214,7 +196,7 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
         return cause_of_early_election(events) or _bare(last)
     if kind == "RpcFlood":
         return cause_of_flood(events) or _bare(last)
-    if kind in ABOUT_TRAFFIC:
+    if has_trait(kind, Trait.TRAFFIC):
         return busiest_way(events)
     if kind == "Deadlock" and subject.servers:
         server = subject.servers[0]
@@ -222,7 +204,7 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
             text = f"S{server} at {ended['moment']}: a thread took a lock, and ended without releasing it"
             return Cause(text, failure.advice, RELEASE)
         return Cause(f"S{server}: it has done nothing since t={seconds(last.at_ns)}")
-    return _bare(last) if kind in _ITSELF else UNKNOWN
+    return _bare(last) if has_trait(kind, Trait.OWN_STEP) else UNKNOWN
 
 
 def _bare(event: Event | None) -> Cause:

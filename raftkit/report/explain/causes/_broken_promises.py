@@ -2,10 +2,11 @@
 
 from collections.abc import Sequence
 
+from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import CopyReply, ExplanationStep, Failure, seconds
 from raftkit.report.explain._cause import UNKNOWN, Cause
 from raftkit.report.explain._messages import entry_at, granted, is_append, request_text, succeeded, term_of
-from raftkit.report.explain._subject import PROMISED_VOTE, FailureContext
+from raftkit.report.explain._subject import FailureContext
 from raftkit.report.explain.causes._append_calls import delivered_to, term_before
 from raftkit.report.explain.causes._failed_save import answered_after_failed_save
 from raftkit.trace import (
@@ -41,7 +42,7 @@ def vote_story(events: Sequence[Event], vote: int) -> list[ExplanationStep]:
 
 def vote_of_copy(failure: Failure, subject: FailureContext) -> CopyReply | None:
     """The second vote, which a copy of the voter gave after the run; None where the failure does not name a rival."""
-    if failure.kind not in PROMISED_VOTE or len(subject.servers) < 3 or subject.term is None:
+    if not has_trait(failure.kind, Trait.PROMISED_VOTE) or len(subject.servers) < 3 or subject.term is None:
         return None
     voter, candidate, rival = subject.servers[:3]
     start = (

@@ -3,9 +3,9 @@
 from collections.abc import Sequence
 
 from raftkit.model import MS, SECOND, seconds
+from raftkit.paper_rules import ELECTION
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
 from raftkit.report.explain._messages import is_append, is_vote, term_of
-from raftkit.report.explain._paper_rules import ELECTION
 from raftkit.report.explain.causes._same_timeouts import cause_of_same_timeouts, early_elections
 from raftkit.trace import Event, RpcReplied, RpcSent, ServerCreated
 from raftkit.trace.early_elections import EarlyElection

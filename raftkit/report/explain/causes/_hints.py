@@ -5,8 +5,8 @@ from dataclasses import dataclass
 from itertools import pairwise
 
 from raftkit.model import seconds
+from raftkit.paper_rules import GO_BACK
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
-from raftkit.report.explain._paper_rules import GO_BACK
 from raftkit.report.explain.causes._append_calls import AppendCall
 from raftkit.trace import Event, RpcReplied
 from raftkit.trace.messages import message_name, places_to_retry

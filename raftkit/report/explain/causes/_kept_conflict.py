@@ -3,9 +3,9 @@
 from collections.abc import Sequence
 
 from raftkit.model import seconds
+from raftkit.paper_rules import CONFLICT
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
 from raftkit.report.explain._messages import entry_at, entry_text, term_of
-from raftkit.report.explain._paper_rules import CONFLICT
 from raftkit.report.explain.causes._append_calls import AppendCall, delivered_to, term_before
 from raftkit.text import short_repr
 from raftkit.trace import Applied, Event, RpcReplied, RpcSent, Started

@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 
 from raftkit.model import seconds
+from raftkit.paper_rules import AFTER_A_SNAPSHOT
 from raftkit.report.explain._cause import Cause, Proof
-from raftkit.report.explain._paper_rules import AFTER_A_SNAPSHOT
 from raftkit.report.explain.causes._append_calls import AppendCall, delivered_to, own_term
 from raftkit.trace import Event, SnapshotApplied
 from raftkit.trace.messages import message_name, number

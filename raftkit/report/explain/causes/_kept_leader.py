@@ -3,9 +3,9 @@
 from collections.abc import Sequence
 
 from raftkit.model import SECOND, seconds
+from raftkit.paper_rules import STEP_DOWN
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
 from raftkit.report.explain._messages import is_append, term_of
-from raftkit.report.explain._paper_rules import STEP_DOWN
 from raftkit.trace import Event, RpcAnswered, RpcReplied, RpcSent, TestBegan
 from raftkit.trace.messages import flag, message_name, parse_vote_request
 

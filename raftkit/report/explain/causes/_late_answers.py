@@ -4,8 +4,8 @@ import re
 from collections.abc import Sequence
 
 from raftkit.model import Failure, seconds
+from raftkit.paper_rules import TERMS
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
-from raftkit.report.explain._paper_rules import TERMS
 from raftkit.report.explain.causes._append_calls import append_calls
 from raftkit.trace import Event, RpcAnswered, Started
 from raftkit.trace.messages import message_name

@@ -4,8 +4,8 @@ from collections.abc import Sequence
 from itertools import pairwise
 
 from raftkit.model import seconds
+from raftkit.paper_rules import SNAPSHOT
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
-from raftkit.report.explain._paper_rules import SNAPSHOT
 from raftkit.trace import (
     Event,
     Persisted,

@@ -7,9 +7,9 @@ from itertools import takewhile
 from typing import Any
 
 from raftkit.model import SECOND, seconds
+from raftkit.paper_rules import AFTER_A_SNAPSHOT, COMMIT
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
 from raftkit.report.explain._messages import entry_at
-from raftkit.report.explain._paper_rules import AFTER_A_SNAPSHOT, COMMIT
 from raftkit.report.explain.causes._append_calls import AppendCall
 from raftkit.report.explain.moments._progress import reached_by
 from raftkit.text import short_repr

@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 
 from raftkit.model import seconds
+from raftkit.paper_rules import SNAPSHOT
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
-from raftkit.report.explain._paper_rules import SNAPSHOT
 from raftkit.trace import Event, Persisted, RpcSent, SaveFailed, SnapshotApplied, SnapshotTaken
 from raftkit.trace.messages import MessageKind, kind_of, message_name, number
 

@@ -3,8 +3,8 @@
 from collections.abc import Iterator, Sequence
 
 from raftkit.model import Failure, seconds
+from raftkit.paper_rules import COMMIT
 from raftkit.report.explain._cause import UNKNOWN, Cause
-from raftkit.report.explain._paper_rules import COMMIT
 from raftkit.report.explain.causes._append_calls import AppendCall, append_calls
 from raftkit.report.explain.causes._late_answers import wanted_indexes
 from raftkit.trace import Event

@@ -3,9 +3,9 @@
 from collections.abc import Sequence
 
 from raftkit.model import MS, seconds
+from raftkit.paper_rules import ELECTION
 from raftkit.report.explain._cause import UNKNOWN, Cause
 from raftkit.report.explain._messages import granted, is_append, succeeded, term_of
-from raftkit.report.explain._paper_rules import ELECTION
 from raftkit.report.explain.causes._early_elections import REFUSED_TOO
 from raftkit.trace import Event, RpcReplied, RpcSent, ServerCreated
 from raftkit.trace.messages import kind_of, parse_vote_request

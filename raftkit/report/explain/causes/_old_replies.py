@@ -4,9 +4,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from raftkit.model import seconds
+from raftkit.paper_rules import TERMS
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
 from raftkit.report.explain._messages import granted, is_vote, succeeded, term_of
-from raftkit.report.explain._paper_rules import TERMS
 from raftkit.trace import Event, RpcDelivered, RpcReplied, RpcSent, ServerCrashed
 from raftkit.trace.messages import message_name
 from raftkit.trace.terms import TermEvidence, term_evidence

@@ -3,9 +3,9 @@
 from collections.abc import Mapping, Sequence
 
 from raftkit.model import seconds
+from raftkit.paper_rules import CONFLICT
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
 from raftkit.report.explain._messages import is_append, succeeded, term_of
-from raftkit.report.explain._paper_rules import CONFLICT
 from raftkit.trace import Event, Persisted, RpcDelivered, RpcReplied, RpcSent, ServerCreated
 from raftkit.trace.messages import entry_range, message_name
 

@@ -4,8 +4,8 @@ import re
 from collections.abc import Sequence
 
 from raftkit.model import Failure, seconds
+from raftkit.paper_rules import AFTER_A_SNAPSHOT, ORDER
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
-from raftkit.report.explain._paper_rules import AFTER_A_SNAPSHOT, ORDER
 from raftkit.trace import Applied, Event, Raised, Restored, ServerCrashed, SnapshotApplied
 
 AFTER_A_RESTART = "after a restart, set last_applied to the snapshot's last index, or to 0"

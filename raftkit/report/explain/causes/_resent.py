@@ -3,9 +3,9 @@
 from collections.abc import Sequence
 
 from raftkit.model import seconds
+from raftkit.paper_rules import TERMS
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
 from raftkit.report.explain._messages import SHOWN, entry_at, is_vote, term_of
-from raftkit.report.explain._paper_rules import TERMS
 from raftkit.report.explain.causes._append_calls import AppendCall, append_calls, delivered_to, own_term
 from raftkit.trace import Event, RpcSent
 from raftkit.trace.messages import message_name, number

@@ -11,8 +11,8 @@ from dataclasses import replace
 from statistics import median
 
 from raftkit.model import MS, seconds
+from raftkit.paper_rules import ELECTION
 from raftkit.report.explain._cause import UNKNOWN, Cause
-from raftkit.report.explain._paper_rules import ELECTION
 from raftkit.report.explain.causes._early_elections import candidacy_after
 from raftkit.trace import (
     Event,

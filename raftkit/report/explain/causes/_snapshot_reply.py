@@ -3,9 +3,9 @@
 from collections.abc import Sequence
 
 from raftkit.model import seconds
+from raftkit.paper_rules import AFTER_A_SNAPSHOT
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
 from raftkit.report.explain._messages import term_of
-from raftkit.report.explain._paper_rules import AFTER_A_SNAPSHOT
 from raftkit.report.explain.causes._append_calls import MANY, AppendCall
 from raftkit.trace import Event, RpcAnswered, RpcSent
 from raftkit.trace.messages import MessageKind, kind_of, message_name, number

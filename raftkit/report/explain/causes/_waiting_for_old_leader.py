@@ -4,9 +4,9 @@ from collections.abc import Sequence
 from itertools import pairwise
 
 from raftkit.model import SECOND, seconds
+from raftkit.paper_rules import ELECTION
 from raftkit.report.explain._cause import UNKNOWN, Cause
 from raftkit.report.explain._messages import granted, is_append, is_vote, succeeded, term_of
-from raftkit.report.explain._paper_rules import ELECTION
 from raftkit.trace import Event, RpcReplied, RpcSent, ServerCrashed, ServerCreated
 
 TOO_LONG_NS = 2 * SECOND

@@ -5,9 +5,9 @@ from dataclasses import dataclass, field
 from enum import Enum
 
 from raftkit.model import SECOND, seconds
+from raftkit.paper_rules import ELECTION
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
 from raftkit.report.explain._messages import granted, is_append, is_vote, term_of
-from raftkit.report.explain._paper_rules import ELECTION
 from raftkit.trace import (
     Event,
     RpcAnswered,
