@@ -1,6 +1,7 @@
-"""Every run of a small cluster within bounds: who times out first, and up to a few faults, the fewest first.
+"""Tries every run of a small cluster within bounds: each order of timeouts, and a few faults, fewest first.
 
-Each run is an ordinary suite that names its faults one by one: the third request from server 0 to server 1 is lost.
-Such a run follows from its text alone, so each is made from the start, and what breaks the Raft is a suite to keep.
-The trace of a run tells where one fault more could strike. The room knows suites as text, and Raft by its traces.
+Each run is an ordinary suite that names its faults one by one: the third request from server 0 to
+server 1 is lost. Such a run follows from its text alone, so each run starts from the beginning, and a
+failing run is a suite that the user can keep. The trace of a run shows where one more fault could
+strike. The package treats suites as text, and knows Raft only by its traces.
 """

@@ -1,4 +1,4 @@
-"""What is tried: the size of the cluster, what happens in it, and what may go wrong."""
+"""The bounds of a search: the size of the cluster, the commands, and the faults."""
 
 import math
 from dataclasses import dataclass
@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, ClassVar
 from raftkit.model import MS, TIMEOUT_LENGTHS
 from raftkit.text import pluralize
 
-if TYPE_CHECKING:  # the command line reads this file, and is to answer at once
+if TYPE_CHECKING:  # the command line imports this file, and must start quickly
     from raftkit.shrink.suite_tree import Tree
 
 KINDS = {
@@ -18,21 +18,21 @@ KINDS = {
     "crash": "crashes before and after a save",
     "cut": "servers cut off",
 }
-"""What may go wrong, and what the last line calls it."""
+"""The kinds of fault, with their names in the summary."""
 PARTS = {
     "2A": (0, ("lost", "late", "twice", "cut")),
     "2B": (2, ("lost", "late", "twice", "cut")),
     "2C": (2, tuple(KINDS)),
     "2D": (2, tuple(KINDS)),
 }
-"""How many commands the lab's parts are about, and what may go wrong in them."""
+"""For each part of the lab: the number of commands, and the kinds of fault."""
 PART = "explored"
-"""What the suites of runs call their part."""
+"""The ``part`` of the generated suites."""
 MOST_SERVERS = 5
 ALL = 1 << 30
 """More timeouts than any run has."""
 BACK_AFTER_MS = 50
-"""How soon a server is back that has crashed: nobody has missed it."""
+"""How soon a crashed server restarts: before any other server notices its absence."""
 SHORTEST_PACE_MS = 200
 SHARE_FOR_ELECTION = 0.8
 """The longest election timeout's share of the pace."""
@@ -42,18 +42,18 @@ SHARE_OF_SHORTEST = 0.9
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Bounds:
-    """What is tried.
+    """The bounds of a search.
 
     Attributes:
         servers: Size of the cluster.
-        commands: How many are offered, one a pace.
+        commands: How many commands are offered, one in each ``pace_ms``.
         service: The service of the suite; whether it takes snapshots.
-        at_once: How many commands are offered in the place of one.
-        faults: How many at most strike in one run.
-        kinds: Which; keys of ``KINDS``.
+        at_once: How many commands are offered together each time.
+        faults: The most faults in one run.
+        kinds: The kinds of fault; keys of ``KINDS``.
         all_timeouts: Whether faults are added to every combination of first timeouts, too.
         later_timeouts: How many timeouts after the first ones may have another length in one run.
-        pace_ms: Time enough for an election, whoever times out first.
+        pace_ms: Enough time for an election, whichever server times out first.
         shortest_ms: No election timeout ends sooner.
     """
 
@@ -68,36 +68,36 @@ class Bounds:
     service: ClassVar[str] = "plain"
     at_once: ClassVar[int] = 1
     only_safety: ClassVar[bool] = False
-    """Whether a run fails only by what no sound Raft does in any case."""
+    """Whether only a violation of safety fails a run."""
 
     @property
     def orders(self) -> list[tuple[int, ...]]:
-        """Who times out first, second and so on: every way."""
+        """Every order in which the servers can time out."""
         return list(permutations(range(self.servers)))
 
     @property
     def first_timeouts(self) -> list[tuple[str, ...]]:
-        """How long the first timeout of each server is: every way."""
+        """Every combination of lengths of the servers' first timeouts."""
         return list(product(TIMEOUT_LENGTHS, repeat=self.servers))
 
     @property
     def late_ms(self) -> int:
-        """How late a message is: another leader may have been elected meanwhile."""
+        """The delay of a late message: long enough for another leader to be elected."""
         return self.pace_ms
 
     @property
     def cut_ms(self) -> int:
-        """How long a server is cut off: another leader has taken in the next command by then."""
+        """How long a server is cut off: long enough for another leader to accept the next command."""
         return self.pace_ms * 3 // 2
 
     @property
     def ends_ms(self) -> int:
-        """When all is repaired."""
+        """When all faults are healed."""
         return (self.commands + 2) * self.pace_ms
 
     @property
     def setting(self) -> tuple[str, ...]:
-        """What else happens in a run, whatever its faults, in sentences."""
+        """Sentences that describe what happens in every run, apart from its faults."""
         when = f"{'After' if self.commands == 1 else 'Every'} {in_seconds(self.pace_ms)}"
         clients = f"{when}, a client sends {pluralize(self.at_once, 'command')}."
         snapshots = "Each server takes a snapshot after entry 9, and then after every ten entries."
@@ -105,7 +105,7 @@ class Bounds:
 
     @property
     def faults_text(self) -> str:
-        """Which faults, and how many."""
+        """The number and kinds of faults, in words."""
         kinds = ", ".join(KINDS[kind] for kind in self.kinds)
         return f"at most {pluralize(self.faults, 'fault')} in each run ({kinds})"
 
@@ -133,9 +133,12 @@ class Bounds:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SnapshotBounds(Bounds):
-    """The same with snapshots. Ten commands at once bring one: a server that misses them needs the leader's.
+    """Bounds with snapshots.
 
-    This is a class of its own because a search is resumed by the text of its bounds: that of others stays as it was.
+    Ten commands at once cause a snapshot, so a server that misses them needs the leader's.
+
+    This is a separate class because a search is resumed by the ``repr`` of its bounds, which must not
+    change for ``Bounds``.
     """
 
     service: ClassVar[str] = "snapshotting"
@@ -148,14 +151,14 @@ LONGEST_TEST_MS = 120_000
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TestSteps(Bounds):
-    """The steps of a test, in the place of ours, and faults beside them.
+    """Bounds that add faults to the steps of an existing test.
 
-    Tests name servers from the leader on, as in ``leader + 1``. So it makes no difference which one times out first,
-    but it does who is next.
+    Tests name servers relative to the leader, as in ``leader + 1``. So it does not matter which server
+    times out first, but it matters which is second.
 
     Attributes:
-        test: Its name.
-        suite: Its suite, without other tests, and without what the test expects of a run.
+        test: The test's name.
+        suite: The test's suite, without other tests and without the test's expectations.
     """
 
     __test__: ClassVar[bool] = False  # pytest: not a test class
@@ -166,13 +169,13 @@ class TestSteps(Bounds):
 
     @property
     def orders(self) -> list[tuple[int, ...]]:
-        """Server 0 times out first, any other is the second, and the rest follow by their numbers."""
+        """Server 0 times out first, any other server second, and the rest by their numbers."""
         others = range(1, self.servers)
         return [(0, second, *(each for each in others if each != second)) for second in others] or [(0,)]
 
     @property
     def first_timeouts(self) -> list[tuple[str, ...]]:
-        """None but those of the orders: server 0 times out alone."""
+        """None beyond those of the orders: server 0 times out alone."""
         return []
 
     @property
@@ -182,7 +185,6 @@ class TestSteps(Bounds):
 
     @property
     def setting(self) -> tuple[str, ...]:
-        """Whose steps these are."""
         return (f"The steps are those of {self.test}. Its own checks do not count.",)
 
     def __str__(self) -> str:
@@ -198,10 +200,10 @@ def in_seconds(milliseconds: int) -> str:
 
 
 def pace_for(longest_ns: int) -> int:
-    """Return the pace in milliseconds where the longest election timeout is so long."""
+    """Return the pace in milliseconds, given the longest election timeout."""
     return max(SHORTEST_PACE_MS, math.ceil(longest_ns / SHARE_FOR_ELECTION / (100 * MS)) * 100)
 
 
 def shortest_for(asked_ns: int) -> int:
-    """Return in milliseconds how long a timeout is at least, where the first request for votes was sent then."""
+    """Return a lower bound of the election timeout in milliseconds, given the time of the first vote request."""
     return int(asked_ns * SHARE_OF_SHORTEST) // MS

@@ -1,4 +1,4 @@
-"""Which timeouts of a run could have another length, as its trace shows it.
+"""Finds the timeouts in a run's trace whose length could matter.
 
 A follower draws a timeout at each heartbeat, and nearly all of them are replaced before even the shortest could end.
 Their lengths change nothing. What counts is a timeout after which a server neither leads nor hears from a leader.
@@ -22,7 +22,8 @@ FROM_A_LEADER = (MessageKind.APPEND_ENTRIES, MessageKind.INSTALL_SNAPSHOT)
 def find_other_timeouts(events: Sequence[Event], story: Story, bounds: Bounds) -> list[Strike]:
     """Return each later timeout that could end, once for each length that it does not have.
 
-    Its moment is when it could end at the earliest: up to there, the run is the same with each length.
+    The strike's time is the earliest at which the timeout could end; until then, all lengths give the
+    same run.
     """
     shortest_ns = bounds.shortest_ms * MS
     contacts = _contacts_with_leaders(events)
@@ -53,7 +54,7 @@ def find_other_timeouts(events: Sequence[Event], story: Story, bounds: Bounds) -
 
 
 def _contacts_with_leaders(events: Sequence[Event]) -> defaultdict[int, list[int]]:
-    """For each server, when it acted as a leader or heard from one whose term it did not refuse, in order."""
+    """List for each server, in order, when it acted as a leader or heard from a leader whose term it accepted."""
     terms = {event.call: number(event.args, "term") for event in events if isinstance(event, RpcSent)}
     refused = {
         (event.call, event.copy)

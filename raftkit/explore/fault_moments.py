@@ -1,4 +1,4 @@
-"""Where one fault more could strike, as the trace of a run shows it."""
+"""Finds the moments in a run's trace at which one more fault could strike."""
 
 from collections import Counter
 from collections.abc import Iterable
@@ -20,14 +20,14 @@ from raftkit.trace import (
 )
 from raftkit.trace.messages import MessageKind, kind_of, parse_append_request
 
-ANSWERED_TO_NOBODY = frozenset({"link cut while the handler ran"})
-"""Why a call has failed whose reply no fault of the network was shown."""
+REPLY_NEVER_LEFT = frozenset({"link cut while the handler ran"})
+"""The reasons for a failed call whose reply never reached the network's fault rules."""
 
 
 def find_strikes(events: Iterable[Event], story: Story, bounds: Bounds) -> list[Strike]:
     """Return every fault that could strike in a run, in order of time.
 
-    A message that repeats the one before it on its link is left alone, and so is what comes after all was repaired.
+    Skipped are a message that repeats the previous one on its link, and everything after the heal.
     """
     kept = list(events)
     begin_ns = next((event.at_ns for event in kept if isinstance(event, StepBegan)), 0)
@@ -44,12 +44,13 @@ class _StrikeFinder:
     def __init__(self, events: list[Event], begin_ns: int, story: Story, bounds: Bounds) -> None:
         self._begin_ns = begin_ns
         self._bounds = bounds
-        # Calls over a cut link, or to a server that is down, go nowhere: their senders may learn of it after the end.
+        # Calls over a cut link, or to a server that is down, never leave; their senders may learn that only
+        # after the run's end. So collect the calls that did leave.
         self._left = {
             event.call for event in events if isinstance(event, RpcDelivered | RpcDropped | RpcDelayed)
         }
         self._unanswered = {
-            event.call for event in events if isinstance(event, RpcFailed) and event.why in ANSWERED_TO_NOBODY
+            event.call for event in events if isinstance(event, RpcFailed) and event.why in REPLY_NEVER_LEFT
         }
         self._lost_saves = Counter(
             int(each.target[1 : each.target.index(" ")])
@@ -102,9 +103,11 @@ class _StrikeFinder:
             self._add(kind, at_ns, target, f"{name} {what}", step)
 
     def _strike_sender(self, event: RpcReplied, answer: str) -> None:
-        """Cut off who has sent a request, once it has been dealt with: what else is on its way is lost, too.
+        """Cut off a request's sender once the request has been handled; other messages in flight are lost,
+        too.
 
-        Its calls fail soon, as if they were dropped, so that it is as busy as ever when it comes back.
+        The sender's calls fail quickly, as if dropped, so it is as active as usual when it is
+        reconnected.
         """
         lasts = f"{self._bounds.cut_ms}ms"
         begin_us = (event.at_ns - self._begin_ns) // 1_000 + 1
@@ -115,7 +118,7 @@ class _StrikeFinder:
         self._add("cut", event.at_ns, f"{event.source} at {begin_us}us", text, step)
 
     def _strike_save(self, at_ns: int, server: int) -> None:
-        """Crash a server at a save; it is back before anybody misses it."""
+        """Crash a server at a save; it restarts before the others notice."""
         nth = self._saved[server]
         back = f"{(at_ns - self._begin_ns) // MS + BACK_AFTER_MS}ms"
         for when, what, count in (
@@ -132,7 +135,7 @@ class _StrikeFinder:
 
 
 def _name(event: RpcSent) -> str:
-    """What a request is, for people."""
+    """Name a request for display."""
     kind = kind_of(event.method)
     if kind is MessageKind.REQUEST_VOTE:
         what = "vote request"

@@ -1,4 +1,4 @@
-"""A run to make: who times out first, and what goes wrong; as the text of a suite, and in sentences."""
+"""A planned run: the order of timeouts and the faults, as a suite and in sentences."""
 
 from collections.abc import Sequence
 from typing import Any
@@ -15,14 +15,14 @@ TIMEOUT = "timeout"
 
 
 class Strike(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """One fault, or one timeout of another length, at its moment.
+    """One fault, or one timeout of another length, at a given time.
 
     Attributes:
         at_ns: When it strikes.
         kind: Its first word is a key of ``KINDS``, or ``TIMEOUT``.
         target: What it strikes: a message, a save, or a server at that moment.
-        text: A sentence, without its moment.
-        step: The step of a suite that brings it; for a timeout, the item of ``later``.
+        text: A sentence that describes it, without the time.
+        step: The step of a suite that causes it; for a timeout, the item of ``later``.
         began_ns: When a timeout was drawn.
     """
 
@@ -35,22 +35,22 @@ class Strike(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     @property
     def is_fault(self) -> bool:
-        """Whether it is no timeout."""
+        """Whether this is a fault rather than a timeout."""
         return not self.kind.startswith(TIMEOUT)
 
     @property
     def rank(self) -> tuple[int, str, str]:
-        """Its place among all that could strike in a run."""
+        """The key that orders all possible strikes of a run."""
         return self.at_ns, self.target, self.kind
 
 
 class Story(msgspec.Struct, frozen=True, kw_only=True):
-    """One run.
+    """The plan of one run.
 
     Attributes:
-        order: Who times out first, second and so on.
+        order: The order in which the servers time out.
         first: How long the first timeout of each server is; empty if the order decides that, too.
-        strikes: What goes wrong, in order of time.
+        strikes: The faults and changed timeouts, in order of time.
     """
 
     order: tuple[int, ...]
@@ -59,7 +59,7 @@ class Story(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def key(self) -> str:
-        """Tells it from all others of the same bounds."""
+        """A text that identifies the story among all within the same bounds."""
         strikes = (f"{strike.kind} {strike.target}" for strike in self.strikes)
         return ", ".join([" ".join(map(str, self.order)), *self.first, *strikes])
 
@@ -81,7 +81,7 @@ class Story(msgspec.Struct, frozen=True, kw_only=True):
         return [Story(order=self.order, first=self.first, strikes=(*self.strikes, each)) for each in later]
 
     def lines(self, bounds: Bounds) -> list[str]:
-        """Tell it in sentences."""
+        """Describe the run in sentences."""
         order = ", ".join(f"S{server}" for server in self.order)
         timeouts = [f"Election timeouts, shortest first: {order}."]
         if self.first:
@@ -94,9 +94,10 @@ class Story(msgspec.Struct, frozen=True, kw_only=True):
         return [*timeouts, *bounds.setting, *(f"At t={seconds(at_ns)}, {text}." for at_ns, text in strikes)]
 
     def tree(self, bounds: Bounds) -> dict[str, Tree]:
-        """Return its suite.
+        """Return the suite of this run.
 
-        The last fault stands first: a rule counts what it is shown, and a message that another has lost before is not.
+        The last fault comes first: a rule counts the messages that it sees, and it does not see a
+        message that a rule before it has dropped.
         """
         steps: list[Tree] = [strike.step for strike in reversed(self.strikes) if strike.is_fault]
         timeouts = self._timeouts(bounds.ends_ms)
@@ -140,7 +141,7 @@ def _command(number: int, bounds: Bounds) -> dict[str, Tree]:
 
 
 SILENCE_MS = 5_000
-"""How long a Raft may take to ask for votes for the first time: the lab gives it as long for an election."""
+"""How long a Raft may take to send its first vote request: the time that the lab allows for an election."""
 
 
 def silent_tree(servers: int) -> dict[str, Tree]:

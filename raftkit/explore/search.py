@@ -25,12 +25,12 @@ from raftkit.trace import Event, RpcSent, read_trace
 
 
 class DoneRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """A line of the journal: a run that broke nothing.
+    """A line of the journal: a run that did not fail.
 
     Attributes:
-        story: Its key.
+        story: The story's key.
         verdict: How it ended.
-        strikes: What could strike in it, where one strike more is allowed.
+        strikes: The possible further strikes, if one more is allowed.
     """
 
     story: str
@@ -40,7 +40,7 @@ class DoneRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class BrokenRun:
-    """A run that breaks the Raft."""
+    """A run that the implementation fails."""
 
     story: Story
     result: Result
@@ -51,10 +51,10 @@ class Exploration:
 
     Args:
         request: How runs are made; suite and test are each story's own.
-        sound: The same for an implementation that passes whatever can be passed; None when there is none.
-        bounds: What is tried.
+        sound: The same for a sound implementation; None if there is none.
+        bounds: The bounds of the search.
         jobs: How many runs at a time.
-        journal: Where runs that are done are written, and read when the search goes on.
+        journal: Where finished runs are written, and read when the search is resumed.
     """
 
     def __init__(
@@ -68,17 +68,17 @@ class Exploration:
         self._done = {line.story: line for line in JournalReader(journal, DoneRun).new(to_the_end=True)}
         self._journal = Journal(journal)
         self.strikes = 0
-        """How many strike in each run now."""
+        """The number of strikes in each run of the current level."""
         self.runs = self.in_level = self.of_level = self.unjudged = 0
-        """Runs so far; those with so many strikes, and how many there are; those that say nothing."""
+        """Runs so far; finished runs of the current level; all runs of that level; inconclusive runs."""
 
     @property
     def bounds(self) -> Bounds:
-        """What is tried, the pace as it was measured."""
+        """The bounds, with the measured pace."""
         return self._bounds
 
     def close(self) -> None:
-        """End all that still runs."""
+        """Stop all runs, and close the journal."""
         self._runner.close()
         self._journal.close()
 
@@ -125,7 +125,7 @@ class Exploration:
         self._runner.worker.check(self._request.implementation)
 
     def _with_measured_timeouts(self) -> Bounds:
-        """Measure the election timeouts: when the first and the last of servers that reach nobody call the others."""
+        """Measure the election timeouts: when the first and the last of isolated servers send their first RPC."""
         _, events = self._runner.submit(self._run_with_trace, silent_tree(self._bounds.servers)).result()
         first: dict[int, int] = {}
         for event in events:
@@ -137,7 +137,7 @@ class Exploration:
         return replace(self._bounds, pace_ms=pace_for(latest_ns), shortest_ms=shortest_for(earliest_ns))
 
     def _try(self, _: object, item: tuple[int, Story]) -> tuple[int, DoneRun | BrokenRun]:
-        """In one of the pool's threads: make a run, unless that was done before."""
+        """In a pool thread: make a run, unless the journal has it."""
         number, story = item
         if (done := self._done.get(story.key)) is not None:
             return number, done
@@ -171,7 +171,7 @@ class Exploration:
         return story.other_timeouts < self._bounds.later_timeouts
 
     def _run_with_trace(self, tree: Tree) -> tuple[Result, list[Event]]:
-        """Make a run, and once more if its process was lost: the runs to come follow from all of its events."""
+        """Make a run, and repeat it if its process was lost: later runs are derived from all of its events."""
         trace = self._runner.folder / f"{next(self._numbers)}.jsonl"
         request = replace(self._request, trace_file=str(trace))
         try:
@@ -184,7 +184,7 @@ class Exploration:
             trace.unlink(missing_ok=True)
 
     def _is_fair(self, story: Story) -> bool:
-        """Whether a sound implementation passes the same suite: what nobody can pass shows nothing."""
+        """Whether a sound implementation passes the same suite: a test that none can pass shows nothing."""
         if self._sound is None:
             return True
         return not self._has_broken(self._runner.run(story.tree(self._bounds), self._sound))
@@ -197,7 +197,7 @@ class Exploration:
 
 
 def _until(broken: dict[int, BrokenRun], stories: Iterable[Story]) -> Iterator[tuple[int, Story]]:
-    """Number the stories; those after one that breaks the Raft are of no interest."""
+    """Number the stories, and stop after the first one that fails."""
     for number, story in enumerate(stories):
         if broken and min(broken) < number:
             return

@@ -1,4 +1,4 @@
-"""``raftkit explore`` on behalf of the command line: progress, the last lines, the suite, the exit code."""
+"""The session of ``raftkit explore``: its progress, the summary, the suite and the exit code."""
 
 import hashlib
 import os
@@ -29,17 +29,17 @@ from raftkit.shrink.suite_tree import suite_text
 from raftkit.text import format_duration, pluralize, sanitize_line
 
 SEED = 1
-"""What little chance is left follows from it."""
+"""The seed of the few random choices that remain."""
 JOURNALS = Path(".raftkit") / "explore"
 NO_JOURNAL = Path(os.devnull)
 SOUND = "reference"
 WIDTH = 108
-"""Characters of a line of a comment."""
+"""The width of the comment, in characters."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ExploreOptions:
-    """What the user asked for, understood."""
+    """The parsed options of ``raftkit explore``."""
 
     implementation: str | None
     bounds: Bounds
@@ -51,10 +51,11 @@ class ExploreOptions:
 
 
 def run_explore(options: ExploreOptions) -> int:
-    """Make every run within the bounds, say what came of it, and return the exit code.
+    """Make every run within the bounds, print the outcome, and return the exit code.
 
     Raises:
-        RaftkitError: It is no implementation in Python, there is nothing to go on with, or a file cannot be written.
+        RaftkitError: The implementation is not in Python, there is nothing to resume, or a file cannot
+            be written.
     """
     named = options.implementation or default_implementation()
     location = locate(named, impls=impls_dir())
@@ -84,10 +85,10 @@ def run_explore(options: ExploreOptions) -> int:
         finally:
             screen.close()
     if broken is None:
-        _tell_none(screen, search)
+        _print_pass(screen, search)
         screen.line(_next_step(options, named))
         return Exit.PASSED
-    _tell_story(screen, search, broken, named, options.output)
+    _print_failure(screen, search, broken, named, options.output)
     return Exit.FAILED
 
 
@@ -105,12 +106,12 @@ def _interrupted(runs: int, *, can_resume: bool) -> str:
 def _sound(request: RunRequest) -> RunRequest | None:
     try:
         return replace(request, implementation=locate(SOUND, impls=impls_dir()).spec)
-    except ContractError:  # somebody has taken it away
+    except ContractError:  # the reference has been removed
         return None
 
 
 def _journal(digest: str, options: ExploreOptions, stack: ExitStack) -> Path:
-    """Return the journal of this very search: the same code within the same bounds; a new one unless it is to go on."""
+    """Return the journal for this code and these bounds; a new one unless the search is resumed."""
     from raftkit import __version__
 
     name = hashlib.sha256(f"{__version__} {digest} {options.bounds!r}".encode()).hexdigest()[:16]
@@ -143,7 +144,7 @@ class _Progress:
         self._began = time.monotonic()
 
     def text(self) -> str:
-        """Say how far it is: ``45 of 570 runs with 1 fault, 14 s left, then runs with 2 faults``."""
+        """Describe the progress: ``45 of 570 runs with 1 fault, 14 s left, then runs with 2 faults``."""
         search = self._search
         if not search.runs:
             return "starting"
@@ -155,20 +156,20 @@ class _Progress:
 
 
 def _counted(bounds: Bounds) -> str:
-    """What the search takes the fewest of first."""
+    """Name the unit by which the search orders its runs."""
     return "change" if bounds.later_timeouts else "fault"
 
 
-def _tell_none(screen: Screen, search: Exploration) -> None:
+def _print_pass(screen: Screen, search: Exploration) -> None:
     judged = search.runs - search.unjudged
-    told = f"none of these {judged:,} runs failed: {search.bounds}"
-    screen.line(told, "bold green")
+    summary = f"none of these {judged:,} runs failed: {search.bounds}"
+    screen.line(summary, "bold green")
     if search.unjudged:
         why = ": a step of the test failed, or the fault came too late" if search.bounds.only_safety else ""
         screen.line(f"{pluralize(search.unjudged, 'more run')} could not be judged{why}")
 
 
-def _tell_story(screen: Screen, search: Exploration, broken: BrokenRun, named: str, path: Path) -> None:
+def _print_failure(screen: Screen, search: Exploration, broken: BrokenRun, named: str, path: Path) -> None:
     """Write the suite; print the story, and what failed as ``raftkit test`` does."""
     story = [sanitize_line(line) for line in broken.story.lines(search.bounds)]
     repeat = repeat_command([relative_path(str(path))], named, SEED, [])

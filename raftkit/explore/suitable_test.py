@@ -1,4 +1,4 @@
-"""Which tests can be tried with one fault more: those in which nothing else is left to chance."""
+"""Which tests can be explored: those that have no faults or random choices of their own."""
 
 from pathlib import Path
 
@@ -27,21 +27,22 @@ STEPS_WITHOUT_EFFECT = frozenset({
     "check", "check_bytes", "check_committed", "check_no_leader", "check_not_committed", "check_rpcs",
     "check_saved_state", "remark", "warn",
 })  # fmt: skip
-"""Steps that only look, and save nothing that other steps need."""
+"""Steps that only check or report, and save nothing that other steps need."""
 _EXPECTATIONS = ("must_happen", "must_bite", "ruled_out_by", "schedule")
-"""Fields of a test that are about the run as it was meant."""
+"""Fields of a test that apply only to the run without added faults."""
 
 
 def steps_of(name: str, *, faults: int, kinds: tuple[str, ...] | None) -> TestSteps:
-    """Find a test, and say what is tried with its steps.
+    """Find a test, and return the bounds that add faults to its steps.
 
     Args:
         name: As ``raftkit test`` takes it.
-        faults: How many faults at most strike in one run.
-        kinds: Which; None for those that its part of the lab is about.
+        faults: The most faults in one run.
+        kinds: The kinds of fault; None for those of the test's part of the lab.
 
     Raises:
-        RaftkitError: There is no such test, it is more than one, or more than the faults is left to chance in it.
+        RaftkitError: The name matches no test or several, or the test has faults or random choices of
+            its own.
     """
     test, *others = find_tests([name], suites_dir=suites_dir())
     if others:
@@ -80,7 +81,7 @@ def _suite_of(test: Test) -> dict[str, Tree]:
 
 
 def _without_checks(tree: Tree) -> Tree:
-    """Let a test go on where it would end, so that more of it comes after a fault.
+    """Remove the checks that would end a test early, so that more of it runs after a fault.
 
     ``agree`` tries again, and it does not matter at which index a command lands, or whether a server takes it.
     """

@@ -1,6 +1,6 @@
-"""A failing run, made smaller: fewer faults, steps and servers, shorter times, less chance, and it still fails.
+"""Shrinks a failing test: fewer faults, steps and servers, shorter times and less randomness.
 
-The room takes the one test as data, cuts something out of it, lets the ordinary loader and the ordinary runner
-child try what is left, and goes on from whatever still fails in the same way. It knows suites as text: what a step
-does, and what an implementation did, only a run can tell.
+The package reads the test as data, cuts something out of it, runs the rest with the ordinary loader and
+runner child, and continues with any candidate that still fails in the same way. It treats suites as
+text: only a run shows what a step or an implementation does.
 """

@@ -1,4 +1,4 @@
-"""Which candidates fail as the first one did: the question that the search asks again and again."""
+"""Decides which candidates fail in the same way as the original test."""
 
 from collections import deque
 from collections.abc import Iterator
@@ -18,17 +18,17 @@ from raftkit.shrink.tree_runner import TreeRunner
 
 
 AT_A_LINE = (Verdict.CRASHED, Verdict.BUSY, Verdict.DEADLOCKED)
-"""Ends at a line of the implementation's own."""
+"""Verdicts whose failure points to a line of the implementation."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FailureKey:
-    """What is the same in all runs that fail in one way.
+    """What all runs have in common that fail in the same way.
 
     Attributes:
-        verdict: How they end.
+        verdict: The runs' verdict.
         kind: The failure's name: which oracle, which check, which exception.
-        place: The implementation's own lines, for an end that is at a line.
+        place: The implementation's lines, for a verdict in ``AT_A_LINE``.
     """
 
     verdict: Verdict
@@ -36,33 +36,35 @@ class FailureKey:
     place: str
 
 
-def sign_of(result: Result, implementation: str) -> FailureKey | None:
-    """The sign of a run; None for one that passed, or says nothing of the implementation (its absolute spec)."""
-    broke = failure_signature(result, implementation)
-    if broke is None or result.verdict.is_inconclusive:
+def failure_key(result: Result, implementation: str) -> FailureKey | None:
+    """Return a run's failure key; None if it passed or is inconclusive. ``implementation`` is an absolute spec."""
+    signature = failure_signature(result, implementation)
+    if signature is None or result.verdict.is_inconclusive:
         return None
-    place = broke.place if result.verdict in AT_A_LINE else ""
-    return FailureKey(verdict=result.verdict, kind=broke.kind, place=place)
+    place = signature.place if result.verdict in AT_A_LINE else ""
+    return FailureKey(verdict=result.verdict, kind=signature.kind, place=place)
 
 
 OTHER_SEEDS = (1, 2, 3)
-"""Seeds that a candidate may fail with instead: with less in it, chance takes another way."""
+"""Other seeds to try for a candidate: a smaller test makes other random choices under the same seed."""
 FAIR_SEEDS = tuple(range(1, 9))
-"""Seeds with which a sound implementation passes a fair check."""
+"""A check is fair if the sound implementation passes it with all these seeds."""
 LONGER, SHORT = 2, 1_000
-"""How much longer a run may be than that of the smallest so far, and how many events nobody minds: less text can mean
-more to happen, say a fault that comes a thousand times."""
+"""A run may have ``LONGER`` times the events of the smallest run so far, and always ``SHORT`` events.
+
+The limit is needed because less text can cause more events, such as a fault that comes a thousand times.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ShrinkTarget:
-    """Who fails, and who must not.
+    """The implementation that fails, and a sound one that must pass.
 
     Attributes:
-        request: How it is run; suite, test and seed are each candidate's own.
+        request: How the failing implementation is run; each candidate has its own suite, test and seed.
         named: The implementation as the user named it.
         sound: The absolute spec of an implementation that passes; empty when there is none for this test.
-        sound_events: How many events a run of it may have; 0 for any number.
+        sound_events: The most events in a run of the sound implementation; 0 for no limit.
     """
 
     request: RunRequest
@@ -71,19 +73,19 @@ class ShrinkTarget:
     sound_events: int = 0
 
     def request_for(self, seed: int, most_events: int = 0) -> RunRequest:
-        """Ask for a run of the one that fails."""
+        """Return the request for a run of the failing implementation."""
         return replace(self.request, seed=seed, most_events=most_events)
 
     def sound_request_for(self, seed: int) -> RunRequest:
-        """Ask for a run of the sound one; it is trusted, and needs no lock."""
+        """Return the request for a run of the sound implementation, which is trusted and needs no isolation."""
         mode = replace(self.request.mode, isolate=False)
         return replace(
             self.request, implementation=self.sound, seed=seed, mode=mode, most_events=self.sound_events
         )
 
-    def sign_of(self, result: Result) -> FailureKey | None:
-        """How a run of the one that fails did so."""
-        return sign_of(result, self.request.implementation)
+    def failure_key(self, result: Result) -> FailureKey | None:
+        """Return the failure key of a run of the failing implementation."""
+        return failure_key(result, self.request.implementation)
 
 
 class _Trial(NamedTuple):
@@ -98,33 +100,33 @@ class _Trial(NamedTuple):
 class CandidateChecker:
     """Tries candidates, each once.
 
-    Which of them is found does not depend on how many run at a time, nor on how fast: it is the first in order.
+    The result is the first failing candidate in order, however many run at a time and however fast.
 
     Args:
-        runner: Where they run.
-        subject: Whom they are run with.
-        sign: What a candidate must show.
-        first: What failed; with less in it, a run must not get much longer.
+        runner: Runs the candidates.
+        target: The implementations that they are run with.
+        key: How a candidate must fail.
+        first: The original failure; a smaller test must not run much longer.
     """
 
-    def __init__(self, runner: TreeRunner, subject: ShrinkTarget, sign: FailureKey, first: Candidate) -> None:
+    def __init__(self, runner: TreeRunner, target: ShrinkTarget, key: FailureKey, first: Candidate) -> None:
         self._runner = runner
-        self._subject = subject
-        self._sign = sign
+        self._target = target
+        self._key = key
         self._seeds = (first.seed, *OTHER_SEEDS)
         self._seed = first.seed
         self._most_events = bound(first.result)
         self.is_strict = False
-        """Whether what is found must be fair; from the first fair one on, it must."""
+        """Whether only fair candidates are accepted; true from the first fair candidate on."""
         self._tried: dict[_Trial, Future[Candidate | None]] = {}
         self._rejected: set[str] = set()
-        """Texts that did not fail in the same way, with any of the seeds; these are always the same ones."""
+        """The texts that did not fail in the same way with any seed. The set of seeds never changes."""
 
     def first(self, candidates: Iterator[tuple[int, Tree]]) -> tuple[int, Candidate] | None:
-        """Return the first that fails in the same way, with its number.
+        """Return the first candidate that fails in the same way, with its number.
 
         Raises:
-            Stopped: Time is up.
+            RunCancelled: Time is up.
         """
         ahead: deque[tuple[int, _Trial]] = deque()
         for number, tree in candidates:
@@ -152,10 +154,10 @@ class CandidateChecker:
         return number, failing
 
     def _try(self, tree: Tree, trial: "_Trial") -> Candidate | None:
-        """In one of its threads: run it with seed after seed, and where it fails the sound one, too."""
+        """In a pool thread: run a candidate seed by seed; where it fails, run the sound implementation too."""
         for seed in dict.fromkeys((trial.first_seed, *self._seeds)):
-            result = self._runner.run(tree, self._subject.request_for(seed, trial.most_events))
-            if self._subject.sign_of(result) != self._sign:
+            result = self._runner.run(tree, self._target.request_for(seed, trial.most_events))
+            if self._target.failure_key(result) != self._key:
                 continue
             verdict = self._sound_verdict(tree, seed)
             if verdict is Verdict.PASSED or (verdict is Verdict.VACUOUS and not trial.is_strict):
@@ -163,18 +165,18 @@ class CandidateChecker:
         return None
 
     def _sound_verdict(self, tree: Tree, seed: int) -> Verdict:
-        """How the sound one ends: a test that nobody can pass shows nothing.
+        """Return the sound implementation's verdict: a test that no implementation can pass shows nothing.
 
-        An oracle is never wrong. A check may be too much to ask once what it waits for has been cut away, and
-        hold by chance; so it must hold with other seeds, too.
+        An oracle is never wrong. But a check may demand too much once the steps that it depends on have
+        been cut, and still hold by chance. So a check must hold with other seeds, too.
         """
-        if not self._subject.sound:
+        if not self._target.sound:
             return Verdict.PASSED
         verdict = Verdict.PASSED
         for each in dict.fromkeys(
-            (seed, *FAIR_SEEDS) if has_trait(self._sign.kind, Trait.BY_STEP) else (seed,)
+            (seed, *FAIR_SEEDS) if has_trait(self._key.kind, Trait.BY_STEP) else (seed,)
         ):
-            found = self._runner.run(tree, self._subject.sound_request_for(each)).verdict
+            found = self._runner.run(tree, self._target.sound_request_for(each)).verdict
             if found not in (Verdict.PASSED, Verdict.VACUOUS):
                 return found
             verdict = found if each == seed else verdict
@@ -182,5 +184,5 @@ class CandidateChecker:
 
 
 def bound(result: Result) -> int:
-    """How many events may happen where so many happened before."""
+    """Return the most events that a later run may have, given this result."""
     return max(SHORT, LONGER * result.events)

@@ -1,4 +1,4 @@
-"""What is left, as a file to keep: a suite, and above it what failed, with whom, and how to see it again."""
+"""The file that shrinking writes: the smallest suite, below a comment on what failed and how to repeat it."""
 
 from pathlib import Path
 from textwrap import wrap
@@ -12,41 +12,41 @@ from raftkit.shrink.suite_tree import Quoted, Tree, put, suite_text, test_path, 
 from raftkit.text import sanitize_line
 
 WIDTH = 108
-"""Characters of a line of a comment."""
+"""The width of the comment, in characters."""
 LONGEST_KIND = 60
-"""Characters of a failure's name in a title."""
+"""The most characters of a failure's kind in a title."""
 
 
-def page(failing: Candidate, subject: ShrinkTarget, *, origin: str, sizes: str, path: Path) -> str:
+def page(failing: Candidate, target: ShrinkTarget, *, origin: str, sizes: str, path: Path) -> str:
     """Return the file's text.
 
     Args:
-        failing: What is left.
-        subject: Whom it fails with.
+        failing: The smallest failing candidate.
+        target: The implementation that fails it.
         origin: Which test it was cut from, and its seed.
-        sizes: What became less.
-        path: Where it will lie.
+        sizes: The sizes before and after shrinking.
+        path: Where the file will be written.
     """
     result = failing.result
     failure = result.failure
     what = f"{failure.kind}: {failure.summary}" if failure else result.reason
-    sound = " The reference passes it." if subject.sound else ""
+    sound = " The reference passes it." if target.sound else ""
     lines = [
         *wrap(sanitize_line(what), WIDTH),
         "",
         *wrap(
-            f"{sanitize_line(subject.named)} fails this test. "
+            f"{sanitize_line(target.named)} fails this test. "
             f"It was made from {sanitize_line(origin)}: {sizes}.{sound}",
             WIDTH,
         ),
         "To repeat the failure:",
-        f"  {repeat_line(failing, subject, path)}",
+        f"  {repeat_line(failing, target, path)}",
     ]
     return "".join(f"# {line}".rstrip() + "\n" for line in lines) + "\n" + suite_text(_titled(failing))
 
 
 def _titled(failing: Candidate) -> Tree:
-    """What the test is called now: its own title told of what has been cut away."""
+    """Return the suite with a new title: the old one described steps that have been cut."""
     failure = failing.result.failure
     kind = sanitize_line(failure.kind if failure else failing.result.verdict)[:LONGEST_KIND]
     title = f"{kind}, shrunk" if kind.isalnum() else Quoted(f"{kind}, shrunk")
@@ -54,7 +54,7 @@ def _titled(failing: Candidate) -> Tree:
     return put(failing.tree, test_path(failing.tree), {"title": title, **body})
 
 
-def repeat_line(failing: Candidate, subject: ShrinkTarget, path: Path) -> str:
-    """Return the command that makes it fail again."""
-    options = run_options(subject.request.limits, subject.request.mode)
-    return sanitize_line(repeat_command([relative_path(str(path))], subject.named, failing.seed, options))
+def repeat_line(failing: Candidate, target: ShrinkTarget, path: Path) -> str:
+    """Return the command that repeats the failure."""
+    options = run_options(target.request.limits, target.request.mode)
+    return sanitize_line(repeat_command([relative_path(str(path))], target.named, failing.seed, options))

@@ -1,8 +1,8 @@
 """The search: cut after cut, as long as what is left still fails.
 
-This is delta debugging. Hypothesis shrinks the choices of its own generators and the passes of its engine
-are its own affair; what we have is a text that nobody generated, what we want is the same text with less
-in it, and candidates are to run side by side. For that the loop below is all it takes.
+This is delta debugging. Hypothesis does not fit: it shrinks the choices of its own generators, and its
+passes are internal. Here the input is a text that was not generated, the result must be the same text
+with less in it, and candidates must run in parallel. The loop below is enough for that.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -14,29 +14,30 @@ from raftkit.model import Result
 from raftkit.shrink.suite_tree import Tree
 
 B = TypeVar("B")
-"""What fails: a candidate with what came of it."""
+"""A failing candidate, with its result."""
 C = TypeVar("C")
 """A candidate."""
 
 Cut: TypeAlias = Callable[[B], Iterable[C]]
-"""Proposes smaller ones, the boldest cut first."""
+"""Proposes smaller candidates, the largest cut first."""
 Trial: TypeAlias = Callable[[Iterator[tuple[int, C]]], tuple[int, B] | None]
-"""Finds the first in order that still fails, with its number."""
+"""Returns the first candidate that still fails, with its number."""
 
 
 def minimise(
     best: B, cuts: Mapping[str, Cut[B, C]], trial: Trial[C, B], *, is_smaller: Callable[[C, B], bool]
 ) -> Iterator[tuple[str, B]]:
-    """Yield smaller and smaller ones that fail, each with the name of the cut that found it.
+    """Yield ever smaller failing candidates, each with the name of the cut that found it.
 
-    A cut goes on where it was: what it proposes next, in place of what was just cut away, has the same number.
-    It ends when all cuts in turn have found nothing, so that none of them can take anything more away.
+    After a success, a cut continues at the same number, because its next proposal has moved to that
+    place. The search ends after a round in which no cut has removed anything.
 
     Args:
-        best: What fails now.
+        best: The smallest failing candidate so far.
         cuts: By their names, cheap and large ones first.
         trial: Says which candidates fail.
-        is_smaller: Whether a candidate is worth a trial: by this measure, all cuts' own, the search has an end.
+        is_smaller: Whether a candidate is worth a trial. All cuts share this measure, so the search
+            ends.
     """
     while True:
         is_done = True
@@ -66,7 +67,7 @@ def chunks(count: int) -> Iterator[slice]:
         length = (length + 1) // 2 if length > 1 else 0
 
 
-# -- What is being shrunk: a suite of one test that fails, and how it did
+# -- A failing candidate
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -75,10 +76,10 @@ class Candidate:
 
     Attributes:
         tree: The suite.
-        seed: Of the run.
-        result: How it ended.
-        is_fair: Whether the sound implementation passes it; where all that can be said is that nothing broke, since
-            a fault never had an effect, it does not.
+        seed: The run's seed.
+        result: The run's result.
+        is_fair: Whether the sound implementation passes it. A vacuous run, in which a fault never had
+            an effect, does not count as a pass.
     """
 
     tree: Tree

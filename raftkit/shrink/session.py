@@ -1,4 +1,4 @@
-"""A failure is shrunk on behalf of the command line: progress, the file, the exit code."""
+"""The session of ``raftkit shrink``: its progress, the output file and the exit code."""
 
 from __future__ import annotations
 
@@ -32,38 +32,38 @@ from raftkit.shrink.suite_tree import Tree, isolate_test
 from raftkit.shrink.tree_runner import TreeRunner
 from raftkit.text import pluralize, sanitize_line
 
-# -- One failure is shrunk: from what failed to what is left, until nothing gets smaller or time is up
+# -- Shrinking one failure, until no cut succeeds or time is up
 
 
 class NothingToShrink(RaftkitError):
-    """The test does not fail, or says nothing of the implementation."""
+    """The test does not fail, or its result is inconclusive."""
 
 
 class Shrinking:
     """Shrinks one failure; close it at the end.
 
     Args:
-        subject: Whom it is run with.
+        target: The failing implementation, and the sound one.
         tree: A suite of one test.
         seed: Its seed.
         jobs: How many candidates run at a time.
         seconds: How long to look for smaller ones, in real time.
 
     Raises:
-        NothingToShrink: It does not fail.
+        NothingToShrink: The test does not fail.
         ContractError: The implementation cannot be plugged in.
     """
 
-    def __init__(self, subject: ShrinkTarget, tree: Tree, *, seed: int, jobs: int, seconds: float) -> None:
+    def __init__(self, target: ShrinkTarget, tree: Tree, *, seed: int, jobs: int, seconds: float) -> None:
         self._seconds = seconds
         self._ends_at = math.inf
         self._runner = TreeRunner(jobs, lambda: time.monotonic() > self._ends_at)
         self._seed = seed
         self.is_done = False
-        """Whether nothing gets smaller any more."""
+        """Whether the search has ended because no cut succeeds."""
         try:
-            self.best = self._failing(subject, tree)
-            self.subject = self._with_sound(subject)
+            self.best = self._failing(target, tree)
+            self.target = self._with_sound(target)
             self.before = measure(self.best)
         except BaseException:
             self.close()
@@ -71,69 +71,68 @@ class Shrinking:
 
     @property
     def runs(self) -> int:
-        """Runs so far."""
         return self._runner.runs
 
     def close(self) -> None:
-        """End all that still runs."""
+        """Stop all runs."""
         self._runner.close()
 
     def run(self) -> Iterator[str]:
-        """Yield what has become less, each time that something has, until nothing does or time is up.
+        """Yield the name of each successful cut, until no cut succeeds or time is up.
 
         ``best`` is then the smallest so far.
         """
-        sign = self.subject.sign_of(self.best.result)
-        assert sign is not None
+        key = self.target.failure_key(self.best.result)
+        assert key is not None
         self._ends_at = time.monotonic() + self._seconds
-        trials = CandidateChecker(self._runner, self.subject, sign, self.best)
+        checker = CandidateChecker(self._runner, self.target, key, self.best)
         try:
-            if not (yield from self._minimise(trials)):
-                trials.is_strict = True
-                yield from self._minimise(trials)
+            if not (yield from self._minimise(checker)):
+                checker.is_strict = True
+                yield from self._minimise(checker)
             self.is_done = True
         except RunCancelled:
             return
 
-    def _minimise(self, trials: CandidateChecker) -> Generator[str, None, bool]:
-        """Go as far as it goes; the smallest that is fair is the best. Return whether the last one was."""
+    def _minimise(self, checker: CandidateChecker) -> Generator[str, None, bool]:
+        """Shrink as far as possible, and return whether the last candidate was fair; only a fair one is ``best``."""
         found = self.best
-        for name, failing in minimise(self.best, CUTS, trials.first, is_smaller=is_smaller):
+        for name, failing in minimise(self.best, CUTS, checker.first, is_smaller=is_smaller):
             found = failing
             if found.is_fair:
                 self.best = found
             yield name
         return found.is_fair
 
-    def _failing(self, subject: ShrinkTarget, tree: Tree) -> Candidate:
-        request = subject.request_for(self._seed)
+    def _failing(self, target: ShrinkTarget, tree: Tree) -> Candidate:
+        request = target.request_for(self._seed)
         result = self._runner.submit(self._runner.run, tree, request).result()
-        if subject.sign_of(result) is None:
+        if target.failure_key(result) is None:
             how = f": {result.reason}" if result.reason else ""
             raise NothingToShrink(
-                f"{result.id} does not fail with {subject.named} and seed {self._seed}: it ends as "
+                f"{result.id} does not fail with {target.named} and seed {self._seed}: it ends as "
                 f"{result.verdict.value}{how}"
             )
         return Candidate(tree=tree, seed=self._seed, result=result)
 
-    def _with_sound(self, subject: ShrinkTarget) -> ShrinkTarget:
-        """Keep the sound one if it passes the test as it is, whether or not it shows what it should."""
-        if not subject.sound:
-            return subject
-        request = subject.sound_request_for(self._seed)
+    def _with_sound(self, target: ShrinkTarget) -> ShrinkTarget:
+        """Keep the sound implementation only if it does not fail the original test; a vacuous run will do."""
+        if not target.sound:
+            return target
+        request = target.sound_request_for(self._seed)
         result = self._runner.submit(self._runner.run, self.best.tree, request).result()
         if result.verdict in (Verdict.PASSED, Verdict.NOT_APPLICABLE, Verdict.VACUOUS):
-            return replace(subject, sound_events=bound(result))
-        return replace(subject, sound="")
+            return replace(target, sound_events=bound(result))
+        return replace(target, sound="")
 
 
 SOUND = "reference"
-"""Passes every test that can be passed."""
+"""The implementation that passes every test that can be passed."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ShrinkOptions:
-    """What the user asked for, understood."""
+    """The parsed options of ``raftkit shrink``."""
 
     run: str
     test: str
@@ -145,21 +144,21 @@ class ShrinkOptions:
 
 
 def run_shrink(options: ShrinkOptions) -> int:
-    """Shrink a failure, write what is left, and return the exit code.
+    """Shrink a failure, write the smallest suite, and return the exit code.
 
     Raises:
         RaftkitError: There is nothing to shrink.
     """
     screen = open_screen()
     with interrupt_on_signals():
-        subject = _named(options) if options.test else _kept(options, screen)
-        path = options.output or _free(Path(f"{subject.request.test}-{subject.request.seed}.yaml"))
+        target = _named(options) if options.test else _kept(options, screen)
+        path = options.output or _free(Path(f"{target.request.test}-{target.request.seed}.yaml"))
         check_writable("--output", path)
-        tree = isolate_test(Path(subject.request.suite), subject.request.test, subject.request.mode.schedule)
+        tree = isolate_test(Path(target.request.suite), target.request.test, target.request.mode.schedule)
         shrinking = Shrinking(
-            subject,
+            target,
             tree,
-            seed=subject.request.seed,
+            seed=target.request.seed,
             jobs=options.jobs or cores(),
             seconds=options.seconds,
         )
@@ -167,15 +166,17 @@ def run_shrink(options: ShrinkOptions) -> int:
             _first_lines(screen, shrinking)
             was_interrupted = _shrink(screen, shrinking)
             sizes = size_change_text(shrinking.before, measure(shrinking.best))
-            origin = f"{subject.request.test} of {relative_path(subject.request.suite)}, seed {subject.request.seed}"
-            text = page(shrinking.best, shrinking.subject, origin=origin, sizes=sizes, path=path)
+            origin = (
+                f"{target.request.test} of {relative_path(target.request.suite)}, seed {target.request.seed}"
+            )
+            text = page(shrinking.best, shrinking.target, origin=origin, sizes=sizes, path=path)
             path.write_text(text, encoding="utf-8")
             _last_lines(screen, shrinking, sizes, path, was_interrupted)
     return Exit.INTERRUPTED if was_interrupted else Exit.PASSED
 
 
 def _kept(options: ShrinkOptions, screen: Screen) -> ShrinkTarget:
-    """A failure that a run has left; what has changed since is told."""
+    """Return the target for a saved failure, and print what has changed since it was saved."""
     named = options.implementation or ""
     spec = locate(named, impls=impls_dir()).spec if named else ""
     failure = plan_replay(find_run(options.run), named=named, spec=spec)
@@ -185,7 +186,7 @@ def _kept(options: ShrinkOptions, screen: Screen) -> ShrinkTarget:
 
 
 def _named(options: ShrinkOptions) -> ShrinkTarget:
-    """A test and its seed."""
+    """Return the target for a test and a seed given on the command line."""
     from raftkit.suite import find_tests, suites_dir
 
     named = options.implementation or default_implementation()
@@ -208,12 +209,12 @@ def _named(options: ShrinkOptions) -> ShrinkTarget:
 def _sound() -> str:
     try:
         return locate(SOUND, impls=impls_dir()).spec
-    except ContractError:  # somebody has taken it away
+    except ContractError:  # the reference has been removed
         return ""
 
 
 def _free(path: Path) -> Path:
-    """A name beside it that is nobody's yet: what was kept before stays."""
+    """Return the path, or a numbered variant of it that does not exist yet, so that no file is overwritten."""
     number = 1
     while path.exists():
         number += 1
@@ -222,7 +223,7 @@ def _free(path: Path) -> Path:
 
 
 def _shrink(screen: Screen, shrinking: Shrinking) -> bool:
-    """Shrink until nothing gets smaller, and tell; return whether somebody wanted an end."""
+    """Shrink and print the progress; return whether the user interrupted it."""
     last = line = ""
     screen.live(lambda: _state(shrinking))
     try:
@@ -240,10 +241,10 @@ def _shrink(screen: Screen, shrinking: Shrinking) -> bool:
 
 
 def _first_lines(screen: Screen, shrinking: Shrinking) -> None:
-    result, request = shrinking.best.result, shrinking.subject.request
-    screen.line(f"raftkit: {sanitize_line(shrinking.subject.named)}   {request.test}, seed {request.seed}")
+    result, request = shrinking.best.result, shrinking.target.request
+    screen.line(f"raftkit: {sanitize_line(shrinking.target.named)}   {request.test}, seed {request.seed}")
     screen.line(f"    {sanitize_line(short_headline(result.reason))}", "red")
-    if not shrinking.subject.sound:
+    if not shrinking.target.sound:
         screen.line(
             f"note: the {SOUND} does not pass this test either, so smaller tests may fail even with a correct Raft"
         )
@@ -270,5 +271,5 @@ def _last_lines(screen: Screen, shrinking: Shrinking, sizes: str, path: Path, wa
     screen.line("")
     screen.line(f"{sizes}   ({shrinking.runs:,} runs; {ending})", "bold")
     screen.line(f"written   {relative_path(str(path))}")
-    screen.line(f"repeat    {repeat_line(shrinking.best, shrinking.subject, path)}")
+    screen.line(f"repeat    {repeat_line(shrinking.best, shrinking.target, path)}")
     screen.line("keep this test with your own tests: it passes when the bug is fixed")

@@ -1,4 +1,4 @@
-"""How large a suite of one test is: what shrinking makes less, the most telling first."""
+"""The size of a suite of one test: the measures that shrinking reduces, the most important first."""
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
@@ -17,11 +17,11 @@ COUNTS = ("repeat", "attempts", "parallel", "background", "times", "clients", "k
 """Fields that say how often, or how many."""
 NETWORKS = ("steady", "reliable", "unreliable")
 SERVICES = ("plain", "snapshotting", "staggered", "slow")
-"""Words of a test, all that there are, from the simplest on."""
+"""All values of a test's ``network`` and ``service``, the simplest first."""
 UNBOUND = 1 << 62
-"""More choices than any run makes: the deviations of a test that says nothing of them."""
+"""The deviations of a test that sets no bound: more choices than any run makes."""
 USUAL = {"network": "reliable", "service": "plain"}
-"""What a test has that says nothing of them."""
+"""The defaults of a test's ``network`` and ``service``."""
 _NOWHERE = SourceLocation("", 1, 1)
 
 
@@ -36,17 +36,17 @@ def word_of(tree: Tree, field: str) -> str:
 
 
 def deviations_of(tree: Tree) -> int:
-    """How many choices are the seed's; a number beyond all when every one is."""
+    """How many scheduling choices the seed makes; ``UNBOUND`` if it makes all."""
     return int(str(the_test(tree).get("deviations", UNBOUND)))
 
 
 def schedule_of(tree: Tree) -> int:
-    """What the test's seeds are turned into."""
+    """The test's schedule, which decides how a seed becomes a run."""
     return int(str(the_test(tree).get("schedule", FIRST_SCHEDULE)))
 
 
 def faults_of(tree: Tree) -> int:
-    """How many faults come beside the steps."""
+    """How many background faults the test has."""
     return len(the_test(tree).get("background", ()))
 
 
@@ -59,12 +59,12 @@ def _folded(text: str, servers: int) -> Value:
 
 
 def constant(node: Tree, servers: int) -> Value:
-    """The value of a field that the run does not decide; None for any other."""
+    """The value of a field that does not depend on the run; None for any other field."""
     return _folded(node, servers) if isinstance(node, str) and not isinstance(node, Quoted) else None
 
 
 def steps_of(tree: Tree) -> int:
-    """How many steps are taken, as far as the text tells: rounds are counted, and every way."""
+    """How many steps the test takes, judging by its text: every round and every alternative counts."""
     shared = at(tree, ("shared",)) if isinstance(tree, dict) and "shared" in tree else {}
     return _steps(the_test(tree)["steps"], shared, servers_of(tree))
 
@@ -96,19 +96,19 @@ def _rounds(step: dict[str, Tree], servers: int) -> int:
 
 
 def highest(value: Value) -> int:
-    """The number that a constant is, or its upper end; 1 for what is no number."""
+    """The value of a constant, or the upper end of a range; 1 if it is no number."""
     value = value.high if isinstance(value, Range) else value
     return value if type(value) is int else 1
 
 
 def size(tree: Tree) -> tuple[int, ...]:
-    """Measure a suite of one test, the most telling first: of two, that with the first smaller figure is simpler.
+    """Measure a suite of one test. Of two suites, the one with the smaller tuple is simpler.
 
-    Faults and steps, servers, weather, what is written and drawn, times, counts, pauses, and the seed's choices.
-    Each candidate must be simpler, so that shrinking comes to an end.
+    The measures are faults and steps, servers, network and service, nodes and ranges, times, counts,
+    schedule, and deviations. Each candidate must be simpler than the last, so that shrinking ends.
     """
     servers, body = servers_of(tree), at(tree, test_path(tree))
-    weather = NETWORKS.index(word_of(tree, "network")) + SERVICES.index(word_of(tree, "service"))
+    network_and_service = NETWORKS.index(word_of(tree, "network")) + SERVICES.index(word_of(tree, "service"))
     shared = at(tree, ("shared",)) if isinstance(tree, dict) and "shared" in tree else ""
     written, drawn, times_ns, counts = 0, 0, 0, 0
     for path, node in [*nodes(body), *nodes(shared)]:
@@ -123,7 +123,7 @@ def size(tree: Tree) -> tuple[int, ...]:
     return (
         faults_of(tree) + steps_of(tree),
         servers,
-        weather,
+        network_and_service,
         written + drawn,
         times_ns,
         counts,
@@ -139,16 +139,16 @@ def duration_text(ns: int) -> str:
     return f"{ns // SECOND}s" if ns % SECOND == 0 else f"{ns // MS}ms"
 
 
-# -- How large a failing run is, for people
+# -- The size of a failing run, for display
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Measures:
-    """The size of a suite, and of the run of it that fails.
+    """The size of a suite, and of its failing run.
 
     Attributes:
-        steps: Steps that are taken, rounds counted, as far as the text tells.
-        faults: Faults that come beside them.
+        steps: The steps taken, judging by the text; every round counts.
+        faults: The background faults.
         servers: Size of the cluster.
         lab_ns: Virtual time until it failed.
         events: Lines of its trace.
@@ -162,7 +162,7 @@ class Measures:
 
 
 def measure(failing: Candidate) -> Measures:
-    """Measure it."""
+    """Return the size of a candidate's suite and of its run."""
     return Measures(
         steps=steps_of(failing.tree),
         faults=faults_of(failing.tree),

@@ -1,4 +1,4 @@
-"""Where shrinking begins: one test of a suite, alone in a file of its own."""
+"""A suite as plain data: reading one test of it, editing it, and writing it as text."""
 
 import json
 import re
@@ -10,7 +10,7 @@ from raftkit.errors import SuiteError
 from raftkit.suite import FIRST_SCHEDULE
 from raftkit.suite.yaml_document import Scalar, Sequence, YamlNode, parse_document, read_bytes
 
-# -- A suite as plain data, to be cut and written anew
+# -- Reading and editing a suite as plain data
 
 
 class Quoted(str):
@@ -24,7 +24,7 @@ TreePath: TypeAlias = tuple[str | int, ...]
 """Keys and indexes from the root to a node."""
 
 STEP_LISTS = ("steps", "else")
-"""Keys behind which steps stand, wherever they are."""
+"""The keys whose values are lists of steps, at any depth."""
 
 
 def tree_of(node: YamlNode) -> Tree:
@@ -87,7 +87,7 @@ def step_lists(tree: Tree) -> Iterator[tuple[TreePath, list[Tree]]]:
 
 
 def test_path(tree: Tree) -> TreePath:
-    """Point at the one test of a tree."""
+    """Return the path of the only test in a tree."""
     (name,) = cast("dict[str, Tree]", at(tree, ("tests",)))
     return "tests", name
 
@@ -98,11 +98,11 @@ def the_test(tree: Tree) -> dict[str, Tree]:
 
 
 def isolate_test(suite: Path, test: str, schedule: int) -> dict[str, Tree]:
-    """Read a suite, and leave out all its other tests, and shared steps that this one does not use.
+    """Read a suite, and keep only one test and the shared steps that it uses.
 
-    It must be one that the loader takes.
+    The suite must be one that the loader accepts.
 
-    What is kept fails by its schedule, whatever is usual by then: a test that names none gets that of the run.
+    A test that names no schedule gets that of the run, so it still fails when the default changes.
 
     Raises:
         SuiteError: There is no such test.
@@ -136,13 +136,13 @@ def _used(tree: Tree, shared: Tree) -> dict[str, Tree]:
     return {name: steps for name, steps in shared.items() if name in names}
 
 
-# -- A tree as the text of a suite, set as ours are: a step on a line, steps inside steps below it
+# -- Writing a tree in the style of raftkit's suites: one step a line, nested steps below it
 
 
 WIDTH = 110
-"""Characters of a line that holds a step in braces."""
+"""The longest line for a step in braces."""
 SHORT = 80
-"""Characters of one that holds other steps."""
+"""The longest line for a step in braces that contains other steps."""
 _FLOW_SIGNS = re.compile(r"[,\[\]{}]")
 """What ends a plain text inside braces or brackets."""
 
@@ -168,7 +168,7 @@ def _entry(key: str, value: Tree, indent: int) -> list[str]:
 
 
 def _stands_below(key: str, value: Tree) -> bool:
-    """Whether a value is for lines of its own: tests, and lists of steps, faults and ways."""
+    """Whether a value needs lines of its own: tests, and lists of steps, faults and alternatives."""
     if isinstance(value, list):
         return any(isinstance(item, dict) for item in value) or key in STEP_LISTS
     return isinstance(value, dict) and _has_steps(value)
@@ -181,7 +181,7 @@ def _block(value: dict[str, Tree] | list[Tree], indent: int) -> list[str]:
 
 
 def _item(item: Tree, indent: int) -> list[str]:
-    """``- item``: a step, a fault, one of several ways."""
+    """Format ``- item``: a step, a fault or an alternative."""
     dash = f"{' ' * indent}- "
     if isinstance(item, str):
         return [dash + _scalar(item)]
@@ -203,7 +203,7 @@ def _has_steps(tree: Tree) -> bool:
 
 
 def _flow(value: Tree) -> str | None:
-    """In braces, on one line; None for what cannot stand there."""
+    """Format a value in flow style, on one line; None if that style cannot hold it."""
     if isinstance(value, str):
         return _scalar(value) if isinstance(value, Quoted) or not _FLOW_SIGNS.search(value) else None
     keyed = isinstance(value, dict)

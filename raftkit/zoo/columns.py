@@ -1,4 +1,4 @@
-"""The columns of the kill matrix: ways to test, from what the lab does itself to all that we have."""
+"""The columns of the kill matrix: ways to test, from the lab's own checks to all of raftkit's."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -13,7 +13,7 @@ from raftkit.zoo.mutants import ZooError
 
 LAB_PARTS = ("2A", "2B", "2C", "2D")
 DRAWN = Path(".raftkit/zoo/drawn")
-"""Where scenarios that seeds have drawn are laid."""
+"""The folder for the scenarios that are generated from seeds."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -21,8 +21,8 @@ class Column:
     """One way to test.
 
     Attributes:
-        name: As headers and the command line call it.
-        title: What it is, for people.
+        name: The column's name in headers and on the command line.
+        title: A description for display.
         suites: The suites that it runs.
         mode: How it runs them.
         draws: Whether each seed also draws a scenario of its own.
@@ -55,8 +55,8 @@ def _tests(suites: tuple[str, ...]) -> tuple[Test, ...]:
 def _drawn(seed: int) -> tuple[Test, ...]:
     """The scenario of a seed, as a suite of its own."""
     DRAWN.mkdir(parents=True, exist_ok=True)
-    path = (DRAWN / f"chaos-{seed}.yaml").absolute()  # it stays the same wherever we go
-    draft = path.with_suffix(f".{get_ident()}")  # others may be reading the same file
+    path = (DRAWN / f"chaos-{seed}.yaml").absolute()  # independent of the current folder
+    draft = path.with_suffix(f".{get_ident()}")  # other threads may be reading the file
     draft.write_text(draw_suite(ChaosOptions(), seed), encoding="utf-8")
     draft.replace(path)
     return load_suite(path).tests
@@ -100,13 +100,13 @@ COLUMNS = {
         ),
     )
 }
-"""Every column, from the left."""
+"""All columns, from left to right."""
 USUAL = ("lab", "oracles", "chaos")
-"""Those that are run where none is asked for: the others cost several times as much."""
+"""The default columns; the others cost several times as much."""
 
 
 def columns_named(names: Sequence[str]) -> tuple[Column, ...]:
-    """Columns by their names, in the matrix's order; the usual ones for no names.
+    """Return the named columns in the matrix's order; the default columns if no name is given.
 
     Raises:
         ZooError: There is no such column.

@@ -57,7 +57,7 @@ means that no test failed. If all columns have `-`, add a line that says what wo
 
 
 def page(matrix: KillMatrix, path: Path) -> str:
-    """The page; ``path`` is where it will be, so that its links lead somewhere."""
+    """Return the page; its links are relative to ``path``, where it will be written."""
     mutants = matrix.mutants[0].path.parent if matrix.mutants else path.absolute().parent
     folder = os.path.relpath(mutants, path.absolute().parent)
     head = HEAD.format(folder=f"[{mutants.name}]({folder})", harms=", ".join(f"`{harm}`" for harm in HARMS))
@@ -75,7 +75,7 @@ def page(matrix: KillMatrix, path: Path) -> str:
 
 
 def _survivors(matrix: KillMatrix) -> list[str]:
-    """Those whose files say what it would take to convict them."""
+    """Return the section on the surviving mutants whose headers say what would convict them."""
     told = [
         f"* *{_text(mutant.name)}*: {_text(mutant.missed)}\n" for mutant in matrix.survivors if mutant.missed
     ]
@@ -116,7 +116,7 @@ def _line(cells: list[str]) -> str:
 
 
 def _text(text: str) -> str:
-    """Text from a file or from a run, harmless in a table."""
+    """Escape text from a file or a run for a Markdown table."""
     return (
         " ".join(text.split())
         .replace("&", "&amp;")

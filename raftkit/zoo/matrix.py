@@ -25,7 +25,7 @@ class Cell:
         runs: How many runs.
         cpu_seconds: Processor time of all of them.
         lab_seconds: Virtual time of all of them.
-        errors: Runs that raftkit's own fault, or the machine's, spoiled.
+        errors: Runs that ended in an error of raftkit or of the machine.
     """
 
     kill: MutantTestRun | None
@@ -37,12 +37,12 @@ class Cell:
 
     @property
     def caught(self) -> Detection | None:
-        """The same, as a header says it."""
+        """The result in the form of a mutant's header."""
         return None if self.kill is None else Detection(self.seeds, self.kill.test)
 
 
 def cell(runs: Sequence[MutantTestRun]) -> Cell:
-    """What the runs of a hunt came to, in their order."""
+    """Summarise the runs of one mutant in one column, given in order."""
     return Cell(
         kill=runs[-1] if runs and runs[-1].convicts else None,
         seeds=len({run.seed for run in runs}),
@@ -55,12 +55,13 @@ def cell(runs: Sequence[MutantTestRun]) -> Cell:
 
 @dataclass(slots=True, kw_only=True)
 class KillMatrix:
-    """The whole of it.
+    """The results of all mutants in all columns.
 
     Attributes:
         mutants: Its rows.
         columns: Its columns, from the left.
-        control: A sound implementation that went the same way, or None: what convicts it convicts everybody.
+        control: A sound implementation that runs the same tests, or None. A test that it fails proves
+            nothing.
         cells: What is known so far, by the names of mutant and column.
     """
 
@@ -71,7 +72,7 @@ class KillMatrix:
 
     @property
     def rows(self) -> list[Mutant]:
-        """All that are hunted, the control first."""
+        """All implementations that are run, the control first."""
         return [*([self.control] if self.control else []), *self.mutants]
 
     @property
@@ -85,11 +86,11 @@ class KillMatrix:
         return found.kill if found else None
 
     def killed_by(self, column: Column) -> list[Mutant]:
-        """Whom a column convicts."""
+        """The mutants that a column convicts."""
         return [mutant for mutant in self.mutants if self.kill(mutant, column)]
 
     def killed_first_by(self, column: Column) -> list[Mutant]:
-        """Whom a column convicts, and none to its left."""
+        """The mutants that a column convicts and no column to its left does."""
         left = self.columns[: self.columns.index(column)]
         return [
             mutant for mutant in self.killed_by(column) if not any(self.kill(mutant, other) for other in left)
@@ -97,7 +98,7 @@ class KillMatrix:
 
     @property
     def survivors(self) -> list[Mutant]:
-        """Whom no column convicts, though each has had all its seeds."""
+        """The mutants that no column convicts, after all its seeds."""
         return [
             mutant
             for mutant in self.mutants
@@ -121,7 +122,7 @@ class KillMatrix:
 
     @property
     def missed_expectations(self) -> list[tuple[Mutant, Column, Detection]]:
-        """Where a header says that a column convicts within so many seeds, and it did not."""
+        """The cases in which a column did not convict within the seeds that the header promises."""
         return [
             (mutant, column, promised)
             for mutant in self.mutants
@@ -134,7 +135,7 @@ class KillMatrix:
 
     @property
     def errors(self) -> int:
-        """Runs that say nothing, by a fault of ours or of the machine's."""
+        """The number of runs that ended in an error of raftkit or of the machine."""
         return sum(each.errors for each in self.cells.values())
 
     def as_json(self) -> dict[str, Any]:
@@ -194,7 +195,7 @@ def _names(mutants: Iterable[Mutant]) -> list[str]:
     return [mutant.name for mutant in mutants]
 
 
-# -- A kill matrix that was written before: what is hunted now takes its place in it, and the rest stays
+# -- Reading an earlier kill matrix, for --update
 
 
 class _Cell(msgspec.Struct, frozen=True):
@@ -221,7 +222,7 @@ class _Matrix(msgspec.Struct, frozen=True):
 
 
 def read_known(path: Path, rows: Sequence[Mutant]) -> dict[tuple[str, str], Cell]:
-    """What a file says of mutants that are still the same, by their names and columns; nothing if it is not there.
+    """Read the cells of unchanged mutants from a file, by mutant and column; empty if the file is missing.
 
     Raises:
         ZooError: It is no matrix that ``raftkit zoo`` has written, or cannot be read.

@@ -17,12 +17,12 @@ from raftkit.zoo.run_journal import MutantTestRun, RunJournal, judge_digest
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MutantRun:
-    """What is to be tried, and in which order: it follows from the files alone, so that who hunts changes nothing.
+    """The runs of one mutant in one column. Their order depends only on the files, not on the worker.
 
     Attributes:
-        mutant: Whom.
-        column: How.
-        seeds: With which seeds: 1..``seeds``.
+        mutant: The implementation to test.
+        column: The way to test it.
+        seeds: The highest seed; seeds begin at 1.
         limits: What a test may use.
     """
 
@@ -31,44 +31,44 @@ class MutantRun:
     seeds: int
     limits: Limits
 
-    def run(self, child: RunnerClient, record: RunJournal) -> Cell:
-        """Run until a test convicts, or all are done; what the record has already is not run again.
+    def run(self, child: RunnerClient, journal: RunJournal) -> Cell:
+        """Run until a test convicts or all have run; runs that are in the journal are not repeated.
 
         Raises:
             ContractError: The mutant cannot be plugged in.
-            Stopped: Somebody wants an end.
-            OSError: What came of a run cannot be written down.
+            RunCancelled: The run was cancelled.
+            OSError: The journal cannot be written.
         """
         runs: list[MutantTestRun] = []
         is_loaded = False
         for seed, test in self.plan():
-            run = self._known(record, seed, test.id)
+            run = self._known(journal, seed, test.id)
             if run is None:
-                if not is_loaded:  # else the first test would be said to have caught what is not there
+                if not is_loaded:  # otherwise a mutant that cannot be loaded would count as caught
                     child.check(str(self.mutant.path.absolute()))
                     is_loaded = True
                 run = self.judge(child, seed, test)
-                record.note(run)
+                journal.note(run)
             runs.append(run)
             if run.convicts:
                 break
         return cell(runs)
 
-    def _known(self, record: RunJournal, seed: int, test: str) -> MutantTestRun | None:
-        """A run that need not be made: it was, or a stricter column's was and passed."""
-        if run := record.find(self.mutant, self.column.name, seed, test):
+    def _known(self, journal: RunJournal, seed: int, test: str) -> MutantTestRun | None:
+        """Return the journal's record of this run, or of the same run in a stricter column if that passed."""
+        if run := journal.find(self.mutant, self.column.name, seed, test):
             return run
-        run = record.find(self.mutant, self.column.follows, seed, test)
+        run = journal.find(self.mutant, self.column.follows, seed, test)
         return run if run is not None and run.verdict is Verdict.PASSED else None
 
     def plan(self) -> Iterator[tuple[int, Test]]:
-        """Seeds and tests: all tests of a seed before the next, those first that are likely to convict."""
+        """Yield seeds and tests: all tests of a seed before the next seed, the likeliest to convict first."""
         for seed in range(1, self.seeds + 1):
             for test in sorted(self.column.tests(seed), key=self._unlikelihood):
                 yield seed, test
 
     def _unlikelihood(self, test: Test) -> tuple[bool, bool, float]:
-        """The one that its header names, then those that its other headers name, then the cheapest."""
+        """Sort key: the test in the ``caught`` header, then tests in other headers, then the cheapest."""
         caught = self.mutant.caught.get(self.column.name)
         is_named = caught is not None and caught.test == test.id
         return not is_named, test.id not in self.mutant.suspects, test.cost
@@ -78,7 +78,7 @@ class MutantRun:
 
         Raises:
             ContractError: The mutant cannot be plugged in.
-            Stopped: Somebody wants an end.
+            RunCancelled: The run was cancelled.
         """
         request = RunRequest(
             suite=os.path.abspath(test.suite),
@@ -89,9 +89,9 @@ class MutantRun:
             mode=self.column.mode,
         )
         result = child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
-        return self._told(result, test)
+        return self._journal_line(result, test)
 
-    def _told(self, result: Result, test: Test) -> MutantTestRun:
+    def _journal_line(self, result: Result, test: Test) -> MutantTestRun:
         failure = result.failure
         return MutantTestRun(
             mutant=self.mutant.name,

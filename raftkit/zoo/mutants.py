@@ -1,18 +1,19 @@
-"""Mutants as files: a docstring for people, and a few lines for us.
+"""Mutants as files: a docstring for readers, and header lines for raftkit.
 
 ::
 
     '''What is wrong, in a sentence.
 
-    Written by somebody who ...
+    How such a bug comes to be written.
     '''
     # breaks: safety | Raft §5.2, Figure 2: one vote in a term
     # caught: lab 3 TestManyElections2A | oracles 1 TestManyElections2A | chaos -
-    # missed: what it would take, where nobody convicts it
+    # missed: what it would take, if no column convicts it
 
-``breaks`` names what kind of harm it is and the rule. ``caught`` says, for each column, after how many seeds a test
-convicts, and which one does; ``-`` where none did. All of them may be missing, as in a folder that nobody has
-measured yet. A file that others in its folder import, such as the Raft that they change, is no mutant.
+``breaks`` names what kind of harm it is and the rule. ``caught`` says, for each column, after how many
+seeds a test convicts, and which one does; ``-`` where none did. All these lines are optional, as in a
+folder that has not been measured yet. A file that others in its folder import, such as the Raft that
+they change, is no mutant.
 """
 
 import ast
@@ -26,7 +27,7 @@ from pathlib import Path
 from raftkit.errors import RaftkitError
 
 HARMS = ("safety", "liveness", "performance", "resources")
-NOBODY = "-"
+NOT_CAUGHT = "-"
 _BREAKS = re.compile(r"^# breaks: (?P<harm>\w+) \| (?P<rule>.+)$", re.MULTILINE)
 _CAUGHT = re.compile(r"^# caught: (?P<cells>.+)$", re.MULTILINE)
 _CELL = re.compile(r"(?P<column>\w+) (?:-|(?P<seeds>[1-9][0-9]{0,5}) (?P<test>\w+))")
@@ -40,11 +41,11 @@ class ZooError(RaftkitError):
 
 @dataclass(frozen=True, slots=True)
 class Detection:
-    """That a column convicts.
+    """How a column convicts a mutant.
 
     Attributes:
         seeds: How many seeds that takes: 1..``seeds``.
-        test: The test that does.
+        test: The test that convicts.
     """
 
     seeds: int
@@ -61,11 +62,11 @@ class Mutant:
     Attributes:
         path: Its file.
         wrong: What is wrong.
-        story: What else its docstring says: who writes such a thing.
+        story: The rest of its docstring: how such a bug comes to be written.
         harm: ``safety``, ``liveness``, ``performance`` or ``resources``; empty when it does not say.
         rule: The rule that it breaks; empty when it does not say.
-        caught: What its header says of each column; None where a column convicts it not.
-        missed: Why nobody convicts it, and what it would take; empty when it does not say.
+        caught: What its header says of each column; None if the column does not convict it.
+        missed: Why no column convicts it, and what would; empty when it does not say.
         suspects: Tests that its other headers name.
         digest: SHA-256 of its statements, and of the files that it may import.
     """
@@ -82,7 +83,6 @@ class Mutant:
 
     @property
     def name(self) -> str:
-        """The file's, without its ending."""
         return self.path.stem
 
 
@@ -109,10 +109,10 @@ def read_mutants(folder: Path, names: Sequence[str] = ()) -> list[Mutant]:
 
 
 def with_header(text: str, caught: dict[str, Detection | None], order: Sequence[str]) -> str:
-    """A mutant's text with another ``caught`` line, columns in an order; those that are not given stay as they are."""
+    """Return a mutant's text with these cells in its ``caught`` line, in ``order``; other cells stay."""
     found = _CAUGHT.search(text)
     cells = (_caught(found["cells"], "") if found else {}) | caught
-    line = "# caught: " + " | ".join(f"{name} {cells[name] or NOBODY}" for name in order if name in cells)
+    line = "# caught: " + " | ".join(f"{name} {cells[name] or NOT_CAUGHT}" for name in order if name in cells)
     if found:
         return text[: found.start()] + line + text[found.end() :]
     place = _BREAKS.search(text)
@@ -131,7 +131,7 @@ def _parse(path: Path) -> ast.Module:
 
 
 def _imports(tree: ast.Module) -> set[str]:
-    """The modules that are named at a file's top."""
+    """Return the modules that a file imports at its top level."""
     names: set[str] = set()
     for node in tree.body:
         if isinstance(node, ast.Import):
@@ -142,7 +142,7 @@ def _imports(tree: ast.Module) -> set[str]:
 
 
 def _statements(tree: ast.Module) -> bytes:
-    """What a file does, whatever its docstring and its comments say."""
+    """Serialise a file's code without its docstring and comments."""
     body = tree.body[ast.get_docstring(tree) is not None :]
     return "\n".join(map(ast.dump, body)).encode()
 

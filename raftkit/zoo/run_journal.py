@@ -1,4 +1,4 @@
-"""The record of a hunt: a line of JSON for each run, written the moment it ends, and read by whoever goes on."""
+"""The zoo's journal: one line of JSON for each run, written when the run ends, and read by ``--resume``."""
 
 import hashlib
 from functools import cache
@@ -21,8 +21,9 @@ class MutantTestRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
     Attributes:
         mutant: Its name.
         column: The column for which it was made.
-        mutant_digest: What the mutant was, so that runs of another text are not taken for its own.
-        judge_digest: What raftkit and its suites were, so that another judge's verdicts are not taken for ours.
+        mutant_digest: The mutant's digest, so that runs of an edited mutant are not reused.
+        judge_digest: The digest of raftkit and its suites, so that verdicts of another version are not
+            reused.
         seed: The seed.
         test: The test.
         verdict: How it ended.
@@ -51,7 +52,6 @@ class MutantTestRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
 
     @property
     def lab_seconds(self) -> float:
-        """Virtual time in seconds."""
         return self.lab_ns / SECOND
 
 
@@ -69,10 +69,10 @@ def judge_digest() -> str:
 
 
 class RunJournal:
-    """Runs that were made, on disk and in memory; several threads may note theirs."""
+    """The finished runs, on disk and in memory; several threads may add runs."""
 
     def __init__(self, folder: Path, *, goes_on: bool) -> None:
-        """Open it, with what an earlier session left if this one goes on.
+        """Open the journal; with ``goes_on``, keep the runs of an earlier session.
 
         Raises:
             OSError: It cannot be written.
@@ -95,11 +95,11 @@ class RunJournal:
         return sum(run.cpu_seconds for run in list(self._runs.values()))
 
     def find(self, mutant: Mutant, column: str, seed: int, test: str) -> MutantTestRun | None:
-        """A run that was made already: of this very mutant, by this very raftkit."""
+        """Return a finished run of the same version of the mutant by the same version of raftkit."""
         return self._runs.get((mutant.name, column, mutant.digest, judge_digest(), seed, test))
 
     def note(self, run: MutantTestRun) -> None:
-        """Write a run down.
+        """Append a run.
 
         Raises:
             OSError: It cannot be written.

@@ -1,4 +1,4 @@
-"""A hunt through the zoo on behalf of the command line: its options, what it says, its exit code."""
+"""The session of ``raftkit zoo``: its options, its output and its exit code."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ from raftkit.zoo.summary import cell_line, names, problem_lines, summary, table
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ZooOptions:
-    """What the user asked for, understood; None and empty for what was left out."""
+    """The parsed options of ``raftkit zoo``; None or empty if left out."""
 
     names: list[str]
     seeds: int
@@ -54,10 +54,10 @@ class ZooOptions:
 
 
 def run_zoo(options: ZooOptions) -> int:
-    """Hunt, and return the exit code.
+    """Run the tests of each column on each mutant, report the kill matrix, and return the exit code.
 
     Raises:
-        RaftkitError: It cannot begin: no such mutant or column, nowhere to write.
+        RaftkitError: There is no such mutant or column, or an output cannot be written.
     """
     for name, path in (("--json", options.json), ("--out", options.out), ("--update", options.update)):
         check_writable(name, path)
@@ -65,7 +65,7 @@ def run_zoo(options: ZooOptions) -> int:
     mutants = read_mutants(folder, options.names)
     columns = columns_named(options.columns)
     control = _control()
-    hunts = [
+    mutant_runs = [
         MutantRun(mutant=row, column=column, seeds=options.seeds, limits=Limits())
         for row in (*(() if options.names else (control,)), *mutants)
         for column in sorted(columns, key=lambda column: bool(column.follows))
@@ -77,14 +77,14 @@ def run_zoo(options: ZooOptions) -> int:
     screen = open_screen()
     with interrupt_on_signals(), ExitStack() as stack:
         try:
-            _hunt(options, hunts, matrix, screen, stack)
+            _run_all(options, mutant_runs, matrix, screen, stack)
         except KeyboardInterrupt:
             return _finish(options, matrix, screen, Exit.INTERRUPTED)
     return _finish(options, matrix, screen, _verdict(matrix))
 
 
 def _control() -> Mutant:
-    """The reference: what convicts it would convict anybody."""
+    """Return the reference as the control: a test that it fails proves nothing about a mutant."""
     path = impls_dir() / "reference"
     return Mutant(path=path, caught={}, digest=hashlib.sha256((path / "raft.py").read_bytes()).hexdigest())
 
@@ -92,43 +92,45 @@ def _control() -> Mutant:
 def _matrix_of_before(
     path: Path, mutants: list[Mutant], columns: Sequence[Column], control: Mutant
 ) -> KillMatrix:
-    """All that was known, with the columns that are asked for now."""
+    """Read an earlier matrix, and add the columns that are asked for now."""
     known = read_known(path, [control, *mutants])
     names = {column.name for column in columns} | {column for _, column in known}
     all_columns = columns_named([name for name in COLUMNS if name in names])
     return KillMatrix(mutants=mutants, columns=all_columns, control=control, cells=known)
 
 
-def _hunt(
-    options: ZooOptions, hunts: list[MutantRun], matrix: KillMatrix, screen: Screen, stack: ExitStack
+def _run_all(
+    options: ZooOptions, mutant_runs: list[MutantRun], matrix: KillMatrix, screen: Screen, stack: ExitStack
 ) -> None:
     try:
         lock_folder(options.folder, stack, "`raftkit zoo`")
-        record = RunJournal(options.folder, goes_on=options.resume)
+        journal = RunJournal(options.folder, goes_on=options.resume)
     except OSError as error:
         raise ZooError(f"{options.folder} cannot be written: {error.strerror}\n  try: -o DIR") from None
-    known = f", {pluralize(record.size, 'run')} done already" if record.size else ""
-    mutants = len({hunt.mutant.name for hunt in hunts if hunt.mutant is not matrix.control})
+    known = f", {pluralize(journal.size, 'run')} done already" if journal.size else ""
+    mutants = len(
+        {mutant_run.mutant.name for mutant_run in mutant_runs if mutant_run.mutant is not matrix.control}
+    )
     screen.line(f"raftkit zoo: {pluralize(mutants, 'mutant')}, seeds 1..{options.seeds}{known}", "bold")
     done = 0
 
-    def run(child: RunnerClient, hunt: MutantRun) -> tuple[MutantRun, Cell]:
-        return hunt, hunt.run(child, record)
+    def run(child: RunnerClient, mutant_run: MutantRun) -> tuple[MutantRun, Cell]:
+        return mutant_run, mutant_run.run(child, journal)
 
     pool = WorkerPool(options.jobs or cores(), RunnerClient)
-    screen.live(lambda: f"{done} of {len(hunts)} searches, {record.size:,} runs")
+    screen.live(lambda: f"{done} of {len(mutant_runs)} searches, {journal.size:,} runs")
     try:
-        for hunt, cell in pool.each(hunts, run):
+        for mutant_run, cell in pool.each(mutant_runs, run):
             done += 1
-            matrix.cells[hunt.mutant.name, hunt.column.name] = cell
-            screen.line(cell_line(hunt.mutant, hunt.column, cell), "" if cell.kill else "yellow")
-            if screen.is_broken:  # nobody reads: as good as a Ctrl-C
+            matrix.cells[mutant_run.mutant.name, mutant_run.column.name] = cell
+            screen.line(cell_line(mutant_run.mutant, mutant_run.column, cell), "" if cell.kill else "yellow")
+            if screen.is_broken:  # the output's reader is gone: stop as for Ctrl-C
                 raise KeyboardInterrupt
     finally:
         pool.close()
         screen.close()
-        record.close()
-        screen.line(f"{record.cpu_seconds:,.0f} s of CPU")
+        journal.close()
+        screen.line(f"{journal.cpu_seconds:,.0f} s of CPU")
 
 
 def _verdict(matrix: KillMatrix) -> Exit:
@@ -138,7 +140,7 @@ def _verdict(matrix: KillMatrix) -> Exit:
 
 
 def _finish(options: ZooOptions, matrix: KillMatrix, screen: Screen, code: Exit) -> int:
-    """Say and write what is known; a hunt that was cut short changes neither page nor headers."""
+    """Print and write the results; an interrupted session changes neither the page nor the headers."""
     for line in ["", *table(matrix, options.names), "", *summary(matrix)]:
         screen.line(line)
     for line in problem_lines(matrix):
@@ -165,7 +167,7 @@ def _finish(options: ZooOptions, matrix: KillMatrix, screen: Screen, code: Exit)
 
 
 def _write_headers(matrix: KillMatrix, names: Sequence[str]) -> None:
-    """Write what was found into the files of those who were hunted: all, or those that are named."""
+    """Write the results into the mutants' headers: of all mutants, or of the named ones."""
     for mutant in matrix.mutants:
         if names and mutant.name not in names:
             continue

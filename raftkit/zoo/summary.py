@@ -11,7 +11,7 @@ NAME_WIDTH, CELL_WIDTH = 38, 30
 
 
 def short_cell(cell: Cell | None) -> str:
-    """A cell in a few words: ``3 seeds, VotedTwice``; ``- (20)`` for nobody in 20, ``?`` where it is not known."""
+    """Abbreviate a cell: ``3 seeds, VotedTwice``; ``- (20)`` if 20 seeds passed; ``?`` if it is unknown."""
     if cell is None:
         return "?"
     if cell.kill is None:
@@ -20,7 +20,7 @@ def short_cell(cell: Cell | None) -> str:
 
 
 def cell_line(mutant: Mutant, column: Column, cell: Cell) -> str:
-    """One hunt's end, in a line."""
+    """Format the result of one mutant in one column as a line."""
     spent = (
         f"{pluralize(cell.runs, 'run')}, {cell.cpu_seconds:.1f} s of CPU, {cell.lab_seconds:.0f} s virtual"
     )
@@ -48,7 +48,7 @@ def table(matrix: KillMatrix, only: Sequence[str] = ()) -> list[str]:
 
 
 def summary(matrix: KillMatrix) -> list[str]:
-    """What it comes to, in sentences."""
+    """Summarise the matrix in sentences."""
     lines = []
     for place, column in enumerate(matrix.columns):
         tried = sum((mutant.name, column.name) in matrix.cells for mutant in matrix.mutants)
@@ -65,7 +65,7 @@ def summary(matrix: KillMatrix) -> list[str]:
 
 
 def problem_lines(matrix: KillMatrix) -> list[str]:
-    """What must not be: a control that is convicted, a header that is not kept, runs that we spoiled."""
+    """List the problems: a convicted control, a header that does not hold, runs that ended in an error."""
     lines = [
         f"the control, a correct Raft, failed: {run.column} seed {run.seed} {run.test}: "
         f"{sanitize_line(f'{run.kind}: {run.summary}')}"

@@ -11,7 +11,7 @@ from shrink_fakes import failing, tree
 
 from raftkit.model import Failure, Limits, Result, Verdict
 from raftkit.runner.request import RunRequest
-from raftkit.shrink.candidate_check import FAIR_SEEDS, CandidateChecker, ShrinkTarget, sign_of
+from raftkit.shrink.candidate_check import FAIR_SEEDS, CandidateChecker, ShrinkTarget, failure_key
 from raftkit.shrink.suite_tree import Tree, the_test
 
 WRONG, SOUND = "/wrong.py", "/sound.py"
@@ -56,14 +56,14 @@ def clusters(*sizes: int) -> Iterator[tuple[int, Tree]]:
 
 
 def trials(lanes: Any, kind: str = "VotedTwice") -> CandidateChecker:
-    subject = ShrinkTarget(
+    target = ShrinkTarget(
         request=RunRequest(suite="", test="", implementation=WRONG, seed=0, limits=Limits()),
         named="wrong.py",
         sound=SOUND,
     )
-    sign = subject.sign_of(result(kind))
-    assert sign is not None
-    return CandidateChecker(lanes, subject, sign, failing(next(clusters(9))[1]))
+    key = target.failure_key(result(kind))
+    assert key is not None
+    return CandidateChecker(lanes, target, key, failing(next(clusters(9))[1]))
 
 
 def passes(servers: int, seed: int) -> Result:
@@ -100,9 +100,9 @@ def test_an_exception_is_the_same_at_the_same_line(tmp_path: Path) -> None:
     """An oracle is the same wherever it strikes."""
     spec = str(tmp_path / "raft.py")
     at = [f"  {spec}:{line} in append_entries\n" for line in (10, 11)]
-    crashes = [sign_of(result("KeyError", Verdict.CRASHED, details=text), spec) for text in (*at, at[0])]
+    crashes = [failure_key(result("KeyError", Verdict.CRASHED, details=text), spec) for text in (*at, at[0])]
     assert crashes[0] == crashes[2] != crashes[1]
-    breaches = [sign_of(result("VotedTwice", details=text), spec) for text in at]
+    breaches = [failure_key(result("VotedTwice", details=text), spec) for text in at]
     assert breaches[0] == breaches[1]
 
 

@@ -1,4 +1,4 @@
-"""Every cut, in the order in which they are tried: cheap and large ones first."""
+"""All cuts, in the order in which they are tried: cheap and large ones first."""
 
 from collections.abc import Callable, Iterator
 from typing import TypeAlias
@@ -22,18 +22,18 @@ CUTS: dict[str, Cut] = {
     "servers": _reduce.servers,
     "nested steps": _inline.inline_steps,
     "loops": _inline.unroll_loops,
-    "network and snapshots": _reduce.weather,
+    "network and snapshots": _reduce.network_and_service,
     "fields": _remove.fields,
     "ranges": _reduce.ranges,
     "times": _reduce.times,
     "pauses": _reduce.schedule,
     "deviations": _reduce.deviations,
 }
-"""By what they make less."""
+"""The cuts, named after what they reduce."""
 
 
 def is_smaller(candidate: Tree, failing: Candidate) -> bool:
-    """Whether a candidate is a suite, and a smaller one."""
+    """Whether a candidate is a valid suite, and smaller than the failing one."""
     try:
         load_suite("candidate.yaml", text=suite_text(candidate).encode())
     except SuiteError:

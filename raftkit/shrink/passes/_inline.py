@@ -1,4 +1,4 @@
-"""Cuts that put the steps inside a step in its place."""
+"""Cuts that replace a step by the steps inside it."""
 
 from collections.abc import Iterator
 
@@ -8,11 +8,11 @@ from raftkit.shrink.suite_tree import Tree, TreePath, at, put, step_lists
 
 MOST_ROUNDS = 4
 MOST_STEPS = 24
-"""What a repetition that is written out may come to."""
+"""The most rounds and steps of a loop that is unrolled."""
 
 
 def inline_steps(failing: Candidate) -> Iterator[Tree]:
-    """One round of a repetition, one way of a choice, shared steps: without the step around them."""
+    """Replace a step by one round of its loop, one of its alternatives, or the shared steps that it uses."""
     for path, steps in step_lists(failing.tree):
         for place, step in enumerate(steps):
             for inner in _inside(step, failing.tree):
@@ -20,7 +20,7 @@ def inline_steps(failing: Candidate) -> Iterator[Tree]:
 
 
 def unroll_loops(failing: Candidate) -> Iterator[Tree]:
-    """A repetition of few rounds, written out with something left out."""
+    """Unroll a loop of few rounds, and leave out some of its steps."""
     for path, steps in step_lists(failing.tree):
         for place, step in enumerate(steps):
             if not (isinstance(step, dict) and "repeat" in step):
@@ -48,7 +48,7 @@ def _inside(step: Tree, tree: Tree) -> Iterator[list[Tree]]:
 
 
 def _counted(step: dict[str, Tree], number: int) -> list[Tree]:
-    """The variable that counts rounds, where there is one."""
+    """Return the step that sets a loop's counter for a round, if the loop has a counter."""
     first = str(step.get("from", "0"))
     if "as" not in step or not first.isdigit():
         return []

@@ -1,4 +1,4 @@
-"""Cuts that make something less: counts, times, servers, weather, chance."""
+"""Cuts that reduce a value: counts, times, servers, network and service, randomness."""
 
 from collections.abc import Iterator
 
@@ -23,15 +23,15 @@ from raftkit.suite import FIRST_SCHEDULE
 from raftkit.suite.expressions import Duration, Range
 
 ALLOWED = ("index", "expect", "that", "within", "at_least", "at_most", "bytes_below")
-"""Fields that say what is right: no cut changes these."""
+"""Fields that state what a test expects; no cut changes them."""
 FIRST = ("title", "source", "servers", "network", "service", "deviations", "schedule")
-"""Fields of a test that stand above what happens, in this order."""
+"""The fields of a test that are written before its steps, in this order."""
 FIRST_BOUNDS = (0, 1, 3, 10, 30, 100, 300, 1_000, 3_000, 10_000, 30_000)
-"""Deviations that are tried of a test in which every choice is the seed's."""
+"""The bounds on deviations to try for a test that has no bound."""
 
 
 def counts(failing: Candidate) -> Iterator[Tree]:
-    """How often, how many: once, half as often, once less."""
+    """Reduce counts: to one, to a fraction, or by one."""
     for path, node in _scalars(failing.tree):
         value = constant(node, servers_of(failing.tree))
         if path[-1] in COUNTS and (type(value) is int or isinstance(value, Range)):
@@ -40,13 +40,13 @@ def counts(failing: Candidate) -> Iterator[Tree]:
 
 
 def servers(failing: Candidate) -> Iterator[Tree]:
-    """A smaller cluster."""
+    """Reduce the number of servers."""
     for fewer in range(1, servers_of(failing.tree)):
         yield _with(failing.tree, "servers", str(fewer))
 
 
-def weather(failing: Candidate) -> Iterator[Tree]:
-    """A network that loses nothing, or delays nothing; a service that snapshots at the same indexes, or not at all."""
+def network_and_service(failing: Candidate) -> Iterator[Tree]:
+    """Simplify the network (no loss, no delay) and the service (snapshots at the same indexes, or none)."""
     for field, known in (("network", NETWORKS), ("service", SERVICES)):
         for simpler in known[: known.index(word_of(failing.tree, field)) + 1]:
             if simpler != USUAL[field]:
@@ -56,7 +56,7 @@ def weather(failing: Candidate) -> Iterator[Tree]:
 
 
 def ranges(failing: Candidate) -> Iterator[Tree]:
-    """One value in place of one that is drawn: the lowest, or the highest."""
+    """Replace a range by its lowest or its highest value."""
     for path, node in _scalars(failing.tree):
         value = constant(node, servers_of(failing.tree))
         if isinstance(value, Range):
@@ -65,24 +65,24 @@ def ranges(failing: Candidate) -> Iterator[Tree]:
 
 
 def sleeps(failing: Candidate) -> Iterator[Tree]:
-    """Shorter sleeps: what is cut later is then tried faster."""
+    """Shorten sleeps, which makes the trials of later cuts faster."""
     return (tree for path, tree in _shorter(failing.tree) if path[-1] == "sleep")
 
 
 def times(failing: Candidate) -> Iterator[Tree]:
-    """Shorter sleeps, faults and delays: a tenth, a half, three quarters; a pause between faults is calm, and stays."""
+    """Shorten sleeps, faults and delays to a tenth, a half or three quarters; pauses between faults stay."""
     return (tree for path, tree in _shorter(failing.tree) if path[-1] != "pause")
 
 
 def deviations(failing: Candidate) -> Iterator[Tree]:
-    """Fewer choices that are the seed's: none, or as few as will do."""
+    """Reduce the number of scheduling choices that the seed makes, to none if possible."""
     now = deviations_of(failing.tree)
     for fewer in FIRST_BOUNDS if now == UNBOUND else (0, *_less(now)):
         yield _with(failing.tree, "deviations", str(fewer))
 
 
 def schedule(failing: Candidate) -> Iterator[Tree]:
-    """Computing that takes no time."""
+    """Switch to the first schedule, in which computing takes no time."""
     if schedule_of(failing.tree) != FIRST_SCHEDULE:
         yield _with(failing.tree, "schedule", str(FIRST_SCHEDULE))
 
@@ -114,7 +114,7 @@ def _text(end: int | Duration) -> str:
 
 
 def _with(tree: Tree, field: str, text: str) -> Tree:
-    """Give a field of the test a value; those about the cluster stand first."""
+    """Set a field of the test, and keep the fields about the cluster first."""
     test = {**the_test(tree), field: text}
     return put(tree, test_path(tree), {name: test[name] for name in sorted(test, key=_place)})
 

@@ -17,14 +17,14 @@ from raftkit.shrink.suite_tree import (
 )
 
 DEMANDS = ("must_happen", "must_bite", "ruled_out_by", "not_judged_by", "cost", "source")
-"""Fields of a test without which it runs as it did."""
+"""Fields of a test that do not affect its run."""
 
 CALMING = ("pause", "clients", "keys")
-"""Fields without which more happens, and not less."""
+"""Fields whose removal would make more happen, not less."""
 
 
 def remove_requirements(failing: Candidate) -> Iterator[Tree]:
-    """What a pass would have had to show, and what is for people."""
+    """Remove what a pass would have had to show, and the fields that only document the test."""
     path = test_path(failing.tree)
     for name in DEMANDS:
         if name in the_test(failing.tree):
@@ -32,7 +32,7 @@ def remove_requirements(failing: Candidate) -> Iterator[Tree]:
 
 
 def after_the_failure(failing: Candidate) -> Iterator[Tree]:
-    """All steps behind the one at which it failed."""
+    """Remove all steps after the one that failed."""
     where = failing.result.failure.where if failing.result.failure else None
     number = where.step.partition(" ")[0].partition(".")[0] if where else ""
     path = (*test_path(failing.tree), "steps")
@@ -42,7 +42,7 @@ def after_the_failure(failing: Candidate) -> Iterator[Tree]:
 
 
 def faults(failing: Candidate) -> Iterator[Tree]:
-    """Faults beside the steps: all, halves, one by one."""
+    """Remove background faults: all, halves, then one by one."""
     path = (*test_path(failing.tree), "background")
     if "background" in the_test(failing.tree):
         yield without(failing.tree, path)
@@ -50,13 +50,13 @@ def faults(failing: Candidate) -> Iterator[Tree]:
 
 
 def steps(failing: Candidate) -> Iterator[Tree]:
-    """Steps, the outermost first: halves, quarters, one by one."""
+    """Remove steps, the outermost first: halves, quarters, then one by one."""
     for path, _ in step_lists(failing.tree):
         yield from _shorter(failing.tree, path)
 
 
 def fields(failing: Candidate) -> Iterator[Tree]:
-    """Fields of steps and of faults, items of lists, shared steps that nobody uses."""
+    """Remove fields of steps and faults, items of lists, and unused shared steps."""
     calming = _calming(failing.tree)
     return (tree for tree in _without_a_field(failing.tree) if _calming(tree) == calming)
 
@@ -83,7 +83,7 @@ def _shorter(tree: Tree, path: TreePath) -> Iterator[Tree]:
 
 
 def _lighter(tree: Tree, path: TreePath, node: Tree) -> Iterator[Tree]:
-    """Without one of its fields or items; of a step without any, its name, and of a single one, its value."""
+    """Remove one field or item of a node; reduce a step to its name, and a node of one item to that item."""
     if isinstance(node, str):
         return
     if isinstance(node, dict) and len(node) == 1 and isinstance(path[-1], int):

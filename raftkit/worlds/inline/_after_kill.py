@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 UNKNOWN = -1
 """The count of entries if no object looks like a log entry."""
-MOST = 500_000
+MAX_OBJECTS = 500_000
 """The most objects that the search for entries visits."""
 _CONTAINERS = (dict, list, tuple, set, frozenset, deque)
 _TERMS = frozenset({"term"})
@@ -40,7 +40,7 @@ def count_retained_entries(server: Server) -> int:
     found = 0
     seen: set[int] = set()
     pending = deque(_roots(server))
-    while pending and len(seen) < MOST:
+    while pending and len(seen) < MAX_OBJECTS:
         thing = pending.popleft()
         kind = type(thing)
         if id(thing) in seen or not (issubclass(kind, _CONTAINERS) or server.space.owns(kind)):
@@ -77,11 +77,11 @@ def _fields(thing: Any) -> list[str]:
 
 
 SECOND_NS = 1_000_000_000
-RESPITE_NS = 2 * SECOND_NS
+GRACE_NS = 2 * SECOND_NS
 """How long threads may take to notice ``kill()``: a sleep that has begun may end first."""
 WATCH_NS = 10 * SECOND_NS
 """How long the threads are watched after that."""
-OFTEN = 3
+MIN_STEPS_OF_SURVIVOR = 3
 """A server with this many steps while it is watched runs forever. A long sleeper may run once and end."""
 MOST_STEPS = 200_000
 """The most steps of all servers together in one period; more would show nothing new."""
@@ -90,17 +90,16 @@ MOST_STEPS = 200_000
 def kill_and_inspect(
     world: "InlineWorld", servers: Iterable[Server], *, holdings: bool
 ) -> list[AfterKillState]:
-    """Call each server's ``kill()``, let time pass, and return what remains. No output reaches the harness.
-    """
-    buried = list(servers)
+    """Call each server's ``kill()``, let time pass, and return what remains. No output reaches the harness."""
+    killed = list(servers)
     kernel = world.kernel
-    for server in buried:
+    for server in killed:
         kernel.thaw(server.group)
         server.cut = True
         if server.instance is not None:
-            world.tell_end(server)
-    world.nobody_hears()
-    _run(kernel, RESPITE_NS)
+            world.call_kill(server)
+    world.fail_all_calls()
+    _run(kernel, GRACE_NS)
     steps = Counter[object]()
     ran: set[Task] = set()
 
@@ -114,10 +113,10 @@ def kill_and_inspect(
     return [
         AfterKillState(
             server.number,
-            _survivors(kernel, server, ran, since_ns) if steps[server.group] >= OFTEN else [],
+            _survivors(kernel, server, ran, since_ns) if steps[server.group] >= MIN_STEPS_OF_SURVIVOR else [],
             count_retained_entries(server) if holdings else UNKNOWN,
         )
-        for server in buried
+        for server in killed
     ]
 
 

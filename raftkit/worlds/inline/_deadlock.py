@@ -37,8 +37,8 @@ def find_deadlock(
         if any(kernel.has_timeout(link) for link in chain):
             continue  # one of them will time out, and then the others continue
         if chain and (_is_certain(chain) or (not certain and task.served)):
-            told = [describe(kernel, link, alive) for link in chain]
-            return [*told[:-1], _with_its_lock(told[-1], chain)] if chain[-1].done else told
+            threads = [describe(kernel, link, alive) for link in chain]
+            return [*threads[:-1], _with_its_lock(threads[-1], chain)] if chain[-1].done else threads
     return []
 
 

@@ -19,7 +19,7 @@ from raftkit.worlds.messages import ServerRaised
 IMPORT_NS = 60 * SECOND
 """Virtual time that the modules of an implementation may take to be imported."""
 
-_HIGHEST = 4
+_MAX_FOLDERS_ABOVE = 4
 """How many folders above a file are searched for a module that it imports."""
 
 
@@ -166,7 +166,7 @@ def _how_to_import(location: Location, error: ImportError) -> str:
 def _no_packages_below(path: Path, name: str) -> list[Path]:
     """Return the non-package folders between a file and a module above it; empty if none is found."""
     folders: list[Path] = []
-    for folder in path.parents[:_HIGHEST]:
+    for folder in path.parents[:_MAX_FOLDERS_ABOVE]:
         if (folder / f"{name}.py").is_file() or next((folder / name).glob("*.py"), None):
             return folders
         folders = [folder, *folders] if not (folder / "__init__.py").is_file() else folders

@@ -32,8 +32,8 @@ def report_lock_over_call(server: "Server", over: str, since_ns: int) -> None:
     assert task is not None
     for lock, waiter, waited_ns in _held(server, task, since_ns):
         place = _place(lock)
-        if (place, over) not in world.locks_told:
-            world.locks_told.add((place, over))
+        if (place, over) not in world.reported_locks:
+            world.reported_locks.add((place, over))
             world.emit(
                 LockHeld(
                     server.number,

@@ -18,8 +18,8 @@ KIND = "DataRace"
 def describe_race(server: "Server", race: Race) -> ServerRaised:
     """Describe a data race as an output for the harness."""
     what = _what(race)
-    first = _deed(server, race.earlier, race.wrote_earlier)
-    second = _deed(server, race.later, race.wrote_later)
+    first = _access_text(server, race.earlier, race.wrote_earlier)
+    second = _access_text(server, race.later, race.wrote_later)
     return ServerRaised(
         server.number,
         server.incarnation,
@@ -45,7 +45,7 @@ def _what(race: Race) -> str:
     return f"the {type_name(race.obj)} {' = '.join(names)}".rstrip()
 
 
-def _deed(server: "Server", access: Access, is_write: bool) -> str:
+def _access_text(server: "Server", access: Access, is_write: bool) -> str:
     place = access.place
     did = "writes" if is_write else "reads"
     where = f"{short_path(place.filename)}:{place.line} in {place.function}"

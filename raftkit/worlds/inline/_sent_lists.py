@@ -10,7 +10,7 @@ import msgspec
 
 from raftkit.worlds.messages import GrownList
 
-MOST = 8
+MAX_REMEMBERED = 8
 """How many answered requests a server remembers; it keeps the latest."""
 
 

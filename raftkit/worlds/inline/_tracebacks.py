@@ -189,10 +189,10 @@ def _format(frames: Iterable[tuple[Any, int | None]]) -> str:
         if not is_harness_frame(frame.f_code.co_filename)
     ]
     own = [entry for entry in listed if not is_stdlib_file(entry[0])] or listed
-    told = [(entry, sum(1 for _ in repeated)) for entry, repeated in groupby(own)]
-    skipped = max(0, len(told) - MAX_FRAMES)
+    counted = [(entry, sum(1 for _ in repeated)) for entry, repeated in groupby(own)]
+    skipped = max(0, len(counted) - MAX_FRAMES)
     lines = [f"({skipped} frames left out)"] if skipped else []
-    for (filename, line, name), times in told[skipped:]:
+    for (filename, line, name), times in counted[skipped:]:
         lines.append(frame_text(filename, line, name))
         if times > 1:
             lines.append(f"    ({times} times: recursion)")
