@@ -37,7 +37,8 @@ def _partition(random: Random, n: int) -> tuple[FaultSpec, ...]:
 
 def _partial(random: Random, n: int) -> tuple[FaultSpec, ...]:
     shape = random.choice(("bridge", "ring") if n >= 4 else ("bridge",))
-    fields = (("shape", shape),)  # around whoever leads a bridge would cut followers, who have little to say
+    # a bridge around the leader would cut only links between followers, which carry little
+    fields = (("shape", shape),)
     lasts, pause = _span(random, 500, 3000), _span(random, 300, 1000)
     return (FaultSpec(step="partition", fields=fields, lasts=lasts, pause=pause),)
 
@@ -91,7 +92,7 @@ def _midway(random: Random, n: int) -> tuple[FaultSpec, ...]:
     when = random.choice(("before_save", "after_save", "before_reply", "during_apply"))
     whose = (
         "all" if when == "before_reply" else random.choice(("all", "current_leader"))
-    )  # a leader answers nobody
+    )  # a leader answers no requests
     more = (("when", when), ("nth", f"1..{random.randint(1, 20)}"))
     lasts, pause = _span(random, 300, 2000), _span(random, 100, 1000)
     return (_servers("crash", whose, *more, lasts=lasts, pause=pause),)
@@ -130,13 +131,13 @@ def _clock(random: Random, n: int) -> tuple[FaultSpec, ...]:
 def _cut(
     random: Random, shape: str, *more: tuple[str, str], lasts: DurationRange, pause: DurationRange
 ) -> FaultSpec:
-    """A partition, as often as not around whoever leads."""
+    """Draw a partition; half of them are around the current leader."""
     around = (("around", "current_leader"),) if random.randrange(2) else ()
     return FaultSpec(step="partition", fields=(("shape", shape), *around, *more), lasts=lasts, pause=pause)
 
 
 def _link(n: int) -> Fields:
-    """From whoever leads to somebody: followers have little to say to each other."""
+    """Return a link from the current leader to any server: followers have little to say to each other."""
     return (("from", "current_leader"), ("to", _anybody(n)))
 
 

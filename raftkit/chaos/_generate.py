@@ -1,8 +1,8 @@
 """From a seed to a scenario.
 
-Each part is drawn from a stream of its own: who fixes one of them, such as ``--servers 5``, leaves the others as they
-are. Nemeses are drawn as a *swarm* (Groce and others, "Swarm Testing", 2012): each seed switches most of them off,
-since one fault can keep another from ever having an effect.
+Each part is drawn from a stream of its own: fixing one of them, as with ``--servers 5``, leaves the
+others as they are. Nemeses are drawn as a *swarm* (Groce and others, "Swarm Testing", 2012): each seed
+switches most of them off, since one fault can keep another from ever having an effect.
 
 A *harsh* scenario has more nemeses, and their faults begin and end faster. It is asked for by an option, never by the
 seed alone: a command that was printed before there were harsh scenarios must still draw what it drew.

@@ -31,7 +31,7 @@ class FaultSpec:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class WorkloadSpec:
-    """Who asks for something all the time.
+    """The clients that send operations throughout a scenario.
 
     Attributes:
         workload: One of ``WORKLOADS``.

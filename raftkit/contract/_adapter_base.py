@@ -24,7 +24,7 @@ class Request:
 
     Attributes:
         reply_kind: The kind of message that answers it; None for any kind.
-        answered: An event of ``threading`` or ``asyncio``; None if nobody waits for the reply.
+        answered: An event of ``threading`` or ``asyncio``; None if no caller waits for the reply.
     """
 
     reply_kind: str | None

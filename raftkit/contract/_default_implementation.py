@@ -1,7 +1,7 @@
-"""What is tested when nothing is named: the implementation that lies here.
+"""The default implementation: the one in the current folder.
 
-Files are read for this, never imported. With several implementations nobody can know which one is meant, so that
-they are named and nothing runs.
+Files are only read for this, never imported. If there are several implementations, they are listed and
+nothing runs, because it is unclear which one is meant.
 """
 
 import os
@@ -83,7 +83,7 @@ def refuse_unfit_code(folder: Path) -> None:
 
 
 def title_of(named: str) -> str:
-    """How a verdict names what was found so: nobody shall take the reference for their own code."""
+    """Name the implementation in a verdict, so that the user does not mistake the reference for their code."""
     return "the reference, not your code" if named == REFERENCE else named
 
 

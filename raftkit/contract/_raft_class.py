@@ -6,7 +6,7 @@ import warnings
 from pathlib import Path
 
 LARGEST_BYTES = 1 << 20
-"""A longer file is not looked at: nobody writes one by hand."""
+"""A longer file is not read: it cannot have been written by hand."""
 _NAME = "Raft"
 _METHODS = {"start", "get_state"}
 _WORTH_PARSING = re.compile(rb"\bclass[ \t]+Raft\b|\bdef[ \t]+get_state\b")
@@ -45,7 +45,7 @@ def modules_imported_by(file: Path) -> set[str]:
 
 
 def _read(file: Path) -> bytes:
-    """A file's text; none of one that cannot be read, or is too long to be anybody's Raft."""
+    """Return a file's bytes; empty if it cannot be read, or is too long to be a Raft."""
     try:
         with file.open("rb") as opened:
             text = opened.read(LARGEST_BYTES + 1)

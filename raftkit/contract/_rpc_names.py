@@ -1,6 +1,6 @@
 """What the paper calls things, and how an implementation says that it calls them otherwise.
 
-Whoever reads messages (oracles, explanations, columns) goes by the names of Figure 2 and Figure 13. An
+Oracles, explanations and columns read messages by the names of Figure 2 and Figure 13. An
 implementation with other names has a class attribute::
 
     rpc_names = {"ask": "request_vote", "before": "prev_log_index"}

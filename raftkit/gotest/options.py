@@ -1,4 +1,4 @@
-"""What somebody asked of ``raftkit gotest``, and how to ask for one run of it again."""
+"""The options of ``raftkit gotest``, and the command that repeats one of its runs."""
 
 import shlex
 from dataclasses import dataclass

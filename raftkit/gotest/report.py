@@ -57,7 +57,7 @@ class GoTestReport:
 
     @property
     def is_unheard(self) -> bool:
-        """Whether nobody reads what is said."""
+        """Whether the output has lost its reader."""
         return self._screen.is_broken
 
     @property

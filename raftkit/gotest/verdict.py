@@ -84,7 +84,7 @@ def _broken(ended: ProcessResult, words: GoTestOutput, limits: Limits, root: Pat
 
 
 def _struck(ended: ProcessResult, words: GoTestOutput, limits: Limits, root: Path) -> RunFailed:
-    """A limit struck that only somebody outside can see."""
+    """Return the failure for a limit that only the supervising process can see."""
     found = stacks(ended.text, root)
     details = f"{words.lines}\n{found}"
     if ended.strike == "output":

@@ -13,9 +13,9 @@
     DIR/evidence/KEY/traces/TEST-SEED/                  one failure of a test: trace.jsonl and result.json
     DIR/asked.json  journal.jsonl                       by which a grading goes on after a kill
 
-Whatever an implementation or a student has chosen (names, reasons, evidence) is untrusted text here:
-who prints it cleans it, who puts it on a page escapes it. What a student may see of it is decided by
-:func:`raftkit.grade.output._visibility.redact_for_student` and nowhere else.
+Whatever an implementation or a student has chosen (names, reasons, evidence) is untrusted text here: it
+must be cleaned before it is printed, and escaped before it is put on a page. What a student may see of
+it is decided by :func:`raftkit.grade.output._visibility.redact_for_student` and nowhere else.
 """
 
 from enum import StrEnum
@@ -95,7 +95,7 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     @property
     def doubt(self) -> str:
-        """Why somebody should look at this run; empty when its end is plain."""
+        """Why the staff should check this run; empty if its result is clear."""
         if self.instead_of is not None and not self.unjudged:
             return OTHER_SEED
         return self.unjudged or (self.broke.summary if self.is_vacuous and self.broke else "")
@@ -137,7 +137,7 @@ class TestGrade(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def doubtful(self) -> int:
-        """Runs that somebody should look at: not judged, or vacuous."""
+        """How many runs the staff should check: those that were not judged, or vacuous."""
         return sum(bool(run.doubt) for run in self.runs)
 
     @property
@@ -159,7 +159,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     """One student.
 
     Attributes:
-        student: The submission's name without its ending: whoever handed it in. Untrusted.
+        student: The submission's name without its ending, which names the student. Untrusted.
         key: The name of the student's folders: letters, digits, ``-`` and ``_``, unlike all others.
         points: The sum of the parts; None when one of them is.
         max_points: What can be earned.
@@ -225,7 +225,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def doubtful(self) -> int:
-        """How many of its runs somebody should look at."""
+        """How many of the student's runs the staff should check."""
         return sum(test.doubtful for test in self.tests)
 
 

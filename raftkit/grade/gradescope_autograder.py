@@ -117,7 +117,7 @@ def fitted(rubric: Rubric) -> Rubric:
 
 
 def hides_total(rubric: Rubric) -> bool:
-    """Whether Gradescope shows students no sum: it hides that of whoever has a hidden test."""
+    """Whether Gradescope shows students no total, as it does if any test is hidden."""
     return any(test.sees is Visibility.NOTHING for test in rubric.tests)
 
 

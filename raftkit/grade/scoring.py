@@ -178,7 +178,7 @@ def refusal(prepared: UnpackedSubmission, journal: GradingJournal) -> str:
 
 
 def has_cost_all(prepared: UnpackedSubmission, journal: GradingJournal) -> bool:
-    """Whether version 1 has said so: a grading that it began treats everybody as it did."""
+    """Whether version 1 refused the submission; a grading that it began keeps its rule for all students."""
     look = journal.find(prepared.submission.key, prepared.digest)
     return look is not None and bool(look.refused) and look.checks == 1
 
@@ -195,7 +195,7 @@ def _identity(person: Person) -> dict[str, Any]:
 
 
 def command(test: GradedTest) -> str:
-    """A test's name for somebody who has the suite's file, wherever that is."""
+    """Return a test's name for a user who has the suite's file in any folder."""
     suite = Path(test.test.suite)
     if "::" not in test.test.command:
         return test.test.id

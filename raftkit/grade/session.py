@@ -137,7 +137,7 @@ def _all_beside(name: str, *folders: Path) -> Iterator[Path]:
 
 
 def _rosters(options: GradeOptions, title: str) -> Iterator[Roster]:
-    """Who is who on GitHub, and at last the class as the system exported it that takes the points."""
+    """Yield the roster of GitHub names, and last the export of the course system that takes the points."""
     beside = _beside(ROSTER_FILE, options.submissions, options.rubric.parent)
     paths = _beside(GITHUB_ROSTER_FILE, options.submissions), options.roster or beside
     for path in dict.fromkeys(filter(None, paths)):

@@ -49,7 +49,7 @@ class Outcome(StrEnum):
 
     OK = "ok"  # it happened, with this result
     FAIL = "fail"  # it did not happen, and never will
-    INFO = "info"  # nobody can say: it may happen at any moment from its call on, or never
+    INFO = "info"  # unknown: it may happen at any moment after its call, or never
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -57,7 +57,7 @@ class Operation:
     """One call of one client.
 
     Attributes:
-        client: Who called: a number, or a name where a history from elsewhere has names.
+        client: The caller: a number, or a name if an imported history has names.
         called_ns: When, in virtual time; only the order matters to a verdict.
         returned_ns: When the answer came, or the client gave up; None when it still waits.
         result: What it answered; only an ``OK`` has one.

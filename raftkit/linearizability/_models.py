@@ -1,4 +1,4 @@
-"""What one key does when nobody else is there: the truth that a history is held against.
+"""The sequential behaviour of one key: the specification that a history is checked against.
 
 A model is a pure function. The services that clients talk to run the very same one.
 """
@@ -25,7 +25,7 @@ class Model(Protocol[S]):
 
     @property
     def initial(self) -> S:
-        """The state of a key that nobody has written to."""
+        """The state of a key that has never been written."""
         ...
 
     def step(self, state: S, action: Action) -> tuple[S, Result]:

@@ -1,8 +1,9 @@
-"""Sees early that a place in the search leads nowhere, so that nobody need go there.
+"""Recognises dead ends of the search early.
 
-A state grows at its end, or is replaced. So whoever must still find a certain state finds it only if the state of now
-is its beginning, or if somebody who replaces the state can lay that beginning. And an operation that perhaps never
-happened is worth placing only where somebody may have found what it leaves behind, or cannot have found what it hides.
+A state grows at its end, or is replaced. So an operation that must still find a certain state can find
+it only if the current state is a prefix of it, or if an operation can replace the state by such a
+prefix. And an operation that may never have happened is worth placing only if another may have found
+what it writes, or cannot have found what it overwrites.
 """
 
 from bisect import bisect_left, bisect_right
@@ -17,7 +18,7 @@ State: TypeAlias = str | tuple[str, ...]
 
 
 class Pruner:
-    """What the completed operations of a history found, and who can have laid its beginning.
+    """The states that the completed operations found, and the operations that can have written their prefixes.
 
     Args:
         operations: By their numbers, the completed ones first.
@@ -45,7 +46,7 @@ class Pruner:
         self._who_can_begin: dict[State, list[list[int]]] = {}
 
     def _add_what_leads_there(self, uncertain: Sequence[Operation], model: Model[Any]) -> None:
-        """What perhaps held has then found what it compared with: that counts, if what it put there does."""
+        """Add the states that uncertain conditional writes compared with, if what they write may have been found."""
         conditions = [(model.found(o.action, True), model.fresh(o.action)) for o in uncertain]
         while True:
             more = {
@@ -58,15 +59,15 @@ class Pruner:
             self._found = sorted([*self._found, *more])
 
     def changes_nothing(self, before: State, after: State) -> bool:
-        """Whether it makes no difference to anybody that a state has become another, but does not last."""
+        """Whether no operation can tell that one state was briefly replaced by another."""
         return not begins_any(after, self._found) and not begins_any(before, self._avoided)
 
     @cached_property
     def _worth_placing(self) -> list[int]:
-        """The uncertain operations that can make a difference to anybody.
+        """The uncertain operations that can make a difference to another operation.
 
-        Some only hide what others must not have found. Nobody needs more of them than there are others, and a put that
-        may happen at any moment hides as well as any.
+        Some only overwrite a state that other operations must not have found. One for each such
+        operation is enough, and a put that may happen at any moment serves as well as any.
         """
         numbers = [
             number
@@ -84,9 +85,9 @@ class Pruner:
         return sorted({*sought, *hiding[: self._avoiding]})
 
     def worth_placing_after(self, state: State) -> list[int]:
-        """The uncertain operations that can make a difference to anybody after a state.
+        """Return the uncertain operations that can make a difference after a state.
 
-        Of a list that is easily told: somebody found what they append right behind that state.
+        For a list, these are the appends whose item was found right after that state.
         """
         if isinstance(state, str) or not self._worth_placing:
             return self._worth_placing
@@ -94,25 +95,25 @@ class Pruner:
         return sorted(number for item in self._found_behind(state) for number in appended.get(item, ()))
 
     def _found_behind(self, state: tuple[str, ...]) -> Iterator[str]:
-        """Each item that somebody found right behind a list."""
+        """Yield each item that an operation found right after this list."""
         length = len(state)
         place = bisect_right(self._found, state)
         while place < len(self._found) and begins(state, self._found[place]):
             begun = self._found[place][: length + 1]
             yield begun[length]
             if begins(begun, self._found[-1]):
-                return  # as a rule there is one order, and all found a part of it
+                return  # usually there is one order, and every operation found a prefix of it
             place = bisect_right(self._found, begun, lo=place, key=lambda found: found[: length + 1])
 
     def _is_sought(self, action: Action) -> bool:
-        """Whether somebody may have found what an action writes; lists are too long to be looked through for it."""
+        """Whether an operation may have found what an action writes; lists are too long to search for it."""
         fresh = self._model.fresh(action)
         if fresh is None:
             return not isinstance(self._model.initial, str) or action.value in self._texts
         return begins_any(fresh, self._found)
 
     def _hides(self, operation: Operation) -> bool:
-        """Whether it can put something at any moment that is and becomes nothing that others must not have found."""
+        """Whether it is a put, possible at any moment, whose value is no prefix of a state that must not be found."""
         action = operation.action
         return (
             action.kind is Kind.PUT
@@ -122,7 +123,7 @@ class Pruner:
 
     @cached_property
     def _appended(self) -> dict[str, list[int]]:
-        """Who appends what, of those that are worth placing."""
+        """The numbers of the operations worth placing, by the value that they append."""
         numbers: dict[str, list[int]] = {}
         for number in self._worth_placing:
             numbers.setdefault(self._operations[number].action.value, []).append(number)
@@ -130,7 +131,7 @@ class Pruner:
 
     @cached_property
     def _texts(self) -> str:
-        """All that somebody found, where that is text."""
+        """All found states that are text, joined."""
         return "\n".join(state for state in self._found if isinstance(state, str))
 
     def beginners_of(self, target: State) -> list[list[int]]:

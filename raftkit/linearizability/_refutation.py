@@ -1,9 +1,10 @@
 """Refutes a history by a few of its operations: the search through all of them may take long, or give up.
 
-Simply leaving the others out would make up another history: without the put of 7, a get that saw 7 is wrong, and
-never was. So an operation that does not matter is *set free* instead: it may take effect at any moment whatever, or
-never, and nobody knows its result. Whatever explains the real history explains one with more freedom, too. Therefore,
-if the rest cannot be explained even so, nothing explains the history.
+Simply leaving the others out would make up another history: without the put of 7, a get that saw 7 is
+wrong, and never was. So an operation that does not matter is *set free* instead: it may take effect at
+any moment whatever, or never, and its result is unknown. Whatever explains the real history explains
+one with more freedom, too. Therefore, if the rest cannot be explained even so, nothing explains the
+history.
 """
 
 from collections.abc import Collection, Iterator, Sequence

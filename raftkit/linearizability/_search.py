@@ -20,7 +20,7 @@ from raftkit.linearizability._models import Model
 from raftkit.linearizability._pruning import Pruner, State, begins
 
 FARTHEST_LOOK = 50
-"""Calls and returns to look ahead for somebody who must find something."""
+"""How many calls and returns the search looks ahead for an operation that must find a certain state."""
 
 LONG_STATE = 200
 """A step counts once more for each so many items or characters of the state: they are copied, compared and hashed."""
@@ -107,7 +107,7 @@ class Search:
         """Lay out calls and returns as a ring of places; the last place is both its beginning and its end."""
         moments = [(o.called_ns, False, number) for number, o in enumerate(done)]
         moments += [(o.returned_ns or 0, True, number) for number, o in enumerate(done)]
-        moments.sort()  # at one moment calls come first: who says that these two did not overlap?
+        moments.sort()  # at equal times calls come first: the two operations may have overlapped
         self._at_ns = [at_ns for at_ns, _, _ in moments]
         self._returns = [returns for _, returns, _ in moments]
         self._number = [number for _, _, number in moments]

@@ -22,7 +22,7 @@ from raftkit.trace import (
 PROMPT_NS = 5_000_000
 """A server that is asked for its state so soon after it has spoken is where it was."""
 LONG_NS = 50_000_000
-"""Whoever has led for so long asks for no votes any more, from late threads either."""
+"""A server that has led for this long sends no more vote requests, not even from late threads."""
 SETTLED_NS = 1_000_000
 """After so long a server has drawn its conclusions from a reply."""
 
@@ -133,7 +133,7 @@ class Run:
         return bisect_left(times, self._at_ns[first] - SETTLED_NS) < bisect_right(times, self._at_ns[last])
 
     def is_from_candidate(self, call: Call) -> bool:
-        """Whether a call was surely sent by a server that did not lead: before anybody had led."""
+        """Whether a call was surely sent by a server that did not lead: before there was any leader."""
         state = self.after(call.source, call.sent)
         return state is not None and not state.leads and call.sent < min(self.won.values(), default=call.sent)
 

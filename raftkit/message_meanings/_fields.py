@@ -62,7 +62,7 @@ class Fields(Generic[About]):
         return [place for place in places if all(type(row.get(place)) in (list, NoneType) for row in rows)]
 
     def say(self, name: str, message: Any) -> Any:
-        """What a message has in one of the paper's fields; None when nobody knows where that is."""
+        """Return a message's value of one of the paper's fields; None if the field's place is unknown."""
         place = self.places.get(name)
         return None if place is None else value_at(message, place)
 

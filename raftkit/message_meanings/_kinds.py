@@ -1,7 +1,7 @@
 """Tells apart the messages that one method carries, such as a ``receive`` for everything.
 
-A method that candidates call before anybody leads, and leaders later, is not one of Raft's but several. Its messages
-may name their kind in a field, or each kind has fields of its own.
+A method that candidates call before there is a leader, and leaders later, is not one of Raft's but
+several. Its messages may name their kind in a field, or each kind has fields of its own.
 """
 
 from collections import defaultdict

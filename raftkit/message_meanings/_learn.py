@@ -166,7 +166,7 @@ class _Votes(_Study):
         return self._terms_at(self.request.say("last_log_index", call.args))
 
     def _granted(self, call: Call) -> Collection[bool] | None:
-        """The only answer that a winner had was a vote; who has not won was given none."""
+        """The only reply that a winner had received was a vote; a candidate that has not won was given none."""
         term = self.request.say("term", call.args)
         won = self.run.won.get((call.source, term))
         if won is not None:
@@ -268,7 +268,7 @@ class _Appends(_Study):
         return applied, self.run.applied(call.source, call.sent, SLOWEST_APPLY_NS)
 
     def _success(self, call: Call) -> Collection[bool] | None:
-        """Who has applied what comes before takes the rest of its leader; who never had it cannot."""
+        """A follower that has applied the previous entry accepts the request; one that never had it cannot."""
         before = self.run.before(call.target, call.delivered)
         term, prev = (self.request.say(name, call.args) for name in ("term", "prev_log_index"))
         if before is None or type(term) is not int or type(prev) is not int:

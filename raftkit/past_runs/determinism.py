@@ -42,7 +42,7 @@ class DeterminismCheck:
         """Return the result as it is if the test can be repeated, with a warning or as an error if not.
 
         Raises:
-            Stopped: Somebody asked us to stop.
+            RunCancelled: The run was cancelled.
         """
         if result.verdict is Verdict.ERROR:
             return result

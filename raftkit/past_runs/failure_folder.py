@@ -46,7 +46,7 @@ def _needed_files(folder: Path, recipe: Recipe) -> list[Path]:
 
 
 def _write_script(path: Path, record: ReportedResult, needed: Sequence[Path] = ()) -> None:
-    """Write the command as a program. In a folder that was sent to somebody else, it names the command for there."""
+    """Write the command as a script. If the folder has been moved, the script prints the command to use."""
     tests = "".join(f" && [ -e {_place(file)} ]" for file in ([path, *needed] if needed else []))
     lines = [
         "#!/bin/sh",

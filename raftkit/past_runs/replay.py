@@ -239,7 +239,7 @@ def _trace_file(folder: Path) -> Path:
     path = folder / REPLAY_FILE
     try:
         path.touch()
-    except OSError:  # somebody else's folder, or a full disk
+    except OSError:  # another user's folder, or a full disk
         return Path(tempfile.mkdtemp(prefix="raftkit-replay-")) / TRACE_FILE
     return path
 

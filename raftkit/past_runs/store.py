@@ -72,7 +72,7 @@ def is_under_way(run: SavedRun) -> bool:
         os.kill(int(name["pid"]), 0) if name else None
     except ProcessLookupError:
         return False
-    except OSError:  # it belongs to somebody else
+    except OSError:  # it belongs to another user
         return True
     return name is not None
 

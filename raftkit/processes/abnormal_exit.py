@@ -24,7 +24,7 @@ def broke_protocol(what: str, words: CrashOutput) -> RunFailed:
 
 
 def died(status: int | None, words: CrashOutput) -> RunFailed:
-    """The process ended in the middle of the test; the status is None when nobody knows it."""
+    """The process ended in the middle of the test; the status is None if it is unknown."""
     code = 0 if status is None else os.waitstatus_to_exitcode(status)
     how = (
         "the implementation's process was killed"
@@ -124,7 +124,7 @@ def _starved(limits: Limits, _: int) -> _Text:
 
 
 def broken(text: str, words: CrashOutput) -> RunFailed:
-    """Raftkit's own code failed in the child: nobody is blamed, and nobody passes."""
+    """raftkit's own code failed in the child: the implementation neither fails nor passes."""
     details = "\n".join(part for part in (text.strip()[-20_000:], words.details) if part)
     return RunFailed.of(
         "HarnessFault",

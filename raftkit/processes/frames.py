@@ -14,7 +14,7 @@ import msgspec
 from raftkit.text import escape_surrogates
 
 FRAME_LIMIT_BYTES = 64 * 2**20
-"""Nobody says more at once; the lab's longest frames have some kilobytes."""
+"""The limit on the size of one frame; the lab's longest frames have a few kilobytes."""
 HEAD_BYTES = 4
 READ_BYTES = 1 << 16
 """What a pipe holds. Asking for much more costs: so large a buffer comes from the system, each time anew."""

@@ -1,7 +1,7 @@
 """The plugin's options, and what follows from them for a run.
 
-The names are plain words, which projects use as well. So they exist only in runs with suites, and only where nobody
-else has declared them. ``--trace`` belongs to pytest's debugger, hence ``--trace-dir``.
+The names are plain words, which projects use as well. So they exist only in runs with suites, and only
+if no other plugin has declared them. ``--trace`` belongs to pytest's debugger, hence ``--trace-dir``.
 """
 
 from __future__ import annotations
@@ -105,7 +105,7 @@ def are_wanted(arguments: Sequence[str], folder: Path) -> bool:
 
 
 def taken_names(parser: pytest.Parser) -> set[str]:
-    """The names of options that others have declared; pytest tells nobody in public."""
+    """Return the option names that other plugins have declared; pytest has no public API for this."""
     groups = [parser._anonymous, *parser._groups]
     return {name for group in groups for option in group.options for name in option.names()}
 

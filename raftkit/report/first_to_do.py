@@ -10,7 +10,7 @@ _TO_DO = re.compile(r"^\s*(?:#|//) To do \((?P<parts>[^)]*)\): *(?P<text>.*)$")
 _FILES = ("raft.go", "raft/raft.go", "src/raft/raft.go", "raft1/raft.go", "src/raft1/raft.go", "raft.py")
 """Where the skeleton's file is in a folder that is an implementation."""
 LONGEST_FILE = 1 << 20
-"""Bytes; nobody writes a longer one by hand."""
+"""In bytes; a longer file cannot have been written by hand."""
 
 
 def first_to_do(implementation: str, part: str) -> str:

@@ -37,6 +37,6 @@ def ending(result: Result) -> str:
     if result.verdict is Verdict.NOT_RUN:
         return f"  ... {WORDS[result.verdict]}"
     numbers = f"{result.lab_seconds:4.1f}"
-    if result.servers:  # else nobody has counted
+    if result.servers:  # otherwise nothing was counted
         numbers += f"  {result.servers} {result.rpcs:4d} {result.bytes:7d} {result.commits:4d}"
     return f"  ... {WORDS[result.verdict]} --  {numbers}"

@@ -16,7 +16,7 @@ _LESS_OPTIONS = "FRX"
 
 
 class PagerClosed(Exception):
-    """Nobody reads any more: the pager was quit, or the pipe closed."""
+    """The output has lost its reader: the pager was quit, or the pipe closed."""
 
 
 @contextmanager

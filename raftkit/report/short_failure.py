@@ -101,7 +101,7 @@ def cause_key(record: ReportedResult) -> tuple[str, ...]:
 
 
 def cause_of(failure: Failure) -> tuple[str, str]:
-    """Return ``cause`` and who did what when; or ``seen`` and what was seen, where nobody can be blamed."""
+    """Return ``cause`` and the event to blame; or ``seen`` and what was seen, if no event can be blamed."""
     label, text = _cause_of(failure)
     return label, short_server_names(text)
 

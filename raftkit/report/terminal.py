@@ -13,7 +13,7 @@ class Screen(Protocol):
     """Takes finished lines, and one that changes."""
 
     is_broken: bool
-    """Whether nobody reads any more, or nothing can be written."""
+    """Whether the output has lost its reader, or cannot be written."""
 
     @property
     def width(self) -> int | None:
@@ -41,7 +41,7 @@ class PlainScreen:
         self.is_broken = False
 
     def line(self, text: str, style: str = "") -> None:
-        """Print a line; when nobody reads any more, remember that and stay quiet."""
+        """Print a line; once the output has lost its reader, print nothing more."""
         if self.is_broken:
             return
         try:
@@ -50,9 +50,7 @@ class PlainScreen:
         except OSError as error:
             self.is_broken = True
             silence_stream(self._stream)
-            if not isinstance(
-                error, BrokenPipeError
-            ):  # a full disk is news, a closed pipe was somebody's wish
+            if not isinstance(error, BrokenPipeError):  # report a full disk; a pipe is closed on purpose
                 print_error(f"the output cannot be written: {error.strerror}")
 
     @property
@@ -125,7 +123,7 @@ class TerminalScreen:
 
 
 _silenced: set[int] = set()
-"""Descriptors that lead nowhere since nobody read them any more."""
+"""The descriptors that were redirected to the null device after they lost their reader."""
 
 
 def is_silenced(stream: TextIO) -> bool:
@@ -137,7 +135,7 @@ def is_silenced(stream: TextIO) -> bool:
 
 
 def silence_stream(stream: TextIO) -> None:
-    """Let a stream that nobody reads swallow what still comes, also at the interpreter's end."""
+    """Discard all further output to a stream that has lost its reader, also when the interpreter exits."""
     try:
         descriptor = stream.fileno()
     except (OSError, ValueError):
@@ -165,7 +163,7 @@ def print_text(text: str, stream: TextIO | None = None) -> None:
 
 
 def print_error(text: str) -> None:
-    """Print a sentence on standard error, if anybody can see it."""
+    """Print a sentence on standard error, if that can still be written."""
     try:
         print_text(rename_tests(text), sys.stderr)
     except OSError:

@@ -1,7 +1,8 @@
 """Clocks that run too fast or too slow, each for one group of tasks.
 
-A group's clock shows how much time has passed *for it*, and what a task of it waits for is measured by that clock:
-one that is 10 % fast shows 11 s after 10, and whoever sleeps a second there sleeps 909 ms. A clock never goes back.
+A group's clock shows how much time has passed *for it*, and what a task of it waits for is measured by
+that clock: one that is 10 % fast shows 11 s after 10, and a sleep of one second takes 909 ms. A clock
+never goes back.
 """
 
 from dataclasses import dataclass

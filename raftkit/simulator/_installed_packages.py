@@ -20,7 +20,7 @@ _TOUCHES = re.compile(rf"^\s*(?:import|from)\s+(?:[\w.]+\s*,\s*)*(?:{_NAMES})\b"
 
 
 _CLIENTS = frozenset({"requests", "urllib3"})
-"""Packages that nobody can use here, and many import: a copy for each server would take long."""
+"""Packages that many implementations import but none can use here; a copy for each server would be slow."""
 
 
 @cache

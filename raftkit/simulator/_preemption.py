@@ -30,7 +30,10 @@ SHORTEST_NS = 20_000
 DOUBLINGS = 10
 """The longest while is the shortest one, doubled so often: 20 ms."""
 _UNSAFE = frozenset({"<module>", "__del__"})
-"""Code that is not interrupted, with all that it calls: half a module is nobody's, and a finalizer may run anywhere."""
+"""Code that is never interrupted, nor is what it calls.
+
+A half-imported module is unusable, and a finalizer may run anywhere.
+"""
 
 
 class _Interrupted:
@@ -55,7 +58,7 @@ class Preemption:
         self._places: dict[int, list[int]] = {}
         """By site, twice: how often it was executed, and at which execution it is interrupted."""
         self.count = 0
-        """How often it has interrupted somebody."""
+        """How often a task has been interrupted."""
 
     def point(self, site: int) -> None:
         """The running task is about to execute a site."""

@@ -1,9 +1,9 @@
-"""Streams of random numbers that are not left to chance: numbers that are chosen, and chance that runs out.
+"""Random streams under control: numbers that are chosen, and streams that stop being random.
 
-A chosen number lies at a certain place of its range: the lowest for the server that is to time out first, the highest
-for the last. So it is known who does. Several servers may have the lowest number for their first timeout, and time out
-together. That holds up to a moment; then chance is back, since a Raft may need it to get out of a split vote
-(Raft §5.2).
+A chosen number lies at a certain place of its range: the lowest for the server that is to time out
+first, the highest for the last. So the order of the timeouts is known. Several servers may have the
+lowest number for their first timeout, and time out together. That holds up to a moment; then chance is
+back, since a Raft may need it to get out of a split vote (Raft §5.2).
 """
 
 from collections.abc import Callable
@@ -15,9 +15,9 @@ from raftkit.model import MS
 from raftkit.simulator._chance import follow_seed
 
 WIDEST = 1 << 30
-"""Whole numbers from a wider range are no timeouts but names, which must differ."""
+"""An integer from a wider range is not a timeout but an id, and ids must differ."""
 MOST_AT_ONCE = 8
-"""Who draws more often in one moment waits for another number: chance gives it."""
+"""A server that draws more often in one moment is waiting for a different number, so it gets random ones."""
 FIRST_DRAW_NS = 10 * MS
 """A server draws its first timeout within this time from the begin of a run."""
 BELOW_ONE = 1 - 2**-53

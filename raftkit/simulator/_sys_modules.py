@@ -2,8 +2,8 @@
 
 ``pickle`` finds classes, and ``dataclasses``, ``typing`` and ``msgspec`` find annotations, by way of
 ``sys.modules``, which the whole process shares; and each server has a module ``raft`` of its own. So
-``sys.modules`` holds a facade, and whoever asks decides which module is meant: the server whose thread
-is running. That holds also when a thread waits in the middle of an import or of a ``__getstate__``.
+``sys.modules`` holds a facade, which resolves a name to the module of the server whose thread is
+running. That holds also when a thread waits in the middle of an import or of a ``__getstate__``.
 """
 
 import sys

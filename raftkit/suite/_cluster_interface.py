@@ -78,7 +78,7 @@ class ClusterProtocol(Protocol):
 
 
 class FaultInjectorProtocol(Protocol):
-    """Who brings faults over the cluster. The real one lives in ``raftkit.cluster.faults``."""
+    """Injects faults into the cluster; implemented in ``raftkit.cluster.faults``."""
 
     def begin(self, fault: Fault, /, *, line: int, lasts_ns: int | None = None) -> int: ...
     def heal(self, kind: str | None = None, /) -> None: ...

@@ -146,7 +146,7 @@ class Context:
         return None if value is None else server_of(value, self.n)
 
     def servers(self, expression: Expression) -> list[int]:
-        """Evaluate a field that wants servers: one, or a list; none, where the field takes it, is nobody."""
+        """Evaluate a field that takes one server or a list; ``none``, where it is allowed, gives an empty list."""
         return self.maybe_servers(expression) or []
 
     def maybe_servers(self, expression: Expression) -> list[int] | None:
@@ -251,7 +251,7 @@ class Context:
             raise self._suite_is_wrong(error, "", place) from None
 
     def _suite_is_wrong(self, error: SuiteError, path: str, place: SourceLocation) -> RunFailed:
-        """Blame the suite, and nobody else, for what only a run could show."""
+        """Blame the suite, not the implementation, for a mistake that only a run could show."""
         failure = Failure(
             kind="SuiteError",
             summary=error.message,

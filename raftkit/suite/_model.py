@@ -35,17 +35,17 @@ class Test:
         suite: The file, as it was named.
         line: The line where it begins.
         servers: The size of the cluster.
-        network: The weather at the beginning.
+        network: The kind of network at the beginning.
         service: Whether the service takes snapshots, and whether all servers take them at the same indexes.
         cost: CPU time relative to an ordinary test; a runner starts the longest first.
         background: Faults that come beside the steps.
         must_bite: Whether a pass needs an effect of each fault, or of any of them.
         deviations: How many choices of each scheduler are the seed's, before it is first in, first out; None for all.
-        timeouts: Who times out first; None when chance decides.
+        timeouts: The order in which the servers time out; None when chance decides.
         schedule: What its seeds are turned into, whatever is usual today; None for what the run says.
         must_happen: Facts without which a pass proves nothing.
         ruled_out_by: Facts by which a sound design rules out what it is about.
-        not_judged_by: Oracles that look away.
+        not_judged_by: Oracles that do not judge it.
         judged_by: Whether its own checks can fail it, or only what is wrong whatever the network does.
         steps: What it does.
     """

@@ -1,4 +1,4 @@
-"""Read the field ``timeouts`` of a test: who times out first, and which timeouts have which length."""
+"""Read the field ``timeouts`` of a test: the order in which servers time out, and the timeouts' lengths."""
 
 from collections.abc import Callable
 

@@ -1,4 +1,4 @@
-"""The YAML that suites are written in, for whoever reads another document in it: a rubric.
+"""The YAML dialect of suites, for readers of other documents in it, such as a rubric.
 
 Every node knows its line and column, so that a refusal can point at it.
 """

@@ -75,14 +75,14 @@ class EarlyElections:
     def _begin(self, event: RpcSent, term: int) -> None:
         leaders_term, heard = self._heard.get(event.source, (term, None))
         if heard is None or leaders_term >= term or not self._pauses:
-            return  # nobody led before, or this request was late
+            return  # there was no earlier leader, or this request was late
         if event.at_ns - heard.at_ns < min(TOO_SOON_NS, median(self._pauses)):
             accepted = flag(heard.reply, "success") is not False
             early = EarlyElection(event.source, term, event.at_ns, heard.source, heard.at_ns, accepted)
             self.found.append(early)
 
     def on_replied(self, event: RpcReplied) -> None:
-        """Take in a reply: who answers a leader with its own term has followed it."""
+        """Take in a reply: a server that answers a leader with the leader's term has followed it."""
         term = self._asked.get(event.call)
         if term is not None and not event.copy and number(event.reply, "term") == term:
             self._heard[event.target] = term, event

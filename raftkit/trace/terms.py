@@ -72,7 +72,7 @@ def _by_reply(event: RpcReplied, asked_term: int) -> TermEvidence | None:
             flag(event.reply, name) for name in ("granted", "success")
         )
         return TermEvidence(event.target, term, event, "answered {message}") if accepts and term > 0 else None
-    if term > asked_term:  # whatever else it says, to whoever reads that it is a refusal
+    if term > asked_term:  # the caller reads a higher term as a refusal, whatever else the reply says
         return TermEvidence(event.target, term, event, "answered an older {message}")
     if kind is MessageKind.REQUEST_VOTE and flag(event.reply, "granted"):
         return TermEvidence(event.target, term, event, "voted for server {0.source}", True)

@@ -338,7 +338,7 @@ class GrownList(msgspec.Struct, frozen=True, gc=False):
 class AfterKillState(msgspec.Struct, frozen=True, gc=False):
     """What is left of a server after its end: threads that run on, and how many log entries it can still reach.
 
-    ``entries`` is -1 where none of its objects looks like one, or nobody has asked.
+    ``entries`` is -1 if no object looks like a log entry, or if entries were not counted.
     """
 
     server: int
@@ -374,13 +374,13 @@ class World(Protocol):
         ...
 
     def grown_lists(self) -> list[GrownList]:
-        """Lists in each server's last requests that have grown since; empty where nobody can know."""
+        """Return the lists in each server's recent requests that have grown since; empty if that is unknown."""
         ...
 
     def kill_and_inspect(self, now_ns: int, *, holdings: bool) -> list[AfterKillState]:
-        """At a moment, tell every live server its end, let time pass without harness, and say what is left of them.
+        """Call ``kill`` of every live server, let time pass without the harness, and return what remains.
 
-        Entries are counted where ``holdings`` says so. It is of no use afterwards but to be closed.
+        Entries are counted if ``holdings`` is set. Afterwards the world can only be closed.
         """
         ...
 

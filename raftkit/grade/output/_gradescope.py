@@ -15,11 +15,11 @@ NOT_JUDGED = (
 
 
 def gradescope_results(grade: StudentGrade) -> dict[str, Any]:
-    """Return the object.
+    """Return the content of Gradescope's ``results.json``.
 
-    Without a grade there is no score: Gradescope then tells the course's staff that something went wrong,
-    and charges nobody. Tests of which the student sees nothing are marked ``hidden``; Gradescope shows them
-    to the staff alone, and counts them.
+    Without a grade there is no score: Gradescope then tells the course's staff that something went
+    wrong, and deducts nothing. Tests of which the student sees nothing are marked ``hidden``;
+    Gradescope shows them to the staff alone, and counts them.
     """
     seen = redact_for_student(grade)
     results: dict[str, Any] = {

@@ -18,7 +18,7 @@ MODIFIED = "Last modified (grade)"
 
 
 class ExactCell(str):
-    """A cell by which a system finds somebody: it stands as the system knows it."""
+    """A cell by which a course system identifies a student; it is written exactly as the system has it."""
 
     __slots__ = ()
 

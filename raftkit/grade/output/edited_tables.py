@@ -1,4 +1,4 @@
-"""Tables that somebody has edited since they were written: the next writing would take the changes away."""
+"""Detects tables that were edited after raftkit wrote them: writing them again would lose the changes."""
 
 import csv
 import io

@@ -1,1 +1,1 @@
-"""Who is in a class, who handed in late, and what the staff has decided about anybody."""
+"""The members of a class, their late days, and the staff's decisions about them."""

@@ -61,7 +61,7 @@ class Decision:
         late: Days late, whatever the delivery says; None for what it says.
         attempt: Which of several counts.
         run: The implementation's path in what was handed in.
-        group: Who else has handed this in.
+        group: The other members of the group.
         reason: Why, for the student too.
     """
 
@@ -102,14 +102,14 @@ class Decisions:
                 self._entries[name] = key, _decision(key, body)
 
     def applied(self, submissions: Sequence[Submission], tests: Collection[str] = ()) -> list[Submission]:
-        """Return the submissions as they were decided: the attempt that counts, and who belongs to whom.
+        """Return the submissions with the decisions applied: the attempt that counts, and the groups.
 
         Args:
             submissions: Those of the class.
             tests: The names of the rubric's tests.
 
         Raises:
-            SuiteError: Nobody goes by a name, or several do; or there is no such attempt or test.
+            SuiteError: A name matches no student or several, or there is no such attempt or test.
         """
         found = {one.key: one for one in submissions}
         named: dict[str, SourceLocation] = {}
@@ -153,7 +153,7 @@ class Decisions:
         return all(one.late is not None or one.points is not None for one in decisions)
 
     def above(self, most: Fraction, of_tests: dict[str, Fraction]) -> list[str]:
-        """Who has more points set by hand than can be earned, in all or for a test: a bonus, or a slip."""
+        """List the students whose points set by hand exceed the maximum, in all or for a test: a bonus, or a slip."""
         return [
             key.text
             for key, one in self._entries.values()
@@ -275,7 +275,7 @@ def _called(people: Sequence[Person], name: str) -> list[Person]:
 
 
 def _by_name(submissions: Sequence[Submission], name: Scalar) -> Submission:
-    """The submission of whoever goes by this."""
+    """Return the submission of the student with this name."""
     called = _called([person for one in submissions for person in one.people], name.text)
     found = [one for one in submissions if any(person in called for person in one.people)]
     if len(found) != 1:

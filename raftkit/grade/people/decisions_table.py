@@ -23,7 +23,7 @@ def decisions_in(path: Path, fields: Collection[str]) -> Mapping:
 
     Raises:
         TableError: It is no table.
-        SuiteError: A heading is unknown, or a decision is about nobody or about somebody twice.
+        SuiteError: A heading is unknown, a decision names no student, or a student has two.
     """
     rows = read_table(path).rows
     head = next((row for row in range(min(MOST_HEAD, len(rows))) if _known(rows[row], fields)), None)
@@ -113,5 +113,5 @@ def _number(text: str) -> str:
 
 
 def _whole(text: str) -> str:
-    """A number by which somebody is known, without the places that a spreadsheet adds."""
+    """Return a student's number without the decimal places that a spreadsheet adds."""
     return re.sub(r"(?<=^)(\d+)[.,]0+$", r"\1", text.strip())

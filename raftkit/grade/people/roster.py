@@ -152,7 +152,7 @@ class Roster:
         words = [match["word"] for match in found if match]
         return (
             2 * len(words) > len(found) and len(set(words)) == 1
-        )  # somebody may have added a row with a sum
+        )  # a row with a sum may have been added by hand
 
     @property
     def _is_canvas(self) -> bool:

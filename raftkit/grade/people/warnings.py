@@ -1,4 +1,4 @@
-"""What should be known before a class is graded: who may be late, and whom an import would miss."""
+"""Warnings before a class is graded: students who may be late, and those that an import would miss."""
 
 from collections.abc import Iterator, Sequence
 
@@ -15,7 +15,7 @@ MOST_NAMED = 8
 def delivery_warnings(
     roster: Roster | None, delivery: Delivery, rubric: Rubric, decisions: Decisions
 ) -> Iterator[str]:
-    """Late days that nobody has counted, points that may be a slip, and what an import would stumble over."""
+    """Warn of late days that were not counted, points that may be a slip, and what would disturb an import."""
     if rubric.late.share:
         yield from _undated(delivery, rubric.late, decisions)
     if above := decisions.above(rubric.max_points, {test.test.name: test.points for test in rubric.tests}):

@@ -27,7 +27,7 @@ CHUNK_BYTES = 1 << 16
 LZMA_MEMORY_BYTES = 128 << 20
 ARCHIVES = (".zip", ".tar", ".tar.gz", ".tgz", ".tar.bz2", ".tbz2", ".tar.xz", ".txz")
 CLOSED = (".rar", ".7z", ".dmg", ".tar.zst")
-"""Archives that nobody can open here."""
+"""Archive formats that raftkit cannot open."""
 _DOCUMENT = re.compile(
     r"\.(docx|xlsx|pptx|odt|ods|odp|jar|whl|apk|pages|numbers|key|epub|npz|pt|pth|gz|bz2|xz)$", re.I
 )
@@ -106,7 +106,7 @@ def archive_errors(name: str) -> Iterator[None]:
     """Turn what an archive's reader raises, whenever that is, into a sentence for people.
 
     Raises:
-        SubmissionError: It is damaged, or of a kind that nobody reads.
+        SubmissionError: The archive is damaged, or of an unsupported kind.
     """
     try:
         yield

@@ -28,12 +28,13 @@ _NOBODY = re.compile(
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Delivery:
-    """A class.
+    """The submissions of a class.
 
     Attributes:
-        system: Which course system delivered it; empty for a folder or a file a person.
+        system: The course system that delivered it; empty if there is one folder or file for each
+            person.
         submissions: By their names.
-        nobody: Files that are nobody's: rosters, index pages.
+        nobody: Files that belong to no student: rosters, index pages.
     """
 
     system: str
@@ -47,12 +48,12 @@ class Delivery:
 
 
 def read_delivery(path: Path, stack: ExitStack, skip: Collection[Path] = ()) -> Delivery:
-    """Say who handed in what; the files can be read until ``stack`` is closed.
+    """Assign the delivered files to students; the files can be read until ``stack`` is closed.
 
     Args:
         path: A folder or an archive.
         stack: What is opened stays open in it.
-        skip: What lies there too and belongs to nobody: the rubric, results.
+        skip: Paths in the delivery that belong to no student: the rubric, results.
 
     Raises:
         SubmissionError: It is an archive that cannot be read.
@@ -78,7 +79,7 @@ def read_delivery(path: Path, stack: ExitStack, skip: Collection[Path] = ()) -> 
 
 
 def _with_own_keys(submissions: list[Submission]) -> list[Submission]:
-    """Two of one name, and nothing else known of them, are told apart; somebody should look at them."""
+    """Give distinct keys to people of whom only the same name is known; the staff should check them."""
     seen: Counter[str] = Counter()
     found = []
     for one in submissions:
@@ -208,7 +209,7 @@ def _without_wrapper(files: Sequence[PackedFile]) -> Sequence[PackedFile]:
 
 
 def _plain(files: Sequence[PackedFile], *, has_system: bool) -> tuple[list[Submission], list[str]]:
-    """Submissions by the names of what lies there, and what is nobody's."""
+    """Return submissions named after the top-level files and folders, and the files that belong to no student."""
     entries: dict[str, list[PackedFile]] = {}
     for file in files:
         entries.setdefault(file.name.partition("/")[0], []).append(file)

@@ -1,4 +1,4 @@
-"""The table before anything runs: who handed in what, what is run of it, and what somebody should look at."""
+"""The preview table: each student's files, which of them is run, and what the staff should check."""
 
 from collections.abc import Callable, Iterator, Sequence
 

@@ -1,4 +1,4 @@
-"""What course systems write beside the files: who the people are, and when they handed in."""
+"""Reads what course systems write beside the files: the students, and when they handed in."""
 
 import contextlib
 import re
@@ -33,7 +33,7 @@ def blackboard_person(pieces: Sequence[Piece]) -> tuple[str, str]:
 
 
 def sakai_moment(pieces: Sequence[Piece]) -> str:
-    """When somebody handed in, by ``timestamp.txt``; empty where it does not tell."""
+    """Return the time of submission from ``timestamp.txt``; empty if there is none."""
     for piece in pieces:
         if piece.source.name.endswith("/timestamp.txt") and not piece.source.is_link:
             with piece.source.open() as file:
@@ -54,7 +54,7 @@ def utc_moment(text: str) -> str:
 
 
 def gradescope_people(files: Sequence[PackedFile]) -> dict[str, tuple[list[Person], str]]:
-    """The people of each submission and its date, by its number; nobody where the export does not tell."""
+    """Return each submission's people and date, by its number; no people if the export names none."""
     found: dict[str, tuple[list[Person], str]] = {}
     for file in files:
         if file.name.rpartition("/")[2] == METADATA and file.size <= MOST_METADATA_BYTES:

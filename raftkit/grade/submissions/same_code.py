@@ -12,7 +12,7 @@ MOST_NAMED = 8
 
 
 def same_code(prepared: Sequence[UnpackedSubmission]) -> Iterator[str]:
-    """Yield a sentence for each code that several have handed in, and for the skeleton that nobody has changed.
+    """Yield a sentence for each code that several students have handed in, and for the unchanged skeleton.
 
     Only what is run is compared, without empty lines and indentation. A submission of a group is one.
     """

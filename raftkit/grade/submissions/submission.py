@@ -26,7 +26,7 @@ MOST_NOTED = 5
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Person:
-    """Somebody of a class, as far as the delivery and the roster tell.
+    """A member of a class, as far as the delivery and the roster tell.
 
     Attributes:
         name: As people read it; untrusted.
@@ -73,11 +73,11 @@ class Attempt:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Submission:
-    """One person's, or one group's.
+    """The submission of one person or one group.
 
     Attributes:
-        people: Who handed it in.
-        attempts: What, the last one at the end.
+        people: Its authors.
+        attempts: What they handed in, the latest last.
         problem: Why it is not clear what counts; empty when it is.
         notes: What the grader should know.
         run: The implementation's path, where the staff has said it.
@@ -96,7 +96,7 @@ class Submission:
 
     @property
     def student(self) -> str:
-        """Who handed it in."""
+        """The names of its authors."""
         return ", ".join(person.name for person in self.people)
 
     @property
@@ -111,7 +111,7 @@ def folded(text: str) -> str:
 
 
 def submission_at(path: Path, key: str) -> Submission:
-    """A lone submission, of nobody in particular."""
+    """Return a single submission that belongs to no known student."""
     return Submission(
         people=(Person(name=key, key=key),), attempts=(Attempt(name=path.name, files=files_at(path)),)
     )

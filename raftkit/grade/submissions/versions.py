@@ -1,4 +1,4 @@
-"""Several files with a Raft in them: copies that are all the same, or versions among which somebody must choose."""
+"""Several files with a Raft in them: identical copies, or versions among which the staff must choose."""
 
 import re
 from collections.abc import Sequence
@@ -21,8 +21,8 @@ def other_versions(folder: Path, files: Sequence[str], chosen: str) -> tuple[lis
     """Say what else may be meant, beside the file that was chosen by its name.
 
     Returns:
-        Versions of the same name, such as ``raft (1).py`` and ``raft - Copy.py``: nobody knows which is the newer.
-        Other files with a Raft, such as ``raft_old.py``.
+        Versions of the same name, such as ``raft (1).py`` and ``raft - Copy.py``: it is unknown which
+        is newer. Other files with a Raft, such as ``raft_old.py``.
     """
     place, text = PurePosixPath(chosen), (folder / chosen).read_bytes()
     if place.suffix != ".py" or not defines_raft(folder / chosen):

@@ -1,4 +1,4 @@
-"""What each format comes down to: who asked for what in which words, when, and what became of it."""
+"""What every format is reduced to: the client, its request in the format's words, the time and the outcome."""
 
 import re
 import sys

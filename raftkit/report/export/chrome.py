@@ -145,7 +145,7 @@ def _text(state: State) -> str:
 
 
 def _sender(event: Event) -> int:
-    """Who sent the message that arrives at an event."""
+    """Return the sender of the message that arrives at an event."""
     assert isinstance(event, RpcDelivered | RpcAnswered)
     return event.source if type(event) is RpcDelivered else event.target
 

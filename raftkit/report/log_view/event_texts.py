@@ -49,7 +49,7 @@ _BAD_TOPICS = frozenset({"ERRO", "ERROR", "CRITICAL"})
 
 @dataclass(frozen=True, slots=True)
 class Sentence:
-    """Who did what.
+    """An event as subject, verb and the rest.
 
     Attributes:
         who: ``S2``, the network or the test.

@@ -23,7 +23,7 @@ GUTTER = 17
 LEAST_CELL = 9
 """Cells of text below which a column is no use."""
 COMFORTABLE_CELL = 20
-"""Cells of text from which columns are chosen when nobody asks for them."""
+"""The cells of text from which columns are the default."""
 MOST_ROWS = 15
 """Rows of one line in a column; what is longer is cut."""
 HEADER_EVERY = 40

@@ -63,7 +63,7 @@ class Line:
         text: What happened; safe to print.
         look: How it is drawn.
         server: In whose column; None for a line across the page.
-        target: Whom an RPC is for.
+        target: The receiver of an RPC.
         term: The term that it is about, where that is known.
         fate: What became of an RPC.
         is_good: Whether that is what the caller hoped for.

@@ -1,7 +1,7 @@
 """Which term each server is in and what it does there, as far as its own messages show.
 
-Nothing is asked of an implementation: who requests votes is a candidate, who sends entries or
-accepts commands leads, and the term in a reply is the replier's own.
+The implementation is never asked. A server that requests votes is a candidate, one that sends entries
+or accepts commands is a leader, and the term in a reply is the replier's own.
 """
 
 from dataclasses import dataclass

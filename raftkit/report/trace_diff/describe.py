@@ -1,6 +1,7 @@
 """What an event is, in a sentence: ``S2 grants its vote for term 4 to S1``.
 
-For an RPC that takes what came before: who asked whom, and whether somebody stands or leads already.
+An RPC is described with what came before it: its caller and target, and whether there is a candidate or
+a leader already.
 """
 
 from collections import deque
@@ -61,7 +62,7 @@ class TraceContext:
 
 
 def describe_event(event: Event, known: TraceContext) -> Sentence:
-    """Return what an event is, as somebody who knows the events before it would say."""
+    """Describe an event, given the events before it."""
     match event:
         case RpcSent():
             return _sent(event, known)

@@ -102,7 +102,7 @@ def _telling(events: list[Event]) -> Event:
 
 
 def _actor(event: Event) -> int | None:
-    """The server whose own doing an event is; what the network does is nobody's."""
+    """Return the server that performs an event; None for an event of the network."""
     match event:
         case RpcSent():
             return event.source
@@ -139,7 +139,7 @@ def _instead(parting: FirstDifference, first: Event, second: Event) -> str:
 
 
 def _at_another_time(parting: FirstDifference, first: Event, second: Event) -> str:
-    """One did something while the other went on without: it may still do it, or somebody else may."""
+    """Describe an action that one run takes first; in the other run, any server may still take it later."""
     is_lost = first.at_ns < second.at_ns
     early, others = (first, parting.second) if is_lost else (second, parting.first)
     done = _deed(parting, early)
@@ -163,7 +163,7 @@ def _it(who: str, other: str) -> str:
 
 
 def _find(parting: FirstDifference, events: list[Event], done: Sentence) -> Event | None:
-    """The next time that the same is done, by whomever."""
+    """Return the next event with the same action, by any server."""
     for event in events:
         other = _deed(parting, event)
         if (other.verb, other.what) == (done.verb, done.what):

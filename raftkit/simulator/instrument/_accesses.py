@@ -177,7 +177,7 @@ def _text(node: ast.expr) -> str:
 
 
 def _modules(tree: ast.AST) -> frozenset[str]:
-    """Names that import statements give to modules: what these have is nobody's state."""
+    """Return the names that import statements bind to modules; their attributes are not a server's state."""
     return frozenset(
         alias.asname or alias.name.partition(".")[0]
         for node in ast.walk(tree)

@@ -29,15 +29,15 @@ class Scopes(ast.NodeTransformer):
         """Whether this is a function's code."""
 
     def visit_FunctionDef(self, node: ast.FunctionDef) -> ast.AST:
-        """A function's code is inside."""
+        """Transform a function's body."""
         return self.scope(node, node.name, is_function=True)
 
     def visit_AsyncFunctionDef(self, node: ast.AsyncFunctionDef) -> ast.AST:
-        """A coroutine's is."""
+        """Transform a coroutine's body."""
         return self.scope(node, node.name, is_function=True)
 
     def visit_ClassDef(self, node: ast.ClassDef) -> ast.AST:
-        """A class's is not, but for its methods."""
+        """Transform a class's methods, but not the other statements of its body."""
         self._classes.append(node.name)
         try:
             return self.scope(node, node.name, is_function=False)
@@ -72,7 +72,7 @@ class Scopes(ast.NodeTransformer):
         return [self.visit(statement) for statement in body]
 
     def scope(self, node: Any, name: str, *, is_function: bool) -> ast.AST:
-        """What stands around the body (decorators, defaults, annotations) runs once, when the definition does."""
+        """Transform only a definition's body: decorators, defaults and annotations run once, with the definition."""
         outer, self.is_inside = self.is_inside, is_function
         self._names.append(name)
         node.body = self.block(node.body)

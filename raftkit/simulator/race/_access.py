@@ -13,15 +13,15 @@ class Variables:
 
 @dataclass(slots=True)
 class Access:
-    """What a task did; never changed. (That it is not frozen makes it half as expensive.)
+    """One access of a task to memory. It is never changed; freezing it would double its cost.
 
     Attributes:
-        slot: The task's.
-        now: Its clock.
-        site: Where.
-        task: Who.
-        held: The locks that it held.
-        at_ns: When.
+        slot: The task's slot in the vector clocks.
+        now: The task's own clock value.
+        site: The place in the code.
+        task: The accessing task.
+        held: The locks that the task held.
+        at_ns: The virtual time.
     """
 
     slot: int

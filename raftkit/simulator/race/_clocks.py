@@ -72,7 +72,7 @@ class ThreadClock:
         return clock
 
     def take_up(self, clock: Clock) -> None:
-        """Learn what somebody knew."""
+        """Merge another thread's clock into this one."""
         if clock is not self.left:
             self.seen = merged(self.seen, clock)
 
@@ -162,7 +162,7 @@ class HappensBefore:
         return True
 
     def join(self, task: Task, timeout_ns: int | None = None) -> bool:
-        """As the kernel's: whoever has seen a task end knows what it knew."""
+        """Like the kernel's ``join``; the joined task's past then happens before the caller."""
         is_done = self._join(task, timeout_ns)
         current = self.kernel.current
         if is_done and current is not None:

@@ -1,12 +1,12 @@
-"""Shadow memory: who last read and wrote each attribute, and each container, of one server.
+"""Shadow memory: the last accesses to each attribute and each container of one server.
 
 For every attribute of an object of the implementation's own classes, and for the contents of every list, dict, set and
 deque as a whole, a *cell* keeps the last write and the reads since. An access that is concurrent with what the cell
 has, and one of the two a write, is a data race: the rule of FastTrack (Flanagan & Freund, 2009), which is that of
 ``go test -race``. It gives no false alarm where all that orders threads is known to the clocks.
 
-Objects are told apart by their address while the shadow holds them. Those that nobody else holds any more are let go
-of from time to time.
+Objects are told apart by their address while the shadow holds them. Objects that only the shadow still
+holds are released from time to time.
 """
 
 import sys
@@ -23,7 +23,7 @@ from raftkit.simulator.race._clocks import HappensBefore, ThreadClock
 _CONTENT = ""
 """Stands for an attribute's name where the contents of a container are meant."""
 SWEEP_FROM = 4_096
-"""Objects in the shadow at which those are looked for that nobody else holds."""
+"""The number of objects in the shadow at which it releases those that only it holds."""
 MOST_PARTS = 200
 """Objects that are looked at of one that is copied: a server saves all of its log again and again."""
 _HELD_BY_US = 3
@@ -87,7 +87,7 @@ class Shadow:
         return obj
 
     def look(self, obj: Any, site: int) -> Any:
-        """Somebody is about to look into a container, or to find that it is none."""
+        """Record a read of an object's contents, if the object is a container."""
         if self._classes[type(obj)].is_container:
             self._read(obj, _CONTENT, site)
         return obj
@@ -201,7 +201,7 @@ class Shadow:
         return cell
 
     def _sweep(self) -> None:
-        """Let go of objects that nobody else holds."""
+        """Release the objects that only the shadow holds."""
         for key, (obj, _) in [*self._objects.items()]:
             if getrefcount(obj) <= _HELD_BY_US:
                 del self._objects[key]

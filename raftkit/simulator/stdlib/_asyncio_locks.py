@@ -9,10 +9,10 @@ from typing import Any, Literal
 
 
 class SimLock(asyncio.Lock):
-    """asyncio's own, and who has it.
+    """asyncio's lock, with a record of its owner.
 
     Attributes:
-        owner: The task that took it; None while nobody has it, and where nobody can tell.
+        owner: The task that took it; None while it is free, or if the owner is unknown.
     """
 
     owner: "asyncio.Task[Any] | None" = None

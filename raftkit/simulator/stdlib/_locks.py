@@ -78,14 +78,14 @@ def _line(code: CodeType, offset: int) -> int:
 
 
 class LockWatch(Protocol):
-    """Somebody who wants to know of every lock that is taken, released or set."""
+    """An observer of every lock that is taken or released, and of every event that is set."""
 
     def lock(self, base: Any) -> Any:
-        """A class like this one, ``Lock`` or ``RLock``, that tells."""
+        """Return a variant of ``Lock`` or ``RLock`` that reports to the observer."""
         ...
 
     def event(self, base: Any) -> Any:
-        """The same of ``Event``."""
+        """Return a variant of ``Event`` that reports to the observer."""
         ...
 
 
@@ -93,7 +93,7 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
     """``Lock``, ``RLock``, ``Condition`` and ``Event`` for one kernel.
 
     ``random`` chooses which waiter of a lock is woken; a thread that comes along may still be faster,
-    as in real life. ``contended`` has every lock for which somebody waits, once for each who does.
+    as in real life. ``contended`` lists each lock once for each thread that waits for it.
     """
     contended: list[BaseLock] = []
     pauses = kernel.pauses
@@ -333,7 +333,7 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
             lock = self._lock
             if type(lock) is RLock:
                 return lock.owner is kernel.current
-            if type(lock) is Lock:  # as in threading: it only has to be held by somebody
+            if type(lock) is Lock:  # as in threading: any thread may hold it
                 return lock.owner is not None
             if hasattr(lock, "_is_owned"):
                 return bool(lock._is_owned())

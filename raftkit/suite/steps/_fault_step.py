@@ -12,7 +12,7 @@ from raftkit.suite.expressions import DURATION, Expression
 
 
 def check_ends(left: Expression | None, right: Expression | None, n: int | None) -> None:
-    """Refuse links that lead from one server to itself: a fault there would never bite, and nobody would know."""
+    """Refuse links from a server to itself: a fault there would silently have no effect."""
     if left is None or right is None:
         return
     ends = [value if isinstance(value, list) else [value] for value in (left.constant(n), right.constant(n))]
@@ -34,7 +34,7 @@ class FaultStep(Step):
         """Refuse what makes sense as a step only; called where the fault stands under `background:`."""
 
     def make(self, context: Context) -> Fault | None:
-        """Make the fault; none when there is nobody to strike."""
+        """Make the fault; None if it would affect no server."""
         raise NotImplementedError
 
     def run(self, context: Context) -> None:

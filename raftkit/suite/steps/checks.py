@@ -214,7 +214,7 @@ class CheckMajority(Step):
 
 
 def _hears(context: Context) -> dict[int, list[int]]:
-    """Whom each server hears and is heard by, itself included."""
+    """Map each server to the servers that it can reach in both directions, itself included."""
     cluster, cut = context.cluster, context.nemesis.cut_links()
     all_servers = range(context.n)
     up = {server for server in all_servers if cluster.is_alive(server) and cluster.is_connected(server)}

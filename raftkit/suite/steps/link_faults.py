@@ -14,7 +14,7 @@ from raftkit.suite.steps._fault_step import FaultStep, check_ends
 
 _WITHOUT_SIDES = ("bridge", "ring")
 _RING_FROM = 4
-"""In a smaller ring everybody hears everybody."""
+"""In a smaller ring, every server reaches every other."""
 _SHAPES = {
     "isolate": "cut {around} off from all others",
     "minority": "cut a minority with {around} off",

@@ -92,7 +92,7 @@ class AimedStep(FaultStep):
             )
 
     def make(self, context: Context) -> Fault | None:
-        """Aim; on links of nobody there is nothing to strike."""
+        """Make the fault; None if it would affect no link."""
         aim = self._aim(context)
         return None if aim.links == frozenset() else self.strike(context, aim)
 

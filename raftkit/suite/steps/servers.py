@@ -94,7 +94,7 @@ class Crash(FaultStep):
     )
 
     def check(self, scope: Scope) -> None:
-        """Refuse a count of nothing, an end of what has none, and nobody where it is to be now."""
+        """Refuse ``nth`` or ``for`` without ``when``, and an immediate crash of no server."""
         Step.check(self, scope)
         if self.when is None and self.servers.check(scope) is ValueKind.NONE:
             raise self._nobody()
@@ -107,7 +107,7 @@ class Crash(FaultStep):
             )
 
     def check_background(self) -> None:
-        """Refuse servers that nobody would start again."""
+        """Refuse a background crash whose servers would never restart."""
         if self.when is None or self.for_ is None:
             raise self.place.error(
                 "a crash in the background needs `when` and `for`", advice="down: {servers: 0, for: 1s}"

@@ -49,7 +49,7 @@ class AppendStep(Step):
     value: Expression = value(VALUE, "The value.")
 
     def check(self, scope: Scope) -> None:
-        """Refuse lists that are nobody's."""
+        """Refuse a target that is not a known variable."""
         Step.check(self, scope)
         if not isinstance(self.to.node, Name) or self.to.node.name not in scope.variables:
             raise self.to.place.error(

@@ -1,7 +1,7 @@
 """Vector clocks, computed from the trace: one event happened before another if and only if its clock is less.
 
-Each event of a host is counted on the host's own clock. Whoever receives a message knows all that its
-sender knew when it was sent: a request's arrival merges the caller's clock, an answer's the server's.
+Each event of a host is counted on the host's own clock. The receiver of a message knows all that its
+sender knew when it sent it: a request's arrival merges the caller's clock, an answer's the server's.
 """
 
 from raftkit.trace import Event, RpcAnswered, RpcDelivered, RpcDropped, RpcFailed, RpcReplied, RpcSent

@@ -75,7 +75,7 @@ class Causes:
         if type(event) in (RpcAnswered, RpcFailed):
             life = self._callers.pop(event.call, 0)  # type: ignore[attr-defined]
             if life != self._life.get(server, 0):
-                return causes  # who asked is gone; nobody hears the answer
+                return causes  # the caller has crashed since, so the answer reaches no thread
         causes += self._next.get(server, ())
         self._next[server] = (number,)
         self._messages.send(event, number)

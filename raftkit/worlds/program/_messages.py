@@ -18,7 +18,7 @@ class _Event(msgspec.Struct, frozen=True, kw_only=True, tag_field="type", gc=Fal
 
 
 class Init(_Event, frozen=True, kw_only=True, tag="init", gc=False):
-    """The first line: who the program is, and what it has saved before it crashed."""
+    """The first line: the program's server number, and what it saved before it crashed."""
 
     server: int
     servers: int

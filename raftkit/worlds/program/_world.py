@@ -1,7 +1,7 @@
 """One server that is a program: what the harness says becomes events, and its lines become what a world says.
 
-The program lives from event to event: between two of them it waits for its stdin, and time passes for nobody else.
-So nothing is decided by how fast it is, and one seed gives it the same lines each time.
+The program runs from event to event: between two events it waits for its stdin, and it has no other
+source of time. So nothing depends on its speed, and one seed gives it the same lines each time.
 """
 
 import base64
@@ -49,7 +49,7 @@ from raftkit.worlds.program._lines import LineProcess, Nonsense
 US = 1_000
 """Nanoseconds in a microsecond, in which programs count time."""
 SHORTEST_NAP_NS = 10 * US
-"""Who wants to be woken at once is woken after this: a loop that only asks for that still moves the clock."""
+"""The shortest sleep: a loop that always asks to be woken at once still moves the clock."""
 LONGEST_NAME = 1_000
 LONGEST_LOG_LINE = 2_000
 LONGEST_SHOWN = 300
@@ -131,7 +131,7 @@ class ProgramWorld:
         return self._now_ns if any(map(self._can_take, self._inbox)) else self._next_wake_ns()
 
     def threads(self) -> list[StuckThread]:
-        """None: nobody knows a program's threads."""
+        """None: a program's threads are not visible."""
         return []
 
     def deadlock(self, *, certain: bool) -> list[StuckThread]:
@@ -152,7 +152,7 @@ class ProgramWorld:
             self._process.end()
 
     def progress(self) -> int:
-        """A number that grows while the program answers, or while somebody watches it."""
+        """A number that grows while the program answers, or while the watch looks at it."""
         return 0 if self._process is None else self._process.progress
 
     @property
@@ -229,7 +229,7 @@ class ProgramWorld:
         self._answer(message.call, None)
 
     def _deliver_reply(self, sent: said.Send, reply: bytes | None) -> None:
-        if reply is not None:  # nobody tells a program what is lost
+        if reply is not None:  # a program is not told about lost messages
             raw = msgspec.Raw(reply)
             self._tell(
                 said.Reply(time=self._time, source=sent.to, method=sent.method, args=sent.args, reply=raw)
@@ -348,7 +348,7 @@ class ProgramWorld:
     # -- ends ------------------------------------------------------------------
 
     def _lose_disk(self) -> None:
-        """A program cannot be told that its disk has failed: it goes down there, which is nobody's fault."""
+        """End a program whose disk has failed: the protocol cannot tell it so, and it is not to blame."""
         self._is_over = True
         self._outputs.append(
             ServerRaised(

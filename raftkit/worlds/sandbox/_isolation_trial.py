@@ -11,7 +11,7 @@ from raftkit.worlds.sandbox.isolation import Isolation, Level
 
 _FILE = Path(__file__).with_name("_warm_up_raft.py")
 _OUTSIDE = "/etc/passwd"
-"""A file that every machine has, anybody may read, and no implementation needs."""
+"""A file that every machine has, every user may read, and no implementation needs."""
 _ATTEMPTS = ((Level.SEALED, True), (Level.FILTERED, True), (Level.FILTERED, False))
 
 
@@ -73,7 +73,7 @@ def _open_outside() -> None:
 
 
 def _open_socket() -> None:
-    socket.socket().close()  # who gets none can reach nobody: no address needs to be tried
+    socket.socket().close()  # without a socket nothing can be reached, so no address needs to be tried
 
 
 _ESCAPES = {"a file can be read": _open_outside, "a socket can be opened": _open_socket}

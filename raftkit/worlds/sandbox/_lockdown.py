@@ -1,7 +1,7 @@
-"""What a world's process gives up before it runs a line of anybody's code.
+"""What a world's process gives up before it runs any of the implementation's code.
 
-Each measure is a noun of its own; which of them hold on this machine the zygote finds out once, by trying
-(:mod:`raftkit.worlds.sandbox.isolation` has the words for it).
+Each measure is separate. The zygote finds out once, by trying, which of them hold on this machine;
+:mod:`raftkit.worlds.sandbox.isolation` describes the result.
 """
 
 import contextlib
@@ -19,7 +19,7 @@ OPEN_FILES = 64
 FILE_BYTES = 16 * 2**20
 """What it may write into one file: the two in which it leaves its last words are all that it can."""
 OWN_USER_BASE = 1_800_000_000
-"""Where users begin that nobody has: above those of any system and of containers."""
+"""The first of the unused user ids: above those of any system and of containers."""
 NAMESPACES = (
     _linux.CLONE_NEWNS | _linux.CLONE_NEWPID | _linux.CLONE_NEWNET | _linux.CLONE_NEWIPC | _linux.CLONE_NEWUTS
     if _linux.IS_KNOWN
@@ -74,7 +74,7 @@ def forbid_processes() -> None:
 
 
 def _become_nobody(order: SpawnRequest) -> None:
-    """Where we are root: be a user that nobody is, unless that user could not read the implementation."""
+    """If running as root, switch to an unused user, unless that user could not read the implementation."""
     if os.geteuid() != 0:
         return
     nobody = OWN_USER_BASE + int.from_bytes(os.urandom(3))
@@ -113,7 +113,7 @@ def _bound(order: SpawnRequest) -> None:
 
 
 def _address_space() -> int:
-    """Bytes of address space; an assumption where nobody says."""
+    """Return the bytes of address space; an assumed size if it could not be measured."""
     return _ADDRESS_SPACE or 1 << 30
 
 

@@ -1,9 +1,9 @@
-"""The border: what may pass from a world to the judge.
+"""Validates what passes from a sandboxed world to the judge.
 
-The decoder has seen to the types. Here every field is held against what the judge itself has sent and
-counted: which servers there are, in which incarnation, which calls wait for an answer, and what time it
-is. A local world keeps these rules without being asked; whoever breaks them is the implementation's code,
-which has the process, and with it the pipe, in its hands.
+The decoder has checked the types. Here every field is compared with what the judge itself has sent and
+counted: which servers exist, in which incarnation, which calls wait for an answer, and what time it is.
+An inline world keeps these rules by itself. So a violation comes from the implementation's code, which
+controls the process and its pipe.
 """
 
 from collections.abc import Callable

@@ -30,10 +30,10 @@ SERVERS = 2
 UNTIL_NS = 100_000_000
 LONGEST_SOURCE = 2**20
 AHEAD_SECONDS = 2
-"""After so long the next file has to wait for the next order: somebody waits for this one's world."""
+"""After this time, the remaining files wait for the next request, because a caller waits for this world."""
 COMPILE_SECONDS = 5
 COMPILE_BYTES = 2**31
-"""What the compiler may use on a file of somebody's, before anybody has looked at it."""
+"""The limits for compiling an untrusted file that has not been checked yet."""
 
 
 def warm_up() -> None:
@@ -74,7 +74,8 @@ class Compiler:
     def compile(self, path: str, roots: Sequence[str], instrument: Instrumentation) -> None:
         """Have the code ready of a file and of the modules in ``roots`` that it imports, as far as they compile.
 
-        Code of another implementation is forgotten: whoever is forked from here must not find it in its memory.
+        Code of another implementation is dropped, so that a forked process cannot find it in its
+        memory.
         """
         if path != self._implementation:
             forget_code({file for file, _, _ in self._seen})

@@ -1,7 +1,7 @@
-"""An implementation of nothing: the zygote runs it once, so that what every implementation needs is there.
+"""An empty implementation that the zygote runs once, to load what every implementation needs.
 
-It is loaded like anybody's file; what it imports and does decides what is imported, compiled and cached
-before the first world is forked.
+It is loaded like any other implementation; what it imports and does decides what is imported, compiled
+and cached before the first world is forked.
 """
 
 import asyncio
@@ -83,7 +83,7 @@ class Raft:
         return -1, 1, False
 
     def get_state(self) -> tuple[int, bool]:
-        """Lead nobody."""
+        """Report that this server is not the leader."""
         return 1, False
 
     def kill(self) -> None:

@@ -1,6 +1,6 @@
-"""A process of somebody else's program behind two pipes: what goes through them is bytes, and a watch looks at it.
+"""A process of an untrusted program behind two pipes of bytes, supervised by a watch.
 
-Who the process is, and how it is born and ended, is for those who make it to say; so is what the bytes mean.
+Subclasses decide which process it is, how it starts and ends, and what the bytes mean.
 """
 
 import os
@@ -48,7 +48,7 @@ class WatchedProcess(ABC):
 
     Attributes:
         cpu_seconds: Of all its life; known once it has ended.
-        progress: Grows while it answers, and while somebody watches it.
+        progress: Grows while it answers, and while the watch looks at it.
     """
 
     def __init__(self, pid: int, requests: int, answers: int, limits: Limits, make_watch: MakeWatch) -> None:
@@ -82,7 +82,7 @@ class WatchedProcess(ABC):
     # -- the conversation ----------------------------------------------------
 
     def _begin(self) -> None:
-        """Somebody speaks to it again: it has answered all that was asked before."""
+        """Begin a new request; the process has answered all earlier ones."""
         self.progress += 1
         if time.monotonic() - self._looked > LISTEN_MS / 1000:
             self._moved()

@@ -24,7 +24,7 @@ START_SECONDS = 60.0
 """How long the zygote may take to start: far above what the slowest machine needs."""
 GOODBYE_SECONDS = 0.5
 _KEPT = ("HOME", "LANG", "LC_ALL", "LC_CTYPE", "PATH", "PYTHONHASHSEED", "PYTHONPATH", "TZ")
-"""What of the environment reaches the implementation; the rest may hold somebody's secrets."""
+"""The environment variables that reach the implementation; the others may hold secrets."""
 
 
 class Pipes:
@@ -81,7 +81,7 @@ class ZygoteClient:
         self._at_most = at_most
         self._isolation: Isolation | None = None
         self.progress = 0
-        """Grows while somebody waits for the zygote."""
+        """Grows while a caller waits for the zygote."""
         self._zygote: subprocess.Popen[bytes] | None = None
         self._socket: socket.socket | None = None
 
@@ -173,12 +173,12 @@ atexit.register(zygote_client.close)
 
 
 def startup_progress() -> int:
-    """A number that grows while somebody waits for the zygote to start."""
+    """A number that grows while a caller waits for the zygote to start."""
     return zygote_client.progress
 
 
 def start_ahead() -> None:
-    """Start the zygote before anybody needs it: it imports while we do."""
+    """Start the zygote before it is needed, so that both processes import at the same time."""
     zygote_client.start()
 
 

@@ -29,7 +29,7 @@ class Isolation:
 
     @property
     def warning(self) -> str:
-        """What must be said when somebody relies on it; empty when it is all there is."""
+        """The warning for a user who relies on this isolation; empty at the strongest level."""
         if self.level is Level.SEALED:
             return ""
         can = {

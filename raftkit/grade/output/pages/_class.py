@@ -1,4 +1,4 @@
-"""The page of the class, for the staff: who needs a look, how points are spread, which tests fail and why."""
+"""The staff's page of the class: students to check, the spread of points, and which tests fail and why."""
 
 from collections import Counter
 from collections.abc import Sequence

@@ -46,7 +46,7 @@ def moments(failure: Failure) -> Sequence[tuple[str, str]]:
 
 
 def doubtful_tests(student: StudentGrade) -> list[str]:
-    """Each test with runs that somebody should look at: how many, and the first reason."""
+    """List each test with runs that the staff should check: how many, and the first reason."""
     return [
         f"{test.name}: {pluralize(test.doubtful, 'run')} of {len(test.runs)}, {_reason(test)}"
         for test in student.tests
