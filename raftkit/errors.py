@@ -4,7 +4,6 @@ RaftkitError
 ├── SuiteError       a suite is not well formed: file, line, column
 ├── ContractError    an implementation is out of shape: what is there, what is wanted
 ├── RunFailed        a test ran, and something broke: carries a verdict and a Failure
-├── Stalled          no task can run and no timer is set: lists who waits for what
 ├── NotRepeatable    two runs of one seed differ
 └── KernelBug        ours: says what can no longer be trusted
 """
@@ -97,10 +96,6 @@ class RunFailed(RaftkitError):
             kind=kind, summary=summary, expected=expected, observed=observed, advice=advice, details=details
         )
         return cls(failure, verdict, unless=unless)
-
-
-class Stalled(RaftkitError):
-    """No task can run and no timer is set."""
 
 
 class NotRepeatable(RaftkitError):

@@ -5,16 +5,6 @@ This file imports nothing of ours, and everybody may import it.
 
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import NewType
-
-ServerId = NewType("ServerId", int)
-"""A member of the cluster, 0..n-1."""
-Term = NewType("Term", int)
-LogIndex = NewType("LogIndex", int)
-"""A place in the log; the first entry has index 1."""
-CallId = NewType("CallId", int)
-"""One question across the boundary, and its answer."""
-Seed = NewType("Seed", int)
 
 STORM = "storm"
 """The part whose tests are short storms: it comes after the lab's parts, and has a total limit of its own."""
@@ -68,6 +58,11 @@ class Verdict(StrEnum):
     def is_inconclusive(self) -> bool:
         """Whether this end says nothing about the implementation."""
         return self in (Verdict.ERROR, Verdict.VACUOUS)
+
+    @property
+    def is_failure(self) -> bool:
+        """Whether this end counts against the implementation: it is neither fine nor inconclusive."""
+        return not (self.is_fine or self.is_inconclusive)
 
 
 class Instrumentation(StrEnum):

@@ -148,8 +148,7 @@ class Exploration:
             result, strikes = self._run(story, wants_strikes=True)
             if self._has_broken(result) and self._is_fair(story):
                 return number, BrokenRun(story=story, result=result)
-        is_judged = result.verdict.is_fine or result.verdict.is_inconclusive
-        verdict = result.verdict if is_judged else Verdict.VACUOUS
+        verdict = Verdict.VACUOUS if result.verdict.is_failure else result.verdict
         done = DoneRun(story=story.key, verdict=verdict, strikes=strikes)
         self._journal.append(done)
         return number, done
@@ -190,7 +189,7 @@ class Exploration:
         return not self._has_broken(self._runner.run(story.tree(self._bounds), self._sound))
 
     def _has_broken(self, result: Result) -> bool:
-        if result.verdict.is_fine or result.verdict.is_inconclusive:
+        if not result.verdict.is_failure:
             return False
         kind = result.failure.kind if result.failure else ""
         return not self._bounds.only_safety or is_unsafe(result.verdict, kind)

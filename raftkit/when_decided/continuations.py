@@ -21,7 +21,7 @@ class TooExpensive(Exception):
 
 def has_failed(verdict: Verdict) -> bool:
     """Whether a run says something against the implementation."""
-    return not (verdict.is_fine or verdict.is_inconclusive)
+    return verdict.is_failure
 
 
 class Continuations:

@@ -25,8 +25,7 @@ from raftkit.when_decided.search import SAMPLE, search
 
 UNASKED_SECONDS = 7
 UNASKED_EVENTS = 100_000
-"""The limits of a search that the user did not ask for; the reference makes so many events in that time, on one core.
-"""
+"""The limits of an automatic search; the reference makes so many events in that time, on one core."""
 START_SECONDS = 0.04
 """Of a failed run's processor time, this much went into loading the code and explaining the failure."""
 

@@ -48,7 +48,7 @@ class MutantTestRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
     @property
     def convicts(self) -> bool:
         """Whether the mutant broke something."""
-        return not (self.verdict.is_fine or self.verdict.is_inconclusive)
+        return self.verdict.is_failure
 
     @property
     def lab_seconds(self) -> float:

@@ -8,7 +8,6 @@ from raftkit.text import pluralize, sanitize_line, shorten
 
 NAME_WIDTH = 28
 LEAST_NAME = 8
-FILE_WIDTH = 40
 MOST_NOTES = 3
 MOST_NOBODY = 8
 Line = tuple[str, str]
