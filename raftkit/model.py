@@ -3,6 +3,7 @@
 This file imports nothing of ours, and everybody may import it.
 """
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import StrEnum
 
@@ -33,6 +34,36 @@ def seconds(ns: int) -> str:
     while text.endswith("0") and len(text.split(".")[1]) > 3:
         text = text[:-1]
     return text + "s"
+
+
+@dataclass(frozen=True, slots=True)
+class Quorum:
+    """The members of a Raft group, and which of them are a majority (Raft §5.2). No other code computes a majority."""
+
+    members: tuple[int, ...]
+
+    @classmethod
+    def of_size(cls, size: int) -> "Quorum":
+        """Return the quorum of the servers 0 to ``size - 1``."""
+        return cls(tuple(range(size)))
+
+    @property
+    def size(self) -> int:
+        return len(self.members)
+
+    @property
+    def majority(self) -> int:
+        """The size of the smallest majority."""
+        return len(self.members) // 2 + 1
+
+    @property
+    def tolerated(self) -> int:
+        """How many members may fail while the others are still a majority."""
+        return self.size - self.majority
+
+    def is_majority(self, servers: Iterable[int]) -> bool:
+        """Whether the servers include more than half of the members."""
+        return len(set(servers).intersection(self.members)) >= self.majority
 
 
 class Verdict(StrEnum):

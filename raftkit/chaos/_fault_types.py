@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from random import Random
 
 from raftkit.chaos._scenario import DurationRange, FaultSpec
+from raftkit.model import Quorum
 
 Fields = tuple[tuple[str, str], ...]
 Draw = Callable[[Random, int], tuple[FaultSpec, ...]]
@@ -82,7 +83,7 @@ def _duplicate(random: Random, n: int) -> tuple[FaultSpec, ...]:
 
 
 def _crash(random: Random, n: int) -> tuple[FaultSpec, ...]:
-    many = random.randint(1, max(1, (n - 1) // 2))
+    many = random.randint(1, max(1, Quorum.of_size(n).tolerated))
     whose = [_somebody(random, n), *[_anybody(n)] * (many - 1)]
     lasts, pause = _span(random, 100, 2500), _span(random, 200, 2000)
     return tuple(_servers("down", who, lasts=lasts, pause=pause) for who in whose)

@@ -1,4 +1,4 @@
-"""Who judges a run, beside the steps of its suite: oracles, what must have happened, and whether faults have bitten."""
+"""Judges one Raft group by its events: runs the oracles, and watches for required facts and the effects of faults."""
 
 # Protocols are asked for here, and never made.
 # mypy: disable-error-code="type-abstract"
@@ -8,7 +8,7 @@ from functools import partial
 from typing import Any
 
 from raftkit.errors import RunFailed
-from raftkit.model import Failure, NotJudged, OracleSet, Remark, RunMode
+from raftkit.model import Failure, NotJudged, OracleSet, Quorum, Remark, RunMode
 from raftkit.oracles import (
     ORACLES,
     ChecksRetainedEntries,
@@ -30,26 +30,30 @@ from raftkit.oracles import (
 )
 from raftkit.oracles.rpc_flood import RpcFlood
 from raftkit.suite import Test
-from raftkit.trace import Event, RanOn, Trace, Warned
+from raftkit.trace import Event, RanOn, RpcDelayed, Trace, Warned
 from raftkit.worlds import AfterKillState
 
 
 class OracleRunner:
-    """Listens to a run, and is asked about it at its end.
+    """Gives the events of one Raft group to its own record and oracles, and reports their findings.
 
     Args:
-        test: What is run: it may except some oracles.
-        trace: What they listen to.
-        mode: Which oracles judge at all, and what a remark does.
+        test: The test, which may turn off some oracles.
+        trace: The events of the whole cluster.
+        mode: Selects the oracles, and says whether a remark fails the test.
+        quorum: The members of the group.
 
     Attributes:
-        record: What is known of the run's calls.
-        facts: What must happen, and has not.
-        bites: Which faults have had no effect.
+        record: What the oracles know about the group's calls.
+        facts: The required facts that have not happened yet.
+        fault_effects: Which faults have had no effect.
         fetching: Whether followers fetch entries; only watched where the test assumes that they do not.
+        step_remarks: The remarks of the test's steps and of the services.
     """
 
-    def __init__(self, test: Test, trace: Trace, mode: RunMode) -> None:
+    def __init__(self, test: Test, trace: Trace, mode: RunMode, quorum: Quorum) -> None:
+        self._members = quorum.members
+        self._is_only_group = quorum.size == test.servers
         self._trace = trace
         self._mode = mode
         self._warns_at_once = test.schedule_in(mode.schedule) > 1
@@ -62,10 +66,9 @@ class OracleRunner:
             and (test.judged_by == "all" or make.judges_safety)
             and (mode.clock_factor == 1 or name != "heartbeats")  # its limit is for timers that fit the lab
         }
-        self.by_suite = Remarks()
-        """What the suite's own steps remark on."""
-        self.by_suite.listener = self._note
-        self.record = Record(test.schedule_in(mode.schedule))
+        self.step_remarks = Remarks()
+        self.step_remarks.listener = self._note
+        self.record = Record(test.schedule_in(mode.schedule), quorum)
         self._subscribe(self.record)
         for oracle in self._oracles.values():
             self._subscribe(oracle)
@@ -75,16 +78,16 @@ class OracleRunner:
                 oracle.record = self.record
             if offers(oracle, MakesRemarks):
                 oracle.remarks.listener = partial(self._note, is_traced=oracle.remarks.is_traced)
-        self._sight = UnreadableMessages({name: oracle.needs for name, oracle in self._oracles.items()})
-        self.facts = RequiredEvents(test.must_happen)
-        self._excuses = RequiredEvents(test.excuses)
-        for listener in (self._sight, self.facts, self._excuses):
+        self._unreadable = UnreadableMessages({name: oracle.needs for name, oracle in self._oracles.items()})
+        self.facts = RequiredEvents(test.must_happen, quorum)
+        self._excuses = RequiredEvents(test.excuses, quorum)
+        for listener in (self._unreadable, self.facts, self._excuses):
             self._subscribe(listener)
-        self.bites = FaultEffects(
+        self.fault_effects = FaultEffects(
             {plague.fault.place.line: plague.words(test.servers) for plague in test.background},
             one_is_enough=test.must_bite == "any",
         )
-        self._subscribe(self.bites)
+        self._subscribe(self.fault_effects)
         self.fetching = FetchingFollowers()
         if test.assumes_pushed_entries:
             self._subscribe(self.fetching)
@@ -94,10 +97,20 @@ class OracleRunner:
         takers: dict[type[Event], Callable[[Any], None]] = dict.fromkeys(listener.reads, listener.__call__)
         if isinstance(listener, TakesByKind):
             takers = listener.takers
+        if not self._is_only_group:  # most runs have one group, and save this call for each event
+            takers = {kind: partial(self._pass_on, taker) for kind, taker in takers.items()}
         for kind, taker in takers.items():
             self._trace.subscribe(taker, kind)
         if offers(listener, StopsListening):
             listener.on_done = partial(self._trace.unsubscribe, *takers.values())
+
+    def _pass_on(self, taker: Callable[[Any], None], event: Event) -> None:
+        """Call ``taker``, unless the event is about a server outside the group."""
+        if type(event) is RpcDelayed and event.call not in self.record.calls:  # it names only its call
+            return
+        servers = (getattr(event, name) for name in ("server", "source", "target") if hasattr(event, name))
+        if all(server in self._members for server in servers):
+            taker(event)
 
     def excuse(self, *facts: str) -> str:
         """The first of some facts that has happened, by which a sound design rules out what the test looks for."""
@@ -107,14 +120,14 @@ class OracleRunner:
         """Judge what is left to judge when the steps are done.
 
         Raises:
-            RunFailed: A breach.
+            RunFailed: A rule is broken.
         """
         for oracle in self._oracles.values():
             if offers(oracle, JudgesAtEnd):
                 oracle.at_end()
 
     def find_fault(self, remains: Iterable[AfterKillState], now_ns: int) -> Failure | None:
-        """Judge what servers leave that have been told their end: the first breach, without its place."""
+        """Judge what the members leave behind after ``kill()``; return the first failure, without its location."""
         for left in remains:
             for thread in left.threads:
                 self._trace.emit(RanOn(now_ns, left.server, thread.name, thread.waits_for, thread.stack))
@@ -143,23 +156,23 @@ class OracleRunner:
 
     @property
     def remarks(self) -> tuple[Remark, ...]:
-        """What fails nobody."""
+        """The remarks of all oracles and steps; they do not fail the test."""
         if self._mode.fail_on_remarks:
             return ()  # then the first is the failure
         made = [oracle.remarks for oracle in self._oracles.values() if offers(oracle, MakesRemarks)]
-        return tuple(remark for each in (*made, self.by_suite) for remark in each.made.values())
+        return tuple(remark for each in (*made, self.step_remarks) for remark in each.made.values())
 
     @property
     def warnings(self) -> list[str]:
-        """What does not change the verdict."""
+        """The oracles' warnings; they do not change the verdict."""
         return [
             text for oracle in self._oracles.values() if offers(oracle, Warns) for text in oracle.warnings
         ]
 
     @property
     def not_judged(self) -> tuple[NotJudged, ...]:
-        """What no oracle could see, and who gave up."""
-        unseen = self._sight.not_judged
+        """The messages that oracles could not read, and the oracles that gave up."""
+        unseen = self._unreadable.not_judged
         known = {name for one in unseen for name in one.oracles}
         return unseen + tuple(
             NotJudged(what="only messages that raftkit can read", instead=oracle.gave_up, oracles=(name,))
@@ -167,5 +180,5 @@ class OracleRunner:
             if offers(oracle, MayAbstain)
             and oracle.gave_up
             and name not in known
-            and self._sight.has_work(name)
+            and self._unreadable.has_work(name)
         )

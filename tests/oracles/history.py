@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Sequence
 from typing import Any
 
+from raftkit.model import Quorum
 from raftkit.oracles import JudgesAtEnd, Oracle, ReadsTheRecord
 from raftkit.trace import (
     Applied,
@@ -135,6 +136,8 @@ def show(oracle: Oracle, events: Iterable[Event]) -> None:
     """Show an oracle the events that it reads, each of them to its record first."""
     record = oracle.record if isinstance(oracle, ReadsTheRecord) else None
     for event in events:
+        if record is not None and type(event) is TestBegan:
+            record.quorum = Quorum.of_size(event.servers)
         if record is not None and type(event) in record.reads:
             record(event)
         if type(event) in oracle.reads:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftkit.model import MS
+from raftkit.model import MS, Quorum
 from raftkit.oracles import FACTS, RequiredEvents, describe_fact, explain_fact
 from raftkit.trace import (
     Applied,
@@ -163,7 +163,7 @@ def test_facts_see_links_that_a_nemesis_cuts(name, events, happens):
 
 
 def missing(name, events):
-    finder = RequiredEvents((name,))
+    finder = RequiredEvents((name,), Quorum.of_size(BEGAN.servers))
     for event in [BEGAN, *events]:
         finder(event)
     return finder.missing
@@ -202,7 +202,7 @@ def test_what_the_reference_says_may_be_plainer_than_what_traces_hold():
 
 def test_a_request_for_votes_with_a_mark_is_a_pre_vote():
     """Some have one handler for both."""
-    finder = RequiredEvents(("vote_refused_beforehand",))
+    finder = RequiredEvents(("vote_refused_beforehand",), Quorum.of_size(BEGAN.servers))
     finder(RpcSent(1, 1, 0, 1, "request_vote", 1, {"term": 2, "candidate_id": 0, "pre_vote": True}))
     finder(RpcReplied(1, 1, 0, 1, "request_vote", 1, {"term": 1, "vote_granted": False}))
     assert not finder.missing
@@ -210,7 +210,7 @@ def test_a_request_for_votes_with_a_mark_is_a_pre_vote():
 
 def test_a_pre_vote_that_is_asked_again_did_not_get_enough():
     """The term would have changed with an election; copies at the same moment go to others."""
-    finder = RequiredEvents(("vote_refused_beforehand",))
+    finder = RequiredEvents(("vote_refused_beforehand",), Quorum.of_size(BEGAN.servers))
     for at_ms in (1, 2):
         finder(RpcSent(at_ms * MS, 1, 0, 1, "pre_vote", 1, {"term": 2}))
     assert finder.missing
@@ -220,7 +220,9 @@ def test_a_pre_vote_that_is_asked_again_did_not_get_enough():
 
 def test_several_facts_are_found_in_any_order():
     """Those that are missing keep the suite's order."""
-    finder = RequiredEvents(("snapshot_taken", "leader_elected", "messages_lost"))
+    finder = RequiredEvents(
+        ("snapshot_taken", "leader_elected", "messages_lost"), Quorum.of_size(BEGAN.servers)
+    )
     for event in (BEGAN, *votes(1, 0), leads(0, 1)):
         finder(event)
     assert finder.missing == ["snapshot_taken", "messages_lost"]
@@ -245,9 +247,8 @@ def test_a_leader_that_nobody_can_have_elected_is_none(elected, events):
 
 def test_a_server_that_is_alone_elects_itself():
     """It is the majority."""
-    finder = RequiredEvents(("leader_elected",))
-    for event in (TestBegan(0, 1, "T", "2X", 1, 1, "reliable", "plain"), leads(0, 1)):
-        finder(event)
+    finder = RequiredEvents(("leader_elected",), Quorum.of_size(1))
+    finder(leads(0, 1))
     assert finder.missing == []
 
 

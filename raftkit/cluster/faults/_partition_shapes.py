@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from random import Random
 
 from raftkit.cluster.network import Link
+from raftkit.model import Quorum
 
 Group = tuple[int, ...]
 Shape = Callable[[int, int, Random], "Sides"]
@@ -68,11 +69,11 @@ def _isolate(n: int, around: int, random: Random) -> Sides:
 
 
 def _minority(n: int, around: int, random: Random) -> Sides:
-    return _split(n, _with(around, (n - 1) // 2, n, random))
+    return _split(n, _with(around, Quorum.of_size(n).tolerated, n, random))
 
 
 def _majority(n: int, around: int, random: Random) -> Sides:
-    return _split(n, _with(around, n // 2 + 1, n, random))
+    return _split(n, _with(around, Quorum.of_size(n).majority, n, random))
 
 
 def _halves(n: int, around: int, random: Random) -> Sides:
@@ -81,14 +82,15 @@ def _halves(n: int, around: int, random: Random) -> Sides:
 
 def _bridge(n: int, around: int, random: Random) -> Sides:
     others = random.sample([server for server in range(n) if server != around], n - 1)
-    left, right = others[: (n - 1) // 2], others[(n - 1) // 2 :]
+    minority = Quorum.of_size(n).tolerated
+    left, right = others[:minority], others[minority:]
     links = between(left, right) | between(right, left)
     return Sides(links, f"{names(left)} | {names(right)}, and S{around} hears both")
 
 
 def _ring(n: int, around: int, random: Random) -> Sides:
     circle = random.sample(range(n), n)
-    reach = (n // 2 + 1) // 2
+    reach = Quorum.of_size(n).majority // 2
     heard = {(circle[i], circle[(i + step) % n]) for i in range(n) for step in range(-reach, reach + 1)}
     links = between(range(n), range(n)) - heard
     order = " ".join(f"S{server}" for server in circle)

@@ -8,6 +8,7 @@ which faults struck.
 
 from collections.abc import Callable
 
+from raftkit.model import Quorum
 from raftkit.oracles.must_happen._run_state import RunState
 from raftkit.trace import (
     Applied,
@@ -28,7 +29,6 @@ from raftkit.trace import (
     SnapshotTaken,
     Started,
     StateRead,
-    TestBegan,
 )
 
 Fact = Callable[[Event, RunState], bool]
@@ -74,9 +74,11 @@ def leader_cut_from_majority(event: Event, history: RunState) -> bool:
     if leader is None:
         return False
     if type(event) is FaultBegan:
-        return bool(event.links) and 2 * len(history.reach(leader, without=event.links)) <= history.servers
+        return bool(event.links) and not history.quorum.is_majority(
+            history.reach(leader, without=event.links)
+        )
     left = history.reach(leader) - {event.server} if type(event) is Disconnected else {leader}
-    return type(event) is Disconnected and (leader not in left or 2 * len(left) <= history.servers)
+    return type(event) is Disconnected and (leader not in left or not history.quorum.is_majority(left))
 
 
 def leader_crashed(event: Event, history: RunState) -> bool:
@@ -90,7 +92,7 @@ def server_cut_off(event: Event, history: RunState) -> bool:
     a server was cut off from all other servers, or it crashed
     """
     if type(event) is FaultBegan:
-        return any(_is_cut_off(event, history, server) for server in range(history.servers))
+        return any(_is_cut_off(event, history, server) for server in history.quorum.members)
     return type(event) in (Disconnected, ServerCrashed)
 
 
@@ -103,7 +105,7 @@ def applied_everywhere(event: Event, history: RunState) -> bool:
     """all servers applied a command"""
     if type(event) is not Applied:
         return False
-    return len(history.appliers.get(event.index, set()) | {event.server}) == history.servers
+    return len(history.appliers.get(event.index, set()) | {event.server}) == history.quorum.size
 
 
 def caught_up(event: Event, history: RunState) -> bool:
@@ -250,15 +252,15 @@ class RequiredEvents:
     """
 
     reads = (
-        TestBegan, StateRead, Started, Applied, Connected, Disconnected, FaultBegan, FaultEnded, ServerCreated,
+        StateRead, Started, Applied, Connected, Disconnected, FaultBegan, FaultEnded, ServerCreated,
         ServerCrashed, SnapshotTaken, SnapshotApplied, RpcSent, RpcDelivered, RpcReplied, RpcAnswered, RpcDelayed,
         RpcDropped,
     )  # fmt: skip
 
-    def __init__(self, names: tuple[str, ...]) -> None:
+    def __init__(self, names: tuple[str, ...], quorum: Quorum) -> None:
         self.missing = list(names)
         self.on_done: Callable[[], None] = lambda: None
-        self._history = RunState()
+        self._history = RunState(quorum)
 
     def __call__(self, event: Event) -> None:
         """Look at one event."""

@@ -2,6 +2,7 @@
 
 from collections.abc import Collection
 
+from raftkit.model import Quorum
 from raftkit.oracles.must_happen._sound_designs import ElectionsAfterRestart, PreVotes, TermsOpened, Transfers
 from raftkit.trace import (
     Applied,
@@ -15,17 +16,16 @@ from raftkit.trace import (
     RpcSent,
     Started,
     StateRead,
-    TestBegan,
 )
 from raftkit.trace.terms import term_evidence
 
 
 class RunState:
-    """Who is there, who led, what was accepted and applied: kept once for all facts."""
+    """A group's connected servers, its leader, and its accepted and applied commands; shared by all facts."""
 
-    def __init__(self) -> None:
-        self.servers = 0
-        self.connected: set[int] = set()
+    def __init__(self, quorum: Quorum) -> None:
+        self.quorum = quorum
+        self.connected = set(quorum.members)
         self.leader: int | None = None
         self.leader_term = 0
         self.accepted: dict[int, list[object]] = {}
@@ -46,9 +46,6 @@ class RunState:
     def note(self, event: Event) -> None:
         """Take in an event, after the facts have seen it."""
         match event:
-            case TestBegan():
-                self.servers = event.servers
-                self.connected = set(range(event.servers))
             case StateRead() if event.leader and event.term >= self.leader_term:
                 self.leader, self.leader_term = event.server, event.term
             case Started() if event.accepted:
@@ -61,7 +58,7 @@ class RunState:
                 self._leave_behind(event.server)
             case FaultBegan() if event.links:
                 self._cuts[event.fault] = frozenset(event.links)
-                for server in range(self.servers):
+                for server in self.quorum.members:
                     if not self.reaches_a_majority(server):
                         self._leave_behind(server)
             case FaultEnded():
@@ -87,14 +84,14 @@ class RunState:
 
     def reaches_a_majority(self, server: int) -> bool:
         """Whether a server can exchange messages with so many that it could lead."""
-        return 2 * len(self.reach(server)) > self.servers
+        return self.quorum.is_majority(self.reach(server))
 
     def may_be_elected(self, server: int, term: int) -> bool:
         """Whether a server can know of a majority's votes, and did so before it first acted as the term's leader."""
         return self._has_heard_a_majority(server) and (server, term) not in self._self_made
 
     def _has_heard_a_majority(self, server: int) -> bool:
-        return 2 * len(self._heard.get(server, (server,))) > self.servers
+        return self.quorum.is_majority(self._heard.get(server, (server,)))
 
     def _leave_behind(self, server: int) -> None:
         self.missed.setdefault(server, max(self.applied, default=0))

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Protocol
 
-from raftkit.model import SECOND
+from raftkit.model import SECOND, Quorum
 from raftkit.suite._cluster_interface import ClusterProtocol
 from raftkit.suite.expressions._values import Duration, ServerNumber, Value, ValueKind
 
@@ -76,7 +76,7 @@ _CONNECTED = KnownName(
 NAMES: dict[str, KnownName] = {
     "n": _constant(ValueKind.NUMBER, "the number of servers", lambda n: n),
     "majority": _constant(
-        ValueKind.NUMBER, "how many servers are a majority: `n / 2 + 1`", lambda n: n // 2 + 1
+        ValueKind.NUMBER, "how many servers are a majority: `n / 2 + 1`", lambda n: Quorum.of_size(n).majority
     ),
     "all": _constant(ValueKind.LIST, "every server", lambda n: [ServerNumber(server) for server in range(n)]),
     "alive": _ALIVE,

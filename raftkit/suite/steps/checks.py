@@ -4,7 +4,7 @@
 
 from dataclasses import dataclass
 
-from raftkit.model import Remark
+from raftkit.model import Quorum, Remark
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import Saved, TextSpec
 from raftkit.suite._fields import declared, saves, value
@@ -200,7 +200,8 @@ class CheckMajority(Step):
         """See who hears whom, refuse what is no such majority, then ask the cluster."""
         hears = _hears(context)
         servers = sorted(set(context.servers(self.servers)))
-        if 2 * len(servers) <= context.n or any(not set(servers) <= set(hears[each]) for each in servers):
+        are_linked = all(set(servers) <= set(hears[each]) for each in servers)
+        if not (are_linked and Quorum.of_size(context.n).is_majority(servers)):
             raise self.place.error(
                 "the servers of this step must be a majority of running servers that reach each other",
                 advice="choose more than half of the servers, and do not cut the links between them",

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from raftkit.model import SECOND, seconds
+from raftkit.model import SECOND, Quorum, seconds
 from raftkit.paper_rules import STEP_DOWN
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
 from raftkit.report.explain._messages import is_append, term_of
@@ -48,7 +48,7 @@ def cause_of_kept_leader(events: Sequence[Event]) -> Cause:
     led = [event for event in requests.values() if event.source == leader and term_of(event.args) == term]
     answers = [event for event in events if type(event) is RpcAnswered and event.source == leader]
     voters = {leader, *(event.target for event in answers if since_ns <= event.at_ns <= vote.at_ns)}
-    if led[0].at_ns > since_ns or 2 * len(voters) > servers:
+    if led[0].at_ns > since_ns or Quorum.of_size(servers).is_majority(voters):
         return UNKNOWN
     voter, candidate = f"S{vote.target}", f"S{vote.source}"
     asked = term_of(requests[vote.call].args)

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from itertools import takewhile
 from typing import Any
 
-from raftkit.model import SECOND, seconds
+from raftkit.model import SECOND, Quorum, seconds
 from raftkit.paper_rules import AFTER_A_SNAPSHOT, COMMIT
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
 from raftkit.report.explain._messages import entry_at
@@ -60,7 +60,7 @@ def cause_of_no_commit(events: Sequence[Event], calls: Sequence[AppendCall]) -> 
     if last is None or number(last.request.args, "commit") is None:
         return UNKNOWN
     leader, term, end_ns = last.source, last.term, events[-1].at_ns
-    majority = servers // 2 + 1
+    majority = Quorum.of_size(servers).majority
     for entry in entries:
         if (entry.leader, entry.term) != (leader, term) or entry.committed_ns is not None:
             continue
@@ -129,7 +129,7 @@ def _is_sent_as(entry: _Entry, calls: Sequence[AppendCall]) -> bool:
 
 def _why(text: str, entries: Sequence[_Entry], having: int, servers: int) -> Cause:
     """What the entries that were committed prove of the way in which leaders count."""
-    majority = servers // 2 + 1
+    majority = Quorum.of_size(servers).majority
     fewest = min(
         (entry.count(entry.committed_ns) for entry in entries if entry.committed_ns is not None), default=None
     )

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from statistics import median
 
-from raftkit.model import MS, seconds
+from raftkit.model import MS, Quorum, seconds
 from raftkit.paper_rules import ELECTION
 from raftkit.report.explain._cause import UNKNOWN, Cause
 from raftkit.report.explain.causes._early_elections import candidacy_after
@@ -89,7 +89,7 @@ def cause_of_silence(events: Sequence[Event]) -> Cause:
                         heartbeat = asked[reply.call]
                         since_ns = heartbeat.at_ns - ENDED * (median(pauses) if pauses else RARE_NS)
                         recent = sum(at_ns >= since_ns for at_ns in answered.get(reply.source, {}).values())
-                        if 2 * (recent + 1) > servers:
+                        if recent + 1 >= Quorum.of_size(servers).majority:
                             cause = _silence(event, heartbeat, reply, ballot.term, pauses)
                             pending = list(waits_for.get(reply.source, {}).values())
                             if cause.advice == GO_ON and pending and reply.source not in at_once:

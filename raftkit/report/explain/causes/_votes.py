@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from raftkit.model import seconds
+from raftkit.model import Quorum, seconds
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
 from raftkit.report.explain._messages import granted, is_append, is_vote, term_of
 from raftkit.report.explain.causes._former_leader import cause_of_late_message
@@ -59,7 +59,7 @@ def second_leader(events: Sequence[Event], term: int) -> Cause:
             if before is None:
                 advice = "become leader only if a majority of all servers voted for you in this term"
             return Cause(f"{acts}, but never asked for votes in that term{earlier}", advice)
-        if 2 * len(set(had)) <= servers:
+        if not Quorum.of_size(servers).is_majority(had):
             twice = next((voter for voter in had if had.count(voter) > 1), None)
             text = f"{acts} with {len(set(had))} of {servers} votes, its own included"
             if twice is not None:

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from raftkit.model import seconds
+from raftkit.model import Quorum, seconds
 from raftkit.report.explain._cause import Cause
 from raftkit.report.explain.causes._append_calls import AppendCall, append_calls
 from raftkit.report.explain.causes._moved_twice import FROM_REQUEST, counted_twice
@@ -63,10 +63,11 @@ def miscounted(events: Sequence[Event], last: Applied | RpcSent, index: int, obs
 def _too_few(text: str, leader: int, having: set[int], servers: int) -> Cause:
     """Nothing else was counted: the count itself is wrong, or what it is compared with."""
     names = " and ".join(f"S{server}" for server in sorted(having))
-    if 2 * len(having) > servers:
+    quorum = Quorum.of_size(servers)
+    if quorum.is_majority(having):
         return Cause(text)
-    if 2 * len(having) == servers:
-        return Cause(f"{text}: {names}", f"a majority is more than half: {servers // 2 + 1} of {servers}")
+    if 2 * len(having) == servers:  # exactly half
+        return Cause(f"{text}: {names}", f"a majority is more than half: {quorum.majority} of {servers}")
     if having == {leader}:
         names += " itself. No acknowledgement from another server has arrived"
     return Cause(f"{text}: {names}", COUNT_ONCE)

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 
-from raftkit.model import MS, SECOND, ExplanationStep, seconds
+from raftkit.model import MS, SECOND, ExplanationStep, Quorum, seconds
 from raftkit.report.explain._cause import UNKNOWN, Cause
 from raftkit.report.explain._messages import granted, is_append, is_vote, term_of
 from raftkit.report.explain.moments._candidates import Candidates
@@ -306,7 +306,7 @@ class Elections:
         for term, story in recent.items():
             for candidate, voters in story.counted.items():
                 has = len({candidate, *voters})
-                if 2 * has > self.servers and candidate not in story.leaders:
+                if has >= Quorum.of_size(self.servers).majority and candidate not in story.leaders:
                     lines.append(
                         Cause(
                             f"S{candidate} got {has} of {self.servers} votes in term {term}, "
