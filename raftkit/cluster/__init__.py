@@ -1,16 +1,15 @@
-"""Servers on a network, what is asked of them, and what they saved.
+"""The machines of a test: servers on a network, their clocks and their disks.
 
-The cluster talks to a world by the boundary's messages and does not know in which language the
-servers are written. It knows nothing of suites.
+The cluster exchanges messages with a world, and does not know in which language the servers are written.
+``raft_group`` makes a Raft group of some servers. Neither knows anything of suites.
 """
 
 from raftkit.cluster._chosen_timeouts import ChosenTimeout, TimeoutOrder, place_in_order
-from raftkit.cluster._cluster import ApplyObserver, Cluster, ClusterOptions, ClusterTask
+from raftkit.cluster._cluster import Cluster, ClusterOptions, ClusterTask
 from raftkit.cluster._crash_points import CrashPoint
 from raftkit.cluster._simulation import Simulation
 
 __all__ = [
-    "ApplyObserver",
     "ChosenTimeout",
     "Cluster",
     "ClusterOptions",

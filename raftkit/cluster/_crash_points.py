@@ -1,4 +1,4 @@
-"""Points in a server's life at which somebody may want to strike."""
+"""Points in a server's work at which a fault may crash it."""
 
 from collections.abc import Callable
 from enum import StrEnum
@@ -15,21 +15,21 @@ class CrashPoint(StrEnum):
 
 
 Watcher = Callable[[int, CrashPoint], None]
-"""Told a server and a point; it may crash that server there."""
+"""Called with a server and a point; it may crash that server there."""
 
 
 class CrashPointWatchers:
-    """Who wants to know.
+    """The faults that wait for a crash point.
 
     Attributes:
-        watchers: Those who do; none, in most runs.
+        watchers: Empty in most runs.
     """
 
     def __init__(self) -> None:
         self.watchers: list[Watcher] = []
 
     def watch(self, watcher: Watcher) -> Callable[[], None]:
-        """Tell somebody from now on, until the function that is returned is called."""
+        """Call ``watcher`` at each crash point, until the returned function is called."""
         self.watchers.append(watcher)
         return lambda: self.watchers.remove(watcher)
 

@@ -1,11 +1,24 @@
 """What the harness knows of a server, and of the questions that it has asked one."""
 
+from collections.abc import Callable
 from dataclasses import dataclass
+from typing import Protocol
 
 import msgspec
 
-from raftkit.cluster.raft_group._service import Service
 from raftkit.simulator import Task
+from raftkit.worlds import ApplyMessage
+
+
+class ServiceProtocol(Protocol):
+    """What the cluster needs of the service above one incarnation of a server."""
+
+    def offer(self, message: ApplyMessage, /) -> None: ...
+    def stop(self) -> None: ...
+
+
+ServiceFactory = Callable[[int, int], ServiceProtocol]
+"""Starts the service for a server and an incarnation."""
 
 
 @dataclass(slots=True)
@@ -26,10 +39,11 @@ class ServerState:
     drift_ppm: int = 0
     state: bytes = b""
     snapshot: bytes = b""
-    service: Service | None = None
+    make_service: ServiceFactory | None = None
+    service: ServiceProtocol | None = None
 
     def is_current(self, incarnation: int) -> bool:
-        """Whether it runs, and in this incarnation: what an earlier one still says is heard by nobody."""
+        """Whether it runs in this incarnation. The outputs of earlier incarnations are ignored."""
         return self.runs and self.incarnation == incarnation
 
 

@@ -13,7 +13,7 @@ from pathlib import Path
 from types import FrameType
 from typing import IO, Any
 
-from raftkit.cluster import Cluster
+from raftkit.cluster.raft_group import RaftGroup
 from raftkit.errors import RaftkitError
 from raftkit.model import SECOND, seconds
 from raftkit.paths import is_implementation_file
@@ -124,13 +124,13 @@ class TimeDebugger:
         self._stdin = stdin
         self._stdout = stdout
         self._world: DebuggedServers | None = None
-        self._cluster: Cluster | None = None
+        self._group: RaftGroup | None = None
         self._every_step = False
         self._quits = False
 
-    def attach(self, world: DebuggedServers, cluster: Cluster) -> None:
+    def attach(self, world: DebuggedServers, group: RaftGroup) -> None:
         """Learn what is debugged, once it has been built."""
-        self._world, self._cluster = world, cluster
+        self._world, self._group = world, group
 
     # -- what the world tells ------------------------------------------------
 
@@ -189,8 +189,8 @@ class TimeDebugger:
 
     def _session(self, why: str) -> "Session":
         assert self._world is not None
-        assert self._cluster is not None
-        return Session(self, self._world, self._cluster, why, self._stdin, self._stdout)
+        assert self._group is not None
+        return Session(self, self._world, self._group, why, self._stdin, self._stdout)
 
     def _server_of(self, task: Task) -> int | None:
         group = task.group
@@ -214,7 +214,7 @@ class Session(pdb.Pdb):
         self,
         debugger: TimeDebugger,
         world: DebuggedServers,
-        cluster: Cluster,
+        group: RaftGroup,
         why: str,
         stdin: IO[str] | None,
         stdout: IO[str] | None,
@@ -227,7 +227,8 @@ class Session(pdb.Pdb):
         self.prompt = f"(raftkit t={seconds(world.now_ns)}) "
         self._debugger = debugger
         self._world = world
-        self._cluster = cluster
+        self._group = group
+        self._cluster = group.cluster
         self._why: str | None = why
         self.begins_in: FrameType | None = None
         """Where to stop first. Python 3.12 may tell of other threads' calls before."""
@@ -266,7 +267,7 @@ class Session(pdb.Pdb):
         for server in range(self._cluster.n):
             state = "up" if self._cluster.is_alive(server) else "down"
             links = "connected" if self._cluster.is_connected(server) else "cut off"
-            applied = max(self._cluster.applied[server], default=0)
+            applied = max(self._group.logs.applied[server], default=0)
             self.message(f"S{server}  {state:<4}  {links:<9}  applied {applied}")
 
     def do_inflight(self, arg: str) -> None:

@@ -16,6 +16,7 @@ from raftkit.suite._cluster_interface import (
     ClusterProtocol,
     Command,
     FaultInjectorProtocol,
+    GroupProtocol,
     TaskProtocol,
     WorkloadProtocol,
 )
@@ -76,6 +77,7 @@ class SuiteRun:
     test_id: str
     suite: str
     cluster: ClusterProtocol
+    group: GroupProtocol
     nemesis: FaultInjectorProtocol
     workload: WorkloadProtocol
     on_step: Callable[[StepMark], None]
@@ -102,6 +104,7 @@ class Context:
     def __init__(self, run: SuiteRun, variables: dict[str, Value]) -> None:
         self.run_state = run
         self.cluster = run.cluster
+        self.group = run.group
         self.nemesis = run.nemesis
         self.workload = run.workload
         self.rng: Random = run.cluster.rng
@@ -121,7 +124,7 @@ class Context:
         """Give the value of a known name or of a variable."""
         known = NAMES.get(node.name)
         if known is not None:
-            return known.value(self.cluster)
+            return known.value(self.cluster, self.group)
         if node.name not in self.variables:
             raise node.place.error(f"`{node.name}` has no value yet")
         return self.variables[node.name]

@@ -1,10 +1,16 @@
 """Runs the steps of a test against a cluster."""
 
 from collections.abc import Callable
+from typing import cast
 
 from raftkit.contract import Edition
 from raftkit.model import Remark
-from raftkit.suite._cluster_interface import ClusterProtocol, FaultInjectorProtocol, WorkloadProtocol
+from raftkit.suite._cluster_interface import (
+    ClusterProtocol,
+    FaultInjectorProtocol,
+    GroupProtocol,
+    WorkloadProtocol,
+)
 from raftkit.suite._context import Context, StepMark, SuiteRun
 from raftkit.suite._model import FIRST_SCHEDULE, Test
 from raftkit.suite.steps import clients, tasks
@@ -16,6 +22,7 @@ def run_steps(
     nemesis: FaultInjectorProtocol,
     workload: WorkloadProtocol,
     *,
+    group: GroupProtocol | None = None,
     on_step: Callable[[StepMark], None],
     on_remark: Callable[[Remark], None] = lambda _: None,
     edition: Edition | None = None,
@@ -29,6 +36,8 @@ def run_steps(
     remark on to ``on_remark``. At the
     end what still runs in the background is waited for, clients are stopped, and what a ``workload`` saw is judged.
 
+    Without a ``group``, ``cluster`` must have the methods of a group, too.
+
     Steps allow what the tester of the lab's ``edition`` allows.
 
     Raises:
@@ -36,8 +45,18 @@ def run_steps(
             for example by dividing by zero, the kind is ``SuiteError`` and the verdict ``error``.
     """
     assert cluster.n == test.servers
+    group = group or cast(GroupProtocol, cluster)
     run = SuiteRun(
-        test.id, test.suite, cluster, nemesis, workload, on_step, on_remark, edition or Edition(), schedule
+        test.id,
+        test.suite,
+        cluster,
+        group,
+        nemesis,
+        workload,
+        on_step,
+        on_remark,
+        edition or Edition(),
+        schedule,
     )
     context = Context(run, {})
     for number, plague in enumerate(test.background, 1):

@@ -61,10 +61,10 @@ def test_lost_commands_are_convicted_by_clients_alone() -> None:
     """No oracle looks, and the tester's own checks do not either."""
     broken = MUTANTS / "forgets_everything.py"
     kinds = [
-        run(seed, everybody_crashes, implementation=broken, cluster_of=Unjudged).kind for seed in range(1, 6)
+        run(seed, everybody_crashes, implementation=broken, logs_of=Unjudged).kind for seed in range(1, 6)
     ]
     assert kinds == ["NotLinearizable"] * 5
-    assert run(1, everybody_crashes, cluster_of=Unjudged).kind == "passed"
+    assert run(1, everybody_crashes, logs_of=Unjudged).kind == "passed"
 
 
 def test_the_failure_tells_and_draws_what_was_seen() -> None:

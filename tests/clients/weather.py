@@ -7,6 +7,7 @@ from typing import Any
 
 from raftkit.cluster import Cluster, ClusterOptions, Simulation
 from raftkit.cluster.clients import Workload, WorkloadOptions
+from raftkit.cluster.raft_group import AppliedLogs, RaftGroup, ServiceOptions
 from raftkit.contract import locate
 from raftkit.errors import RunFailed
 from raftkit.model import MS, SECOND, Failure
@@ -17,13 +18,13 @@ ROOT = Path(__file__).parents[2]
 REFERENCE = ROOT / "impls" / "reference" / "raft.py"
 MUTANTS = ROOT / "impls" / "mutants"
 
-Weather = Callable[[Cluster, Random], None]
+Weather = Callable[[RaftGroup, Random], None]
 
 
-class Unjudged(Cluster):
+class Unjudged(AppliedLogs):
     """Takes whatever is applied: only clients are left to notice."""
 
-    def record(self, server: int, incarnation: int, index: int, command: Any, last_applied: int) -> None:
+    def record(self, server: int, index: int, command: Any, last_applied: int) -> None:
         self.applied[server][index] = command
 
 
@@ -50,21 +51,23 @@ def run(
     unreliable: bool = False,
     snapshots: bool = False,
     options: WorkloadOptions | None = None,
-    cluster_of: type[Cluster] = Cluster,
+    logs_of: type[AppliedLogs] = AppliedLogs,
 ) -> Ran:
     """Three clients on two keys, and the weather; then what they saw is judged."""
     simulation = Simulation(InlineWorld(locate(str(implementation)), f"{seed}"), f"{seed}")
     trace, events = Trace(), list[Event]()
     trace.subscribe(events.append)
-    shape = ClusterOptions(servers=servers, unreliable=unreliable, snapshots=snapshots)
-    cluster = cluster_of(simulation, f"{seed}", trace, shape)
-    workload = Workload(cluster, f"{seed}", options)
+    shape = ClusterOptions(servers=servers, unreliable=unreliable)
+    cluster = Cluster(simulation, f"{seed}", trace, shape)
+    group = RaftGroup(cluster, range(servers), ServiceOptions(snapshots=snapshots))
+    group.logs = logs_of(range(servers))
+    workload = Workload(group, f"{seed}", options)
     failure = None
 
     def main() -> None:
         cluster.boot()
         workload.begin(model, clients=3, keys=2)
-        weather(cluster, cluster.rng)
+        weather(group, cluster.rng)
         workload.judge()
 
     try:
@@ -76,13 +79,15 @@ def run(
     return Ran(failure, events, trace.digest)
 
 
-def calm(cluster: Cluster, rng: Random) -> None:
+def calm(group: RaftGroup, rng: Random) -> None:
     """Nothing happens."""
+    cluster = group.cluster
     cluster.sleep(2 * SECOND)
 
 
-def changeable(cluster: Cluster, rng: Random) -> None:
+def changeable(group: RaftGroup, rng: Random) -> None:
     """One server after the other is cut off, or crashes, or both."""
+    cluster = group.cluster
     for _ in range(8):
         victim = rng.randrange(cluster.n)
         (cluster.crash if rng.random() < 0.5 else cluster.disconnect)(victim)
@@ -93,17 +98,19 @@ def changeable(cluster: Cluster, rng: Random) -> None:
         cluster.sleep(rng.randint(0, 300) * MS)
 
 
-def leaders_cut_off(cluster: Cluster, rng: Random) -> None:
+def leaders_cut_off(group: RaftGroup, rng: Random) -> None:
     """Whoever leads is cut off from the others for a second; it does not know, and clients reach it."""
+    cluster = group.cluster
     for _ in range(4):
-        leader = cluster.check_one_leader()
+        leader = group.check_one_leader()
         cluster.disconnect(leader)
         cluster.sleep(SECOND)
         cluster.connect(leader)
 
 
-def everybody_crashes(cluster: Cluster, rng: Random) -> None:
+def everybody_crashes(group: RaftGroup, rng: Random) -> None:
     """All at once, and all come back."""
+    cluster = group.cluster
     for _ in range(3):
         cluster.sleep(SECOND)
         for server in range(cluster.n):
@@ -114,8 +121,9 @@ def everybody_crashes(cluster: Cluster, rng: Random) -> None:
     cluster.sleep(SECOND)
 
 
-def nobody_hears_anybody(cluster: Cluster, rng: Random) -> None:
+def nobody_hears_anybody(group: RaftGroup, rng: Random) -> None:
     """From the first moment to the last."""
+    cluster = group.cluster
     for server in range(cluster.n):
         cluster.disconnect(server)
     cluster.sleep(3 * SECOND)

@@ -7,6 +7,7 @@ import pytest
 from fake_world import FakeWorld, encode
 
 from raftkit.cluster import Cluster, ClusterOptions, Simulation
+from raftkit.cluster.raft_group import RaftGroup, ServiceOptions
 from raftkit.model import SECOND
 from raftkit.trace import Event, Trace
 
@@ -20,9 +21,9 @@ class Lab:
         self.trace = Trace()
         self.events: list[Event] = []
         self.trace.subscribe(self.events.append)
-        options = ClusterOptions(servers=servers, snapshots=snapshots)
-        self.cluster = Cluster(self.simulation, "seed", self.trace, options)
-        self.world.on_apply = lambda command: self.cluster.offered.add(encode(command))
+        self.cluster = Cluster(self.simulation, "seed", self.trace, ClusterOptions(servers=servers))
+        self.group = RaftGroup(self.cluster, range(servers), ServiceOptions(snapshots=snapshots))
+        self.world.on_apply = lambda command: self.group.logs.offered.add(encode(command))
 
     def run(self, steps: Callable[[], Any], *, limit_ns: int = 120 * SECOND) -> Any:
         """The function's value; what it raises, or a check of the cluster, comes out here."""

@@ -25,7 +25,7 @@ def test_one_leader_is_found_at_the_first_look(lab):
     def steps():
         lab.lead(1)
         began = lab.cluster.now_ns
-        return lab.cluster.check_one_leader(), lab.cluster.now_ns - began
+        return lab.group.check_one_leader(), lab.cluster.now_ns - began
 
     leader, waited = lab.run(steps)
     assert leader == 1
@@ -39,7 +39,7 @@ def test_the_leader_of_the_highest_term_counts(lab):
         lab.lead(0, term=1)
         lab.world.servers[2].leads = True
         lab.world.servers[2].term = 2
-        return lab.cluster.check_one_leader()
+        return lab.group.check_one_leader()
 
     assert lab.run(steps) == 2
 
@@ -50,7 +50,7 @@ def test_two_leaders_of_one_term_are_a_breach(lab):
     def steps():
         lab.lead(0, term=4)
         lab.world.servers[2].leads = True
-        lab.cluster.check_one_leader()
+        lab.group.check_one_leader()
 
     with pytest.raises(RunFailed) as caught:
         lab.run(steps)
@@ -66,7 +66,7 @@ def test_a_disconnected_leader_is_not_asked(lab):
         lab.lead(0)
         lab.world.servers[1].leads = True
         lab.cluster.disconnect(0)
-        return lab.cluster.check_one_leader()
+        return lab.group.check_one_leader()
 
     assert lab.run(steps) == 1
 
@@ -74,7 +74,7 @@ def test_a_disconnected_leader_is_not_asked(lab):
 def test_without_a_leader_ten_looks_are_taken(lab):
     """Ten rounds of about half a second."""
     with pytest.raises(RunFailed, match="NoLeader: expected one leader, got none"):
-        lab.run(lab.cluster.check_one_leader)
+        lab.run(lab.group.check_one_leader)
     assert 4.5 * SECOND <= lab.cluster.now_ns <= 5.5 * SECOND
 
 
@@ -84,9 +84,9 @@ def test_terms_must_agree_among_the_connected(lab):
     def steps():
         lab.world.servers[0].term = 7
         lab.cluster.disconnect(0)
-        agreed = lab.cluster.check_terms()
+        agreed = lab.group.check_terms()
         lab.cluster.connect(0)
-        lab.cluster.check_terms()
+        lab.group.check_terms()
         return agreed
 
     with pytest.raises(RunFailed) as caught:
@@ -101,9 +101,9 @@ def test_no_leader_is_checked_among_the_connected(lab):
     def steps():
         lab.lead(2)
         lab.cluster.disconnect(2)
-        lab.cluster.check_no_leader()
+        lab.group.check_no_leader()
         lab.cluster.connect(2)
-        lab.cluster.check_no_leader()
+        lab.group.check_no_leader()
 
     with pytest.raises(RunFailed, match="UnexpectedLeader: server 2 leads without a majority"):
         lab.run(steps)
@@ -115,7 +115,7 @@ def test_agreement_returns_the_index(lab):
 
     def steps():
         lab.lead(2)
-        return [lab.cluster.agree(command, 3, retry=False) for command in (10, 20, 30)]
+        return [lab.group.agree(command, 3, retry=False) for command in (10, 20, 30)]
 
     assert lab.run(steps) == [1, 2, 3]
 
@@ -127,7 +127,7 @@ def test_agreement_without_retry_fails_after_two_seconds(lab):
     def steps():
         lab.lead(0)
         lab.began = lab.cluster.now_ns
-        lab.cluster.agree("x", 3, retry=False)
+        lab.group.agree("x", 3, retry=False)
 
     with pytest.raises(RunFailed) as caught:
         lab.run(steps)
@@ -146,7 +146,7 @@ def test_agreement_with_retry_offers_again_for_ten_seconds(lab):
 
     def steps():
         lab.lead(0)
-        lab.cluster.agree("x", 3, retry=True)
+        lab.group.agree("x", 3, retry=True)
 
     with pytest.raises(RunFailed, match="AgreementFailed: command 'x' failed to reach agreement") as caught:
         lab.run(steps)
@@ -165,7 +165,7 @@ def test_an_agreement_that_came_too_late_is_told(lab):
 
     def steps():
         lab.lead(0)
-        lab.cluster.agree("x", 3, retry=True)
+        lab.group.agree("x", 3, retry=True)
 
     with pytest.raises(RunFailed) as caught:
         lab.run(steps)
@@ -175,7 +175,7 @@ def test_an_agreement_that_came_too_late_is_told(lab):
 def test_an_agreement_without_a_leader_is_told(lab):
     """Nobody had a command to lose."""
     with pytest.raises(RunFailed) as caught:
-        lab.run(lambda: lab.cluster.agree("x", 3, retry=True))
+        lab.run(lambda: lab.group.agree("x", 3, retry=True))
     assert caught.value.failure.observed == "none of the servers 0, 1, 2 accepted it"
 
 
@@ -190,7 +190,7 @@ def test_a_different_command_at_the_index_is_no_agreement(lab):
 
     def steps():
         lab.lead(0)
-        lab.cluster.agree("mine", 3, retry=False)
+        lab.group.agree("mine", 3, retry=False)
 
     with pytest.raises(RunFailed, match="AgreementFailed") as caught:
         lab.run(steps)
@@ -208,7 +208,7 @@ def test_true_is_not_one(lab):
 
     def steps():
         lab.lead(0)
-        lab.cluster.agree(1, 3, retry=False)
+        lab.group.agree(1, 3, retry=False)
 
     with pytest.raises(RunFailed, match="AgreementFailed"):
         lab.run(steps)
@@ -219,7 +219,7 @@ def test_waiting_gives_up_when_the_term_moves_on(lab):
 
     def steps():
         lab.world.servers[1].term = 5
-        return lab.cluster.wait_committed(1, 3, start_term=4)
+        return lab.group.wait_committed(1, 3, start_term=4)
 
     assert lab.run(steps) is None
 
@@ -227,7 +227,7 @@ def test_waiting_gives_up_when_the_term_moves_on(lab):
 def test_waiting_in_vain_fails_after_thirty_polls(lab):
     """Pauses double from 10 ms to about a second."""
     with pytest.raises(RunFailed, match="NotCommitted: only 0 servers have applied index 3, wanted 2"):
-        lab.run(lambda: lab.cluster.wait_committed(3, 2))
+        lab.run(lambda: lab.group.wait_committed(3, 2))
     assert 20 * SECOND < lab.cluster.now_ns < 31 * SECOND
 
 
@@ -266,7 +266,7 @@ def test_applying_in_order_is_quiet(lab):
             lab.world.apply(0, index, index)
             lab.world.apply(1, index, index)
         lab.cluster.sleep(SECOND)
-        return lab.cluster.committed(3), lab.cluster.highest_applied
+        return lab.group.committed(3), lab.group.logs.highest_applied
 
     assert lab.run(steps) == ((2, 3), 3)
 
@@ -322,6 +322,6 @@ def test_a_restarted_server_applies_from_the_beginning(lab):
         lab.cluster.restart(0)
         lab.world.apply(0, 1, "x")
         lab.cluster.sleep(SECOND)
-        return lab.cluster.committed(1)
+        return lab.group.committed(1)
 
     assert lab.run(steps) == (1, "x")

@@ -112,7 +112,7 @@ def test_what_an_old_incarnation_says_is_ignored(lab):
         lab.world.say(ApplyMessage(0, 1, 7, encode("ghost")))
         lab.world.say(RpcRequest(1, 0, 1, 1, "ping", encode(1), b""))
         lab.cluster.sleep(MS)
-        return lab.cluster.rpcs(), lab.cluster.highest_applied
+        return lab.cluster.rpcs(), lab.group.logs.highest_applied
 
     assert lab.run(steps) == (0, 0)
 
@@ -122,7 +122,7 @@ def test_a_crashed_server_answers_none(lab):
     answers = []
 
     def ask():
-        answers.append(lab.cluster.get_state(1))
+        answers.append(lab.group.get_state(1))
 
     def steps():
         lab.world.servers[1].silent = True
@@ -131,7 +131,7 @@ def test_a_crashed_server_answers_none(lab):
         assert lab.cluster.unanswered() == [("get_state() of server 1", lab.cluster.now_ns - SECOND)]
         lab.cluster.crash(1)
         asking.join()
-        return lab.cluster.start(1, "x"), lab.cluster.unanswered()
+        return lab.group.start(1, "x"), lab.cluster.unanswered()
 
     assert lab.run(steps) == (None, [])
     assert answers == [None]
@@ -144,10 +144,10 @@ def test_a_server_whose_constructor_still_runs_is_not_asked(lab):
         lab.world.slow_constructors = True
         restarting = lab.cluster.spawn(lab.cluster.restart, 1, name="restarting")
         lab.cluster.sleep(MS)
-        during = lab.cluster.is_alive(1), lab.cluster.start(1, "x"), lab.cluster.get_state(1)
+        during = lab.cluster.is_alive(1), lab.group.start(1, "x"), lab.group.get_state(1)
         lab.world.finish_constructors()
         restarting.join()
-        return during, lab.cluster.is_alive(1), lab.cluster.get_state(1)
+        return during, lab.cluster.is_alive(1), lab.group.get_state(1)
 
     assert lab.run(steps) == ((False, None, None), True, (1, False))
 
@@ -243,7 +243,7 @@ def test_an_installed_snapshot_counts_as_applied(make_lab):
         install(lab, 1, 9, encode([9, [None, *range(1, 10)]]))
         lab.world.apply(1, 10, 10)
         lab.cluster.sleep(MS)
-        return lab.cluster.committed(9), lab.cluster.committed(10)
+        return lab.group.committed(9), lab.group.committed(10)
 
     assert lab.run(steps) == ((2, 9), (1, 10))
 
@@ -283,7 +283,7 @@ def test_a_restart_begins_behind_the_saved_snapshot(make_lab):
         lab.cluster.restart(0)
         lab.world.apply(0, 10, 10)
         lab.cluster.sleep(MS)
-        return lab.cluster.committed(10)
+        return lab.group.committed(10)
 
     assert lab.run(steps) == (1, 10)
 

@@ -24,7 +24,7 @@ def apply_at(lab: Any, *servers: int) -> None:
 def check(lab: Any) -> float:
     """Check it: how many seconds it took."""
     began_ns = lab.cluster.now_ns
-    lab.cluster.check_liveness(COMMAND, WITHIN_NS)
+    lab.group.check_liveness(COMMAND, WITHIN_NS)
     return (lab.cluster.now_ns - began_ns) / SECOND
 
 
@@ -37,7 +37,7 @@ def test_a_cluster_that_works_is_soon_left_alone(lab):
         return check(lab)
 
     assert lab.run(steps) < 0.1
-    assert lab.cluster.highest_applied == 1
+    assert lab.group.logs.highest_applied == 1
 
 
 def test_a_leader_that_comes_late_is_in_time(lab):

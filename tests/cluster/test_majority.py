@@ -21,7 +21,7 @@ def check(lab, leader: int | None, appliers: tuple[int, ...] = ()) -> float:
             lab.lead(leader, term=4)
         lab.world.on_start = on_start
         began_ns = lab.cluster.now_ns
-        lab.cluster.check_majority([1, 2, 3], BRIDGE, 7, 10 * SECOND)
+        lab.group.check_majority([1, 2, 3], BRIDGE, 7, 10 * SECOND)
         return (lab.cluster.now_ns - began_ns) / SECOND
 
     return lab.run(steps)
@@ -72,7 +72,7 @@ def elect(lab, *, rounds: int):
             lab.world.apply(each, lab.world.servers[server].last_index, command) for each in (1, 2, 3)
         ]
         lab.cluster.spawn(spoil, name="spoiler")
-        lab.cluster.check_majority([1, 2, 3], BRIDGE, 7, 10 * SECOND)
+        lab.group.check_majority([1, 2, 3], BRIDGE, 7, 10 * SECOND)
 
     return lab.run(steps)
 

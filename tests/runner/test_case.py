@@ -391,12 +391,12 @@ def test_servers_share_nothing(run):
 
 def test_our_own_fault_is_nobodys_failure(run, monkeypatch):
     """An exception inside raftkit ends as error, whatever the implementation did."""
-    from raftkit.cluster import Cluster
+    from raftkit.cluster.raft_group import RaftGroup
 
     def broken(self):
         raise LookupError("ours")
 
-    monkeypatch.setattr(Cluster, "check_one_leader", broken)
+    monkeypatch.setattr(RaftGroup, "check_one_leader", broken)
     result = run("- check_one_leader: {save: leader}\n")
     assert result.verdict is Verdict.ERROR
     assert "raftkit itself failed: ours" in result.reason

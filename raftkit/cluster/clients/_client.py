@@ -9,6 +9,7 @@ from typing import Any
 
 from raftkit.cluster import Cluster
 from raftkit.cluster.clients._state_machine import Replicas, Request
+from raftkit.cluster.raft_group import RaftGroup
 from raftkit.linearizability import Kind, Outcome, Result
 from raftkit.model import MS
 from raftkit.simulator import Task
@@ -26,7 +27,7 @@ PAUSE_MS = (10, 40)
 
 
 class RequestRouter:
-    """Hands requests to servers, and answers to those who wait for them."""
+    """Wakes each waiting client when the replica of its server has the answer."""
 
     def __init__(self, cluster: Cluster, replicas: Replicas) -> None:
         self._cluster = cluster
@@ -34,12 +35,12 @@ class RequestRouter:
         self._waiting: dict[int, tuple[int, Request, Task]] = {}
 
     def begin(self, server: int, commands: list[Any]) -> None:
-        """A server's log begins anew: :class:`raftkit.cluster.ApplyObserver`."""
+        """A server's log begins anew: :class:`raftkit.cluster.raft_group.ApplyObserver`."""
         self._replicas.begin(server, commands)
         self._wake(server)
 
     def apply(self, server: int, command: Any) -> None:
-        """A server's log has another command: :class:`raftkit.cluster.ApplyObserver`."""
+        """A server's log has another command: :class:`raftkit.cluster.raft_group.ApplyObserver`."""
         self._replicas.apply(server, command)
         self._wake(server)
 
@@ -63,25 +64,27 @@ class RequestRouter:
 
 
 class Client:
-    """Asks whatever server runs, also one that is cut off from its peers: nobody knows that before.
+    """Asks any member that runs, even one that is cut off from its peers: a client cannot know that.
 
     Args:
-        number: Who it is.
-        cluster: Whom it asks.
-        desk: Where answers come from.
+        number: Identifies the client.
+        group: The servers that it asks.
+        router: Where answers come from.
         replicas: Where gets look, when they do not go through the log; None when they do.
         rng: Its own random stream.
     """
 
     def __init__(
-        self, number: int, cluster: Cluster, desk: RequestRouter, replicas: Replicas | None, rng: Random
+        self, number: int, group: RaftGroup, router: RequestRouter, replicas: Replicas | None, rng: Random
     ) -> None:
         self._number = number
-        self._cluster = cluster
-        self._desk = desk
+        self._group = group
+        self._cluster = group.cluster
+        self._members = group.quorum.members
+        self._router = router
         self._replicas = replicas
         self._rng = rng
-        self._server = rng.randrange(cluster.n)
+        self._server = self._any_member()
 
     def work(self, is_stopping: Callable[[], bool], next_request: Callable[[int], Request]) -> None:
         """Do one operation after another until told to stop."""
@@ -104,7 +107,7 @@ class Client:
         """Ask one server after another until one answers, or patience ends."""
         until_ns = self._cluster.now_ns + PATIENCE_NS
         if self._rng.randrange(100) < STRAY_PERCENT:
-            self._server = self._rng.randrange(self._cluster.n)
+            self._server = self._any_member()
         perhaps = False
         refusals = 0
         while self._cluster.now_ns < until_ns:
@@ -113,25 +116,28 @@ class Client:
             accepted = self._offer(request)
             perhaps = perhaps or accepted is not False
             if accepted:
-                answer = self._desk.wait(self._server, request, self._rng.randint(*ATTEMPT_MS) * MS)
+                answer = self._router.wait(self._server, request, self._rng.randint(*ATTEMPT_MS) * MS)
                 if answer is not None:
                     return Outcome.OK, answer[0]
-            self._server = (self._server + 1) % self._cluster.n
+            self._server = self._members[(self._members.index(self._server) + 1) % len(self._members)]
             refusals = 0 if accepted else refusals + 1
-            if refusals >= self._cluster.n:
+            if refusals >= len(self._members):
                 refusals = 0
                 self._pause()
         return (Outcome.INFO if perhaps else Outcome.FAIL), None
 
+    def _any_member(self) -> int:
+        return self._members[self._rng.randrange(len(self._members))]
+
     def _offer(self, request: Request) -> bool | None:
-        """Offer the request to the server of the moment; None when it went down over that, and nobody knows."""
+        """Offer the request to the current server; None if it went down meanwhile, so that the outcome is unknown."""
         if not self._cluster.is_alive(self._server):
             return False
-        started = self._cluster.start(self._server, request.command)
+        started = self._group.start(self._server, request.command)
         return None if started is None else started[2]
 
     def _says_that_it_leads(self) -> bool:
-        state = self._cluster.get_state(self._server)
+        state = self._group.get_state(self._server)
         return state is not None and state[1]
 
     def _pause(self) -> None:

@@ -3,10 +3,11 @@
 from dataclasses import dataclass
 from functools import partial
 
-from raftkit.cluster import Cluster, ClusterTask
+from raftkit.cluster import ClusterTask
 from raftkit.cluster.clients._client import Client, RequestRouter
 from raftkit.cluster.clients._request_generator import RequestGenerator
 from raftkit.cluster.clients._state_machine import Replicas
+from raftkit.cluster.raft_group import RaftGroup
 from raftkit.errors import RunFailed
 from raftkit.linearizability import (
     MODELS,
@@ -31,7 +32,7 @@ class WorkloadOptions:
     Attributes:
         sessions: Whether a request that was retried is carried out only once.
         reads_through_log: Whether a get is answered behind all that the log holds before it, and not from what the
-            replica above whoever says that it leads has at the moment.
+            replica of a self-declared leader has at the moment.
     """
 
     sessions: bool = True
@@ -42,13 +43,14 @@ class Workload:
     """Clients of one test.
 
     Args:
-        cluster: Whom they ask.
+        group: The servers that they ask.
         seed: Names their random streams.
         options: What the service does.
     """
 
-    def __init__(self, cluster: Cluster, seed: str, options: WorkloadOptions | None = None) -> None:
-        self._cluster = cluster
+    def __init__(self, group: RaftGroup, seed: str, options: WorkloadOptions | None = None) -> None:
+        self._group = group
+        self._cluster = group.cluster
         self._seed = seed
         self._options = options or WorkloadOptions()
         self._tasks: list[ClusterTask] = []
@@ -67,13 +69,13 @@ class Workload:
         self._model = model
         requests = RequestGenerator(MODELS[model], keys)
         replicas = Replicas(MODELS[model], requests.by_command, sessions=self._options.sessions)
-        desk = RequestRouter(self._cluster, replicas)
-        self._cluster.follow(desk)
+        router = RequestRouter(self._cluster, replicas)
+        self._group.follow(router)
         self._cluster.trace.subscribe(self._recorder, *self._recorder.reads)
         past_the_log = None if self._options.reads_through_log else replicas
         for number in range(clients):
             rng = random_stream(f"{self._seed}/workload/client {number}")
-            client = Client(number, self._cluster, desk, past_the_log, rng)
+            client = Client(number, self._group, router, past_the_log, rng)
             work = partial(client.work, lambda: self._is_stopping, partial(requests.draw, rng=rng))
             self._tasks.append(self._cluster.spawn(work, name=f"client {number}"))
 
@@ -81,7 +83,7 @@ class Workload:
         """Let clients end what they are at, and judge all that they saw.
 
         Raises:
-            RunFailed: It is not linearizable (failed); it took too long to tell (an error, and nobody's); no operation
+            RunFailed: It is not linearizable (failed); it took too long to tell (an error); no operation
                 got an answer (vacuous).
         """
         if not self._tasks:

@@ -1,1 +1,7 @@
 """A Raft group on a cluster: its services, what they have applied, and the checks of the lab's tester."""
+
+from raftkit.cluster.raft_group._applied_logs import AppliedLogs, ApplyObserver
+from raftkit.cluster.raft_group._group import RaftGroup
+from raftkit.cluster.raft_group._service import ServiceOptions
+
+__all__ = ["AppliedLogs", "ApplyObserver", "RaftGroup", "ServiceOptions"]

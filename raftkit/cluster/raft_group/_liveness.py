@@ -1,7 +1,7 @@
-"""In calm weather there is soon a leader, it commits what it accepts, and everybody gets that (Raft §5.2, §5.3, §5.6).
+"""Without faults, a leader is soon elected, and all servers apply the commands that it accepts (Raft §5.2, §5.3, §5.6).
 
 The lab's page wants a new leader within five seconds where a majority can communicate. Here all servers run, and
-all hear each other: so there is a leader that soon, and commands commit; whoever was cut off catches up.
+all hear each other: so there is a leader that soon, and commands commit; a server that was cut off catches up.
 
 Elections that still go on get the same time again. In some correct Rafts, each request for votes restarts the timers of
 all servers. If half of them have logs that are too old to win, these can be the first to stand many times in a row.
@@ -10,7 +10,7 @@ all servers. If half of them have logs that are too old to win, these can be the
 from typing import Any
 
 from raftkit.cluster.network import LEARNS_AFTER_MS
-from raftkit.cluster.raft_group._group import AGREE_WAIT_NS, Checks
+from raftkit.cluster.raft_group._group_view import AGREE_WAIT_NS, GroupView
 from raftkit.cluster.raft_group._majority import ELECTION_NS
 from raftkit.errors import RunFailed
 from raftkit.model import MS, seconds
@@ -23,16 +23,17 @@ sends this follower nothing meanwhile."""
 
 
 class Liveness:
-    """What is seen of a cluster since its weather has cleared.
+    """Watches a group after all faults have ended.
 
     Args:
-        cluster: All its servers run, connected by a network without faults.
-        command: What it is to commit.
+        group: All its members run, connected by a network without faults.
+        command: The command to commit.
         within_ns: How long leader and commit may take, on the lab clock.
     """
 
-    def __init__(self, cluster: Checks, command: Any, within_ns: int) -> None:
-        self._cluster = cluster
+    def __init__(self, group: GroupView, command: Any, within_ns: int) -> None:
+        self._group = group
+        self._cluster = cluster = group.cluster
         self._command = command
         self._began_ns = cluster.now_ns
         self._within_ns = within_ns
@@ -44,17 +45,17 @@ class Liveness:
         self._accepted: dict[int, tuple[int, int, int]] = {}  # index: server, term, when
 
     def check(self) -> None:
-        """Wait until all is reached.
+        """Wait until there is a leader, the command is committed, and all members have applied it.
 
         Raises:
-            RunFailed: ``NoLeader``, ``NothingCommits`` or ``NotCaughtUp``: the first that was not.
+            RunFailed: ``NoLeader``, ``NothingCommits`` or ``NotCaughtUp``.
         """
         while (index := self._committed()) is None:
             if self._cluster.now_ns >= self._deadline_ns and not self._prolong():
                 raise self._nothing_commits() if self._leaders else self._no_leader()
             self._offer()
             self._cluster.sleep(LOOK_NS)
-        while late := [server for server in range(self._cluster.n) if self._applied(server) < index]:
+        while late := [server for server in self._group.quorum.members if self._applied(server) < index]:
             if self._cluster.now_ns >= self._deadline_ns + CATCH_UP_NS and not self._offer_to_next_leader():
                 raise self._not_caught_up(late[0], index)
             self._cluster.sleep(LOOK_NS)
@@ -68,14 +69,14 @@ class Liveness:
         return True
 
     def _offer(self) -> None:
-        """Hand the command to whoever leads the highest term; once, unless it takes long."""
+        """Offer the command to the leader of the highest term; again only after ``AGREE_WAIT_NS``."""
         leader = self._look()
         if leader is None or any(
             leader == (server, term) and self._cluster.now_ns < at_ns + AGREE_WAIT_NS
             for server, term, at_ns in self._accepted.values()
         ):
             return
-        started = self._cluster.start(leader[0], self._command)
+        started = self._group.start(leader[0], self._command)
         if started is not None and started[2]:
             self._accepted[started[0]] = (leader[0], started[1], self._cluster.now_ns)
 
@@ -83,7 +84,7 @@ class Liveness:
         """Hand the command to a leader of a later term than all that have accepted it; False if there is none.
 
         A leader that was elected just after the command had committed may not know that, and learns it only when it
-        commits an entry of its own term (Raft §5.4.2). So whoever lacks the command may be right to wait.
+        commits an entry of its own term (Raft §5.4.2). So a server that lacks the command may be right to wait.
         """
         leader = self._look()
         if leader is None or any(term >= leader[1] for _, term, _ in self._accepted.values()):
@@ -93,10 +94,10 @@ class Liveness:
         return True
 
     def _look(self) -> tuple[int, int] | None:
-        """Who leads, and in which term."""
+        """Query all members; return the latest leader and its term."""
         cluster = self._cluster
-        for server in range(cluster.n):
-            state = cluster.get_state(server)
+        for server in self._group.quorum.members:
+            state = self._group.get_state(server)
             if state is not None:
                 self._states[server] = state
                 if state[0] > self._term:
@@ -109,16 +110,16 @@ class Liveness:
     def _committed(self) -> int | None:
         """An index at which a majority has applied the command."""
         for index in self._accepted:
-            known = self._cluster.committed_command.get(index)
-            have = [server for server in range(self._cluster.n) if self._applied(server) >= index]
-            if known is not None and known[1] == self._command and 2 * len(have) > self._cluster.n:
+            known = self._group.logs.committed_command.get(index)
+            have = [server for server in self._group.quorum.members if self._applied(server) >= index]
+            if known is not None and known[1] == self._command and self._group.quorum.is_majority(have):
                 return index
         return None
 
     def _applied(self, server: int) -> int:
-        return self._cluster.last_applied(server)
+        return self._group.last_applied(server)
 
-    # -- what is told of a cluster that does not get there ----------------------
+    # -- failures ------------------------------------------------------------
 
     def _failed(self, kind: str, summary: str, *, expected: str, observed: str, advice: str) -> RunFailed:
         calm = f"after t={seconds(self._began_ns)}, when all faults had ended and all servers could reach each other"
@@ -154,7 +155,7 @@ class Liveness:
             what, then = "no leader accepts a command", "start() never said that its server leads"
         else:
             index, (server, term, at_ns) = list(self._accepted.items())[-1]
-            appliers = [str(other) for other in range(self._cluster.n) if self._applied(other) >= index]
+            appliers = [str(other) for other in self._group.quorum.members if self._applied(other) >= index]
             what = f"index {index}, which the leader of term {term} accepted, is not committed"
             then = (
                 f"{len(self._accepted)} command(s) accepted, the last by server {server} at t={seconds(at_ns)}; "
@@ -177,7 +178,7 @@ class Liveness:
             expected=f"a majority has applied index {index}, so every server applies it {self._within(CATCH_UP_NS)}",
             observed=", ".join(
                 f"server {other} has applied up to index {self._applied(other)}"
-                for other in range(self._cluster.n)
+                for other in self._group.quorum.members
             ),
             advice="look at what the leader sends to that server, and at the answers; if the leader has deleted the "
             "entries, it must send its snapshot",

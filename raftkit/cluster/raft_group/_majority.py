@@ -10,38 +10,39 @@ keeps them from it, so elections have more time than standing still.
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from raftkit.cluster.raft_group._group import AGREE_WAIT_NS, Checks
+from raftkit.cluster.raft_group._group_view import AGREE_WAIT_NS, GroupView
 from raftkit.errors import RunFailed
 from raftkit.model import MS, SECOND, seconds
 
 LOOK_NS = 50 * MS
 """How often servers are looked at."""
 ELECTION_NS = 3 * SECOND
-"""Elections go on as long as terms rise so often, and nobody leads for longer."""
+"""Elections count as going on while the term rises this often, and no server leads for longer."""
 PATIENCE = 6
 """So many times as long may elections take: one run in six of a correct Raft had no leader after ten seconds."""
 
 
 class Majority:
-    """What is seen of a majority while others are cut off from it.
+    """Watches a majority while the other servers are cut off from it.
 
     Args:
-        cluster: The whole of it.
-        servers: Those that run and all hear each other.
-        hears: Whom each server of the cluster hears and is heard by.
-        command: What is to be committed.
+        group: The whole group.
+        servers: The members that run and all reach each other.
+        hears: For each member, the servers that it can exchange messages with.
+        command: The command to commit.
         within_ns: How long that may take, on the lab clock, unless elections go on.
     """
 
     def __init__(
         self,
-        cluster: Checks,
+        group: GroupView,
         servers: Sequence[int],
         hears: Mapping[int, Sequence[int]],
         command: Any,
         within_ns: int,
     ) -> None:
-        self._cluster = cluster
+        self._group = group
+        self._cluster = cluster = group.cluster
         self._servers = servers
         self._hears = hears
         self._command = command
@@ -76,8 +77,8 @@ class Majority:
 
     def _look(self) -> None:
         """See who leads, and offer the command to each of them once a term, or again when it takes long."""
-        for server in range(self._cluster.n):
-            state = self._cluster.get_state(server)
+        for server in self._group.quorum.members:
+            state = self._group.get_state(server)
             if state is not None and state[0] > self._term:
                 self._term, self._rose_ns = state[0], self._cluster.now_ns
             if state is None or not state[1]:
@@ -86,41 +87,40 @@ class Majority:
             now_ns, term = self._cluster.now_ns, state[0]
             if self._leaders.get(server, (0, -1))[1] != term:
                 self._leaders[server] = (now_ns, term)
-            if self._is_majority(self._hears[server]):
+            if self._group.quorum.is_majority(self._hears[server]):
                 self._led_ns = now_ns
             if now_ns >= self._offered.get((server, term), (0, -AGREE_WAIT_NS))[1] + AGREE_WAIT_NS:
                 self._offer(server)
 
     def _offer(self, server: int) -> None:
-        started = self._cluster.start(server, self._command)
+        started = self._group.start(server, self._command)
         if started is not None and started[2]:
             self._offered[server, started[1]] = (started[0], self._cluster.now_ns)
 
     def _is_committed(self) -> bool:
         for index, _ in self._offered.values():
-            known = self._cluster.committed_command.get(index)
+            known = self._group.logs.committed_command.get(index)
             have = [
-                server for server in range(self._cluster.n) if self._cluster.last_applied(server) >= index
+                server for server in self._group.quorum.members if self._group.last_applied(server) >= index
             ]
-            if known is not None and known[1] == self._command and self._is_majority(have):
+            if known is not None and known[1] == self._command and self._group.quorum.is_majority(have):
                 return True
         return False
 
-    def _is_majority(self, servers: Sequence[int]) -> bool:
-        return 2 * len(servers) > self._cluster.n
-
-    # -- what is told of a majority that stands still -------------------------------
+    # -- failures ------------------------------------------------------------
 
     def _stands_still(self) -> RunFailed:
         names = _names(self._servers)
-        has_leader = any(self._is_majority(self._hears[server]) for server in self._leaders)
+        has_leader = any(self._group.quorum.is_majority(self._hears[server]) for server in self._leaders)
         lacks = "commit nothing" if has_leader else "have no leader"
         return RunFailed.of(
             "MajorityStandsStill",
             f"servers {names} are a majority and reach each other, but {lacks}",
             expected=f"a leader that commits a command, within {seconds(self._patience_ns)} "
             f"after t={seconds(self._began_ns)}",
-            observed="\n".join([self._lacked(has_leader), *map(self._told, sorted(self._leaders))]),
+            observed="\n".join(
+                [self._lacked(has_leader), *map(self._describe_leader, sorted(self._leaders))]
+            ),
             advice="a leader must step down if it gets no answers from a majority (CheckQuorum): without this, PreVote "
             "does not work"
             if self._patience_ns == self._within_ns
@@ -133,12 +133,12 @@ class Majority:
             return f"servers {names} have committed nothing since t={seconds(self._began_ns)}"
         return f"servers {names} have had no leader that reaches a majority since t={seconds(self._led_ns)}"
 
-    def _told(self, leader: int) -> str:
+    def _describe_leader(self, leader: int) -> str:
         since_ns, term = self._leaders[leader]
         others = [server for server in self._hears[leader] if server != leader]
         heard = "reaches no other server"
         if others:
-            only = "" if self._is_majority(self._hears[leader]) else "only "
+            only = "" if self._group.quorum.is_majority(self._hears[leader]) else "only "
             heard = f"reaches {only}{'server' if len(others) == 1 else 'servers'} {_names(others)}"
         offered = self._offered.get((leader, term))
         index = f", and cannot commit index {offered[0]}" if offered else ""

@@ -1,38 +1,57 @@
 """The service above each server: it takes what is applied, and in 2D makes snapshots.
 
-One task a server instance reads the apply channel. Because it calls ``snapshot`` itself, it takes no
+One task for each incarnation reads the apply channel. Because it calls ``snapshot`` itself, it takes no
 further message until that call has returned, just as in the lab: an implementation that holds a lock
 over ``apply_ch.put`` which its ``snapshot`` needs stands still here.
 """
 
 from collections import deque
-from typing import TYPE_CHECKING, Any
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
 
 import msgspec
 
+from raftkit.cluster import Cluster
+from raftkit.cluster.raft_group._applied_logs import AppliedLogs
 from raftkit.errors import RunFailed
 from raftkit.model import MS, Remark
-from raftkit.simulator import Task
 from raftkit.trace import Applied, Restored, SnapshotApplied, SnapshotTaken
-from raftkit.worlds import ApplyMessage, TakeApply
-
-if TYPE_CHECKING:
-    from raftkit.cluster._cluster import Cluster
+from raftkit.worlds import ApplyMessage, Snapshot, TakeApply
 
 SNAPSHOT_EVERY = 10
 STAGGER = 3
 """Indexes by which the snapshots of neighbours lie apart, where they do; it shares no factor with ten."""
 SLOW_NS = 250 * MS
-"""So long does a slow service need for an entry: enough that a snapshot arrives while others wait behind it."""
+"""The time that a slow service needs for an entry: enough that a snapshot arrives while others wait behind it."""
 SLOW_FOR = 20
 """Entries after which it is another server's turn to be slow."""
 SLOW_EVERY = 5
+CONSTRUCTOR_POLL_NS = 1 * MS
+"""How often a service looks whether a constructor that already applies entries has returned."""
 RESUME_POLL_NS = 10 * MS
 RESUME_POLLS = 100
 """How long a service waits for another server to apply the entries that its own server skips after a restart."""
 _encode = msgspec.msgpack.Encoder().encode
 _decode = msgspec.msgpack.Decoder().decode
 _decode_snapshot = msgspec.msgpack.Decoder(tuple[int, list[Any]]).decode
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ServiceOptions:
+    """How the services of a group behave.
+
+    Attributes:
+        snapshots: Whether a service makes a snapshot every ten applied entries.
+        staggered: Whether each service makes its snapshots at different indexes.
+        slow: Whether one service at a time is slow for some entries.
+        loose_applies: Whether a service allows what the lab's tester allowed until 2021; see :class:`Service`.
+    """
+
+    snapshots: bool = False
+    staggered: bool = False
+    slow: bool = False
+    loose_applies: bool = False
 
 
 class _Reading:
@@ -47,25 +66,35 @@ class Service:
     """The state machine above one incarnation of a server.
 
     Until 2021, the lab's tester accepted a command a second time, remembered over a restart what a server had applied,
-    and never read a saved snapshot. With ``ClusterOptions.loose_applies``, this service allows the same, and remarks
+    and never read a saved snapshot. With ``ServiceOptions.loose_applies``, this service allows the same, and remarks
     on it.
 
     Attributes:
         last_applied: Highest index that it has taken; 0 at first.
     """
 
-    def __init__(self, cluster: "Cluster", server: int, incarnation: int, *, snapshots: bool) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        logs: AppliedLogs,
+        server: int,
+        incarnation: int,
+        options: ServiceOptions,
+        on_remark: Callable[[Remark], None],
+    ) -> None:
         self._cluster = cluster
         self._server = server
         self._incarnation = incarnation
-        self._snapshots = snapshots
-        self._offset = STAGGER * server if cluster.options.staggered else 0
+        self._logs = logs
+        self._options = options
+        self._on_remark = on_remark
+        self._offset = STAGGER * server if options.staggered else 0
         self._inbox: deque[ApplyMessage] = deque()
         self._log: list[Any] = [None]
         self.last_applied = 0
-        self._may_resume = cluster.options.loose_applies and incarnation > 1
+        self._may_resume = options.loose_applies and incarnation > 1
         self._has_unread_snapshot = False
-        self.task: Task = cluster.kernel.spawn(self._read, name=f"service of S{server}")
+        self._task = cluster.kernel.spawn(self._read, name=f"service of S{server}")
 
     @property
     def commands(self) -> list[Any]:
@@ -80,12 +109,14 @@ class Service:
     def offer(self, message: ApplyMessage) -> None:
         """The server wants to hand over a message."""
         self._inbox.append(message)
-        if self.task.waits_for is _READING:
-            self._cluster.kernel.wake(self.task)
+        if self._task.waits_for is _READING:
+            self._cluster.kernel.wake(self._task)
 
-    def restore(self, snapshot: bytes) -> None:
-        """Start from the snapshot that the server has saved."""
-        if not snapshot:
+    def restore(self) -> None:
+        """Start from the snapshot that the server has saved, if there is one."""
+        self._notify_of_log()
+        _, snapshot = self._cluster.disk(self._server)
+        if not (self._options.snapshots and snapshot):
             return
         if self._may_resume and _contents(snapshot) is None:
             self._has_unread_snapshot = True
@@ -99,13 +130,19 @@ class Service:
         index, commands = self._open(snapshot)
         self._log = commands
         self.last_applied = index
-        self._cluster.remember(self._server, commands)
-        self._cluster.service_began(self._server, self.commands)
+        self._logs.remember(self._server, commands)
+        self._notify_of_log()
         self._cluster.trace.emit(Restored(self._cluster.now_ns, self._server, self._incarnation, index))
 
     def stop(self) -> None:
-        """The server is gone."""
-        self._cluster.kernel.kill(self.task)
+        """End the service, because its server has crashed."""
+        if self._task is not self._cluster.kernel.current:
+            self._cluster.kernel.kill(self._task)
+
+    def _notify_of_log(self) -> None:
+        """Tell the observers that this service starts anew with its present commands."""
+        for observer in self._logs.observers:
+            observer.begin(self._server, self.commands)
 
     def _read(self) -> None:
         while True:
@@ -116,33 +153,40 @@ class Service:
             self._cluster.world.send(TakeApply(self._server))
             if message.command is not None:
                 self._apply(message.index, _command(message.command))
-                if self._cluster.options.slow and self._is_slow_at(message.index):
+                if self._options.slow and self._is_slow_at(message.index):
                     self._cluster.sleep(SLOW_NS)
             elif message.snapshot is not None:
                 self._install(message.index, message.term, message.snapshot)
 
     def _apply(self, index: int, command: Any) -> None:
         cluster = self._cluster
-        if cluster.options.loose_applies and index <= self.last_applied:
+        if self._options.loose_applies and index <= self.last_applied:
             self._ignore(index, command)
             return
         if self._may_resume and index > self.last_applied + 1:
             self._resume(index)
         self._may_resume = False
         cluster.trace.emit(Applied(cluster.kernel.now_ns, self._server, self._incarnation, index, command))
-        cluster.record(self._server, self._incarnation, index, command, self.last_applied)
+        self._logs.record(self._server, index, command, self.last_applied)
         self.last_applied = index
         self._log.append(command)
-        cluster.service_took(self._server, command)
-        if self._snapshots and (index + 1 + self._offset) % SNAPSHOT_EVERY == 0:
-            snapshot = _encode((index, self._log))
-            cluster.trace.emit(SnapshotTaken(cluster.now_ns, self._server, index, len(snapshot)))
-            cluster.snapshot(self._server, index, snapshot)
+        for observer in self._logs.observers:
+            observer.apply(self._server, command)
+        if self._options.snapshots and (index + 1 + self._offset) % SNAPSHOT_EVERY == 0:
+            self._take_snapshot(index)
+
+    def _take_snapshot(self, index: int) -> None:
+        """Make a snapshot, and pass it to the server's Raft once its constructor has returned."""
+        cluster, server, snapshot = self._cluster, self._server, _encode((index, self._log))
+        cluster.trace.emit(SnapshotTaken(cluster.now_ns, server, index, len(snapshot)))
+        while cluster.is_starting(server):
+            cluster.sleep(CONSTRUCTOR_POLL_NS)
+        cluster.ask(server, "snapshot()", lambda call: Snapshot(call, server, index, snapshot))
 
     def _ignore(self, index: int, command: Any) -> None:
         """Drop an old command. It must still be the one that was applied at its index."""
         if index > 0:
-            self._cluster.check_command(self._server, index, command)
+            self._logs.check_command(self._server, index, command)
         self._remark(
             "OldCommandApplied",
             f"server {self._server} applies index {index} after index {self.last_applied}",
@@ -157,7 +201,7 @@ class Service:
         """
         cluster = self._cluster
         for _ in range(RESUME_POLLS):
-            if index - 1 in cluster.committed_command:
+            if index - 1 in self._logs.committed_command:
                 break
             cluster.sleep(RESUME_POLL_NS)
         else:
@@ -168,13 +212,13 @@ class Service:
                 f"after a restart, server {self._server} begins to apply at index {index}, not {self.last_applied + 1}",
                 advice="do not save lastApplied: a service that keeps its state in memory needs all commands again",
             )
-        self._log += [cluster.committed_command[each][1] for each in range(self.last_applied + 1, index)]
+        self._log += [self._logs.committed_command[each][1] for each in range(self.last_applied + 1, index)]
         self.last_applied = index - 1
-        cluster.remember(self._server, self._log)
-        cluster.service_began(self._server, self.commands)
+        self._logs.remember(self._server, self._log)
+        self._notify_of_log()
 
     def _remark(self, kind: str, summary: str, *, advice: str, expected: str = "") -> None:
-        self._cluster.on_remark(
+        self._on_remark(
             Remark(
                 kind=kind,
                 summary=summary,
@@ -186,8 +230,8 @@ class Service:
         )
 
     def _is_slow_at(self, index: int) -> bool:
-        turn = index // SLOW_FOR % self._cluster.n
-        return turn == self._server and index % SLOW_EVERY == 0
+        members = list(self._logs.applied)
+        return members[index // SLOW_FOR % len(members)] == self._server and index % SLOW_EVERY == 0
 
     def _install(self, index: int, term: int, snapshot: bytes) -> None:
         if index == 0 and not snapshot:
@@ -196,7 +240,7 @@ class Service:
         cluster.trace.emit(
             SnapshotApplied(cluster.now_ns, self._server, self._incarnation, index, term, len(snapshot))
         )
-        if not self._snapshots:
+        if not self._options.snapshots:
             return
         inside, commands = self._open(snapshot)
         if inside != index:
@@ -220,8 +264,8 @@ class Service:
             self._may_resume = False
         self._log = commands
         self.last_applied = index
-        cluster.remember(self._server, commands)
-        cluster.service_began(self._server, self.commands)
+        self._logs.remember(self._server, commands)
+        self._notify_of_log()
 
     def _open(self, snapshot: bytes) -> tuple[int, list[Any]]:
         if (contents := _contents(snapshot)) is None:

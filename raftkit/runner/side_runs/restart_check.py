@@ -1,4 +1,4 @@
-"""Whether what a server had saved holds what it had promised: it is started again from there, and asked.
+"""Checks that a server had saved what it promised: a copy is started from its saved state, and asked.
 
 A save between a request and its reply may hold the new term and not the vote, or the log without its newest entries;
 no event tells. So the last promises of a run are tried once the test has passed, as if the power had failed when the
@@ -9,11 +9,11 @@ follower gets the leader's next message once more, which begins behind what it h
 from collections import deque
 from dataclasses import dataclass
 
-from raftkit.cluster import Cluster
+from raftkit.cluster.raft_group import RaftGroup
 from raftkit.model import Failure, seconds
 from raftkit.oracles import Record, TakesByKind
 from raftkit.runner.request import RunRequest
-from raftkit.runner.side_runs.restarted_copy import Disk, SecondLife
+from raftkit.runner.side_runs.restarted_copy import Disk, RestartedCopy
 from raftkit.runner.side_runs.vote_trial import Vote, find_forgotten_vote
 from raftkit.suite import Test
 from raftkit.trace import Event, RpcDelivered, RpcReplied
@@ -49,12 +49,13 @@ class Promises(TakesByKind):
     """Remembers the last promises of a run that can be tried.
 
     Args:
-        cluster: Whose servers make them.
+        group: The servers that make the promises.
         record: What oracles know of its calls.
     """
 
-    def __init__(self, cluster: Cluster, record: Record) -> None:
-        self._cluster = cluster
+    def __init__(self, group: RaftGroup, record: Record) -> None:
+        self._group = group
+        self._cluster = group.cluster
         self._record = record
         self._votes: deque[Vote] = deque(maxlen=TRIED)
         self._successes: deque[Success] = deque(maxlen=TRIED)
@@ -109,26 +110,26 @@ class Promises(TakesByKind):
             self._votes.append(Vote(voter, candidate, term, event.at_ns, before.leader, disks, *asked))
 
     def find_broken(self, request: RunRequest, test: Test) -> Failure | None:
-        """Try them: the failure of a server that does not remember. Until servers restart, nobody needs to."""
+        """Return the failure of a server that forgets a promise. Only tests with restarts are checked."""
         if not self._record.restarts:
             return None
 
-        def new_life() -> SecondLife:
-            return SecondLife(request, test, self._cluster)
+        def new_side_run() -> RestartedCopy:
+            return RestartedCopy(request, test, self._group)
 
         for vote in self._votes:
-            if broken := find_forgotten_vote(vote, new_life):
+            if broken := find_forgotten_vote(vote, new_side_run):
                 return broken
         for success in self._successes:
             disk_now = self._cluster.disk(success.follower)
-            accepts = _accepts(success, success.disk, new_life())
-            # Who refuses it from today's disk, too, does not refuse it for want of the entries.
-            if accepts is False and _accepts(success, disk_now, new_life()):
+            accepts = _accepts(success, success.disk, new_side_run())
+            # If the follower also refuses it with its latest disk, missing entries are not the reason.
+            if accepts is False and _accepts(success, disk_now, new_side_run()):
                 return _entries_not_saved(success)
         return None
 
 
-def _accepts(success: Success, disk: Disk, life: SecondLife) -> bool | None:
+def _accepts(success: Success, disk: Disk, side_run: RestartedCopy) -> bool | None:
     """Whether the follower takes the leader's next message, from this disk; None when it does not say."""
     answers: list[bool | None] = []
 
@@ -136,14 +137,14 @@ def _accepts(success: Success, disk: Disk, life: SecondLife) -> bool | None:
         assert isinstance(event, RpcReplied)
         is_of_term = number(event.reply, "term") == success.term
         answers.append(flag(event.reply, "success") if is_of_term else None)
-        life.is_over = True
+        side_run.is_over = True
 
     def begin() -> None:
-        life.start(success.follower, disk)
-        life.cluster.network.hand_in(success.leader, success.follower, success.method, success.args)
+        side_run.start(success.follower, disk)
+        side_run.cluster.network.hand_in(success.leader, success.follower, success.method, success.args)
 
-    life.trace.subscribe(on_replied, RpcReplied)
-    life.run(begin)
+    side_run.trace.subscribe(on_replied, RpcReplied)
+    side_run.run(begin)
     return answers[0] if answers else None
 
 

@@ -8,16 +8,13 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 
-from raftkit.cluster import Cluster, ClusterOptions, Simulation
 from raftkit.errors import RunFailed
 from raftkit.model import LARGEST_CLOCK_FACTOR, MS, SECOND, Clock, Failure, Result, RunMode
-from raftkit.runner import progress
-from raftkit.runner.make_world import make_world
+from raftkit.runner.assemble import assemble_side_run
 from raftkit.runner.recipe import implementation
 from raftkit.runner.request import RunRequest
 from raftkit.suite import Test
 from raftkit.trace import Event, RpcSent, Trace
-from raftkit.worlds.sandbox import startup_progress
 
 SLOW_NS = 2 * SECOND
 """With a longer timeout, one split vote uses up the 5 s that the tests wait for a leader."""
@@ -69,9 +66,6 @@ def with_slow_timers(
 
 def _first_requests(request: RunRequest, test: Test) -> list[int]:
     """Start servers that cannot reach each other; return when each sent its first request, if it did."""
-    world = make_world(request, replace(test, servers=SERVERS, deviations=None), SEED, None)
-    simulation = Simulation(world, SEED)
-    progress.progress = lambda: world.progress() + simulation.kernel.steps + startup_progress()
     first: dict[int, int] = {}
 
     def note(event: Event) -> None:
@@ -88,10 +82,11 @@ def _first_requests(request: RunRequest, test: Test) -> list[int]:
 
     trace = Trace()
     trace.subscribe(note, RpcSent)
-    cluster = Cluster(simulation, SEED, trace, ClusterOptions(servers=SERVERS))
+    test = replace(test, servers=SERVERS, deviations=None, service="plain")
+    cluster = assemble_side_run(request, test, SEED, trace).cluster
     try:
         with suppress(RunFailed, MemoryError):  # this run is not judged
-            simulation.run(main, limit_ns=LONGEST_NS)
+            cluster.simulation.run(main, limit_ns=LONGEST_NS)
     finally:
-        simulation.close()
+        cluster.simulation.close()
     return list(first.values())

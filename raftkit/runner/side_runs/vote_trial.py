@@ -8,7 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from raftkit.model import MS, Failure, seconds
-from raftkit.runner.side_runs.restarted_copy import Disk, SecondLife
+from raftkit.runner.side_runs.restarted_copy import Disk, RestartedCopy
 from raftkit.trace import Event, RpcReplied, RpcSent
 from raftkit.trace.messages import flag, number, parse_vote_request
 
@@ -38,12 +38,12 @@ class Vote:
     args: bytes
 
 
-def find_forgotten_vote(vote: Vote, new_life: Callable[[], SecondLife]) -> Failure | None:
+def find_forgotten_vote(vote: Vote, new_side_run: Callable[[], RestartedCopy]) -> Failure | None:
     """The failure of a voter that votes for another in the same term, once it has restarted."""
     for head_start_ms in HEAD_START_MS:
-        restarted = _election(vote, head_start_ms, new_life(), vote.disks[vote.voter])
+        restarted = _election(vote, head_start_ms, new_side_run(), vote.disks[vote.voter])
         if restarted.is_granted:
-            return _forgotten_vote(vote, head_start_ms, restarted, new_life)
+            return _forgotten_vote(vote, head_start_ms, restarted, new_side_run)
         if restarted.is_granted is not None:
             break
     return None
@@ -65,10 +65,10 @@ class _Election:
 
 
 def _election(
-    vote: Vote, head_start_ms: int, life: SecondLife, disk: Disk, *, votes_first: bool = False
+    vote: Vote, head_start_ms: int, side_run: RestartedCopy, disk: Disk, *, votes_first: bool = False
 ) -> _Election:
     """Let the rival ask the voter, which starts from this disk; ``votes_first``: after the candidate has its vote."""
-    cluster, result = life.cluster, _Election()
+    cluster, result = side_run.cluster, _Election()
     asked: set[int] = set()
     answers: list[bool] = []  # to the candidate
 
@@ -78,7 +78,7 @@ def _election(
         if ballot is None or event.source != vote.rival:
             return
         if ballot.term != vote.term:
-            life.is_over = result.is_granted is None
+            side_run.is_over = result.is_granted is None
         elif event.target == vote.voter:
             asked.add(event.call)
 
@@ -96,38 +96,38 @@ def _election(
     def ask_for_the_candidate() -> None:
         count = len(answers)
         cluster.network.hand_in(vote.candidate, vote.voter, vote.method, vote.args)
-        life.wait(lambda: len(answers) > count)
+        side_run.wait(lambda: len(answers) > count)
 
     def begin() -> None:
-        life.start(vote.rival, vote.disks[vote.rival])
+        side_run.start(vote.rival, vote.disks[vote.rival])
         cluster.sleep(head_start_ms * MS)
-        life.start(vote.voter, disk)
+        side_run.start(vote.voter, disk)
         if votes_first:
             ask_for_the_candidate()
-            life.is_over = answers != [True]
-        life.wait(lambda: result.is_granted is not None)
+            side_run.is_over = answers != [True]
+        side_run.wait(lambda: result.is_granted is not None)
         if result.is_granted:
             if not votes_first:
                 cluster.crash(vote.voter)
-                life.start(vote.voter, cluster.disk(vote.voter))
+                side_run.start(vote.voter, cluster.disk(vote.voter))
             ask_for_the_candidate()
             result.is_kept = not answers[-1] if len(answers) > votes_first else None
-        life.is_over = True
+        side_run.is_over = True
 
-    life.trace.subscribe(on_sent, RpcSent)
-    life.trace.subscribe(on_replied, RpcReplied)
-    life.run(begin)
+    side_run.trace.subscribe(on_sent, RpcSent)
+    side_run.trace.subscribe(on_replied, RpcReplied)
+    side_run.run(begin)
     return result
 
 
 def _forgotten_vote(
-    vote: Vote, head_start_ms: int, restarted: _Election, new_life: Callable[[], SecondLife]
+    vote: Vote, head_start_ms: int, restarted: _Election, new_side_run: Callable[[], RestartedCopy]
 ) -> Failure:
     """Why a voter votes again: it always does, does not save its vote, or does not read it back."""
-    running = _election(vote, head_start_ms, new_life(), vote.disk_before, votes_first=True)
+    running = _election(vote, head_start_ms, new_side_run(), vote.disk_before, votes_first=True)
     if running.is_granted:
         return _votes_twice(vote, is_about_zero=vote.candidate == 0 and bool(running.is_kept))
-    other = _election(vote, head_start_ms, new_life(), vote.disk_before)
+    other = _election(vote, head_start_ms, new_side_run(), vote.disk_before)
     saved = vote.disks[vote.voter]
     # What it saves depends on whom it votes for, and a copy with the same vote saves the same: no save was left out.
     if other.is_granted and other.disk != saved and running.disk == saved:

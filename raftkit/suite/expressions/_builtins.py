@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from typing import Protocol
 
 from raftkit.model import SECOND, Quorum
-from raftkit.suite._cluster_interface import ClusterProtocol
+from raftkit.suite._cluster_interface import ClusterProtocol, GroupProtocol
 from raftkit.suite.expressions._values import Duration, ServerNumber, Value, ValueKind
 
 ELECTION_TIMEOUT = Duration(SECOND)
@@ -37,11 +37,11 @@ class Rng(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class KnownName:
-    """A name with a meaning of its own; ``value`` asks the cluster, ``constant`` needs only its size."""
+    """A name with a meaning of its own; ``value`` asks the cluster or its group, ``constant`` needs only its size."""
 
     kind: ValueKind
     doc: str
-    value: Callable[[ClusterProtocol], Value]
+    value: Callable[[ClusterProtocol, GroupProtocol], Value]
     constant: Callable[[int], Value] | None = None
 
 
@@ -49,28 +49,28 @@ def _servers(cluster: ClusterProtocol, wanted: Callable[[int], bool]) -> list[Va
     return [ServerNumber(server) for server in range(cluster.n) if wanted(server)]
 
 
-def _terms(cluster: ClusterProtocol) -> list[Value]:
+def _terms(cluster: ClusterProtocol, group: GroupProtocol) -> list[Value]:
     """The terms of the running servers, each once, lowest first."""
-    states = (cluster.get_state(server) for server in range(cluster.n) if cluster.is_alive(server))
+    states = (group.get_state(server) for server in range(cluster.n) if cluster.is_alive(server))
     return [*sorted({state[0] for state in states if state is not None})]
 
 
-def _current_leader(cluster: ClusterProtocol) -> Value:
+def _current_leader(cluster: ClusterProtocol, group: GroupProtocol) -> Value:
     best_term, leader = -1, None
     for server in range(cluster.n):
-        state = cluster.get_state(server) if cluster.is_alive(server) else None
+        state = group.get_state(server) if cluster.is_alive(server) else None
         if state is not None and state[1] and state[0] > best_term:
             best_term, leader = state[0], ServerNumber(server)
     return leader
 
 
 def _constant(kind: ValueKind, doc: str, of_n: Callable[[int], Value]) -> KnownName:
-    return KnownName(kind, doc, lambda cluster: of_n(cluster.n), of_n)
+    return KnownName(kind, doc, lambda cluster, _: of_n(cluster.n), of_n)
 
 
-_ALIVE = KnownName(ValueKind.LIST, "the servers that run", lambda c: _servers(c, c.is_alive))
+_ALIVE = KnownName(ValueKind.LIST, "the servers that run", lambda c, _: _servers(c, c.is_alive))
 _CONNECTED = KnownName(
-    ValueKind.LIST, "the servers that are connected", lambda c: _servers(c, c.is_connected)
+    ValueKind.LIST, "the servers that are connected", lambda c, _: _servers(c, c.is_connected)
 )
 
 NAMES: dict[str, KnownName] = {
@@ -84,14 +84,14 @@ NAMES: dict[str, KnownName] = {
     "crashed": KnownName(
         ValueKind.LIST,
         "the servers that have crashed and have not restarted",
-        lambda c: _servers(c, lambda s: not c.is_alive(s)),
+        lambda c, _: _servers(c, lambda s: not c.is_alive(s)),
     ),
     "connected": _CONNECTED,
     "each_connected": replace(_CONNECTED, doc="the same as `connected`"),
     "disconnected": KnownName(
         ValueKind.LIST,
         "the servers that are not connected",
-        lambda c: _servers(c, lambda s: not c.is_connected(s)),
+        lambda c, _: _servers(c, lambda s: not c.is_connected(s)),
     ),
     "election_timeout": _constant(
         ValueKind.DURATION,
@@ -99,16 +99,16 @@ NAMES: dict[str, KnownName] = {
         lambda n: ELECTION_TIMEOUT,
     ),
     "now": KnownName(
-        ValueKind.DURATION, "the virtual time since the test began", lambda c: Duration(c.now_ns)
+        ValueKind.DURATION, "the virtual time since the test began", lambda c, _: Duration(c.now_ns)
     ),
     "rpcs": KnownName(
         ValueKind.NUMBER,
         "how many RPCs have reached servers so far; when a server restarts, the count for that "
         "server starts again at 0",
-        lambda c: c.rpcs_received(),
+        lambda c, _: c.rpcs_received(),
     ),
     "bytes_sent": KnownName(
-        ValueKind.NUMBER, "how many bytes of RPCs were sent so far", lambda c: c.bytes_sent()
+        ValueKind.NUMBER, "how many bytes of RPCs were sent so far", lambda c, _: c.bytes_sent()
     ),
     "current_leader": KnownName(
         ValueKind.SERVER,
@@ -118,7 +118,7 @@ NAMES: dict[str, KnownName] = {
     ),
     "terms": KnownName(ValueKind.LIST, "the terms of the running servers; each term is listed once", _terms),
     "random": KnownName(
-        ValueKind.NUMBER, "a new random number each time", lambda c: c.rng.randrange(RANDOM_BELOW)
+        ValueKind.NUMBER, "a new random number each time", lambda c, _: c.rng.randrange(RANDOM_BELOW)
     ),
 }
 

@@ -24,7 +24,7 @@ class CheckOneLeader(Step):
 
     def run(self, context: Context) -> None:
         """Ask the cluster."""
-        context.save_server(self.save, context.cluster.check_one_leader())
+        context.save_server(self.save, context.group.check_one_leader())
 
     def words(self, n: int | None) -> str:
         """Say what must be."""
@@ -38,7 +38,7 @@ class CheckNoLeader(Step):
 
     def run(self, context: Context) -> None:
         """Ask the cluster."""
-        context.cluster.check_no_leader()
+        context.group.check_no_leader()
 
     def words(self, n: int | None) -> str:
         """Say what must be."""
@@ -55,7 +55,7 @@ class CheckTerms(Step):
 
     def run(self, context: Context) -> None:
         """Ask the cluster, then look at the term."""
-        term, least = context.cluster.check_terms(), context.number(self.at_least)
+        term, least = context.group.check_terms(), context.number(self.at_least)
         advice = (
             "start in term 0, and let a candidate increment its term before it asks for votes (Raft §5.2)"
         )
@@ -97,7 +97,7 @@ class CheckNotCommitted(ExcusableStep):
     def run(self, context: Context) -> None:
         """Count the servers."""
         index = context.number(self.index)
-        count, command = context.cluster.committed(index)
+        count, command = context.group.committed(index)
         if count > 0:
             raise context.fail(
                 "CommittedTooEarly",
@@ -125,7 +125,7 @@ class CheckCommitted(Step):
     def run(self, context: Context) -> None:
         """Count the servers, then look at the command."""
         index, servers = context.number(self.index), context.number(self.servers)
-        count, found = context.cluster.committed(index)
+        count, found = context.group.committed(index)
         wanted = found if self.command is None else context.command(self.command)
         if count < servers or found != wanted:
             raise context.fail(
@@ -172,7 +172,7 @@ class CheckLiveness(Step):
                 advice="before this step, add what is missing: heal; restart: crashed; connect: all; "
                 "network: {condition: reliable, long_reordering: false}",
             )
-        context.cluster.check_liveness(context.command(self.command), context.duration(self.within))
+        context.group.check_liveness(context.command(self.command), context.duration(self.within))
 
     def words(self, n: int | None) -> str:
         """Say how soon."""
@@ -207,7 +207,7 @@ class CheckMajority(Step):
                 advice="choose more than half of the servers, and do not cut the links between them",
             )
         command, within_ns = context.command(self.command), context.duration(self.within)
-        context.cluster.check_majority(servers, hears, command, within_ns)
+        context.group.check_majority(servers, hears, command, within_ns)
 
     def words(self, n: int | None) -> str:
         """Say who, and how soon."""

@@ -97,7 +97,7 @@ class Agree(Step):
         command = context.command(self.command)
         servers = context.number(self.servers)
         retry = context.truth(self.retry) or context.run_state.edition.always_retries
-        index = context.cluster.agree(command, servers, retry)
+        index = context.group.agree(command, servers, retry)
         if self.index is not None and not allows(allowed := context.value(self.index), index):
             raise context.fail(
                 "WrongIndex",
@@ -184,7 +184,7 @@ class StartStep(ExcusableStep):
 
     def _ask(self, context: Context, server: int) -> _Answer:
         command = context.command(self.command)
-        reply = context.cluster.start(server, command)
+        reply = context.group.start(server, command)
         if reply is None:
             answer = _Answer(server, command, None, None, False)
         else:
@@ -261,7 +261,7 @@ class WaitCommitted(ExcusableStep):
         index = context.number(self.index)
         term = None if self.start_term is None else context.number(self.start_term)
         try:
-            found = context.cluster.wait_committed(index, context.number(self.servers), term)
+            found = context.group.wait_committed(index, context.number(self.servers), term)
         except RunFailed as error:
             if error.failure.kind == "NotCommitted":
                 error.unless = self.excuse

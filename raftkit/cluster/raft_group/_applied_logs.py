@@ -1,0 +1,79 @@
+"""What the services of a group have applied, checked as the lab's tester checks it."""
+
+from collections.abc import Sequence
+from typing import Any, Protocol
+
+import msgspec
+
+from raftkit.cluster.raft_group._tester_check_failures import (
+    different,
+    never_offered,
+    not_what_was_applied,
+    out_of_order,
+)
+
+_encode = msgspec.msgpack.Encoder().encode
+
+
+class ApplyObserver(Protocol):
+    """Follows the commands that each service takes."""
+
+    def begin(self, server: int, commands: list[Any], /) -> None:
+        """A service starts anew with these commands: none, or those in a snapshot."""
+        ...
+
+    def apply(self, server: int, command: Any, /) -> None:
+        """A service has taken one more command."""
+        ...
+
+
+class AppliedLogs:
+    """The commands that the members' services have applied.
+
+    Attributes:
+        applied: Each member's commands, by index.
+        committed_command: For each index, the first server that applied it, and the command.
+        offered: All commands that were passed to ``start``, encoded.
+        gap: The server and the index, after a server has skipped an index.
+    """
+
+    def __init__(self, members: Sequence[int]) -> None:
+        self.applied: dict[int, dict[int, Any]] = {server: {} for server in members}
+        self.committed_command: dict[int, tuple[int, Any]] = {}
+        self.offered: set[bytes] = set()
+        self.highest_applied = 0
+        self.gap: tuple[int, int] | None = None
+        self.observers: list[ApplyObserver] = []
+
+    def record(self, server: int, index: int, command: Any, last_applied: int) -> None:
+        """Note that a service has taken a command, and check its order and agreement."""
+        if index != last_applied + 1:
+            self.gap = (server, last_applied + 1) if index > last_applied else None
+            raise out_of_order(server, index, last_applied, command)
+        self.check_command(server, index, command)
+        self.committed_command.setdefault(index, (server, command))
+        self.applied[server][index] = command
+        if index > self.highest_applied:
+            self.highest_applied = index
+
+    def check_command(self, server: int, index: int, command: Any) -> None:
+        """Check that a client has offered a command, and that no server has applied another at its index."""
+        known = self.committed_command.get(index)
+        if known is None and _encode(command) not in self.offered:
+            raise never_offered(server, index, command)
+        if known is not None and not is_same(known[1], command):
+            raise different(index, known, (server, command))
+
+    def remember(self, server: int, commands: list[Any]) -> None:
+        """Note that a service has taken a snapshot, and check its ``commands``, which begin at index 0."""
+        for index, command in enumerate(commands):
+            known = self.committed_command.get(index)
+            if index and (known is None or not is_same(known[1], command)):
+                raise not_what_was_applied(server, index, known, command)
+        self.applied[server] = {index: command for index, command in enumerate(commands) if index}
+        self.highest_applied = max(self.highest_applied, len(commands) - 1)
+
+
+def is_same(left: Any, right: Any) -> bool:
+    """Whether two commands are equal and of the same type: 1 is not True."""
+    return type(left) is type(right) and bool(left == right)

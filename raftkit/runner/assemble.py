@@ -1,0 +1,53 @@
+"""Builds what a run needs: a world, a simulation, a cluster, and one Raft group of all its servers."""
+
+from typing import TYPE_CHECKING
+
+from raftkit.cluster import Cluster, ClusterOptions, Simulation
+from raftkit.cluster.raft_group import RaftGroup, ServiceOptions
+from raftkit.contract import edition_of, locate
+from raftkit.runner import progress
+from raftkit.runner.make_world import make_world
+from raftkit.runner.request import RunRequest
+from raftkit.suite import Test
+from raftkit.trace import Trace
+from raftkit.worlds.sandbox import startup_progress
+
+if TYPE_CHECKING:
+    from raftkit.runner.debugger import TimeDebugger
+
+
+def assemble_test(
+    request: RunRequest, test: Test, seed: str, trace: Trace, debugger: "TimeDebugger | None"
+) -> RaftGroup:
+    """Return the group for a test, with the network and the services that the test asks for."""
+    simulation = _watched(
+        Simulation(make_world(request, test, seed, debugger), seed, deviations=test.deviations)
+    )
+    cluster_options = ClusterOptions(
+        servers=test.servers,
+        unreliable=test.network == "unreliable",
+        steady=test.network == "steady",
+        rough=test.schedule_in(request.mode.schedule) > 1 and test.may_be_rough,
+        network_salt=request.network_salt,
+        timeouts=test.timeouts,
+    )
+    service_options = ServiceOptions(
+        snapshots=test.takes_snapshots,
+        staggered=test.service in ("staggered", "slow"),
+        slow=test.service == "slow",
+        loose_applies=edition_of(locate(request.implementation)).allows_loose_applies,
+    )
+    return RaftGroup(Cluster(simulation, seed, trace, cluster_options), range(test.servers), service_options)
+
+
+def assemble_side_run(request: RunRequest, test: Test, seed: str, trace: Trace) -> RaftGroup:
+    """Return the group for a side run: the test's servers on a reliable network, with ordinary services."""
+    simulation = _watched(Simulation(make_world(request, test, seed, None), seed))
+    cluster = Cluster(simulation, seed, trace, ClusterOptions(servers=test.servers))
+    return RaftGroup(cluster, range(test.servers), ServiceOptions(snapshots=test.takes_snapshots))
+
+
+def _watched(simulation: Simulation) -> Simulation:
+    """Let the child's heartbeat report the progress of this simulation."""
+    progress.progress = lambda: simulation.world.progress() + simulation.kernel.steps + startup_progress()
+    return simulation
