@@ -11,6 +11,7 @@ from raftkit.worlds import (
     Answer,
     ApplyMessage,
     CreateServer,
+    DeliverRequest,
     GetState,
     Idle,
     KillServer,
@@ -48,6 +49,7 @@ class FakeWorld:
     def __init__(self) -> None:
         self.servers: dict[int, FakeServer] = {}
         self.created: list[CreateServer] = []
+        self.requests: list[DeliverRequest] = []
         self.killed: list[int] = []
         self.taken: list[int] = []
         self.now_ns = 0
@@ -106,6 +108,8 @@ class FakeWorld:
                 self._under_way.append(Answer(message.call, message.server, encode(None)))
                 if not self.slow_constructors:
                     self.finish_constructors()
+            case DeliverRequest():
+                self.requests.append(message)
             case KillServer():
                 self.killed.append(message.server)
             case GetState():
