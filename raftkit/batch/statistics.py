@@ -38,10 +38,6 @@ class Interval:
         """The rate that was seen; 0 when nothing ran."""
         return self.failed / self.of if self.of else 0.0
 
-    def overlaps(self, other: "Interval") -> bool:
-        """Whether one rate could explain both."""
-        return self.low <= other.high and other.low <= self.high
-
 
 def binomial_interval(failed: int, of: int) -> Interval:
     """Return the exact interval; one-sided, and so tighter, when nothing or everything failed."""

@@ -1,4 +1,4 @@
-"""Hooks that raftkit's plugin calls, for those who report or record. Called on the controller only."""
+"""Hooks that raftkit's plugin calls for reporters and recorders, on the controller only."""
 
 from __future__ import annotations
 

@@ -19,11 +19,6 @@ class TooExpensive(Exception):
     """The search would take longer than it may."""
 
 
-def has_failed(verdict: Verdict) -> bool:
-    """Whether a run says something against the implementation."""
-    return verdict.is_failure
-
-
 class Continuations:
     """Those of one failure.
 
@@ -68,7 +63,7 @@ class Continuations:
                 raise RaftkitError(
                     f"the search has stopped, because one of its runs had an error: {result.reason}"
                 )
-            failed += has_failed(result.verdict)
+            failed += result.verdict.is_failure
         return failed
 
     def _run(self, child: RunnerClient, continuation: Continuation | None) -> Result:

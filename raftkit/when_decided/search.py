@@ -1,8 +1,9 @@
 """Finds the lines of a trace between which the share of failing continuations goes from low to high.
 
-It is a bisection with noisy answers. A new line gets a few continuations, and only the two lines that would be the
-result get all. If one of them turns out otherwise than it first looked, the search goes on from what is known.
-Each step follows from the counts alone, so the result does not depend on who makes the runs, or in which order.
+It is a bisection with noisy answers. A new line gets a few continuations, and only the two lines that
+would be the result get all. If one of them turns out otherwise than it first looked, the search goes on
+from what is known. Each step follows from the counts alone, so the result does not depend on which
+worker makes the runs, or in which order.
 """
 
 from collections.abc import Callable

@@ -19,7 +19,7 @@ from raftkit.report.failure_layout import decided_lines
 from raftkit.report.terminal import Screen
 from raftkit.report.timeline import draw_beside
 from raftkit.trace import read_trace
-from raftkit.when_decided.continuations import Continuations, TooExpensive, has_failed
+from raftkit.when_decided.continuations import Continuations, TooExpensive
 from raftkit.when_decided.key_events import key_events
 from raftkit.when_decided.search import SAMPLE, search
 
@@ -38,7 +38,7 @@ def plan_search(run: SavedRun, *, named: str = "", spec: str = "", unlocked: boo
     """
     plan = plan_replay(run, named=named, spec=spec)
     request, location = plan.request, locate(plan.request.implementation)
-    if plan.kept.verdict not in {verdict.value for verdict in Verdict if has_failed(verdict)}:
+    if plan.kept.verdict not in {verdict.value for verdict in Verdict if verdict.is_failure}:
         raise NoSuchRun(
             f"--when-decided needs a test that failed, but {request.test} has the verdict {plan.kept.verdict}"
         )
