@@ -1,4 +1,4 @@
-"""Words that more than one room has for what the operating system and hostile text leave us with."""
+"""Text helpers that several packages share, for errors of the operating system and for untrusted text."""
 
 import re
 import signal
@@ -30,7 +30,8 @@ def escape_surrogates(value: Any) -> Any:
             return value
 
 
-# -- Makes untrusted text safe to print: no terminal commands, no tricks with direction
+# -- Untrusted text
+# Terminal commands and changes of text direction must not reach the output.
 
 
 _SEQUENCES = re.compile(

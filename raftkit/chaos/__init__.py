@@ -1,8 +1,8 @@
-"""Scenarios out of a seed: a cluster, clients, and a weather, drawn, and written as a suite of one test.
+"""Scenarios from a seed: a cluster, clients and faults, drawn at random and written as a suite of one test.
 
-What is drawn is data, and its text is an ordinary suite: whatever runs, judges, repeats or tells of suites does so
-with this one, and none of it knows where the text comes from. The room knows how suites are written, and nothing of
-how they run. The same options and the same seed give the same text, byte for byte.
+A scenario is data, and its text is an ordinary suite. The code that runs, judges, repeats or reports
+suites treats it like any other. The package knows how suites are written, and nothing of how they run.
+The same options and the same seed give the same text, byte for byte.
 """
 
 from raftkit.chaos._fault_types import NEED_A_PERSISTER, NEMESES

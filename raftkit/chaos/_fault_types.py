@@ -18,12 +18,12 @@ Draw = Callable[[Random, int], tuple[FaultSpec, ...]]
 
 @dataclass(frozen=True, slots=True)
 class FaultType:
-    """One sort of trouble.
+    """One type of fault.
 
     Attributes:
-        text: What it brings, for people.
+        text: A description for display.
         draw: Draws its rates.
-        least: The smallest cluster that it means something to.
+        least: The smallest cluster in which it has an effect.
     """
 
     text: str

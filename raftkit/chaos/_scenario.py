@@ -19,7 +19,7 @@ class FaultSpec:
     Attributes:
         step: The fault's name in a suite.
         fields: Its fields, as they are written.
-        lasts: How long it lasts each time; None for weather that comes once and stays.
+        lasts: How long it lasts each time; None for a fault that comes once and stays.
         pause: How long it is quiet before it comes.
     """
 
@@ -46,16 +46,16 @@ class WorkloadSpec:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Scenario:
-    """A cluster, its clients, and two acts: weather, and then calm.
+    """A cluster, its clients, and two phases: one with faults, and then one without.
 
     Attributes:
         seed: What it was drawn from.
         servers: The size of the cluster.
         service: One of ``SERVICES``.
         load: The clients.
-        weather: The nemeses that are on, each with the troubles that it brings.
-        weather_ms: How long the first act lasts.
-        calm_ms: How long clients go on in the second, once all is well again.
+        weather: The active nemeses, each with its faults.
+        weather_ms: How long the phase with faults lasts.
+        calm_ms: How long clients go on after all faults are healed.
         is_harsh: Whether it has more faults at once, which begin and end faster.
     """
 
@@ -69,7 +69,7 @@ class Scenario:
     is_harsh: bool = False
 
 
-# -- What people may fix of a scenario; the rest is drawn
+# -- Options that fix parts of a scenario
 
 
 WORKLOADS = {
@@ -80,7 +80,7 @@ WORKLOADS = {
 """Every workload by its name."""
 SERVICES = ("plain", "snapshotting", "staggered")
 LEAST_SERVERS, MOST_SERVERS = 2, 9
-"""One server alone agrees with itself whatever the weather; larger clusters cost seconds, and show nothing more."""
+"""One server alone agrees with itself whatever the faults; larger clusters cost seconds, and show nothing more."""
 
 
 class HarshSeeds(StrEnum):

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from raftkit.linearizability.formats import HistoryFile
 
 MOST_LINES = 20
-"""Operations that are told of a counter-example: the last ones, among them the one that is impossible."""
+"""The most operations shown of a counter-example: the last ones, including the impossible one."""
 LONGEST_FIELDS = 200
 """Characters of the list of ignored fields."""
 

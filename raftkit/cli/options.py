@@ -84,7 +84,7 @@ def topics(text: str) -> frozenset[str]:
     return frozenset(part.strip().upper() for part in text.split(",") if part.strip())
 
 
-# -- Options that several commands have, and what they refuse
+# -- Shared options
 
 
 MOST_JOBS = 1024

@@ -1,4 +1,4 @@
-"""``raftkit runs``: what was run here, newest first; one of them in full; and room for new ones."""
+"""``raftkit runs``: list the runs made here, newest first; show one in full; or free their space."""
 
 from typing import Annotated
 

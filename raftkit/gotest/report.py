@@ -17,7 +17,7 @@ from raftkit.report.totals import RunVerdict, totals
 from raftkit.text import sanitize_line, sanitize_lines
 
 MOST_TOLD = 10
-"""Failures that are told in full when tests are repeated; the table counts all."""
+"""Failures that are shown in full when tests are repeated; the table counts all."""
 WRITE_SECONDS = 1.0
 """How often the file is written anew."""
 

@@ -5,7 +5,7 @@ gradebook that is made from it. The grade of a student follows from the rubric a
 neither from other students nor from how many processes were used. What says nothing about a submission,
 because the host was starved or broken, is reported to the grader and costs no points.
 
-The room knows nothing of terminals' commands, and runs submissions through :mod:`raftkit.runner` only.
+The package knows nothing of the command line, and runs submissions through :mod:`raftkit.runner` only.
 """
 
 from raftkit.grade.execution.fingerprint import GradeError

@@ -142,7 +142,7 @@ class TestGrade(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def first_failure(self) -> RunGrade | None:
-        """The failing run that is told: the one whose evidence was kept, else the first."""
+        """The failing run to show: the one whose evidence was kept, else the first."""
         failed = [run for run in self.runs if not run.has_passed and not run.unjudged]
         return next((run for run in failed if run.failure), failed[0] if failed else None)
 

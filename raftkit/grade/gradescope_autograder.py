@@ -136,7 +136,8 @@ def results_so_far(grade: StudentGrade, done: int, total: int) -> dict[str, Any]
     return {"score": round(sum(test.points or 0 for test in grade.tests), 2), **results}
 
 
-# -- Makes the folder that becomes a Gradescope autograder: raftkit itself, the rubric, and the two scripts
+# -- The autograder's folder
+# It holds raftkit itself, the rubric, and the two scripts.
 
 
 DISTRIBUTION = "raftkit-lab"

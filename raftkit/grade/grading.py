@@ -137,7 +137,7 @@ class Grading:
         return tuple(self._prepared.values())
 
     def run(self, pool: Pool, on_student: Callable[[StudentGrade], None]) -> None:
-        """Make what is missing; ``on_student`` is told each student whose last run has come.
+        """Make the missing runs; ``on_student`` is called for each student whose last run has ended.
 
         Raises:
             OSError: Results cannot be written; what is written counts, and a later session goes on.

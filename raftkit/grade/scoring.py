@@ -27,11 +27,12 @@ from raftkit.report.reported_result import repeat_command
 from raftkit.run_options import run_options
 from raftkit.suite import suites_dir
 
-# -- From runs to points: exact until the end, then to cents of a point
+# -- From runs to points
+# Points are exact until the end, and then rounded to hundredths.
 
 
 ENOUGH = Fraction(1, 2)
-"""Of a test's runs must pass or fail; with fewer the test is inconclusive."""
+"""This share of a test's runs must pass or fail; with fewer, the test is inconclusive."""
 
 
 def test_points(test: GradedTest, runs: Sequence[RunGrade]) -> Fraction | None:
@@ -103,7 +104,7 @@ class Grader:
         self._folder = folder
 
     def students(self, prepared: UnpackedSubmission) -> tuple[StudentGrade, ...]:
-        """The grade of each who handed this in, as far as it is known."""
+        """Return the grade of each author of a submission, as far as it is known."""
         first, *others = prepared.submission.people
         grade = self._student(prepared, first)
         return (grade, *(msgspec.structs.replace(grade, **_identity(person)) for person in others))
@@ -166,7 +167,7 @@ class Grader:
         )
 
     def _repeat(self, prepared: UnpackedSubmission, test: GradedTest, seed: int) -> str:
-        """The command for a student, who has the submission and perhaps the suite, and no reason to lock it in."""
+        """Return the command for a student, who has the submission and perhaps the suite, and needs no isolation."""
         options = run_options(self._rubric.limits, replace(self._mode, isolate=False))
         return repeat_command([command(test)], prepared.implementation, seed, options)
 

@@ -100,7 +100,7 @@ def _when(operation: Operation, show_time: Callable[[int], str] = seconds) -> st
 
 
 WIDEST = 150
-"""Columns; a counter-example that needs more is told and not drawn."""
+"""In columns; a wider counter-example is listed instead of drawn."""
 _GAP = 2
 
 

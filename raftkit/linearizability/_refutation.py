@@ -94,7 +94,7 @@ class FreedHistory:
         return search(history, self._model, budget)
 
     def windows(self) -> Iterator[list[int]]:
-        """Give the latest operations, and who has written what they found; then more of them.
+        """Yield the latest operations with the writers of what they found; then ever larger windows.
 
         Mostly a few show it, and are quickly tried. What an operation should not have found any more may have been
         written long ago. If that were set free, it could have been written again just before.
@@ -107,7 +107,7 @@ class FreedHistory:
             window *= 2
 
     def _writers(self, readers: set[int]) -> set[int]:
-        """Those who can have laid the beginning of what some operations found."""
+        """Return the operations that can have written a prefix of what the readers found."""
         chosen = (self.operations[number] for number in readers)
         targets = (self._model.found(operation.action, operation.result) for operation in chosen)
         found = sorted({target for target in targets if target is not None})

@@ -29,7 +29,7 @@ class Fields(Generic[About]):
     def __init__(self, messages: Sequence[tuple[About, Any]], known: tuple[str, ...]) -> None:
         self._messages = messages
         self.places: dict[str, Place] = {}
-        """Where each of the paper's fields is, told by its name or learned."""
+        """Where each of the paper's fields is, known by its name or learned."""
         self._learned: dict[str, Place] = {}
         self._opposites: set[str] = set()
         self._result: EnumResult | None = None
@@ -72,7 +72,7 @@ class Fields(Generic[About]):
         return [place for place, values in self._values.items() if _holds(values, truths, kind)]
 
     def learn(self, name: str, places: list[Place]) -> None:
-        """Take a place for a field's, unless its name has told or another place fits as well."""
+        """Assign a place to a field, unless the field is known by its name or another place fits as well."""
         if name not in self.places and len(places) == 1:
             self.places[name] = self._learned[name] = places[0]
 

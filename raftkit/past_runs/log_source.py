@@ -81,7 +81,7 @@ def resolve(source: str | None) -> str:
 
 @contextmanager
 def open_source(source: str, *, grows: bool) -> Iterator[Iterator[Line | None]]:
-    """Open it as lines for people; None among them says that no more come for now.
+    """Open the source as log lines; a None among them means that no more come for now.
 
     Raises:
         TraceError: It cannot be read, or not to its end.

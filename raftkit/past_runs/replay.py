@@ -129,7 +129,8 @@ def _suite(recipe: Recipe, folder: Path, changes: list[str]) -> Path:
     return copy
 
 
-# -- A failure, run again as it was: with the recorded seed, limits and suite, on the implementation as it is now
+# -- Replaying a failure
+# A replay uses the recorded seed, limits and suite, and the implementation as it is now.
 
 
 REPLAY_FILE = "replay.jsonl"

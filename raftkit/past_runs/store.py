@@ -142,7 +142,8 @@ class RunWriter:
         return path
 
 
-# -- Where the traces of a run go: failures leave theirs, passes are swept away as they pass
+# -- Trace files
+# The trace of a failure stays; that of a pass is deleted as soon as the test has passed.
 
 
 class Traces:

@@ -1,7 +1,7 @@
 """What a world's process left behind: its Python stack, and the end of what it printed.
 
-Both files are in the hands of the implementation. They are read up to a bound, as text, and a source
-line is shown only of the implementation's own files: a forged stack must not make the judge read others.
+The implementation controls both files. They are read up to a bound, as text, and a source line is shown
+only of the implementation's own files: a forged stack must not make the judge read others.
 """
 
 import linecache
@@ -36,7 +36,7 @@ class CrashOutput:
 
     @property
     def details(self) -> str:
-        """Both, for people."""
+        """The stack and the output, for display."""
         sections = (("stack when the process ended", self.stack), ("last output", self.output))
         return "\n".join(
             f"{title}:\n" + "\n".join(f"  {line}" for line in text.splitlines())

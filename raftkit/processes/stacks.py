@@ -36,7 +36,7 @@ def python_stacks(dump: str, implementation: str = "") -> str:
 
 
 def _told(stack: list[_Frame]) -> Iterator[str]:
-    """Frame by frame; one that is there many times on end is told once."""
+    """Format a stack frame by frame; a frame that repeats is shown once."""
     for frame, repeated in groupby(stack):
         yield _text(*frame)
         if (times := sum(1 for _ in repeated)) > 1:

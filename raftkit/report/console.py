@@ -15,7 +15,7 @@ from raftkit.report.terminal import Screen
 from raftkit.report.totals import RunVerdict, Totals, UncheckedSummary, by_part, totals
 from raftkit.text import sanitize_line
 
-# -- A line that an implementation logged, fixed columns: time, server, topic, text, fields
+# -- Log lines
 
 
 TOPIC_WIDTH = 10
@@ -39,7 +39,7 @@ def topic_style(topic: str) -> str:
     return _LOUD.get(topic.lower()) or _COLOURS[crc32(topic.encode("utf-8", "replace")) % len(_COLOURS)]
 
 
-# -- The table at the end of a run, and its last line
+# -- The final table and the last line
 
 
 WORDS = {

@@ -1,4 +1,4 @@
-"""Remarks of many runs, each habit told once: what the lab's page asks for and its tests let pass."""
+"""Summarises the remarks of many runs, each once: what the lab's page asks for but its tests let pass."""
 
 from collections.abc import Iterable
 from textwrap import wrap

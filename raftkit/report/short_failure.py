@@ -114,7 +114,7 @@ def _cause_of(failure: Failure) -> tuple[str, str]:
             return "cause", failure.observed  # it names both itself
         if (
             bare and failure.kind == "Deadlock"
-        ):  # whom it waits for comes first: there may be no room for the rest
+        ):  # what it waits for comes first: there may be no room for the rest
             return "cause", f"S{bare['server']}: {failure.observed}, since {bare['moment']}"
         if bare and (values := _VALUES.search(failure.details)):
             return "cause", f"{blamed}, with {values[1]}"

@@ -66,7 +66,7 @@ class PlainScreen:
 
 
 class TerminalScreen:
-    """For people: colours, unless NO_COLOR says otherwise, and a live line at the bottom."""
+    """A screen on a terminal: colours, unless NO_COLOR says otherwise, and a live line at the bottom."""
 
     def __init__(self, stream: TextIO) -> None:
         from rich.console import Console

@@ -73,7 +73,8 @@ def by_part(results: Sequence[Result]) -> list[Totals]:
     return [totals(part, (r for r in results if r.part == part)) for part in parts]
 
 
-# -- What no oracle could see, told once for many runs: a pass says nothing about it
+# -- What the oracles could not judge
+# It is summarised once for many runs, because a pass says nothing about it.
 
 
 MOST_TOLD = 8

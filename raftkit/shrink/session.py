@@ -32,7 +32,7 @@ from raftkit.shrink.suite_tree import Tree, isolate_test
 from raftkit.shrink.tree_runner import TreeRunner
 from raftkit.text import pluralize, sanitize_line
 
-# -- Shrinking one failure, until no cut succeeds or time is up
+# -- Shrinking one failure
 
 
 class NothingToShrink(RaftkitError):

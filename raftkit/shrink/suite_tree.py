@@ -10,7 +10,7 @@ from raftkit.errors import SuiteError
 from raftkit.suite import FIRST_SCHEDULE
 from raftkit.suite.yaml_document import Scalar, Sequence, YamlNode, parse_document, read_bytes
 
-# -- Reading and editing a suite as plain data
+# -- Reading and editing
 
 
 class Quoted(str):
@@ -136,7 +136,8 @@ def _used(tree: Tree, shared: Tree) -> dict[str, Tree]:
     return {name: steps for name, steps in shared.items() if name in names}
 
 
-# -- Writing a tree in the style of raftkit's suites: one step a line, nested steps below it
+# -- Writing
+# The style is that of raftkit's suites: one step a line, nested steps below it.
 
 
 WIDTH = 110

@@ -1,4 +1,4 @@
-"""What a running step has in its hands: the cluster, the variables, its place in the test."""
+"""The context of a running step: the cluster, the variables, and its place in the test."""
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager

@@ -69,12 +69,10 @@ class ExpressionSpec(Spec):
         return Expression(_tree(node, self.want), node.place, self.want)
 
     def schema(self) -> Schema:
-        """Take what YAML makes of such an expression."""
         types = list(self.want.schema)
         return {"type": types[0] if len(types) == 1 else types}
 
     def takes(self) -> str:
-        """Repeat what the kind is called."""
         return self.want.doc
 
 
@@ -101,11 +99,9 @@ class SavedSpec(Spec):
         return Saved(identifier(node), self.kind, node.place)
 
     def schema(self) -> Schema:
-        """Take an identifier."""
         return {"type": "string", "pattern": f"^{_IDENTIFIER.pattern}$"}
 
     def takes(self) -> str:
-        """Say that it is a name."""
         return "a variable's name"
 
 
@@ -130,17 +126,14 @@ class WordSpec(Spec):
     for_lists: str = ""
 
     def read(self, node: YamlNode, reader: Reader) -> str:
-        """Refuse any other word."""
         if self.for_lists and isinstance(node, Sequence):
             raise node.place.error(f"expected {' or '.join(self.words)}, found a list", advice=self.for_lists)
         return word(node, self.words)
 
     def schema(self) -> Schema:
-        """Take one of the words."""
         return {"enum": list(self.words)}
 
     def takes(self) -> str:
-        """List the words."""
         return " or ".join(f"`{word}`" for word in self.words)
 
 
@@ -171,18 +164,16 @@ def words(node: YamlNode, known: tuple[str, ...]) -> tuple[str, ...]:
 
 @dataclass(frozen=True, kw_only=True)
 class TextSpec(Spec):
-    """A sentence for people."""
+    """A field of free text."""
 
     def read(self, node: YamlNode, reader: Reader) -> str:
         """Take the text, quoted or not."""
         return text(node)
 
     def schema(self) -> Schema:
-        """Take any text."""
         return {"type": "string", "maxLength": MAX_TEXT}
 
     def takes(self) -> str:
-        """Say that it is a text."""
         return "a text"
 
 
@@ -191,7 +182,7 @@ _WITHOUT_JOINERS = {0x200C: None, 0x200D: None}
 
 
 def text(node: YamlNode, most: int = MAX_TEXT) -> str:
-    """Read a text for people; quotation marks are optional."""
+    """Read free text; quotation marks are optional."""
     if not isinstance(node, Scalar) or not node.text.strip():
         raise node.place.error(f"expected a text, found {describe(node)}")
     if len(node.text) > most:
@@ -209,15 +200,12 @@ class StepsSpec(Spec):
     """A list of steps."""
 
     def read(self, node: YamlNode, reader: Reader) -> tuple[Any, ...]:
-        """Read every step of the list."""
         return reader.steps(node)
 
     def schema(self) -> Schema:
-        """Point at the definition of steps."""
         return {"$ref": "#/$defs/steps"}
 
     def takes(self) -> str:
-        """Say that it is a list of steps."""
         return "a list of steps"
 
 
@@ -230,7 +218,6 @@ class AssignmentsSpec(Spec):
     want: ValueType
 
     def read(self, node: YamlNode, reader: Reader) -> tuple[tuple[Saved, Expression], ...]:
-        """Read a mapping of names."""
         if not isinstance(node, Mapping) or not node.entries:
             raise node.place.error(
                 f"expected names with their values, {{name: value}}, found {describe(node)}"
@@ -242,12 +229,10 @@ class AssignmentsSpec(Spec):
         )
 
     def schema(self) -> Schema:
-        """Take any names."""
         value = ExpressionSpec(doc="", want=self.want).schema()
         return {"type": "object", "minProperties": 1, "additionalProperties": value}
 
     def takes(self) -> str:
-        """Say that it is names with values."""
         return "names with their values, such as `{a: 1, b: 2}`"
 
 
@@ -262,9 +247,7 @@ class SharedSpec(Spec):
         return reader.shared(node)
 
     def schema(self) -> Schema:
-        """Take any name."""
         return {"type": "string"}
 
     def takes(self) -> str:
-        """Say that it is a name."""
         return "the name of steps under `shared:`"

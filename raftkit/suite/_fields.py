@@ -18,7 +18,6 @@ class GroupSpec(Spec):
     many: bool = False
 
     def read(self, node: YamlNode, reader: Reader) -> Any:
-        """Read the mapping's fields."""
         if not self.many:
             return read_fields(self.of, node, reader)
         if not isinstance(node, Sequence) or not node.items:
@@ -26,12 +25,10 @@ class GroupSpec(Spec):
         return tuple(read_fields(self.of, item, reader) for item in node.items)
 
     def schema(self) -> Schema:
-        """Take the fields."""
         one = object_schema(self.of)
         return {"type": "array", "minItems": 1, "items": one} if self.many else one
 
     def takes(self) -> str:
-        """List the fields."""
         names = ", ".join(f"`{name}`" for name in specs(self.of))
         return f"a list of mappings with {names}" if self.many else f"a mapping with {names}"
 

@@ -89,7 +89,7 @@ class Test:
 
     @property
     def may_be_rough(self) -> bool:
-        """Whether it leaves the weather to the schedule: one that counts messages, or times them, does not."""
+        """Whether the schedule may make its network rough; not if it counts or times messages."""
         return self.part in ROUGH_PARTS and self.network != "steady" and not self.step_names & COUNTING_STEPS
 
     @property

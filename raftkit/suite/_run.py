@@ -30,11 +30,11 @@ def run_steps(
 ) -> None:
     """Run a test's steps, one after the other, in the task that calls.
 
-    The cluster is already there, with the test's servers, network and service. Faults of its background come
-    beside the steps, from the ``nemesis`` that faults among the steps come from, too. Every step is told to
-    ``on_step`` when it begins and when it has ended, also those that run in tasks of their own, and what they
-    remark on to ``on_remark``. At the
-    end what still runs in the background is waited for, clients are stopped, and what a ``workload`` saw is judged.
+    The cluster is already there, with the test's servers, network and service. Faults of its background
+    come beside the steps, from the ``nemesis`` that faults among the steps come from, too. Every step
+    is reported to ``on_step`` when it begins and when it has ended, also those that run in tasks of
+    their own, and what they remark on to ``on_remark``. At the end what still runs in the background is
+    waited for, clients are stopped, and what a ``workload`` saw is judged.
 
     Without a ``group``, ``cluster`` must have the methods of a group, too.
 

@@ -150,7 +150,7 @@ _OTHER_NAMES = {
     "repeat": ("loop", "for", "while"),
     "delay": ("latency", "slow"),
 }
-"""By step, what people may call it who know other tools."""
+"""For each step, the names that users of other tools may try."""
 _MEANT = {name: step for step, names in _OTHER_NAMES.items() for name in names}
 
 

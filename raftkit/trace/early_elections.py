@@ -1,7 +1,7 @@
 """Elections that begin though their candidate has just heard its leader.
 
-An election timeout lasts several heartbeats, and each message of the term's leader starts it anew (Raft §5.2). So who
-stands before the next heartbeat was due had nothing to stand for.
+An election timeout lasts several heartbeats, and each message of the term's leader starts it anew (Raft
+§5.2). So a server that becomes a candidate before the next heartbeat is due had no reason to.
 """
 
 from collections import deque
@@ -35,7 +35,7 @@ class EarlyElection(msgspec.Struct, frozen=True, gc=False):
 
 
 class EarlyElections:
-    """Follows who hears a leader, and who stands.
+    """Tracks when each server last heard its leader, and when it becomes a candidate.
 
     Attributes:
         found: The elections that began too soon.

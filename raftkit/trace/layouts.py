@@ -56,7 +56,7 @@ class Layout:
 
     @property
     def meanings(self) -> list[str]:
-        """What it says, for people: ``epoch is term``."""
+        """The learned meanings, for display: ``epoch is term``."""
         said = [
             f"{_path(place)} is {'not ' if name in self.opposites else ''}{name}"
             for name, place in self.places.items()
@@ -105,7 +105,7 @@ class Layouts:
 
     @property
     def meanings(self) -> list[str]:
-        """What it says, for people: a phrase for the request, the reply and the entries."""
+        """The learned meanings, for display: a phrase for the request, the reply and the entries."""
         name = self.kind.value
         parts = {name: self.request, f"the reply to {name}": self.reply, "log entries": self.entry}
         return [

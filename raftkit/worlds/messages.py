@@ -74,7 +74,8 @@ class SetClock(_Message, frozen=True, tag="SetClock", gc=False):
 class FailSave(_Message, frozen=True, tag="FailSave", gc=False):
     """Let a save of the server raise OSError, after ``after`` others that go well; none does when it is below 0.
 
-    Nothing of that save is kept. Told by SaveFailed; another FailSave, or a new incarnation, takes its place.
+    Nothing of that save is kept. SaveFailed reports it. Another FailSave, or a new incarnation, cancels
+    it.
     """
 
     server: int
@@ -197,7 +198,7 @@ class SaveFailed(_Message, frozen=True, tag="SaveFailed", gc=False):
 
 
 class NumberDrawn(_Message, frozen=True, tag="NumberDrawn", gc=False):
-    """A server has drawn a number whose place CreateServer had chosen; told once a moment."""
+    """A server has drawn a number whose place CreateServer had chosen; sent once for each moment."""
 
     server: int
     incarnation: int

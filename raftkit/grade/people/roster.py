@@ -159,7 +159,7 @@ class Roster:
         headings = {heading.casefold() for heading in self._headings}
         return {"id", "section"} <= headings and bool({"student", "lastname"} & headings)
 
-    # --- who there is ---
+    # --- the members of the class ---
 
     def complete(self, submissions: Sequence[Submission], system: str = "") -> list[Submission]:
         """Return the class: submissions with the roster's names, and people who submitted nothing.

@@ -40,7 +40,8 @@ from raftkit.suite.yaml_document import (
     word,
 )
 
-# -- Values in a rubric: points, percentages, seeds, limits. Each refusal says what is accepted
+# -- Values
+# Points, percentages, seeds and limits. Each error says what is accepted.
 
 
 T = TypeVar("T")

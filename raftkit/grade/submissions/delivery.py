@@ -177,7 +177,7 @@ def _names(attempts: Sequence[Attempt]) -> str:
     return ", ".join(text_of(attempt.name) for attempt in attempts)
 
 
-# -- A folder, a file or an archive a person
+# -- One folder, file or archive for each person
 
 
 def _is_class(files: Sequence[PackedFile]) -> bool:
@@ -236,7 +236,7 @@ def _has_code(files: Sequence[PackedFile]) -> bool:
 
 
 def _empty_folders(path: Path, files: Sequence[PackedFile], skip: Collection[Path]) -> list[Submission]:
-    """Of those who have a folder, and nothing in it."""
+    """Return the submissions of students whose folder is empty."""
     filled = {file.name.partition("/")[0] for file in files}
     left_out = {one.resolve() for one in skip}
     return [

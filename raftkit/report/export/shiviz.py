@@ -18,7 +18,7 @@ from raftkit.trace import Event
 from raftkit.trace.causality import VectorClocks
 
 SHIVIZ_EXPRESSION = r"(?<event>.*)\n(?<host>\S*) (?<clock>{.*})"
-"""What ShiViz is told of the format; it is also what it takes when a log is pasted."""
+"""The expression that describes the format to ShiViz; it is also ShiViz's default for a pasted log."""
 
 
 def shiviz_log(events: Iterable[Event]) -> Iterator[str]:

@@ -60,7 +60,8 @@ def _words(spans: list[Span]) -> Iterator[Span]:
             yield text[start:], style
 
 
-# -- Colours: a topic's is the same in every log. The topics' own are those of the labs' blog post
+# -- Colours
+# A topic has the same colour in every log. The topics' colours are those of the labs' blog post.
 
 
 RESET = "\x1b[0m"

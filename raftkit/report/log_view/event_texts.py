@@ -1,7 +1,8 @@
 """What each kind of event says: as a line of a log, and as a sentence about who did what.
 
-Both stand side by side, so that a new kind of event is put into words in one place. Only RPCs are told elsewhere, as
-it takes several events to tell one: ``events_to_lines`` makes lines of them, ``trace_diff.describe`` sentences.
+Both stand side by side, so that a new kind of event is put into words in one place. Only RPCs are
+described elsewhere, because each takes several events: ``events_to_lines`` makes lines of them,
+``trace_diff.describe`` sentences.
 """
 
 from collections.abc import Callable

@@ -55,7 +55,7 @@ def events_to_lines(events: Iterable[Event | None]) -> Iterator[Line]:
                 yield from teller.all()
                 teller = _Story()
             yield from teller.add(event)
-    except TraceError:  # what came before the damage is told all the same
+    except TraceError:  # still show what came before the damage
         yield from teller.all()
         raise
     yield from teller.all()

@@ -107,7 +107,8 @@ def safe(text: str) -> str:
     return text if text.isprintable() else sanitize_line(text)
 
 
-# -- Lines that say the same become one: ``S1, S2 cut off``, ``applies 317..365: 5517 3308 … 230``
+# -- Merging similar lines
+# For example, ``S1, S2 cut off`` or ``applies 317..365: 5517 3308 … 230``.
 
 
 _SHOWN = 4

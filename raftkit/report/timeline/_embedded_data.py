@@ -11,7 +11,8 @@ from typing import Any
 from raftkit.trace import TestBegan, TraceError, TraceReader, open_lines, read_trace
 from raftkit.trace.causality import past
 
-# -- A trace as a page carries it: checked line by line, compressed, in characters that HTML leaves alone
+# -- The embedded trace
+# It is checked line by line, compressed, and encoded in characters that are safe in HTML.
 
 
 _BASE64_CHUNK = 3 * 16 * 1024

@@ -165,7 +165,7 @@ def _sources() -> tuple[str, str, str]:
     )
 
 
-# -- The picture that lies beside a failure's trace
+# -- The timeline of a saved failure
 
 
 REPORT_FILE = "report.html"

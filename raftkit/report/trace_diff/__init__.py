@@ -1,4 +1,4 @@
-"""Two traces held side by side: where they part, told in Raft's terms.
+"""Compares two traces, and describes their first difference in Raft's terms.
 
 ``compare`` reads both at once and finds the first event that differs; ``describe_event`` says in words
 what an event is;

@@ -1,9 +1,9 @@
 """Reads two traces at once, up to the first event that differs. Memory does not grow with their length.
 
-Four things are no difference. What was chosen for a run (its seed, say) is told apart from what
+Four things are no difference. What was chosen for a run (its seed, say) is kept apart from what
 happened. The line of a step changes when a comment is added to a suite. A newer raftkit may use other
 words for the same step, fault, warning or failure. And lines that were logged or printed are passed
-over as long as nothing else differs: a difference in them alone is the last one to be told.
+over as long as nothing else differs: a difference in them alone is reported last.
 """
 
 from collections import deque

@@ -35,7 +35,7 @@ from raftkit.trace.messages import entry_range
 
 NETWORK = "the network"
 CALLS_KEPT = 50
-"""Calls that have ended and are still known: events just before are told, too."""
+"""How many ended calls are remembered, because the events just before a difference are shown, too."""
 
 
 class TraceContext:

@@ -1,7 +1,8 @@
-"""A parting as sentences: what one run did, what the other did instead, and what both had done before.
+"""A difference between two runs in sentences: what one did, what the other did instead, and what came before.
 
-The first event that differs is often not the telling one: a vote that is no longer granted shows first as a
-state that is no longer saved. So the side's next event of weight is told, as long as it is the same moment.
+The first event that differs is often not the important one: a vote that is no longer granted shows
+first as a state that is no longer saved. So the run's next important event is shown, if it has the same
+time.
 """
 
 from dataclasses import dataclass
@@ -172,7 +173,7 @@ def _find(parting: FirstDifference, events: list[Event], done: Sentence) -> Even
 
 
 def _detail(first: Event, second: Event) -> str:
-    """How two events differ that are told alike."""
+    """Say how two events differ whose descriptions are equal."""
     if type(first) is type(second):
         found = _differing(msgspec.structs.asdict(first), msgspec.structs.asdict(second))
         if found:

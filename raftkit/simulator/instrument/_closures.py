@@ -134,7 +134,7 @@ class _Variables(Scopes):
         return [name for name in sorted(stored) if _is_local(table, name)]
 
     def _stored(self, target: ast.expr, value: ast.expr, name: str = KEEP) -> ast.expr:
-        """A value on its way into a target, told of each variable in that."""
+        """Wrap an assigned value, so that each visible variable in the target is recorded."""
         for part in ast.walk(target):
             if isinstance(part, ast.Name) and isinstance(part.ctx, ast.Store) and part.id in self._visible:
                 value = self._told(name, part.id, value) if self.is_inside else value

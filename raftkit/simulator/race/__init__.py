@@ -1,7 +1,7 @@
 """Data races: what threads of one server share, and whether anything orders them.
 
-:mod:`_clocks` knows what happens before what, :mod:`_locks` tells it of hand-overs, and :mod:`_shadow` keeps who did
-what to an object, and sees two accesses that nothing orders. Instrumented code calls the shadow.
+:mod:`_clocks` tracks happens-before, :mod:`_locks` reports hand-overs to it, and :mod:`_shadow` records
+the accesses to each object and finds two that nothing orders. Instrumented code calls the shadow.
 """
 
 from raftkit.simulator.race._access import Access, Race, Variables

@@ -1,4 +1,4 @@
-"""Locks and Events that tell the clocks who hands over to whom."""
+"""Locks and Events that report each hand-over between threads to the vector clocks."""
 
 import sys
 from typing import Any

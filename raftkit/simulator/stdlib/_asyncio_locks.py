@@ -1,4 +1,4 @@
-"""asyncio's locks, which know who holds them, and what a task waits for: a deadlock can be told then."""
+"""asyncio's locks with a record of owners and waiters, so that a deadlock can be reported."""
 
 import asyncio
 from asyncio import tasks
@@ -38,7 +38,7 @@ class SimLock(asyncio.Lock):
 
 
 class SimCondition(asyncio.Condition):
-    """asyncio's own, over a lock that knows who has it."""
+    """asyncio's condition, over a lock that records its owner."""
 
     def __init__(self, lock: asyncio.Lock | None = None) -> None:
         super().__init__(SimLock() if lock is None else lock)

@@ -1,7 +1,7 @@
 """Locks, conditions and events in virtual time, with the behaviour of ``threading``'s.
 
 They are made for one kernel by ``make_locks`` because ``Lock()`` takes no arguments. Each lock knows
-its owner and where it was taken, so that a deadlock can be told as a story.
+its owner and where it was taken, so that a deadlock can be explained.
 """
 
 import sys
@@ -124,13 +124,14 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
                     woken = kernel.park(lock, left)
                     if (
                         pauses is not None
-                    ):  # who has the lock may only be held up: that is no rest for one that polls
+                        # the owner may only be paused, so for a task that polls this does not count as waiting
+                    ):
                         kernel.ticks, task.spins = loops
                 except BaseException:
                     if task in lock.waiters:
                         lock.waiters.remove(task)
                     elif lock.owner is None:
-                        wake_one(lock.waiters)  # it dies with a wake-up in its hands: pass it on
+                        wake_one(lock.waiters)  # the task dies with an unused wake-up: pass it on
                     raise
                 if woken is TIMED_OUT:
                     discard(lock.waiters, task)

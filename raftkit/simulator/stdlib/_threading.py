@@ -139,7 +139,8 @@ def make_threading(space: "ModuleSpace") -> ModuleType:
         def is_alive(self) -> bool:
             if self._task is None:
                 return False
-            return not (self._task.done and kernel.join(self._task))  # who sees it dead has seen all it did
+            # seeing a thread dead orders all it did before us
+            return not (self._task.done and kernel.join(self._task))
 
         @property
         def name(self) -> str:

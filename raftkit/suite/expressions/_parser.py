@@ -10,7 +10,7 @@ from raftkit.suite._yaml_nodes import SourceLocation, suggest
 from raftkit.suite.expressions._ast import Binary, FunctionCall, Item, ListOf, Literal, Name, Node, Unary
 from raftkit.suite.expressions._values import Duration, Percentage, Value
 
-# -- Cuts the text of an expression into tokens
+# -- Tokens
 
 
 MAX_LENGTH = 1_000

@@ -18,5 +18,4 @@ class ExcusableStep(Step):
 
     @property
     def excuse(self) -> str:
-        """The fact that it names."""
         return self.unless or ""

@@ -38,7 +38,6 @@ class FaultStep(Step):
         raise NotImplementedError
 
     def run(self, context: Context) -> None:
-        """Let it take hold."""
         fault = self.make(context)
         if fault is not None:
             context.nemesis.begin(fault, line=self.place.line, lasts_ns=self.lasts_ns(context))
@@ -48,7 +47,6 @@ class FaultStep(Step):
         return None if self.for_ is None else context.duration(self.for_)
 
     def words(self, n: int | None) -> str:
-        """Say what goes wrong, and for how long."""
         return self.what(n) + ("" if self.for_ is None else f", for {self.for_.words(n)}")
 
     def what(self, n: int | None) -> str:

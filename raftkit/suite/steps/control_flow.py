@@ -26,20 +26,17 @@ class If(Step):
     )
 
     def check(self, scope: Scope) -> None:
-        """Check both ways; certain is what both save."""
+        """Check both branches; a variable is certainly set only if both set it."""
         self.condition.check(scope)
         check_ways(scope, [self.steps, self.else_ or ()])
 
     def run(self, context: Context) -> None:
-        """Decide once."""
         run_one_way(context, context.truth(self.condition), self.steps, self.else_)
 
     def words(self, n: int | None) -> str:
-        """Say the condition."""
         return f"if {self.condition.words(n)}"
 
     def blocks(self) -> tuple[Block, ...]:
-        """One block, or two."""
         return two_ways(self.steps, self.else_)
 
 
@@ -53,23 +50,20 @@ class Chance(Step):
     else_: tuple[Step, ...] | None = steps_field("The steps to run otherwise.", optional=True)
 
     def check(self, scope: Scope) -> None:
-        """Check both ways; certain is what both save."""
+        """Check both branches; a variable is certainly set only if both set it."""
         self.chance.check(scope)
         share_of(self.chance, scope.n)
         check_ways(scope, [self.steps, self.else_ or ()])
 
     def run(self, context: Context) -> None:
-        """Draw once."""
         chance = context.value(self.chance)
         assert isinstance(chance, Percentage)
         run_one_way(context, context.draw_percent() < chance, self.steps, self.else_)
 
     def words(self, n: int | None) -> str:
-        """Say the chance."""
         return f"with a chance of {self.chance.words(n)}"
 
     def blocks(self) -> tuple[Block, ...]:
-        """One block, or two."""
         return two_ways(self.steps, self.else_)
 
 
@@ -129,7 +123,6 @@ class Choose(Step):
         check_ways(scope, [option.steps for option in self.options])
 
     def run(self, context: Context) -> None:
-        """Draw once, and walk along the chances."""
         drawn, reached, first = context.draw_percent().share, Fraction(0), 1
         for option in self.options:
             chance = context.value(option.chance)
@@ -141,15 +134,13 @@ class Choose(Step):
             first += len(option.steps)
 
     def words(self, n: int | None) -> str:
-        """Announce the ways."""
         return "choose by chance"
 
     def blocks(self) -> tuple[Block, ...]:
-        """A block for each way."""
         return tuple(Block(o.steps, f"with a chance of {o.chance.words(None)}") for o in self.options)
 
 
-# -- Steps written once, used by several tests
+# -- Shared steps
 
 
 # ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
@@ -186,15 +177,13 @@ class Use(Step):
         check_steps(self.shared.steps, scope.fresh(kinds))
 
     def run(self, context: Context) -> None:
-        """Run the steps; what they save stays theirs."""
+        """Run the shared steps; the variables that they set stay local."""
         parameters = {saved.name: context.value(expression) for saved, expression in self.with_ or ()}
         context.with_parameters(parameters).run(self.shared.steps)
 
     def words(self, n: int | None) -> str:
-        """Name the steps and the values."""
         values = ", ".join(f"`{saved.name}` {e.words(n)}" for saved, e in self.with_ or ())
         return f"{self.shared.name.replace('_', ' ')}" + (f", with {values}" if values else "")
 
     def blocks(self) -> tuple[Block, ...]:
-        """The shared steps."""
         return (Block(self.shared.steps),)

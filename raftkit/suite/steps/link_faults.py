@@ -64,7 +64,6 @@ class Partition(FaultStep):
     )
 
     def check(self, scope: Scope) -> None:
-        """Refuse what cannot be."""
         Step.check(self, scope)
         if self.lost != "both" and self.shape in _WITHOUT_SIDES:
             raise self.place.error(
@@ -76,7 +75,7 @@ class Partition(FaultStep):
             )
 
     def make(self, context: Context) -> Fault | None:
-        """Draw who stands where."""
+        """Draw each server's position in the partition."""
         n = context.n
         around = context.rng.randrange(n) if self.around is None else context.maybe_server(self.around)
         if around is None:
@@ -91,7 +90,6 @@ class Partition(FaultStep):
         return CutLinks(text=f"partition {sides.text}{silent}", servers=sides.inside, links=links)
 
     def what(self, n: int | None) -> str:
-        """Name the shape."""
         around = "a drawn server" if self.around is None else self.around.words(n)
         return _SHAPES[self.shape].format(around=around) + _LOST[self.lost]
 
@@ -111,12 +109,10 @@ class Cut(FaultStep):
     )
 
     def check(self, scope: Scope) -> None:
-        """Refuse links that are none."""
         Step.check(self, scope)
         check_ends(self.from_, self.to, scope.n)
 
     def make(self, context: Context) -> Fault | None:
-        """Cut."""
         ones, others = context.servers(self.from_), context.servers(self.to)
         one_way = context.truth(self.one_way)
         links = between(ones, others) | (frozenset() if one_way else between(others, ones))
@@ -127,7 +123,6 @@ class Cut(FaultStep):
         return CutLinks(text=text, servers=tuple(dict.fromkeys([*ones, *others])), links=links)
 
     def what(self, n: int | None) -> str:
-        """Name the ends."""
         one_way = self.one_way.constant(n)
         how = (
             ""
@@ -167,9 +162,7 @@ class Heal(Step):
     )
 
     def run(self, context: Context) -> None:
-        """End them."""
         context.nemesis.heal(self.faults)
 
     def words(self, n: int | None) -> str:
-        """Name the sort."""
         return "heal all faults" if self.faults is None else f"end every {self.faults}"

@@ -147,11 +147,9 @@ class DropMessages(AimedStep):
     the caller learns that its RPC has failed."""
 
     def strike(self, context: Context, aim: MessageFilter) -> Fault:
-        """Lose them."""
         return Drop(text=self.what(context.n), aim=aim)
 
     def what(self, n: int | None) -> str:
-        """Name the messages."""
         return f"lose {self.struck(n)}"
 
 
@@ -172,7 +170,6 @@ class DelayMessages(AimedStep):
     )
 
     def strike(self, context: Context, aim: MessageFilter) -> Fault:
-        """Hold them back."""
         low_ns, high_ns = ends_ns(self.by, context)
         return Delay(
             text=self.what(context.n),
@@ -183,7 +180,6 @@ class DelayMessages(AimedStep):
         )
 
     def what(self, n: int | None) -> str:
-        """Name messages and times."""
         tail = ", mostly short" if self.spread == "long_tail" else ""
         return f"hold back {self.struck(n)} by {self.by.words(n)}{tail}"
 
@@ -207,13 +203,11 @@ class DuplicateRequests(AimedStep):
             )
 
     def strike(self, context: Context, aim: MessageFilter) -> Fault:
-        """Copy requests."""
         low_ns, high_ns = ends_ns(self.after, context)
         requests = replace(aim, is_reply=False)
         return Duplicate(text=self.what(context.n), aim=requests, low_ns=low_ns, high_ns=high_ns)
 
     def what(self, n: int | None) -> str:
-        """Name messages and times."""
         return f"duplicate {self.struck(n).replace('messages', 'requests')}, the copy {self.after.words(n)} later"
 
 

@@ -36,7 +36,6 @@ class Repeat(Step):
         scope.merge(*([body] if certain else [body, scope.branch()]))
 
     def run(self, context: Context) -> None:
-        """Run round after round."""
         first, outer = context.number(self.from_), context.rounds
         try:
             for number in range(count_of(self.times, context, MAX_TIMES)):
@@ -54,7 +53,6 @@ class Repeat(Step):
         return f"repeat {self.times.words(n)} times{counting}"
 
     def blocks(self) -> tuple[Block, ...]:
-        """One block."""
         return (Block(self.steps),)
 
 
@@ -78,7 +76,6 @@ class ForEach(Step):
         scope.merge(body, scope.branch())
 
     def run(self, context: Context) -> None:
-        """Run for item after item."""
         items, outer = context.value(self.items), context.rounds
         assert isinstance(items, Sequence)
         try:
@@ -90,11 +87,9 @@ class ForEach(Step):
             context.rounds = outer
 
     def words(self, n: int | None) -> str:
-        """Name list and variable."""
         return f"for each of {self.items.words(n)}, as `{self.as_.name}`"
 
     def blocks(self) -> tuple[Block, ...]:
-        """One block."""
         return (Block(self.steps),)
 
 
@@ -145,11 +140,9 @@ class Attempts(Step):
         )
 
     def words(self, n: int | None) -> str:
-        """Say how often, and with what pause."""
         return f"make up to {self.times.words(n)} attempts, {self.pause.words(n)} apart"
 
     def blocks(self) -> tuple[Block, ...]:
-        """One block."""
         return (Block(self.steps),)
 
 
@@ -167,10 +160,8 @@ class NextAttemptIf(Step):
             raise self.place.error("`next_attempt_if` works only inside `attempts`, and in the same task")
 
     def run(self, context: Context) -> None:
-        """Leave the attempt."""
         if context.truth(self.condition):
             raise NextAttempt(f"ended at step {context.path}: `{self.condition}` was true")
 
     def words(self, n: int | None) -> str:
-        """Say the condition."""
         return f"give up this attempt if {self.condition.words(n)}"

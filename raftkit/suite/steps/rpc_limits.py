@@ -63,12 +63,10 @@ class CheckRpcs(_CheckTraffic):
     step `let: {old_count: rpcs}` at that point, and write `since: old_count` in this check."""
 
     def run(self, context: Context) -> None:
-        """Subtract and compare."""
         advice = "send fewer heartbeats, and do not send an entry again before the reply can arrive"
         self._judge(context, context.cluster.rpcs_received(), "RPCs", advice)
 
     def words(self, n: int | None) -> str:
-        """Say the budget."""
         return self._words("RPCs", n)
 
 
@@ -79,14 +77,12 @@ class CheckBytes(_CheckTraffic):
     step `let: {old_count: bytes_sent}` at that point, and write `since: old_count` in this check."""
 
     def run(self, context: Context) -> None:
-        """Subtract and compare."""
         advice = (
             "send each command to each follower only once: begin with the entry at next_index (Raft §5.3)"
         )
         self._judge(context, context.cluster.bytes_sent(), "Bytes", advice)
 
     def words(self, n: int | None) -> str:
-        """Say the budget."""
         return self._words("bytes", n)
 
 
@@ -99,7 +95,6 @@ class CheckSavedState(Step):
     bytes_below: Expression = value(NUMBER, "The saved state must have fewer bytes than this.")
 
     def run(self, context: Context) -> None:
-        """Compare the largest."""
         size, bound = context.cluster.largest_saved_state(), context.number(self.bytes_below)
         if size >= bound:
             raise context.fail(
@@ -111,5 +106,4 @@ class CheckSavedState(Step):
             )
 
     def words(self, n: int | None) -> str:
-        """Say the bound."""
         return f"check that no persisted Raft state takes {self.bytes_below.words(n)} bytes or more"

@@ -24,7 +24,7 @@ class OutageStep(FaultStep):
     )
 
     def struck(self, context: Context) -> tuple[tuple[int, ...], str]:
-        """Evaluate whom it strikes: numbers and names."""
+        """Return the affected servers, as numbers and as names."""
         servers = tuple(dict.fromkeys(context.servers(self.servers)))
         return servers, " ".join(f"S{server}" for server in servers)
 
@@ -35,12 +35,10 @@ class DownStep(OutageStep):
     """Crash servers. When the fault ends, restart them and connect them again."""
 
     def make(self, context: Context) -> Fault | None:
-        """Name them."""
         servers, names = self.struck(context)
         return CrashServers(text=f"{names} down", servers=servers) if servers else None
 
     def what(self, n: int | None) -> str:
-        """Name the servers."""
         return f"take {self.servers.words(n)} down"
 
 
@@ -51,12 +49,10 @@ class FreezeStep(OutageStep):
     these servers wait until the pause ends."""
 
     def make(self, context: Context) -> Fault | None:
-        """Name them."""
         servers, names = self.struck(context)
         return Freeze(text=f"{names} stand still", servers=servers) if servers else None
 
     def what(self, n: int | None) -> str:
-        """Name the servers."""
         return f"let {self.servers.words(n)} stand still"
 
 
@@ -79,12 +75,10 @@ class DiskErrorStep(OutageStep):
     )
 
     def check(self, scope: Scope) -> None:
-        """Refuse a chance that is none."""
         Step.check(self, scope)
         share_of(self.chance, scope.n)
 
     def make(self, context: Context) -> Fault | None:
-        """Name them."""
         servers, names = self.struck(context)
         chance = context.value(self.chance)
         if not servers or not isinstance(chance, Percentage):
@@ -101,7 +95,6 @@ class DiskErrorStep(OutageStep):
         return "every save" if str(self.chance) == "100%" else f"{self.chance.words(n)} of all saves"
 
     def what(self, n: int | None) -> str:
-        """Name servers and saves."""
         return f"let disks of {self.servers.words(n)} fail, {self._which(n)}"
 
 
@@ -138,7 +131,6 @@ class SetClockWrong(OutageStep):
                 raise other.place.error(f"use only one of {names}")
 
     def make(self, context: Context) -> Fault | None:
-        """Name them."""
         servers, names = self.struck(context)
         if not servers:
             return None
@@ -166,5 +158,4 @@ class SetClockWrong(OutageStep):
         return ", ".join(text.format(what.words(n)) for text, what in words if what is not None)
 
     def what(self, n: int | None) -> str:
-        """Name servers and errors."""
         return f"set the clocks of {self.servers.words(n)} wrong: {self._how(n)}"

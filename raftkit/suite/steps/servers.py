@@ -1,4 +1,4 @@
-"""Steps that touch servers and the network: cut off, crash, bring back, weather."""
+"""Steps that act on servers and the network: disconnect, crash, bring back, change the network."""
 
 # ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
 
@@ -36,7 +36,6 @@ class Disconnect(Step):
             context.cluster.disconnect(server)
 
     def words(self, n: int | None) -> str:
-        """Name the servers."""
         return f"disconnect {self.servers.words(n)}"
 
 
@@ -53,7 +52,6 @@ class Connect(Step):
             context.cluster.connect(server)
 
     def words(self, n: int | None) -> str:
-        """Name the servers."""
         return f"connect {self.servers.words(n)}"
 
 
@@ -114,7 +112,6 @@ class Crash(FaultStep):
             )
 
     def make(self, context: Context) -> Fault | None:
-        """Lie in wait."""
         servers = tuple(context.servers(self.servers))
         if not servers or self.when is None:
             return None
@@ -139,7 +136,6 @@ class Crash(FaultStep):
         return self.servers.place.error("there is no server to crash")
 
     def what(self, n: int | None) -> str:
-        """Name the servers, and the point."""
         if self.when is None:
             return f"crash {self.servers.words(n)}"
         time = "" if self.nth is None else f" {self.nth.words(n)} times"
@@ -203,7 +199,6 @@ class NetworkStep(Step):
         context.cluster.set_network(unreliable=unreliable, long_reordering=reordering)
 
     def words(self, n: int | None) -> str:
-        """Name what changes."""
         parts = [] if self.condition is None else [f"make the network {self.condition}"]
         if self.long_reordering is not None:
             held = self.long_reordering.constant(n)
@@ -227,11 +222,9 @@ class PickServer(Step):
     )
 
     def run(self, context: Context) -> None:
-        """Draw once."""
         servers = context.servers(self.from_)
         picked = servers[context.rng.randrange(len(servers))] if servers else None
         context.save_server(self.save, picked)
 
     def words(self, n: int | None) -> str:
-        """Say from whom, and where it goes."""
         return f"pick `{self.save.name}` at random from {self.from_.words(n)}"

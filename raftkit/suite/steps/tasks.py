@@ -22,7 +22,6 @@ class _Tasks(Step):
     steps: tuple[Step, ...] = steps_field("The steps of each task. Each task has its own variables.")
 
     def check(self, scope: Scope) -> None:
-        """Check one task."""
         check_count(self.times, scope, MAX_TASKS)
         body = scope.branch(own_task=True)
         if self.as_ is not None:
@@ -30,7 +29,6 @@ class _Tasks(Step):
         check_steps(self.steps, body)
 
     def blocks(self) -> tuple[Block, ...]:
-        """One block."""
         return (Block(self.steps),)
 
     def _spawn(self, context: Context) -> list[TaskProtocol]:
@@ -50,12 +48,10 @@ class Parallel(_Tasks):
     """Run the same steps in several tasks at the same time, and wait until all tasks have ended."""
 
     def run(self, context: Context) -> None:
-        """Start all, wait for all."""
         for task in self._spawn(context):
             task.join()
 
     def words(self, n: int | None) -> str:
-        """Say how many."""
         number = f", numbered `{self.as_.name}` from 0" if self.as_ else ""
         return f"do {self.times.words(n)} times at once{number}"
 
@@ -67,13 +63,12 @@ class Background(_Tasks):
     have ended."""
 
     def run(self, context: Context) -> None:
-        """Start all; keep those that still run for the one who waits."""
+        """Start all tasks, and keep those that still run for a later wait."""
         kept = context.run_state.background
         kept[:] = [task for task in kept if not task.done]
         kept.extend(self._spawn(context))
 
     def words(self, n: int | None) -> str:
-        """Say how many."""
         number = f", numbered `{self.as_.name}` from 0" if self.as_ else ""
         return f"start {self.times.words(n)} times in the background{number}"
 
@@ -88,7 +83,6 @@ class WaitForBackground(Step):
         wait_for_background(context)
 
     def words(self, n: int | None) -> str:
-        """Say it."""
         return "wait for everything in the background"
 
 

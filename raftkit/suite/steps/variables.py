@@ -36,7 +36,6 @@ class Let(Step):
             context.save(saved, list(value) if isinstance(value, list | tuple) else value)
 
     def words(self, n: int | None) -> str:
-        """Write the assignments."""
         return "let " + ", ".join(f"`{saved.name}` be {value.words(n)}" for saved, value in self.variables)
 
 
@@ -57,14 +56,13 @@ class AppendStep(Step):
             )
 
     def run(self, context: Context) -> None:
-        """Change the list in its place."""
+        """Change the list in place."""
         items = context.value(self.to)
         if not isinstance(items, list) or len(items) >= MAX_LIST:
             raise self.place.error(f"a list can have at most {MAX_LIST} items")
         items.append(context.value(self.value))
 
     def words(self, n: int | None) -> str:
-        """Say what goes where."""
         return f"add {self.value.words(n)} to {self.to.words(n)}"
 
 
@@ -76,11 +74,9 @@ class Sleep(Step):
     duration: Expression = value(DURATION, "How long.")
 
     def run(self, context: Context) -> None:
-        """Block this task."""
         duration_ns = context.duration(self.duration)
         context.run_state.wakes_ns = context.cluster.now_ns + duration_ns
         context.cluster.sleep(duration_ns)
 
     def words(self, n: int | None) -> str:
-        """Say how long."""
         return f"sleep {self.duration.words(n)}"

@@ -46,7 +46,7 @@ class StartWorkload(Step):
         check_count(self.keys, scope, MAX_KEYS, least=1, what="keys")
 
     def run(self, context: Context) -> None:
-        """Start them; they go on beside the steps."""
+        """Start the clients, which run beside the steps."""
         if context.workload.has_begun:
             raise self.place.error(
                 "a workload has begun already",
@@ -57,7 +57,6 @@ class StartWorkload(Step):
         context.workload.begin(self.model, clients=clients, keys=keys)
 
     def words(self, n: int | None) -> str:
-        """Say how many."""
         return (
             f"start {self.clients.words(n)} clients of a {self.model} service with {self.keys.words(n)} keys"
         )
@@ -70,11 +69,9 @@ class CheckLinearizable(Step):
     linearizable."""
 
     def run(self, context: Context) -> None:
-        """Wait for them, then judge."""
         if not context.workload.has_begun:
             raise self.place.error("no workload has begun", advice="start_workload: {clients: 3}")
         context.workload.judge()
 
     def words(self, n: int | None) -> str:
-        """Say it."""
         return "let the workload's clients end, and check that what they saw is linearizable"

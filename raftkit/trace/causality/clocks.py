@@ -7,7 +7,7 @@ sender knew when it sent it: a request's arrival merges the caller's clock, an a
 from raftkit.trace import Event, RpcAnswered, RpcDelivered, RpcDropped, RpcFailed, RpcReplied, RpcSent
 from raftkit.trace.causality.calls import InFlight
 
-# -- Where an event happened: on a server, or at the tester and its network
+# -- The host of an event
 
 
 TESTER = "tester"

@@ -42,7 +42,7 @@ _SHOWN = (Applied, SnapshotApplied, StateRead, Started, Raised)
 """What a server shows the tester."""
 _WEATHER = (NetworkChanged, FaultBegan, FaultBit, FaultEnded)
 _ASIDE = (RpcDropped, RpcDelayed, RpcDuplicated, *_WEATHER)
-"""What became of messages, and the weather: nothing follows from them, and they tell why something did not happen."""
+"""Fates of messages, and changes of the network and faults. They cause nothing, but explain what did not happen."""
 
 
 class Causes:
@@ -105,7 +105,8 @@ class Causes:
 def past(events: Sequence[Event], ends: Iterable[int]) -> bytearray:
     """Mark the events that could have influenced any of ``ends``, these included, in time linear in their number.
 
-    Losses and delays of marked messages, and changes of the weather, are marked along with them.
+    Losses and delays of marked messages, and changes of the network and of faults, are marked along
+    with them.
 
     Args:
         events: A whole trace.

@@ -105,7 +105,7 @@ def _is_own(frame: re.Match[str], root: Path) -> bool:
     return Path(frame["place"].rpartition(":")[0]).is_file()
 
 
-# -- How a Go process ended that could not say so itself: verdict, reason, evidence
+# -- The verdict for a process that died
 
 
 def died(code: int, dump: CrashDump, limits: Limits) -> RunFailed:

@@ -1,4 +1,4 @@
-"""The shape of a lab: where an edition keeps ``ApplyMsg`` and ``Persister``, told by what ``Make`` takes."""
+"""The shape of a lab: where an edition keeps ``ApplyMsg`` and ``Persister``, judging by the parameters of ``Make``."""
 
 import re
 from dataclasses import dataclass

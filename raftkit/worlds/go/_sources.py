@@ -44,7 +44,8 @@ def _head(text: str) -> int:
     return body.start() if body else len(text)
 
 
-# -- Labs without a go.mod, of editions until 2020: they import ``labrpc`` or ``../labrpc``, which Go knows no more
+# -- Labs without a go.mod
+# Editions until 2020 import ``labrpc`` or ``../labrpc``, which Go no longer supports.
 
 
 MOST_FILES = 2_000

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from raftkit.worlds.inline._world import InlineWorld
 
 
-# -- Log entries that a server can still reach, whatever it has saved to its persister
+# -- Log entries still in memory
 
 
 UNKNOWN = -1

@@ -55,7 +55,7 @@ class Start(_Event, frozen=True, kw_only=True, tag="start", gc=False):
 
 
 class GetState(_Event, frozen=True, kw_only=True, tag="get_state", gc=False):
-    """The tester wants to know the term, and who leads; wants an Answer."""
+    """The tester asks for the term, and whether this server leads; wants an Answer."""
 
 
 class TakeSnapshot(_Event, frozen=True, kw_only=True, tag="snapshot", gc=False):

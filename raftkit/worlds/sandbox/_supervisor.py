@@ -1,6 +1,6 @@
-"""The keeper: forked from the zygote, it makes a world's process, waits for its end, and tells of both.
+"""The keeper: forked from the zygote, it starts a world's process, waits for its end, and reports both.
 
-It stands outside of whatever the world's process is locked into, and lets go of everything but one pipe.
+It stays outside the sandbox of the world's process, and closes all descriptors but one pipe.
 """
 
 import contextlib
@@ -25,7 +25,7 @@ DUMP_SIGNAL = signal.SIGUSR1
 
 
 def supervise(order: SpawnRequest, isolation: Isolation, descriptors: list[int]) -> NoReturn:
-    """Make the world's process, and tell of its birth and death."""
+    """Start the world's process, and report its start and its end."""
     requests, answers, teller, faults, output = descriptors
     try:
         signal.signal(signal.SIGCHLD, signal.SIG_DFL)

@@ -33,7 +33,7 @@ class Pipes:
     Attributes:
         requests: Where the judge writes.
         answers: Where the world's process writes.
-        keeper: Where its keeper tells of its birth and death.
+        keeper: Where the keeper reports the start and the end of that process.
         faults: The file for Python's fault handler.
         output: The file for whatever it prints past Python's own streams.
         theirs: The other ends: requests, answers, keeper, faults, output.

@@ -17,7 +17,7 @@ from raftkit.report.server_names import short_server_names
 from raftkit.report.timeline import palette, policy_hash
 from raftkit.text import format_duration, pluralize, sanitize_lines
 
-# -- How the pages speak of points, failures, and of what was not judged
+# -- Wording of points and results
 
 
 def points(value: float | None) -> str:
@@ -26,7 +26,7 @@ def points(value: float | None) -> str:
 
 
 def rows(failure: Failure) -> Sequence[tuple[str, str]]:
-    """What is told of a failure, label by label."""
+    """Return the labelled rows that describe a failure."""
     told = failure.explanation
     labelled = (
         ("cause", told.broken_by if told else ""),
