@@ -1,9 +1,7 @@
-"""One test, one seed, one verdict; and the child process in which that happens.
+"""Runs one test with one seed, and returns its result.
 
-``run_test`` builds the world and judges it, inside a runner child.
-:class:`RunnerClient` is the other end: it lives in pytest's process, hands over one request at a
-time, and turns a child that hangs or dies into a :class:`~raftkit.model.Result` like any other.
-Importing this package is cheap: the kernel and the suites are loaded in the child alone.
+This folder is the run itself; begin with ``run_test``. ``child`` is the process in which it happens, and ``side_runs``
+has the short runs beside it. Importing this package is cheap: only the child loads the kernel and the suites.
 """
 
 from raftkit.runner.request import LogEvent, RunRequest

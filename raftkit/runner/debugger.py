@@ -1,6 +1,6 @@
 """A debugger that stops time: pdb inside an implementation's own frame, while nothing moves.
 
-Virtual time passes only when the kernel runs, so that nobody times out while one thinks, and what
+Virtual time passes only when the kernel runs, so no server times out while the user thinks, and what
 was looked at changes nothing: after ``continue`` the run ends as it would have.
 """
 
@@ -66,7 +66,7 @@ class Breakpoints:
 
     Attributes:
         at_ns: A moment of virtual time, or None.
-        server: At that moment, only in code of this server; None for whoever runs first.
+        server: At that moment, only in code of this server; None for the first server that runs.
         on: What to stop at, each time that it happens.
     """
 
@@ -89,7 +89,7 @@ class DebuggedServers:
 
     @property
     def now_ns(self) -> int:
-        """The time of whoever runs: nobody's clock is ahead of it."""
+        """The time of the world that is running; no other world is ahead of it."""
         return max(world.kernel.now_ns for world in self._worlds()) // self._clock_factor
 
     @property

@@ -90,7 +90,7 @@ def not_a_matter_of_safety(failure: Failure) -> Failure:
 
 
 def no_fault_effect(toothless: Sequence[tuple[int, str]], where: FailureLocation) -> Failure:
-    """A pass in which faults of the suite, each a line and its words, met nobody."""
+    """The failure of a run whose faults had no effect. Each fault is given by its line and its description."""
     line, text = toothless[0]
     others = len(toothless) - 1
     more = f", and {others} more" if others else ""
@@ -107,7 +107,7 @@ def no_fault_effect(toothless: Sequence[tuple[int, str]], where: FailureLocation
 
 
 def too_many_events(most: int) -> Failure:
-    """Somebody who tries many runs has no time for long ones."""
+    """The failure of a run with more events than its request allows."""
     return Failure(
         kind="TooManyEvents",
         summary=f"more than {most:,} events",
@@ -209,7 +209,7 @@ def _taken_twice(thread: StuckThread, behind: Sequence[StuckThread]) -> Failure:
 
 
 def interrupted(error: KeyboardInterrupt) -> Failure:
-    """The implementation raised what only a key should raise."""
+    """The implementation itself raised KeyboardInterrupt."""
     frames = [
         frame for frame in traceback.extract_tb(error.__traceback__) if not is_raftkit_file(frame.filename)
     ]

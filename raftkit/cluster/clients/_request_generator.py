@@ -1,4 +1,4 @@
-"""What clients ask for: drawn from each client's own stream, with values that nobody else writes."""
+"""What clients ask for: drawn from each client's own stream, with values that no other client writes."""
 
 from random import Random
 from typing import Any

@@ -9,7 +9,7 @@ from raftkit.cluster import Cluster
 from raftkit.cluster.network import Link
 
 OnEffect = Callable[[str], None]
-"""Told in words, whenever a fault has an effect."""
+"""Called with a description whenever a fault has an effect."""
 End = Callable[[], None]
 
 

@@ -12,7 +12,7 @@ from raftkit.simulator import random_stream
 from raftkit.trace import FaultBegan, FaultBit, FaultEnded
 
 NOBODY_NS = 50 * MS
-"""How soon a nemesis that finds nobody to strike looks again."""
+"""How soon a nemesis that finds no server to strike tries again."""
 SHORTEST_NS = 1 * MS
 """How long a fault that comes again and again lasts at least, so that time goes on."""
 
@@ -79,7 +79,7 @@ class FaultInjector:
                 self.end(number)
 
     def troubles(self) -> list[str]:
-        """Faults that are on, and those that will still come; empty in calm weather."""
+        """Describe the active faults, and those that will still come."""
         on = [opened.fault.text for opened in self._open.values() if not opened.fault.is_spent(opened.bites)]
         coming = [f"the background faults of line {line} have not ended" for line in self._coming.values()]
         return on if self._is_healed else on + coming
@@ -100,7 +100,7 @@ class FaultInjector:
 
         Args:
             make: The next fault and how long it lasts in nanoseconds, None for one that comes once and stays;
-                None when there is nobody to strike now.
+                None when there is no server to strike now.
             pause_ns: How long to wait before each.
             line: Of the suite.
             name: Names the schedule's random stream.

@@ -30,7 +30,7 @@ def restart_and_connect(cluster: Cluster, struck: list[tuple[int, bool]]) -> Non
     """Start servers that are down; connect those that were."""
     for server, was_connected in struck:
         if cluster.is_alive(server):
-            continue  # somebody else has started it
+            continue  # a step or another fault has restarted it
         cluster.restart(server)
         if was_connected:
             cluster.connect(server)
@@ -44,7 +44,7 @@ WHENS: dict[str, CrashPoint] = {
 }
 """Points at which a server may crash, by the names that suites use.
 
-``before_save``: its disk loses what it was about to hold, and nobody has heard of that either. ``after_save``: the disk
+``before_save``: its disk loses what it was about to hold, and no other server learns of it. ``after_save``: the disk
 has it, and nothing that follows happens. ``before_reply``: its reply is not sent, though what it speaks of was saved
 since the last one. ``during_apply``: the service never takes the entry.
 """
@@ -188,15 +188,15 @@ class SkewClocks(Fault):
 
 
 MOST_SAVES = 1_000_000
-"""A server saves less often in any test: a chance that is so small strikes nobody."""
+"""More saves than any test has: a fault with a smaller chance never strikes."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class FailDisks(Fault):
     """Let saves raise OSError: nothing of them is kept, and the server knows.
 
-    It may raise the error, and goes down as in a crash; or go on, but must not let anybody count on what it could not
-    save. Who went down is started and connected again at the end.
+    It may raise the error, and goes down as in a crash; or go on, but must not promise anything that it could not
+    save. A server that went down is started and connected again at the end.
 
     Attributes:
         nth: Each server's nth save from the beginning, and no other; None for a chance.

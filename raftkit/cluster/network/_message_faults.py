@@ -15,9 +15,9 @@ from raftkit.trace.messages import MessageKind
 Link = tuple[int, int]
 """From whom to whom: one direction of a cable."""
 OnEffect = Callable[[str], None]
-"""Told in words, whenever a rule has an effect."""
+"""Called with a description whenever a rule has an effect."""
 LEARNS_AFTER_MS = (0, 6_999)
-"""How long the caller waits to learn that its call fell into a cut link: as when nobody is there."""
+"""How long the caller waits to learn that its call fell into a cut link; the same as for a server that is down."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,7 +143,7 @@ class MessageRule:
         aim: Which these are.
         effect: What happens to each; it may draw from the rule's stream.
         random: The rule's stream.
-        bite: Told of each that is struck.
+        bite: Called for each message that is struck.
     """
 
     def __init__(

@@ -35,7 +35,7 @@ from raftkit.runner.request import LogEvent, RunRequest
 from raftkit.text import describe_exit_code
 
 LISTEN_SECONDS = 0.1
-"""How long to listen before looking at the clock, and at whether somebody wants us to stop."""
+"""How long to listen before checking the clock, and whether the run is cancelled."""
 START_SECONDS = 60.0
 """How long a child may take to import everything: far above what the slowest machine needs."""
 USUAL_HASHES = "0"
@@ -45,12 +45,12 @@ _ahead: list[Process] = []
 
 
 def prestart() -> None:
-    """Start a child before anybody needs it: it imports while we do. The next RunnerClient takes it."""
+    """Start a child early, so that it imports while the parent does. The next RunnerClient takes it."""
     _ahead.append(Process(USUAL_HASHES))
 
 
 class RunCancelled(Exception):
-    """Somebody asked us to stop while a test ran."""
+    """The caller cancelled a running test."""
 
 
 def never_cancel() -> bool:

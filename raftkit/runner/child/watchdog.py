@@ -15,7 +15,7 @@ from raftkit.processes.stats import Sample
 BURNING_SHARE = 0.5
 """Of the idle limit, spent as CPU: from here on the child was busy, not starved."""
 ASLEEP_LOOKS = 5
-"""How often in a row it must be found asleep: whoever is busy sleeps for a moment, too, when memory is short."""
+"""How often in a row the child must be found asleep: a busy process also sleeps briefly when memory is short."""
 ASKING_SECONDS = 1.0
 """How long before the idle limit we begin to ask whether it is asleep. On macOS each question starts a process."""
 AWAY_SECONDS = 1.0
@@ -47,7 +47,7 @@ def harness_limits(limits: Limits) -> Limits:
 
 
 class Watchdog:
-    """Watches one test: told of beats and samples, it says when a limit strikes.
+    """Watches one test: it takes heartbeats and samples, and says when a limit is hit.
 
     Args:
         only_harness: Whether nothing of the implementation runs in the watched process.
@@ -87,7 +87,7 @@ class Watchdog:
             return LimitHit.MEMORY
         if own.cpu_seconds > most.cpu_seconds or own.resident_bytes > most.memory_bytes:
             return LimitHit.HARNESS
-        if now - self._looked_at > AWAY_SECONDS:  # nobody was there to see it move
+        if now - self._looked_at > AWAY_SECONDS:  # the parent itself was not running
             self.beat(now, sample)
         self._looked_at = now
         idle, limit = self.idle_seconds(now), self._limits.idle_seconds
