@@ -1,21 +1,31 @@
-"""This process: how many cores it may use, and how a signal ends it."""
+"""This process: how many cores and open files it may use, and how a signal ends it."""
 
 import os
+import resource
 import signal
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 
 
 def cores() -> int:
-    """How many cores this process may use."""
+    """Return how many cores this process may use."""
     if hasattr(os, "sched_getaffinity"):
         return len(os.sched_getaffinity(0))
     return os.cpu_count() or 1
 
 
+def allow_open_files(count: int) -> None:
+    """Raise the limit on open files to ``count`` if it is lower, as far as the system allows."""
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if soft != resource.RLIM_INFINITY and soft < count:
+        with suppress(OSError, ValueError):
+            allowed = count if hard == resource.RLIM_INFINITY else min(count, hard)
+            resource.setrlimit(resource.RLIMIT_NOFILE, (allowed, hard))
+
+
 @contextmanager
 def interrupt_on_signals() -> Iterator[None]:
-    """End a run that is terminated as one that is interrupted by hand: results kept, children gone."""
+    """Treat SIGTERM and SIGHUP like Ctrl-C, so that results are kept and child processes end."""
 
     def interrupt(signum: int, frame: object) -> None:
         raise KeyboardInterrupt
@@ -26,3 +36,28 @@ def interrupt_on_signals() -> Iterator[None]:
     finally:
         for number, handler in before.items():
             signal.signal(number, handler)
+
+
+@contextmanager
+def defer_interrupt(on_interrupt: Callable[[], None]) -> Iterator[None]:
+    """Call a function at the first interrupt, so that the caller can stop where its data is consistent.
+
+    A second interrupt raises as usual, in case the caller is blocked. A signal that is ignored stays ignored.
+    """
+    numbers = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+    before = {number: handler for number in numbers if callable(handler := signal.getsignal(number))}
+
+    def restore() -> None:
+        for number, handler in before.items():
+            signal.signal(number, handler)
+
+    def interrupt(signum: int, frame: object) -> None:
+        restore()
+        on_interrupt()
+
+    try:
+        for number in before:
+            signal.signal(number, interrupt)
+        yield
+    finally:
+        restore()

@@ -81,6 +81,6 @@ class DoneSeeds:
         """Yield the places that are not done, from the first, without end when ``size`` is None."""
         index = self._below
         while size is None or index < size:
-            if index not in self._beyond:
+            if index not in self:  # places may be added while the caller iterates
                 yield index
             index += 1

@@ -1,10 +1,9 @@
-"""The work of a stress run, as files: what was asked for, and the chunks of one round for pytest to collect.
+"""What the user asked a stress run to do, as a file beside its journal.
 
 ::
 
-    .raftkit/runs/20260301T101500Z-1000-4711/stress.json      what was asked for
-    .raftkit/runs/20260301T101500Z-1000-4711/journal.jsonl    what came of it, a line a run
-    .raftkit/runs/20260301T101500Z-1000-4711/round.stress     what pytest collects now
+    .raftkit/runs/20260301T101500Z-1000-4711/stress.json      the BatchSpec
+    .raftkit/runs/20260301T101500Z-1000-4711/journal.jsonl    one line for each run that has ended
 """
 
 from pathlib import Path
@@ -20,7 +19,6 @@ from raftkit.past_runs.store import STRESS_FILE
 from raftkit.runner.recipe import Implementation
 
 ASKED_FILE = STRESS_FILE
-ROUND_FILE = "round.stress"
 
 
 class StressError(RaftkitError):
@@ -100,42 +98,3 @@ def load_spec(folder: Path) -> BatchSpec:
         raise StressError(f"{folder} is not the folder of a stress run") from None
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
         raise StressError(f"{folder / ASKED_FILE} is damaged: {error}") from None
-
-
-class Chunk(msgspec.Struct, frozen=True, array_like=True):
-    """Some seeds of one test; with pytest, an item.
-
-    Attributes:
-        version: Which implementation.
-        test: Which test, by its place.
-        cases: Seed and salt of each run.
-    """
-
-    version: int
-    test: int
-    cases: tuple[tuple[int, int], ...]
-
-
-class Round(msgspec.Struct, frozen=True, kw_only=True):
-    """One round: what workers need to know.
-
-    Attributes:
-        folder: The run's folder.
-        asked: What was asked for.
-        chunks: The work.
-    """
-
-    folder: str
-    asked: BatchSpec
-    chunks: tuple[Chunk, ...]
-
-    def save(self) -> Path:
-        """Write it where pytest finds it; return its path."""
-        path = Path(self.folder) / ROUND_FILE
-        path.write_bytes(msgspec.json.encode(self))
-        return path
-
-
-def read_round(path: Path) -> Round:
-    """Read what :meth:`Round.save` wrote."""
-    return msgspec.json.decode(path.read_bytes(), type=Round)

@@ -15,9 +15,9 @@ def bisect_report(bisect: Bisect) -> dict[str, Any]:
         "schema_version": SCHEMA_VERSION,
         "old": bisect.labels[0],
         "new": bisect.labels[1],
-        "seeds": str(bisect.book.asked.seeds),
+        "seeds": str(bisect.progress.spec.seeds),
         "verdict": bisect.verdict.value,
-        "folder": str(bisect.book.folder),
+        "folder": str(bisect.progress.folder),
         "all": _test(found.all),
         "tests": [{"test": name} | _test(test) for name, test in found.tests.items()],
         "kinds": [

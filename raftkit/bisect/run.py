@@ -4,11 +4,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from raftkit.batch.journal import JOURNAL_FILE, Entry, JournalReader
-from raftkit.batch.spec import Chunk
 from raftkit.bisect.compare import Change, Comparison
 from raftkit.report.totals import RunVerdict
+from raftkit.stress.loop import StressLoop
+from raftkit.stress.planner import Chunk
 from raftkit.stress.progress import RunProgress
-from raftkit.stress.rounds import Rounds
 
 MOST_SEEDS = 20
 """Failing seeds of a test whose neighbours are tried."""
@@ -16,27 +16,27 @@ MOST_SEEDS = 20
 
 @dataclass(frozen=True, slots=True)
 class Bisect:
-    """Two versions, as people named them, and the book of their runs."""
+    """Two versions, as people named them, and the progress of their runs."""
 
-    book: RunProgress
+    progress: RunProgress
     labels: tuple[str, str]
     neighbours: int
 
-    def run(self, rounds: Rounds) -> None:
+    def run(self, loop: StressLoop) -> None:
         """Run all seeds, and then the neighbours of those that failed with the old version."""
-        rounds.run()
-        book = self.book
-        if self.neighbours and book.planner.is_complete and not book.was_interrupted:
+        loop.run()
+        progress = self.progress
+        if self.neighbours and progress.planner.is_complete and not progress.was_interrupted:
             chunks = list(self._neighbourhoods())
             if chunks:
-                book.planner.extra = sum(len(chunk.cases) for chunk in chunks)
-                rounds.run_chunks(chunks)
+                progress.planner.extra = sum(len(chunk.cases) for chunk in chunks)
+                loop.run(chunks)
 
     def _neighbourhoods(self) -> Iterator[Chunk]:
         """A chunk for each failing seed and version: its neighbours."""
         salts = range(1, self.neighbours + 1)
         compared = self.compared()
-        for place, test in enumerate(self.book.asked.tests):
+        for place, test in enumerate(self.progress.spec.tests):
             result = compared.tests[test.name]
             for _, seed in sorted([*result.fixed, *result.still])[:MOST_SEEDS]:
                 for which in (0, 1):
@@ -44,15 +44,15 @@ class Bisect:
 
     def compared(self) -> Comparison:
         """Compare, from the journal."""
-        found = Comparison(test.name for test in self.book.asked.tests)
-        for entry in JournalReader(self.book.folder / JOURNAL_FILE, Entry).new(to_the_end=True):
+        found = Comparison(test.name for test in self.progress.spec.tests)
+        for entry in JournalReader(self.progress.folder / JOURNAL_FILE, Entry).new(to_the_end=True):
             found.add(entry)
         return found
 
     @property
     def verdict(self) -> RunVerdict:
         """*Failed* when something broke that held before: a seed that failed nowhere, or a rate that rose."""
-        if self.book.was_interrupted:
+        if self.progress.was_interrupted:
             return RunVerdict.INTERRUPTED
         found = self.compared()
         if any(test.compared.change is Change.WORSE for test in (*found.tests.values(), found.all)):

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from raftkit.batch.cores_and_signals import interrupt_on_signals
+from raftkit.batch.pool import Pool, open_pool
 from raftkit.batch.seeds import Seeds
 from raftkit.batch.spec import BatchSpec
 from raftkit.batch.subjects import name_tests
@@ -21,11 +22,11 @@ from raftkit.name_filter import NameFilter
 from raftkit.report.terminal import print_error
 from raftkit.report.totals import EXITS
 from raftkit.stress import StressError
-from raftkit.stress.executors import Executor
 from raftkit.stress.live_view import open_view
-from raftkit.stress.rounds import Rounds, StopCondition
-from raftkit.stress.session import begin, first_lines, lock_run, open_hands, run_folder, say, write_report
+from raftkit.stress.loop import StopCondition, StressLoop
+from raftkit.stress.session import begin, first_lines, lock_run, run_folder, say, write_report
 from raftkit.stress.source_changes import are_same
+from raftkit.stress.worker import StressTask, StressWorker
 from raftkit.text import sanitize_lines
 
 
@@ -55,27 +56,28 @@ def run_bisect(options: BisectOptions) -> int:
     """
     check_writable("--json", options.json)
     with interrupt_on_signals(), ExitStack() as stack:
-        with closing(open_hands(options.jobs, options.dask)) as hands:
-            return _run(options, hands, stack)
+        with closing(open_pool(StressWorker, options.jobs, options.dask)) as pool:
+            return _run(options, pool, stack)
 
 
-def _run(options: BisectOptions, hands: Executor, stack: ExitStack) -> int:
-    compared = _begin(options, hands.jobs, stack)
+def _run(options: BisectOptions, pool: Pool[StressTask], stack: ExitStack) -> int:
+    compared = _begin(options, pool.jobs, stack)
     if compared is None:
         print_error("no test matches")
         return Exit.NOTHING
-    book = compared.book
-    rounds = Rounds(book, open_view(), StopCondition(), hands)
-    say(first_lines(book, hands.jobs, compared.labels))
+    progress = compared.progress
+    loop = StressLoop(progress, open_view(), StopCondition(), pool)
+    say(first_lines(progress, pool.jobs, compared.labels))
     try:
-        compared.run(rounds)
+        with closing(loop):
+            compared.run(loop)
     except KeyboardInterrupt:
-        book.was_interrupted = True
+        progress.interrupt()
     say(bisect_ending(compared))
     is_written = write_report(lambda: bisect_report(compared), options.json)
     code = EXITS[compared.verdict]
-    if rounds.trouble:
-        say([(f"error: {sanitize_lines(rounds.trouble)}", "bold yellow")])
+    if loop.trouble:
+        say([(f"error: {sanitize_lines(loop.trouble)}", "bold yellow")])
         code = Exit.FAULT
     return Exit.FAULT if code == Exit.PASSED and not is_written else code
 
@@ -96,11 +98,11 @@ def _begin(options: BisectOptions, jobs: int, stack: ExitStack) -> Bisect | None
     old, new = version(options.old, laid_out / "old"), version(options.new, laid_out / "new")
     if are_same(old, new):
         raise StressError(f"{options.old} and {options.new} have the same code")
-    asked = BatchSpec(
+    spec = BatchSpec(
         versions=(old, new),
         tests=name_tests(tests),
         seeds=seeds,
         limits=Limits(),
         mode=options.mode,
     )
-    return Bisect(begin(asked, folder, jobs), (options.old, options.new), options.neighbours)
+    return Bisect(begin(spec, folder, jobs), (options.old, options.new), options.neighbours)

@@ -30,7 +30,7 @@ _WORDS = {
 
 def bisect_ending(bisect: Bisect) -> Iterator[Line]:
     """Yield what it came to."""
-    found, book = bisect.compared(), bisect.book
+    found, progress = bisect.compared(), bisect.progress
     old, new = (sanitize_line(label) for label in bisect.labels)
     yield f"old: {old}   new: {new}", "bold"
     yield from _table(found)
@@ -46,7 +46,7 @@ def bisect_ending(bisect: Bisect) -> Iterator[Line]:
     yield _sentence(found.all.compared), "bold"
     verdict = bisect.verdict
     word = _WORDS.get(verdict) or (found.all.compared.change.value.upper() if found.all.fixed else "SAME")
-    yield from last_lines(book, word, f"{old} → {new}", {"WORSE": "bold red"}.get(word, "bold green"))
+    yield from last_lines(progress, word, f"{old} → {new}", {"WORSE": "bold red"}.get(word, "bold green"))
 
 
 def _table(found: Comparison) -> Iterator[Line]:
@@ -78,7 +78,7 @@ def _kind(bisect: Bisect, kind: KindComparison) -> Iterator[Line]:
     version = 1 if after else 0
     case = kind.first[version]
     if case is not None:
-        yield f"      repeat   {repeat_command(bisect.book, *case, version)}", ""
+        yield f"      repeat   {repeat_command(bisect.progress, *case, version)}", ""
 
 
 def _word(before: int, after: int) -> str:

@@ -21,7 +21,7 @@ def version(named: str, folder: Path) -> Implementation:
 
     Raises:
         ContractError: There is no such implementation.
-        StressError: There is no such revision, or git cannot be asked.
+        StressError: There is no such revision, or git cannot be run.
     """
     revision, colon, path = named.partition(":")
     try:

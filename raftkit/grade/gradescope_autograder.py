@@ -6,7 +6,7 @@ that, and what was not run is open: it says so, and the points that were earned 
 
 import re
 import shutil
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Generator, Iterable
 from dataclasses import replace
 from importlib.metadata import requires, version
 from importlib.resources import files
@@ -24,7 +24,7 @@ from raftkit.grade.output._gradescope import gradescope_results
 from raftkit.grade.rubric import Rubric
 from raftkit.grade.rubric.reader import load_rubric
 from raftkit.grade.submissions.submission import submission_at
-from raftkit.runner.child.client import RunCancelled
+from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.suite import suites_dir
 
 KEY = "submission"
@@ -39,22 +39,26 @@ TIME_IS_UP = (
 
 
 class DeadlinePool:
-    """Makes runs one after another, until the time is up; a :class:`~raftkit.grade.execution.worker.Pool`.
+    """Makes runs one after another, until the time is up; a :class:`~raftkit.batch.pool.Pool`.
 
     Args:
         is_over: Whether the time is up; asked ten times a second. A run under way is given up then.
         after_each: Called when a run has been settled.
     """
 
+    jobs = 1
+
     def __init__(self, is_over: Callable[[], bool], after_each: Callable[[], None]) -> None:
         self._is_over = is_over
         self._after_each = after_each
         self._worker = GradingWorker(is_over)
 
-    def outcomes(self, tasks: Iterable[GradingTask]) -> Iterator[GradingOutcome]:
+    def outcomes(
+        self, tasks: Iterable[GradingTask], should_stop: Callable[[], bool] = never_cancel
+    ) -> Generator[GradingOutcome]:
         """Yield what came of each task that there was time for."""
         for task in tasks:
-            if self._is_over():
+            if self._is_over() or should_stop():
                 return
             try:
                 outcome = self._worker.make(task)

@@ -8,13 +8,15 @@ from pathlib import Path
 import msgspec
 
 import raftkit
+from raftkit.batch.pool import Pool
 from raftkit.batch.run_folder import remove_run_folder
+from raftkit.batch.task import Sources
 from raftkit.grade.execution.evidence import TRACES, Evidence, evidence_folder, trace_folder
 from raftkit.grade.execution.fingerprint import resume_fingerprint
 from raftkit.grade.execution.joined_gradings import join_gradings
 from raftkit.grade.execution.journal import GradingJournal, key_of
 from raftkit.grade.execution.run_conditions import run_conditions
-from raftkit.grade.execution.worker import GradingOutcome, GradingTask, Pool
+from raftkit.grade.execution.worker import GradingOutcome, GradingTask, lost_outcome
 from raftkit.grade.gradebook import Gradebook, StudentGrade
 from raftkit.grade.people.decisions import Decisions
 from raftkit.grade.rubric import GradedTest, Rubric
@@ -136,7 +138,7 @@ class Grading:
         """All submissions as they are laid out."""
         return tuple(self._prepared.values())
 
-    def run(self, pool: Pool, on_student: Callable[[StudentGrade], None]) -> None:
+    def run(self, pool: Pool[GradingTask], on_student: Callable[[StudentGrade], None]) -> None:
         """Make the missing runs; ``on_student`` is called for each student whose last run has ended.
 
         Raises:
@@ -191,9 +193,12 @@ class Grading:
                 yield test, seed
 
     def _task(self, prepared: UnpackedSubmission) -> GradingTask:
+        implementation = str(prepared.folder / prepared.implementation)
+        suites = tuple(dict.fromkeys(test.test.suite for test in self.rubric.tests))
         return GradingTask(
             student=prepared.submission.key,
-            implementation=str(prepared.folder / prepared.implementation),
+            implementation=implementation,
+            sources=Sources((implementation,), suites, whole_folders=True),
             limits=self.rubric.limits,
             mode=prepared.mode(self._mode),
         )
@@ -201,6 +206,8 @@ class Grading:
     # --- what came of it ---
 
     def _settle(self, outcome: GradingOutcome, on_student: Callable[[StudentGrade], None]) -> None:
+        if outcome.is_lost:
+            outcome = lost_outcome(outcome.task)
         task, result = outcome.task, outcome.result
         prepared, left = self._prepared[task.student], self._left[task.student]
         more = 0

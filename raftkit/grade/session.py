@@ -7,17 +7,19 @@ import time
 from collections.abc import Iterator
 from contextlib import ExitStack, closing
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
-from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
+from raftkit.batch.cores_and_signals import interrupt_on_signals
 from raftkit.batch.dask import ClusterError
 from raftkit.batch.live_page import LivePage, open_page
+from raftkit.batch.pool import Pool, open_pool
 from raftkit.course_names import OWN_NAMING, choose_naming, naming_in
 from raftkit.exit_codes import Exit
 from raftkit.files import AtomicFile
 from raftkit.grade.execution.fingerprint import GradeError, lock_results
 from raftkit.grade.execution.progress import progress_of
-from raftkit.grade.execution.worker import Pool, RunnerPool
+from raftkit.grade.execution.worker import GradingTask, GradingWorker
 from raftkit.grade.gradebook import Gradebook, StudentGrade
 from raftkit.grade.grading import TRUSTED, Grading
 from raftkit.grade.output import IMPORT_FILE, write_class, write_feedback, write_student
@@ -108,14 +110,15 @@ def run_grade(options: GradeOptions) -> int:
         )
         with interrupt_on_signals():
             try:
-                pool, jobs = _open_pool(options, rubric, isolation)
+                make_worker = partial(GradingWorker, isolation=isolation if options.dask else "")
+                pool = open_pool(make_worker, options.jobs, options.dask)
                 with closing(pool), open_page(options.page) as page:
                     lock_results(out, stack)
                     grading.open(resume=options.resume, again=options.again, join=options.join)
                     session = _Session(
                         grading, screen, roster, has_decisions=bool(decided), quiet=options.quiet, page=page
                     )
-                    session.begin(delivery, jobs, warning, resume=options.resume)
+                    session.begin(delivery, pool.jobs, warning, resume=options.resume)
                     return session.run(pool)
             except KeyboardInterrupt:
                 return Exit.INTERRUPTED
@@ -165,22 +168,6 @@ def _look(
         screen.line(text, "yellow")
     screen.line("nothing was run; to grade, use the same command without --dry-run")
     return Exit.INTERRUPTED if screen.is_broken else Exit.PASSED
-
-
-def _open_pool(options: GradeOptions, rubric: Rubric, isolation: str) -> tuple[Pool, int]:
-    """Who makes the runs, and how many at a time.
-
-    Raises:
-        ClusterError: There is no such cluster, or it cannot take part.
-    """
-    if not options.dask:
-        jobs = options.jobs or cores()
-        return RunnerPool(jobs), jobs
-    from raftkit.batch.dask.cluster import DaskCluster  # Dask: only who wants it pays for it
-    from raftkit.grade.execution.dask_pool import DaskPool
-
-    cluster = DaskCluster(options.dask)
-    return DaskPool(cluster, {test.test.suite: None for test in rubric.tests}, isolation), cluster.jobs
 
 
 def _delivery(options: GradeOptions, out: Path, stack: ExitStack) -> Delivery:
@@ -274,7 +261,7 @@ class _Session:
                 f"{pluralize(count, 'run')} made {way} must be repeated, to judge all students in the same way"
             )
 
-    def run(self, pool: Pool) -> int:
+    def run(self, pool: Pool[GradingTask]) -> int:
         """Have the runs made; whatever ends them, write what is known."""
         code = Exit.PASSED
         self._screen.live(self._progress)

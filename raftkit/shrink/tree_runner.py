@@ -4,7 +4,7 @@ import itertools
 from collections.abc import Callable
 from dataclasses import replace
 
-from raftkit.batch.worker_pool import WorkerPool
+from raftkit.batch.pool import LocalPool
 from raftkit.model import Result
 from raftkit.processes.scratch_folder import ScratchFolder
 from raftkit.runner.child.abnormal_result import RunInfo
@@ -14,7 +14,7 @@ from raftkit.shrink.size import servers_of
 from raftkit.shrink.suite_tree import Tree, suite_text, test_path
 
 
-class TreeRunner(WorkerPool[RunnerClient]):
+class TreeRunner(LocalPool[RunnerClient]):
     """Runs suites of one test.
 
     Args:

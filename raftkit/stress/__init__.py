@@ -1,11 +1,7 @@
-"""Many seeds on all cores: what breaks, how often, and how sure one can be of that.
+"""Many seeds on all cores: what fails, how often, and how certain that rate is.
 
-A stress run is a folder: what was asked for, a journal with a line for each run that ended, and the
-traces of some failures. Everything else is made from the journal, so that Ctrl-C, a kill or a power
-cut costs the runs under way and nothing else.
-
-pytest-xdist spreads *chunks*, some seeds of one test each, so that its share of the processor time is
-small. The room knows nothing of terminals' commands: the command line hands pytest in.
+A stress run is a folder with its spec, a journal with one line for each run, and the traces of some failures. All else
+can be computed from the journal, so Ctrl-C, a kill or a power cut loses only the runs under way.
 """
 
 from raftkit.batch.spec import StressError

@@ -52,9 +52,9 @@ def with_relative_suite(result: Result) -> Result:
     return replace(result, failure=replace(failure, where=replace(failure.where, suite=SUITE_COPY)))
 
 
-def repeat_run(asked: BatchSpec, tested: PlannedTest, implementation: Implementation, seed: int) -> str:
+def repeat_run(spec: BatchSpec, tested: PlannedTest, implementation: Implementation, seed: int) -> str:
     """Return the command that makes a run again."""
     if tested.chaos is None:
-        return repeat_test(tested, implementation, seed, asked.limits, asked.mode)
+        return repeat_test(tested, implementation, seed, spec.limits, spec.mode)
     drawing = [*tested.chaos.of_seed(seed).arguments(), "--impl", implementation.named, "--seeds", str(seed)]
-    return shlex.join(["raftkit", "chaos", *drawing, *run_options(asked.limits, asked.mode)])
+    return shlex.join(["raftkit", "chaos", *drawing, *run_options(spec.limits, spec.mode)])

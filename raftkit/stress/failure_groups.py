@@ -9,14 +9,13 @@ from typing import TypeVar
 from raftkit.batch.counts import Count
 from raftkit.batch.failure_signature import FailureSignature
 from raftkit.batch.journal import Entry
+from raftkit.batch.task import KEPT_OF_A_GROUP
 from raftkit.model import Verdict
 from raftkit.report.remarks import RemarksTold
 from raftkit.report.totals import UncheckedSummary
 
 TOLD_OF_A_GROUP = 5
 """Seeds that are remembered of a group; one is enough to repeat it."""
-KEPT_OF_A_GROUP = 3
-"""Traces that are kept of each kind of failure, unless all are asked for."""
 RECENT = 200
 """Failures whose moments are remembered, for the rate of the last minutes."""
 

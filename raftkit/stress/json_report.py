@@ -10,21 +10,21 @@ from raftkit.stress.progress import RunProgress
 from raftkit.stress.summary import repeat_command
 
 
-def stress_report(book: RunProgress) -> dict[str, Any]:
+def stress_report(progress: RunProgress) -> dict[str, Any]:
     """Return what the run came to."""
     return {
         "schema_version": SCHEMA_VERSION,
-        "implementation": book.asked.versions[0].named,
-        "seeds": str(book.asked.seeds),
-        "verdict": book.verdict.value,
+        "implementation": progress.spec.versions[0].named,
+        "seeds": str(progress.spec.seeds),
+        "verdict": progress.verdict.value,
         "confidence": CONFIDENCE,
-        "wall_seconds": round(book.seconds, 3),
-        "folder": str(book.folder),
-        "all": _count(book.tally.all),
-        "tests": [{"test": name} | _count(count) for name, count in book.tally.tests.items()],
-        "groups": [_group(book, group) for group in book.tally.groups],
-        "not_judged": book.tally.unjudged.as_json(),
-        "remarks": book.tally.remarks.as_json(),
+        "wall_seconds": round(progress.seconds, 3),
+        "folder": str(progress.folder),
+        "all": _count(progress.tally.all),
+        "tests": [{"test": name} | _count(count) for name, count in progress.tally.tests.items()],
+        "groups": [_group(progress, group) for group in progress.tally.groups],
+        "not_judged": progress.tally.unjudged.as_json(),
+        "remarks": progress.tally.remarks.as_json(),
     }
 
 
@@ -49,7 +49,7 @@ def rate(found: Interval) -> dict[str, Any]:
     return {"rate": found.rate, "low": found.low, "high": found.high, "failed": found.failed, "of": found.of}
 
 
-def _group(book: RunProgress, group: Group) -> dict[str, Any]:
+def _group(progress: RunProgress, group: Group) -> dict[str, Any]:
     return {
         "kind": group.broke.kind,
         "place": group.broke.place,
@@ -58,6 +58,6 @@ def _group(book: RunProgress, group: Group) -> dict[str, Any]:
         "count": group.count,
         "tests": group.tests,
         "seeds": [{"test": entry.test, "seed": entry.seed} for entry in group.first],
-        "repeat": repeat_command(book, group.first[0].test, group.first[0].seed),
+        "repeat": repeat_command(progress, group.first[0].test, group.first[0].seed),
         "folders": [entry.folder for entry in group.kept],
     }

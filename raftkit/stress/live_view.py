@@ -10,8 +10,8 @@ from raftkit.batch.journal import Entry
 from raftkit.course_names import rename_tests, shown_part
 from raftkit.report.terminal import PlainScreen, TerminalScreen, is_terminal
 from raftkit.stress.failure_groups import Group
+from raftkit.stress.loop import View
 from raftkit.stress.progress import RunProgress
-from raftkit.stress.rounds import View
 from raftkit.stress.summary import failure_title, first_test, progress_text, repeat_command
 from raftkit.text import format_count, format_duration, shorten
 
@@ -31,16 +31,18 @@ class Row:
         return sum(count.failed for count in self.counts)
 
 
-def rows(book: RunProgress, room: int) -> list[Row]:
+def rows(progress: RunProgress, room: int) -> list[Row]:
     """Return at most ``room`` rows, at least one.
 
     A test has a row of its own if there is room for all. Else the tests of a part that never failed share
     one; else all but the worst do.
     """
-    single = [Row(test.name, tuple(t.tests[test.name] for t in book.tallies)) for test in book.asked.tests]
+    single = [
+        Row(test.name, tuple(t.tests[test.name] for t in progress.tallies)) for test in progress.spec.tests
+    ]
     if len(single) <= room:
         return single
-    folded = _by_part(single, {test.name: shown_part(test.part) for test in book.asked.tests})
+    folded = _by_part(single, {test.name: shown_part(test.part) for test in progress.spec.tests})
     if len(folded) <= room:
         return folded
     worst = sorted((row for row in single if row.failed), key=lambda row: -row.failed)[: max(0, room - 1)]
@@ -89,17 +91,17 @@ class PlainView:
         """Whether nobody reads any more."""
         return self._screen.is_broken
 
-    def show(self, book: RunProgress) -> None:
+    def show(self, progress: RunProgress) -> None:
         """Say what broke anew, and now and then how far it is."""
-        while book.news:
-            for text, _ in new_failure_lines(book, *book.news.pop(0)):
+        while progress.news:
+            for text, _ in new_failure_lines(progress, *progress.news.pop(0)):
                 self._screen.line(text)
-        if book.seconds >= self._next:
+        if progress.seconds >= self._next:
             self._pause = min(2 * self._pause, LONGEST_PAUSE_SECONDS)
-            self._next = book.seconds + self._pause
-            left = book.seconds_left
+            self._next = progress.seconds + self._pause
+            left = progress.seconds_left
             ending = f", {format_duration(left)} left" if left is not None else ""
-            self._screen.line(f"{format_duration(book.seconds):>6}  {progress_text(book)}{ending}")
+            self._screen.line(f"{format_duration(progress.seconds):>6}  {progress_text(progress)}{ending}")
 
     def close(self) -> None:
         """Nothing to take away."""
@@ -108,15 +110,15 @@ class PlainView:
 class LiveView(TerminalScreen):
     """For people: a page that is drawn anew, below all that broke."""
 
-    def show(self, book: RunProgress) -> None:
+    def show(self, progress: RunProgress) -> None:
         """Draw it anew."""
         try:
-            self._draw(book)
+            self._draw(progress)
         except OSError:  # the terminal was closed
             self._live = None
             self._break()
 
-    def _draw(self, book: RunProgress) -> None:
+    def _draw(self, progress: RunProgress) -> None:
         from rich.live import Live
 
         if self._live is None:
@@ -124,39 +126,44 @@ class LiveView(TerminalScreen):
                 console=self._console, auto_refresh=False, transient=True, redirect_stdout=False, redirect_stderr=False
             )  # fmt: skip
             self._live.start()
-        while book.news:
-            for text, style in new_failure_lines(book, *book.news.pop(0)):
+        while progress.news:
+            for text, style in new_failure_lines(progress, *progress.news.pop(0)):
                 self.line(text, style)
-        self._live.update(self._page(book), refresh=True)
+        self._live.update(self._page(progress), refresh=True)
 
-    def _page(self, book: RunProgress) -> Any:
+    def _page(self, progress: RunProgress) -> Any:
         from rich.console import Group as Stack
         from rich.text import Text
 
-        groups = [group for tally in book.tallies for group in tally.groups][:GROUPS_SHOWN]
+        groups = [group for tally in progress.tallies for group in tally.groups][:GROUPS_SHOWN]
         room = max(1, self._console.height - len(groups) - 8)
         lines = [
-            Text(rename_tests(line), style=style, no_wrap=True) for line, style in self._groups(book, groups)
+            Text(rename_tests(line), style=style, no_wrap=True)
+            for line, style in self._groups(progress, groups)
         ]
-        return Stack(Text(), table(rows(book, room)), Text(), self._foot(book), *lines)
+        return Stack(Text(), table(rows(progress, room)), Text(), self._foot(progress), *lines)
 
-    def _foot(self, book: RunProgress) -> Any:
+    def _foot(self, progress: RunProgress) -> Any:
         from rich.text import Text
 
-        size, left = book.planner.size, book.seconds_left
+        size, left = progress.planner.size, progress.seconds_left
         foot = Text(no_wrap=True, overflow="ellipsis")
         if size:
-            filled = round(BAR_WIDTH * book.done / size)
-            foot.append("━" * filled, "green" if not book.tally.all.failed else "red")
+            filled = round(BAR_WIDTH * progress.done / size)
+            foot.append("━" * filled, "green" if not progress.tally.all.failed else "red")
             foot.append("━" * (BAR_WIDTH - filled) + "  ", "bright_black")
-        foot.append(progress_text(book))
+        foot.append(progress_text(progress))
         ending = (
-            "stopping" if book.signs.say_stop else f"{format_duration(left)} left" if left is not None else ""
+            "stopping"
+            if progress.is_stopping
+            else f"{format_duration(left)} left"
+            if left is not None
+            else ""
         )
-        foot.append(f"   {format_duration(book.seconds)}" + (f", {ending}" if ending else ""), "dim")
+        foot.append(f"   {format_duration(progress.seconds)}" + (f", {ending}" if ending else ""), "dim")
         return foot
 
-    def _groups(self, book: RunProgress, groups: list[Group]) -> list[tuple[str, str]]:
+    def _groups(self, progress: RunProgress, groups: list[Group]) -> list[tuple[str, str]]:
         width = self._console.width - 2
         lines = [("", "")] if groups else []
         for group in groups:
@@ -167,13 +174,13 @@ class LiveView(TerminalScreen):
         return lines
 
 
-def new_failure_lines(book: RunProgress, group: Group, entry: Entry) -> list[tuple[str, str]]:
+def new_failure_lines(progress: RunProgress, group: Group, entry: Entry) -> list[tuple[str, str]]:
     """What is said when something breaks: text and style of each line."""
     style = "yellow" if group.verdict.is_inconclusive else "red"
     broke = entry.broke or group.broke
     return [
         (failure_title(broke), style),
-        (f"    {repeat_command(book, entry.test, entry.seed, entry.version)}", "dim"),
+        (f"    {repeat_command(progress, entry.test, entry.seed, entry.version)}", "dim"),
     ]
 
 

@@ -15,12 +15,12 @@ from raftkit.suite import find_tests, suites_dir
 LEAST_SEEDS = 100
 
 
-def next_step(asked: BatchSpec, runs: int) -> str:
+def next_step(spec: BatchSpec, runs: int) -> str:
     """Return the line with that command; empty if the implementation is gone. ``runs`` says how many have passed.
 
     The command never needs a part of the lab that was not tested: it may not be written yet.
     """
-    version, mode, chaos = asked.versions[0], asked.mode, asked.tests[0].chaos
+    version, mode, chaos = spec.versions[0], spec.mode, spec.tests[0].chaos
     try:
         location = locate(version.spec)
         last_part = "2D" if edition_of(location).has_snapshots else "2C"
@@ -28,18 +28,18 @@ def next_step(asked: BatchSpec, runs: int) -> str:
         return ""
     is_python = not (location.is_go or location.is_program)
     impl = ["--impl", version.named]
-    same = [*impl, *run_options(asked.limits, mode)]
-    more_seeds = ["-n", str(max(LEAST_SEEDS, 10 * runs // len(asked.tests)))]
+    same = [*impl, *run_options(spec.limits, mode)]
+    more_seeds = ["-n", str(max(LEAST_SEEDS, 10 * runs // len(spec.tests)))]
     if chaos is not None:
         is_restricted = chaos.service or chaos.nemeses or chaos.without
         if is_python and not is_restricted and not mode.isolate and mode.clock_factor == 1:
             return next_line("a fault at each message", ["explore", *impl])
         return next_line("more scenarios", ["chaos", *chaos.arguments(), *same, *more_seeds])
-    if any(test.part == last_part for test in asked.tests):
+    if any(test.part == last_part for test in spec.tests):
         return next_line("random faults", ["chaos", *same, *A_WHILE])
-    names = _names(asked.tests)
+    names = _names(spec.tests)
     if is_python and not mode.race:
-        with_races = run_options(asked.limits, replace(mode, race=True))
+        with_races = run_options(spec.limits, replace(mode, race=True))
         return next_line("data races", ["stress", *names, *impl, *with_races, *A_WHILE])
     return next_line("more seeds", ["stress", *names, *same, *more_seeds])
 

@@ -1,4 +1,4 @@
-"""The book of a stress run: its folder, what was asked for, what is done, what broke."""
+"""The progress of a stress run: its folder, what was asked for, what is done, what broke."""
 
 import contextlib
 import time
@@ -17,7 +17,6 @@ from raftkit.report.totals import RunVerdict
 from raftkit.stress.failure_groups import Group, Tally
 from raftkit.stress.planner import Planner
 from raftkit.stress.source_changes import changed_files
-from raftkit.stress.xdist_executor import StopFiles
 
 MOST_LISTED = 100
 """Failures that ``run.json`` lists, for the commands that look at a run."""
@@ -26,16 +25,17 @@ MOST_LISTED = 100
 class RunProgress:
     """Takes what is new in the journal, and answers for the run as a whole."""
 
-    def __init__(self, folder: Path, asked: BatchSpec, jobs: int) -> None:
+    def __init__(self, folder: Path, spec: BatchSpec, jobs: int) -> None:
         self.folder = folder
-        self.asked = asked
-        self.signs = StopFiles(folder)
-        self.planner = Planner(asked, jobs)
-        self.tallies = [Tally(test.name for test in asked.tests) for _ in asked.versions]
+        self.spec = spec
+        self.planner = Planner(spec, jobs)
+        self.tallies = [Tally(test.name for test in spec.tests) for _ in spec.versions]
         self.neighbours = Tally(())
         """Runs of seeds' neighbours, of all versions."""
         self.began = time.monotonic()
         self.was_interrupted = False
+        self.is_stopping = False
+        """Whether no further run begins."""
         self.before = 0
         """Runs that were done when this session began."""
         self.news: list[tuple[Group, Entry]] = []
@@ -43,7 +43,7 @@ class RunProgress:
         self.tells_all = False
         self._reader = JournalReader(folder / JOURNAL_FILE, Entry)
         self._listed: list[Entry] = []
-        self._tests = {test.name: test for test in asked.tests}
+        self._tests = {test.name: test for test in spec.tests}
 
     @property
     def tally(self) -> Tally:
@@ -77,14 +77,20 @@ class RunProgress:
         """One of its tests."""
         return self._tests[name]
 
-    # --- reading ---
+    def cpu_seconds(self, place: int) -> float:
+        """Return the mean processor time of the test at this place; 0 if it has not run yet."""
+        name = self.spec.tests[place].name
+        return max(tally.tests[name].mean_cpu_seconds for tally in self.tallies)
+
+    def interrupt(self) -> None:
+        """Note that the user wants the stress run to end."""
+        self.was_interrupted = True
+
+    # --- counting runs ---
 
     def read(self, *, to_the_end: bool = False) -> int:
         """Take what is new in the journal; return how many runs that was."""
-        taken = 0
-        for entry in self._reader.new(to_the_end=to_the_end):
-            taken += self._take(entry)
-        return taken
+        return sum(map(self.add, self._reader.new(to_the_end=to_the_end)))
 
     def resume(self) -> None:
         """Take what an earlier session did."""
@@ -93,7 +99,8 @@ class RunProgress:
         for tally in self.tallies:
             tally.recent_failures.clear()
 
-    def _take(self, entry: Entry) -> bool:
+    def add(self, entry: Entry) -> bool:
+        """Count a run; return False if it was counted before, or is not part of this stress run."""
         if entry.salt:
             self.neighbours.add(entry, self.seconds)
             return True
@@ -112,7 +119,7 @@ class RunProgress:
         if len(self._listed) < MOST_LISTED:
             self._listed.append(entry)
         beyond = group.keep(entry)
-        if beyond is not None and self.asked.keep == "few":
+        if beyond is not None and self.spec.keep == "few":
             with contextlib.suppress(ValueError):
                 self._listed.remove(beyond)
             remove_run_folder(self.folder / beyond.folder)
@@ -137,8 +144,8 @@ class RunProgress:
         count = self.tally.all
         report: dict[str, Any] = {
             "schema_version": SCHEMA_VERSION,
-            "implementation": self.asked.versions[0].named,
-            "seeds": str(self.asked.seeds),
+            "implementation": self.spec.versions[0].named,
+            "seeds": str(self.spec.seeds),
             "verdict": verdict.value,
             "passed": count.passed,
             "failed": count.failed,
@@ -165,23 +172,23 @@ class RunProgress:
 
 
 def resume_run(folder: Path, jobs: int, **changes: Any) -> RunProgress:
-    """Open the book of an earlier run, with some of what was asked for changed.
+    """Open the progress of an earlier run, with some of what was asked for changed.
 
     Raises:
         StressError: There is none, or its implementation is not what it was.
     """
-    asked = load_spec(folder)
-    if len(asked.versions) > 1:
+    spec = load_spec(folder)
+    if len(spec.versions) > 1:
         raise StressError(f"{folder} has a comparison of two versions, which cannot be continued")
-    asked = msgspec.structs.replace(
-        asked, **{name: value for name, value in changes.items() if value is not None}
+    spec = msgspec.structs.replace(
+        spec, **{name: value for name, value in changes.items() if value is not None}
     )
-    for version in asked.versions:
+    for version in spec.versions:
         if changed := changed_files(version):
             raise StressError(
                 f"{', '.join(changed)} changed since that run began, so the earlier results are about different code\n"
                 "  try: begin a new run, without --resume"
             )
-    book = RunProgress(folder, asked, jobs)
-    book.resume()
-    return book
+    progress = RunProgress(folder, spec, jobs)
+    progress.resume()
+    return progress

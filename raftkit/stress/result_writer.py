@@ -1,79 +1,75 @@
-"""Writes down what came of runs: what is worth keeping in a folder, and then a line in the journal."""
+"""Records the outcome of a run: the files beside its trace, and then its line in the journal."""
 
 import contextlib
 from pathlib import Path
 
-from raftkit.batch.failure_signature import failure_signature
+from raftkit.batch.failure_signature import FailureSignature, failure_signature
 from raftkit.batch.journal import JOURNAL_FILE, Entry, Journal
-from raftkit.batch.run_folder import case_folder, remove_run_folder, write_run_folder
-from raftkit.batch.spec import BatchSpec
-from raftkit.model import Verdict
+from raftkit.batch.run_folder import write_run_folder
+from raftkit.batch.spec import BatchSpec, PlannedTest
+from raftkit.batch.task import TaskOutcome
+from raftkit.model import Result, Verdict
 from raftkit.runner.recipe import recipe
 from raftkit.stress.chaos_suites import repeat_run, suite_of
-from raftkit.stress.executors import CompletedRun
+from raftkit.stress.worker import StressTask
 
-
-def is_kept(verdict: Verdict, salt: int, keep: str) -> bool:
-    """Whether a run leaves a folder, at least until its group has enough. Of neighbours only the rate matters."""
-    return not salt and (keep == "all" or not verdict.is_fine)
+LOST = "the worker process died twice while it ran this test"
 
 
 class ResultWriter:
-    """The writing end of a stress run's folder."""
+    """Writes into the folder of a stress run."""
 
-    def __init__(self, folder: Path, asked: BatchSpec) -> None:
+    def __init__(self, folder: Path, spec: BatchSpec) -> None:
         """Open the journal.
 
         Raises:
             OSError: It cannot be written.
         """
-        self._folder = folder
-        self._asked = asked
+        self._spec = spec
         self._journal = Journal(folder / JOURNAL_FILE)
 
     def close(self) -> None:
         """Close the journal."""
         self._journal.close()
 
-    def folder(self, version: int, test: int, seed: int, salt: int) -> Path:
-        """Where a run's trace belongs, if it is to have one."""
-        return self._folder / case_folder(self._asked.tests[test].name, seed, salt, version)
-
-    def note(self, made: CompletedRun, folder: Path | None) -> None:
-        """Note a run whose trace is in ``folder``, if anywhere.
+    def write(self, outcome: TaskOutcome[StressTask]) -> Entry:
+        """Record a run, and return its line. A run that was lost with its Dask workers is an error of raftkit.
 
         Raises:
             OSError: The journal cannot be written.
         """
-        kept = folder is not None and self._settle(folder, made)
-        self._journal.append(self._entry(made, folder.name if folder is not None and kept else ""))
+        task, result = outcome.task, outcome.result
+        assert task.test is not None
+        if result is None:
+            lost = FailureSignature(kind="HarnessFault", shape=LOST, summary=LOST)
+            entry = Entry(
+                version=task.version, test=task.test.name, seed=task.seed, verdict=Verdict.ERROR, broke=lost
+            )
+        else:
+            entry = Entry(
+                version=task.version,
+                test=task.test.name,
+                seed=task.seed,
+                salt=task.salt,
+                verdict=result.verdict,
+                lab_ns=result.lab_ns,
+                wall_seconds=round(result.wall_seconds, 6),
+                cpu_seconds=round(result.cpu_seconds, 6),
+                memory_mb=outcome.memory_mb,
+                broke=failure_signature(result, task.implementation),
+                folder=self._complete_folder(task, task.test, result),
+                not_judged=result.not_judged,
+                remarks=result.remarks,
+            )
+        self._journal.append(entry)
+        return entry
 
-    def _settle(self, folder: Path, made: CompletedRun) -> bool:
-        """Keep what is worth it; say whether that was so."""
-        asked = self._asked
-        if not is_kept(made.result.verdict, made.salt, asked.keep):
-            remove_run_folder(folder)
-            return False
-        with contextlib.suppress(OSError):  # a full disk: the journal will say so, if it has no room either
-            test, version, seed = asked.tests[made.test], asked.versions[made.version], made.result.seed
-            run = recipe(version, suite_of(test, seed, folder), seed, asked.limits, asked.mode)
-            write_run_folder(folder, made.result, run, repeat_run(asked, test, version, seed))
-        return True
-
-    def _entry(self, made: CompletedRun, folder: str) -> Entry:
-        result = made.result
-        return Entry(
-            version=made.version,
-            test=self._asked.tests[made.test].name,
-            seed=result.seed,
-            salt=made.salt,
-            verdict=result.verdict,
-            lab_ns=result.lab_ns,
-            wall_seconds=round(result.wall_seconds, 6),
-            cpu_seconds=round(result.cpu_seconds, 6),
-            memory_mb=made.memory_mb,
-            broke=failure_signature(result, self._asked.versions[made.version].spec),
-            folder=folder,
-            not_judged=result.not_judged,
-            remarks=result.remarks,
-        )
+    def _complete_folder(self, task: StressTask, test: PlannedTest, result: Result) -> str:
+        """Write what repeats a run beside its trace. Return the folder's name; empty if the trace was not kept."""
+        if not (task.keeps_trace(result.verdict) and (folder := Path(task.folder)).is_dir()):
+            return ""
+        version = self._spec.versions[task.version]
+        with contextlib.suppress(OSError):  # on a full disk, the journal reports the error
+            run = recipe(version, suite_of(test, task.seed, folder), task.seed, task.limits, task.mode)
+            write_run_folder(folder, result, run, repeat_run(self._spec, test, version, task.seed))
+        return folder.name

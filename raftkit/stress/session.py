@@ -12,10 +12,11 @@ from typing import Any
 
 import typer
 
-from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
+from raftkit.batch.cores_and_signals import interrupt_on_signals
 from raftkit.batch.counts import Line
 from raftkit.batch.folder_lock import lock_folder
 from raftkit.batch.live_page import open_page
+from raftkit.batch.pool import Pool, open_pool
 from raftkit.batch.run_folder import write_timeline
 from raftkit.batch.seeds import Seeds
 from raftkit.batch.spec import ASKED_FILE, BatchSpec, PlannedTest, StressError, load_spec
@@ -28,20 +29,18 @@ from raftkit.model import USUAL_MODE, Limits, RunMode
 from raftkit.name_filter import NameFilter
 from raftkit.past_runs.history import RUNS, past_runs
 from raftkit.past_runs.store import RunWriter
-from raftkit.pytest_plugin.environment import UNUSED_PLUGINS, without_user_pytest_config
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.terminal import open_screen, print_error, print_text
 from raftkit.report.totals import EXITS
 from raftkit.runner.recipe import Implementation
 from raftkit.stress.chaos_suites import tested_chaos
-from raftkit.stress.executors import Executor
 from raftkit.stress.json_report import stress_report
 from raftkit.stress.live_view import open_view
+from raftkit.stress.loop import StopCondition, StressLoop
 from raftkit.stress.page_view import PageView
 from raftkit.stress.progress import RunProgress, resume_run
-from raftkit.stress.rounds import Rounds, StopCondition
 from raftkit.stress.summary import GROUPS_TOLD, resume_command, summary_lines
-from raftkit.stress.xdist_executor import XdistExecutor
+from raftkit.stress.worker import StressTask, StressWorker
 from raftkit.suite import Test, suites_dir
 from raftkit.text import pluralize, sanitize_line, sanitize_lines
 
@@ -52,8 +51,8 @@ def run_folder(output: Path | None, seeds: Seeds) -> Path:
     return (output or RUNS / f"{moment}-{seeds.at(0)}-{os.getpid()}").resolve()
 
 
-def begin(asked: BatchSpec, folder: Path, jobs: int) -> RunProgress:
-    """Make the run's folder and open its book.
+def begin(spec: BatchSpec, folder: Path, jobs: int) -> RunProgress:
+    """Make the run's folder and open its progress.
 
     Raises:
         StressError: The folder is another run's, or cannot be written.
@@ -70,10 +69,10 @@ def begin(asked: BatchSpec, folder: Path, jobs: int) -> RunProgress:
         if folder.parent == RUNS.resolve():
             RunWriter(folder).open()
         folder.mkdir(parents=True, exist_ok=True)
-        asked.save(folder)
+        spec.save(folder)
     except OSError as error:
         raise _unwritable(folder, error) from None
-    return RunProgress(folder, asked, jobs)
+    return RunProgress(folder, spec, jobs)
 
 
 def lock_run(folder: Path, stack: ExitStack) -> Path:
@@ -118,9 +117,6 @@ def find_stress_run(name: str) -> Path:
     return fitting[0].path.resolve()
 
 
-# -- A stress run on behalf of the command line: its options, its pytest, its exit code
-
-
 USUAL_RUNS = 100
 
 
@@ -158,39 +154,28 @@ def run_stress(options: StressOptions) -> int:
     """
     check_writable("--json", options.json)
     with interrupt_on_signals(), ExitStack() as stack:
-        with closing(open_hands(options.jobs, options.dask)) as hands:
-            return _run(options, hands, stack)
+        with closing(open_pool(StressWorker, options.jobs, options.dask)) as pool:
+            return _run(options, pool, stack)
 
 
-def open_hands(jobs: int | None, dask: str) -> Executor:
-    """Who runs the tests: processes here, or the workers of a Dask cluster.
-
-    Raises:
-        ClusterError: There is no such cluster, or it cannot take part.
-    """
-    if not dask:
-        return XdistExecutor(jobs or cores(), run_pytest)
-    from raftkit.batch.dask.cluster import DaskCluster  # Dask: only who wants it pays for it
-    from raftkit.stress.dask_executor import DaskExecutor
-
-    return DaskExecutor(DaskCluster(dask))
-
-
-def _run(options: StressOptions, hands: Executor, stack: ExitStack) -> int:
-    book = _reopen(options, hands.jobs, stack) if options.resume else _begin(options, hands.jobs, stack)
-    if book is None:
+def _run(options: StressOptions, pool: Pool[StressTask], stack: ExitStack) -> int:
+    progress = _reopen(options, pool.jobs, stack) if options.resume else _begin(options, pool.jobs, stack)
+    if progress is None:
         print_error("no test matches")
         return Exit.NOTHING
-    book.tells_all = options.verbose
+    progress.tells_all = options.verbose
     until = StopCondition(seconds=options.seconds, failure=options.until_fail)
     with open_page(options.page) as page:
-        rounds = Rounds(book, PageView(open_view(), page) if page else open_view(), until, hands)
-        say([*first_lines(book, hands.jobs), *([(f"page: {page.address}", "")] if page else [])])
+        view = PageView(open_view(), page) if page else open_view()
+        loop = StressLoop(progress, view, until, pool)
+        say([*first_lines(progress, pool.jobs), *([(f"page: {page.address}", "")] if page else [])])
         try:
-            rounds.run()
+            with closing(loop):
+                loop.run()
         except KeyboardInterrupt:
-            book.was_interrupted = True
-        return finish(book, rounds, options.json)
+            progress.interrupt()
+        code = finish(progress, loop, options.json)
+        return Exit.INTERRUPTED if view.is_broken else code
 
 
 def _begin(options: StressOptions, jobs: int, stack: ExitStack) -> RunProgress | None:
@@ -202,7 +187,7 @@ def _begin(options: StressOptions, jobs: int, stack: ExitStack) -> RunProgress |
         tests = _chaos_tests(options.chaos, version, options.mode)
     if not tests:
         return None
-    asked = BatchSpec(
+    spec = BatchSpec(
         versions=(version,),
         tests=tests,
         seeds=_seeds(options),
@@ -211,7 +196,7 @@ def _begin(options: StressOptions, jobs: int, stack: ExitStack) -> RunProgress |
         in_turn=options.in_turn,
         mode=options.mode,
     )
-    return begin(asked, lock_run(run_folder(options.output, asked.seeds), stack), jobs)
+    return begin(spec, lock_run(run_folder(options.output, spec.seeds), stack), jobs)
 
 
 def _chaos_tests(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> tuple[PlannedTest, ...]:
@@ -283,10 +268,12 @@ def _reopen(options: StressOptions, jobs: int, stack: ExitStack) -> RunProgress:
             param_hint="--resume",
         )
     folder = lock_run(find_stress_run(names[0] if names else ""), stack)
-    book = resume_run(folder, jobs, keep=options.keep or None)
-    if options.chaos is not None and not book.asked.is_chaos:
+    progress = resume_run(folder, jobs, keep=options.keep or None)
+    if options.chaos is not None and not progress.spec.is_chaos:
         raise StressError(f"{folder.name} is not a chaos run\n  try: raftkit stress --resume {folder.name}")
-    return book if options.runs is None else resume_run(folder, jobs, seeds=_longer(book, options.runs))
+    return (
+        progress if options.runs is None else resume_run(folder, jobs, seeds=_longer(progress, options.runs))
+    )
 
 
 def _without_the_rest(names: Sequence[str]) -> str:
@@ -298,70 +285,59 @@ def _without_the_rest(names: Sequence[str]) -> str:
     return ""
 
 
-def _longer(book: RunProgress, runs: int) -> Seeds:
-    if book.asked.seeds.listed:
+def _longer(progress: RunProgress, runs: int) -> Seeds:
+    if progress.spec.seeds.listed:
         raise typer.BadParameter("that run has a list of seeds, so -n has no effect", param_hint="-n")
-    return Seeds(first=book.asked.seeds.first, count=runs)
+    return Seeds(first=progress.spec.seeds.first, count=runs)
 
 
-def first_lines(book: RunProgress, jobs: int, names: Sequence[str] = ()) -> list[Line]:
+def first_lines(progress: RunProgress, jobs: int, names: Sequence[str] = ()) -> list[Line]:
     """Say what is tested, and with which seeds; ``names`` are those that people gave the versions."""
-    asked = book.asked
+    spec = progress.spec
     tested = " → ".join(
-        sanitize_line(name) for name in names or [title_of(version.named) for version in asked.versions]
+        sanitize_line(name) for name in names or [title_of(version.named) for version in spec.versions]
     )
-    tests = f"{len(asked.tests)} tests" if len(asked.tests) > 1 else asked.tests[0].name
-    done = f", {pluralize(book.before, 'run')} done already" if book.before else ""
-    head = [(f"raftkit: {tested}   {tests}, seeds {asked.seeds}, {jobs} at a time{done}", "bold")]
-    return [*head, *((f"warning: {text}", "yellow") for text in _warnings(asked))]
+    tests = f"{len(spec.tests)} tests" if len(spec.tests) > 1 else spec.tests[0].name
+    done = f", {pluralize(progress.before, 'run')} done already" if progress.before else ""
+    head = [(f"raftkit: {tested}   {tests}, seeds {spec.seeds}, {jobs} at a time{done}", "bold")]
+    return [*head, *((f"warning: {text}", "yellow") for text in _warnings(spec))]
 
 
-def _warnings(asked: BatchSpec) -> tuple[str, ...]:
-    if not asked.mode.isolate:
+def _warnings(spec: BatchSpec) -> tuple[str, ...]:
+    if not spec.mode.isolate:
         return ()
     from raftkit.runner.isolation import isolation_warnings
 
     return isolation_warnings()
 
 
-def run_pytest(arguments: list[str], plugins: list[object]) -> int:
-    """Run pytest without what a run of ours does not need, and without the user's own plugins and options."""
-    import pytest
-
-    unused = [text for name in UNUSED_PLUGINS for text in ("-p", f"no:{name}")]
-    with without_user_pytest_config():
-        return int(pytest.main([*unused, *arguments], plugins=plugins))
-
-
-def finish(book: RunProgress, rounds: Rounds, json: Path | None) -> int:
+def finish(progress: RunProgress, loop: StressLoop, json: Path | None) -> int:
     """Say what it came to, write it down, and return the exit code."""
-    book.write_run(book.verdict)
-    say(summary_lines(book, open_screen().width))
-    draw_pictures(book)
-    if rounds.changed:
+    progress.write_run(progress.verdict)
+    say(summary_lines(progress, open_screen().width))
+    draw_pictures(progress)
+    if loop.changed:
         say(
             [
                 (
-                    f"warning: {', '.join(rounds.changed)} changed during the run, so the run was stopped",
+                    f"warning: {', '.join(loop.changed)} changed during the run, so the run was stopped",
                     "yellow",
                 )
             ]
         )
-    code = EXITS[book.verdict]
-    if rounds.trouble:
-        say([(f"error: {sanitize_lines(rounds.trouble)}", "bold yellow")])
+    code = EXITS[progress.verdict]
+    if loop.trouble:
+        say([(f"error: {sanitize_lines(loop.trouble)}", "bold yellow")])
         code = Exit.FAULT
-    is_written = write_report(lambda: stress_report(book), json)
-    if rounds.is_unheard:
-        return Exit.INTERRUPTED
-    return Exit.FAULT if code == Exit.PASSED and (rounds.changed or not is_written) else code
+    is_written = write_report(lambda: stress_report(progress), json)
+    return Exit.FAULT if code == Exit.PASSED and (loop.changed or not is_written) else code
 
 
-def draw_pictures(book: RunProgress) -> None:
+def draw_pictures(progress: RunProgress) -> None:
     """Draw the first failure of each kind that is told; others are drawn by raftkit timeline when somebody looks."""
-    for group in book.tally.groups[:GROUPS_TOLD]:
+    for group in progress.tally.groups[:GROUPS_TOLD]:
         for entry in group.kept[:1]:
-            write_timeline(book.folder / entry.folder)
+            write_timeline(progress.folder / entry.folder)
 
 
 def say(lines: Iterable[Line]) -> None:

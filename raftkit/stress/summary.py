@@ -42,24 +42,24 @@ def tests_of(group: Group) -> str:
     return ", ".join(shown) + (f" and {pluralize(len(counts) - 4, 'other test')}" if len(counts) > 4 else "")
 
 
-def repeat_command(book: RunProgress, test: str, seed: int, version: int = 0) -> str:
+def repeat_command(progress: RunProgress, test: str, seed: int, version: int = 0) -> str:
     """The command that repeats a run."""
-    return repeat_run(book.asked, book.test(test), book.asked.versions[version], seed)
+    return repeat_run(progress.spec, progress.test(test), progress.spec.versions[version], seed)
 
 
-def progress_text(book: RunProgress) -> str:
+def progress_text(progress: RunProgress) -> str:
     """How far, how fast, how long: ``1,204 of 28,000 runs, 3 failed, 38 a second, 12 min left``."""
-    done, size = book.done, book.planner.size
+    done, size = progress.done, progress.planner.size
     of = f" of {format_count(size)}" if size is not None else ""
-    failed = sum(tally.all.failed for tally in book.tallies)
-    open_ = sum(tally.all.vacuous + tally.all.errors for tally in book.tallies)
+    failed = sum(tally.all.failed for tally in progress.tallies)
+    open_ = sum(tally.all.vacuous + tally.all.errors for tally in progress.tallies)
     parts = [f"{format_count(done)}{of} runs", f"{format_count(failed)} failed"]
     parts += [f"{format_count(open_)} inconclusive"] if open_ else []
-    if book.seconds > 1 and done > book.before:
-        speed = (done - book.before) / book.seconds
+    if progress.seconds > 1 and done > progress.before:
+        speed = (done - progress.before) / progress.seconds
         parts.append(f"{speed:.0f} a second" if speed >= 9.5 else f"{60 * speed:.0f} a minute")
     if failed:
-        parts.append(f"{book.failures_a_minute:.1f} failures a minute")
+        parts.append(f"{progress.failures_a_minute:.1f} failures a minute")
     return ", ".join(parts)
 
 
@@ -67,15 +67,15 @@ GROUPS_TOLD = 20
 _STYLES = {RunVerdict.PASSED: "bold green", RunVerdict.FAILED: "bold red"}
 
 
-def summary_lines(book: RunProgress, width: int | None = None) -> Iterator[Line]:
+def summary_lines(progress: RunProgress, width: int | None = None) -> Iterator[Line]:
     """Yield the lines, for a screen of this width."""
-    tally = book.tally
-    if book.done:
+    tally = progress.tally
+    if progress.done:
         yield from counts_table(((test, count) for test, count in tally.tests.items() if count.done), width)
         yield "", ""
     groups = tally.groups
     for group in groups[:GROUPS_TOLD]:
-        yield from _group(book, group)
+        yield from _group(progress, group)
     if len(groups) > GROUPS_TOLD:
         yield f"and {pluralize(len(groups) - GROUPS_TOLD, 'other kind')} of failure; --json lists all", ""
     if groups:
@@ -83,34 +83,40 @@ def summary_lines(book: RunProgress, width: int | None = None) -> Iterator[Line]
     yield sentence(tally.all.rate), "bold"
     for text in (*_inconclusive(tally.all), *tally.unjudged.lines(), *tally.remarks.lines()):
         yield text, "yellow"
-    verdict = book.verdict
-    names = sanitize_line(title_of(book.asked.versions[0].named))
-    *lines, last = last_lines(book, WORDS[verdict], names, _STYLES.get(verdict, "bold yellow"))
+    verdict = progress.verdict
+    names = sanitize_line(title_of(progress.spec.versions[0].named))
+    *lines, last = last_lines(progress, WORDS[verdict], names, _STYLES.get(verdict, "bold yellow"))
     yield from lines
-    if verdict is RunVerdict.PASSED and (harder := next_step(book.asked, book.done)):
+    if verdict is RunVerdict.PASSED and (harder := next_step(progress.spec, progress.done)):
         yield harder, ""
     yield last
 
 
-def last_lines(book: RunProgress, word: str, names: str, style: str) -> Iterator[Line]:
+def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iterator[Line]:
     """Yield what ends every run: how to go on if it is not complete, its folder, its size."""
-    left = 0 if book.planner.size is None else book.planner.size - book.done
-    if left and len(book.asked.versions) == 1:
-        yield f"{pluralize(left, 'run')} left; to continue: {resume_command(book.folder, book.asked)}", ""
-    yield f"results are in {relative_path(str(book.folder))}", ""
-    cpu = sum(tally.all.cpu_seconds for tally in (*book.tallies, book.neighbours))
-    runs, wall = pluralize(book.done, "run"), format_duration(book.seconds)
-    yield f"{word}  {runs}  {names}  seeds {book.asked.seeds}  {wall} real, {format_duration(cpu)} CPU", style
+    left = 0 if progress.planner.size is None else progress.planner.size - progress.done
+    if left and len(progress.spec.versions) == 1:
+        yield (
+            f"{pluralize(left, 'run')} left; to continue: {resume_command(progress.folder, progress.spec)}",
+            "",
+        )
+    yield f"results are in {relative_path(str(progress.folder))}", ""
+    cpu = sum(tally.all.cpu_seconds for tally in (*progress.tallies, progress.neighbours))
+    runs, wall = pluralize(progress.done, "run"), format_duration(progress.seconds)
+    yield (
+        f"{word}  {runs}  {names}  seeds {progress.spec.seeds}  {wall} real, {format_duration(cpu)} CPU",
+        style,
+    )
 
 
-def run_name(book: RunProgress) -> str:
+def run_name(progress: RunProgress) -> str:
     """By what name a shell's commands find the run: its id, or its folder's path where that is not the usual one."""
-    return _name_in_shell(book.folder)
+    return _name_in_shell(progress.folder)
 
 
-def resume_command(folder: Path, asked: BatchSpec) -> str:
+def resume_command(folder: Path, spec: BatchSpec) -> str:
     """Return the command that continues a run."""
-    return f"raftkit {'chaos' if asked.is_chaos else 'stress'} --resume {_name_in_shell(folder)}"
+    return f"raftkit {'chaos' if spec.is_chaos else 'stress'} --resume {_name_in_shell(folder)}"
 
 
 def _name_in_shell(folder: Path) -> str:
@@ -118,15 +124,15 @@ def _name_in_shell(folder: Path) -> str:
     return shlex.quote(folder.name if is_usual else relative_path(str(folder)))
 
 
-def _group(book: RunProgress, group: Group) -> Iterator[Line]:
+def _group(progress: RunProgress, group: Group) -> Iterator[Line]:
     style = "yellow" if group.verdict.is_inconclusive else "red"
     yield f"{format_count(group.count):>5} ×  {failure_title(group.broke)}", style
     yield f"         in       {tests_of(group)}", ""
-    yield f"         repeat   {repeat_command(book, group.first[0].test, group.first[0].seed)}", ""
+    yield f"         repeat   {repeat_command(progress, group.first[0].test, group.first[0].seed)}", ""
     if group.kept:
-        yield f"         look     raftkit logs {run_name(book)}/{group.kept[0].folder}", ""
+        yield f"         look     raftkit logs {run_name(progress)}/{group.kept[0].folder}", ""
         if not group.verdict.is_inconclusive:
-            yield f"         smaller  raftkit shrink {run_name(book)}/{group.kept[0].folder}", ""
+            yield f"         smaller  raftkit shrink {run_name(progress)}/{group.kept[0].folder}", ""
 
 
 def _inconclusive(count: Count) -> Iterator[str]:

@@ -3,7 +3,7 @@
 from dataclasses import replace
 from math import ceil
 
-from raftkit.batch.worker_pool import WorkerPool
+from raftkit.batch.pool import LocalPool
 from raftkit.errors import RaftkitError
 from raftkit.model import Result, Verdict
 from raftkit.past_runs.replay import ReplayPlan
@@ -33,7 +33,7 @@ class Continuations:
         self._request = replace(plan.request, most_events=ceil(most_events / SAMPLE))
         self._about = plan.about
         self._most_events = most_events
-        self._pool = WorkerPool(min(jobs, NEXT_LOOK), RunnerClient)
+        self._pool = LocalPool(min(jobs, NEXT_LOOK), RunnerClient)
         self.runs = 0
         self.events = 0
 

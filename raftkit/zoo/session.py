@@ -10,7 +10,7 @@ from pathlib import Path
 
 from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
 from raftkit.batch.folder_lock import lock_folder
-from raftkit.batch.worker_pool import WorkerPool
+from raftkit.batch.pool import LocalPool
 from raftkit.exit_codes import Exit
 from raftkit.files import AtomicFile, check_writable
 from raftkit.model import Limits
@@ -117,7 +117,7 @@ def _run_all(
     def run(child: RunnerClient, mutant_run: MutantRun) -> tuple[MutantRun, Cell]:
         return mutant_run, mutant_run.run(child, journal)
 
-    pool = WorkerPool(options.jobs or cores(), RunnerClient)
+    pool = LocalPool(options.jobs or cores(), RunnerClient)
     screen.live(lambda: f"{done} of {len(mutant_runs)} searches, {journal.size:,} runs")
     try:
         for mutant_run, cell in pool.each(mutant_runs, run):

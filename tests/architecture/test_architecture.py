@@ -51,6 +51,8 @@ BLIND = {
     "linearizability": {"contract", "simulator", "message_meanings", "oracles"},
     "chaos": {"cluster", "runner", "past_runs", "suite"},  # it writes text
     "report": {"contract", "simulator"},
+    **{room: {"pytest_plugin"} for room in ("stress", "bisect", "shrink", "when_decided", "explore", "zoo")},
+    **{room: {"pytest_plugin", "stress"} for room in ("gotest", "grade")},  # what they share is in batch
 }
 """What a room must not know although it lies below."""
 

@@ -40,7 +40,7 @@ class LocalDaskCluster:
         """The processes in which tests run."""
         return [pid for pid, command in self._processes() if "raftkit.runner.child.main" in command]
 
-    def workshops(self) -> list[Path]:
+    def worker_folders(self) -> list[Path]:
         """The folders with what was sent."""
         return list(self.scratch.glob("dask-scratch-space/worker-*/raftkit-*"))
 

@@ -68,11 +68,11 @@ def test_no_path_leads_out_of_the_folder(tmp_path, path):
 
 def test_what_comes_from_a_workshop_names_the_paths_of_whoever_sent_it(tmp_path):
     file = submission(tmp_path / 'a "home"')
-    shop = WorkerFolder(pack([str(file)], []), tmp_path / "there")
-    told = shop.told_json(
-        msgspec.json.encode({"where": f"{shop.path(str(file))}:3", "folder": str(shop.cwd)})
+    folder = WorkerFolder(pack([str(file)], []), tmp_path / "there")
+    told = folder.client_json(
+        msgspec.json.encode({"where": f"{folder.path(str(file))}:3", "folder": str(folder.cwd)})
     )
-    assert shop.told(f"in {shop.path(str(file))}") == f"in {file}"
+    assert folder.client_text(f"in {folder.path(str(file))}") == f"in {file}"
     assert msgspec.json.decode(told) == {"where": f"{file}:3", "folder": str(Path.cwd())}
 
 
@@ -85,13 +85,13 @@ class Tool:
 
 
 def test_a_workshop_keeps_its_tools_and_ends_them_with_itself(tmp_path):
-    shop = WorkerFolder(pack([str(submission(tmp_path))], []), tmp_path / "there")
-    with shop.reuse(Tool) as first:
-        with shop.reuse(Tool) as second:
+    folder = WorkerFolder(pack([str(submission(tmp_path))], []), tmp_path / "there")
+    with folder.reuse(Tool) as first:
+        with folder.reuse(Tool) as second:
             assert first is not second
-    with shop.reuse(Tool) as third:
+    with folder.reuse(Tool) as third:
         assert third is first
-        shop.close()
+        folder.close()
         assert (second.is_closed, third.is_closed) == (True, False)
     assert third.is_closed
     assert not (tmp_path / "there").exists()

@@ -3,15 +3,15 @@
 import json
 import subprocess
 import sys
+from functools import partial
 from pathlib import Path
 
 import pytest
 from dask_cluster import LocalDaskCluster, wait_for
 
 from raftkit.batch.dask import ClusterError
-from raftkit.batch.dask.cluster import DaskCluster
-from raftkit.grade.execution.dask_pool import DaskPool
-from raftkit.grade.execution.worker import GradingTask
+from raftkit.batch.dask.pool import DaskPool
+from raftkit.grade.execution.worker import GradingTask, GradingWorker
 from raftkit.worlds.sandbox import Level, isolation_here
 
 ROOT = Path(__file__).parents[2]
@@ -75,12 +75,12 @@ def test_the_grades_are_those_of_one_machine(
         assert told(far, str(trace.with_name("result.json"))) == told(
             near, str(trace.with_name("result.json"))
         )
-    wait_for(lambda: not cluster.runner_children() and not cluster.workshops())
+    wait_for(lambda: not cluster.runner_children() and not cluster.worker_folders())
 
 
 def test_a_machine_that_locks_in_differently_grades_nobody(cluster: LocalDaskCluster, tmp_path: Path) -> None:
     (tmp_path / "raft.py").write_text(REFERENCE)
-    pool = DaskPool(DaskCluster(cluster.address), [], "limited")
+    pool = DaskPool(cluster.address, partial(GradingWorker, isolation="limited"))
     try:
         with pytest.raises(ClusterError, match="expected   limited"):
             list(pool.outcomes([GradingTask(student="ada", implementation=str(tmp_path / "raft.py"))]))

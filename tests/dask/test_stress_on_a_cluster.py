@@ -11,15 +11,14 @@ import msgspec
 import pytest
 from dask_cluster import WITHOUT_DASK, LocalDaskCluster, wait_for
 
+from raftkit.batch.dask import ClusterError
+from raftkit.batch.dask.bundle import pack
 from raftkit.batch.dask.cluster import DaskCluster
+from raftkit.batch.dask.pool import TaskChunk, run_chunk
+from raftkit.batch.dask.results import receive_outcomes
 from raftkit.batch.dask.version_check import engine
 from raftkit.batch.journal import Entry, JournalReader
-from raftkit.batch.seeds import Seeds
-from raftkit.batch.spec import BatchSpec, Chunk
-from raftkit.batch.subjects import load_implementation, name_tests
-from raftkit.model import Limits
-from raftkit.stress.dask_executor import bundle_for, heard_chunk, run_chunk
-from raftkit.suite import find_tests, suites_dir
+from raftkit.stress.worker import StressTask, StressWorker
 
 ROOT = Path(__file__).parents[2]
 UNSOUND = """\
@@ -83,7 +82,7 @@ def evidence(folder: str) -> dict[str, object]:
 
 
 def is_idle(cluster: LocalDaskCluster) -> bool:
-    return not cluster.runner_children() and not cluster.workshops()
+    return not cluster.runner_children() and not cluster.worker_folders()
 
 
 def test_the_results_are_those_of_one_machine_though_a_worker_dies(cluster: LocalDaskCluster, folder: Path):
@@ -102,6 +101,21 @@ def test_the_results_are_those_of_one_machine_though_a_worker_dies(cluster: Loca
     assert len(evidence("far")) == 48 * 4 + 1  # and a picture of the first
     [rate] = [line for line in near.stdout.splitlines() if " of 48 failed: " in line]
     assert rate in stdout
+    wait_for(lambda: is_idle(cluster))
+
+
+def test_a_run_that_is_killed_and_resumed_gives_the_same_results(cluster: LocalDaskCluster, folder: Path):
+    what = ["stress", "TestInitialElection2A", "--seeds", "1..40"]
+    running = start(*what, "--dask", cluster.address, "-o", "far")
+    wait_for(lambda: Path("far/journal.jsonl").exists() and lines("far"))
+    running.kill()
+    running.communicate()
+    assert len(lines("far")) < 40
+    assert raftkit("stress", "--resume", "far", "--dask", cluster.address).returncode == 1
+    assert raftkit(*what, "-j", "1", "-o", "near").returncode == 1
+    far, near = ([line | {"folder": ""} for line in lines(name)] for name in ("far", "near"))
+    assert far == near  # a line names a folder only if its trace was sent
+    assert evidence("far") == evidence("near") != {}
     wait_for(lambda: is_idle(cluster))
 
 
@@ -149,26 +163,16 @@ def test_what_cannot_be_plugged_in_is_refused_as_ever(cluster: LocalDaskCluster,
     assert str(cluster.scratch) not in done.stderr
 
 
-def asked_for(folder: Path) -> BatchSpec:
-    return BatchSpec(
-        versions=(load_implementation(str(folder / "raft.py")),),
-        tests=name_tests(find_tests(["TestInitialElection2A"], suites_dir=suites_dir())),
-        seeds=Seeds(first=1, count=1),
-        limits=Limits(),
-    )
-
-
 def test_a_worker_that_came_with_another_raftkit_does_nothing(cluster: LocalDaskCluster, folder: Path):
     """Each piece of work says what it wants: workers may come at any time."""
-    bundle = bundle_for(asked_for(folder))
+    bundle = pack([str(folder / "raft.py")], [])
     another = msgspec.structs.replace(bundle, engine=msgspec.structs.replace(engine(), raftkit="9.9"))
-    chunk = Chunk(0, 0, ((1, 0),))
+    chunk = TaskChunk(StressWorker, (StressTask(implementation=str(folder / "raft.py")),))
     with DaskCluster(cluster.address) as workers:
         [answer] = workers.answers(run_chunk, [(another, chunk)], lambda: False)
     assert answer.data is not None
-    told = heard_chunk(answer.data, chunk)
-    assert "cannot be used" in told.refused
-    assert "expected   raftkit 9.9" in told.refused
+    with pytest.raises(ClusterError, match=r"(?s)cannot be used.*expected   raftkit 9.9"):
+        list(receive_outcomes(answer.data, chunk.tasks))
 
 
 def test_no_scheduler_is_told_in_a_sentence(folder: Path):

@@ -6,13 +6,18 @@ from collections.abc import Callable
 from types import SimpleNamespace
 from typing import Any
 
+import msgspec
 import pytest
 from dask_cluster import WITHOUT_DASK
 
 from raftkit.batch.dask import cluster as dask_cluster
 from raftkit.batch.dask.bundle import Bundle
-from raftkit.batch.dask.cluster import DaskCluster
+from raftkit.batch.dask.cluster import DaskCluster, TaskAnswer
+from raftkit.batch.dask.pool import DaskPool
+from raftkit.batch.dask.results import EncodedChunk, EncodedOutcome
 from raftkit.batch.dask.version_check import ClusterError, engine
+from raftkit.batch.task import RunTask, Sources
+from raftkit.grade.execution.worker import GradingWorker
 
 distributed = pytest.importorskip("distributed", reason=WITHOUT_DASK)
 BUNDLE = Bundle(name="b", engine=engine(), cwd=os.getcwd(), files={})
@@ -73,6 +78,33 @@ def test_work_that_was_on_a_workers_last_journey_is_done_again_alone() -> None:
     }
     assert answers == {"a": b"a", "killer": None, "b": b"b", "c": b"c", "d": b"d", "e": b"e"}
     assert client.begun == ["a", "killer", "b", "c", "a", "killer", "b", "c", "d", "e"]
+
+
+class FragileCluster:
+    """Loses each chunk that has seed 2, and answers for all others."""
+
+    def __init__(self, address: str) -> None:
+        pass
+
+    def answers(self, function: object, chunks: Any, should_stop: object) -> Any:
+        for _, chunk in list(chunks):
+            data = msgspec.msgpack.encode(EncodedChunk((EncodedOutcome(),) * len(chunk.tasks)))
+            yield TaskAnswer(chunk, None if any(task.seed == 2 for task in chunk.tasks) else data)
+
+
+def test_of_a_lost_chunk_only_the_task_that_kills_workers_is_lost(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("raftkit.batch.dask.pool.DaskCluster", FragileCluster)
+    tasks = [RunTask(implementation="/raft.py", seed=seed, chunk_size=3) for seed in range(6)]
+    outcomes = DaskPool("here", GradingWorker).outcomes(tasks)
+    assert sorted((one.task.seed, one.is_lost) for one in outcomes) == [(n, n == 2) for n in range(6)]
+
+
+def test_a_task_that_cannot_be_packed_is_refused_and_others_are_made(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("raftkit.batch.dask.pool.DaskCluster", FragileCluster)
+    missing = RunTask(implementation="/missing.py", sources=Sources(("/missing.py",)))
+    refused, made = DaskPool("here", GradingWorker).outcomes([missing, RunTask(implementation="/raft.py")])
+    assert refused.refused.startswith("ContractError: there is no implementation")
+    assert not made.refused
 
 
 def test_an_adaptive_cluster_at_rest_starts_a_worker_for_us(

@@ -33,13 +33,15 @@ class Killed(BaseException):
 
 
 class FakePool:
-    """Keeps :class:`~raftkit.grade.execution.worker.Pool`.
+    """Keeps :class:`~raftkit.batch.pool.Pool`.
 
     Args:
         ends: How runs end, by student and seed; those that are not named pass.
         backwards: Whether tasks come out last first.
         most: After so many runs, all is over.
     """
+
+    jobs = 1
 
     def __init__(
         self, ends: dict[tuple[str, int], str] | None = None, *, backwards: bool = False, most: int = 10**6

@@ -59,7 +59,7 @@ class Course:
 
 @pytest.fixture
 def course(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Course:
-    monkeypatch.setattr("raftkit.grade.session.RunnerPool", lambda jobs: FakePool())
+    monkeypatch.setattr("raftkit.grade.session.open_pool", lambda make_worker, jobs, dask: FakePool())
     return Course(tmp_path)
 
 

@@ -8,6 +8,7 @@ from stress_fakes import asked, entry
 from raftkit.batch.journal import JOURNAL_FILE, Journal
 from raftkit.batch.subjects import name_tests
 from raftkit.model import NotJudged, Verdict
+from raftkit.report.folding import fit
 from raftkit.report.totals import RunVerdict
 from raftkit.stress.chaos_suites import repeat_run
 from raftkit.stress.failure_groups import Tally
@@ -124,7 +125,9 @@ def test_the_ending_has_the_rate_the_groups_and_a_seed_of_each(book):
 def test_a_narrow_screen_gets_no_broken_rows(book):
     """The table gives up its times, and sentences are folded; only commands stay whole."""
     put(book, *(entry(seed, Verdict.FAILED if seed == 103 else Verdict.PASSED) for seed in range(100, 110)))
-    wide, narrow = ("\n".join(line for line, _ in summary_lines(book, width)) for width in (100, 60))
+    wide, narrow = (
+        "\n".join(fit(line, width) for line, _ in summary_lines(book, width)) for width in (100, 60)
+    )
     assert "mean virtual s" in wide
     assert "mean virtual s" not in narrow
     assert "10 %  (0.25 % to 45 %)" in narrow
@@ -135,7 +138,7 @@ def test_a_narrow_screen_gets_no_broken_rows(book):
 def test_a_scenario_of_raftkit_is_repeated_by_its_short_name(book):
     """The path of an installed suite is long, and wrong on another machine."""
     [scenario] = name_tests(find_tests(["TestBurstChaos"], suites_dir=suites_dir()))
-    command = repeat_run(book.asked, scenario, book.asked.versions[0], 3)
+    command = repeat_run(book.spec, scenario, book.spec.versions[0], 3)
     assert command == "raftkit test chaos/quiet::TestBurstChaos --impl v0.py --seed 3"
 
 

@@ -1,10 +1,12 @@
-"""Seeds and chunks: everything once, all tests together, bounded rounds, small beginnings."""
+"""Seeds and chunks: everything once, all tests together, small beginnings."""
+
+from itertools import islice
 
 import pytest
 from stress_fakes import asked
 
 from raftkit.batch.seeds import DoneSeeds, Seeds
-from raftkit.stress.planner import CHUNKS_A_ROUND, LARGEST_CHUNK, Planner
+from raftkit.stress.planner import LARGEST_CHUNK, Planner
 
 
 def unknown(place: int) -> float:
@@ -38,12 +40,12 @@ def test_what_is_done_is_not_planned_again():
     for seed in (1, 2, 4, 5, 6):
         planner.note(0, "Test0", seed)
     assert planner.is_complete
-    assert planner.chunks(unknown) == []
+    assert list(planner.chunks(unknown)) == []
 
 
 def test_tests_go_forward_together_with_small_first_steps():
     """After a few seconds every test has been seen."""
-    chunks = Planner(asked(tests=2, seeds=Seeds(first=0, count=1000)), jobs=2).chunks(unknown)
+    chunks = list(Planner(asked(tests=2, seeds=Seeds(first=0, count=1000)), jobs=2).chunks(unknown))
     assert [(chunk.test, len(chunk.cases)) for chunk in chunks[:8]] == [
         (0, 1), (1, 1), (0, 1), (1, 1), (0, 2), (1, 2), (0, 4), (1, 4),
     ]  # fmt: skip
@@ -63,14 +65,16 @@ def test_slow_tests_get_short_chunks_and_few_seeds_are_shared_out():
     assert max(len(chunk.cases) for chunk in few) == 2
 
 
-def test_a_run_without_end_has_rounds():
-    planner = Planner(asked(tests=2, seeds=Seeds(first=0)), jobs=2)
+def test_a_run_without_end_is_planned_while_it_runs():
+    """Seed 2 is from an earlier session. It stays done when the gap before it closes."""
+    planner = Planner(asked(tests=1, seeds=Seeds(first=0)), jobs=2)
     assert planner.size is None
-    first = planner.chunks(unknown)
-    assert len(first) == CHUNKS_A_ROUND
-    for _, test, seed in cases(first):
-        planner.note(0, f"Test{test}", seed)
-    assert not set(cases(first)) & set(cases(planner.chunks(unknown)))
+    planner.note(0, "Test0", 2)
+    seeds = []
+    for chunk in islice(planner.chunks(unknown), 4):
+        seeds += [seed for seed, _ in chunk.cases]
+        assert all(planner.note(0, "Test0", seed) for seed, _ in chunk.cases)
+    assert seeds == [0, 1, 3, 4, 5, 6, 7, 8]
     assert not planner.is_complete
 
 

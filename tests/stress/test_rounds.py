@@ -1,55 +1,115 @@
-"""Rounds over hands of the tests' own: what happens when workers die."""
+"""The loop of a stress run, and the local pool, with workers that run nothing."""
 
 import io
+import itertools
+import resource
+import threading
+import time
+from contextlib import closing
 from pathlib import Path
 
-from stress_fakes import asked, entry
+from stress_fakes import asked
 
-from raftkit.batch.journal import JOURNAL_FILE, Entry, Journal, JournalReader
+from raftkit.batch.journal import JOURNAL_FILE, Entry, JournalReader
+from raftkit.batch.pool import LocalPool
 from raftkit.batch.seeds import Seeds
-from raftkit.batch.spec import Round
-from raftkit.model import Verdict
-from raftkit.stress.executors import RoundResult
+from raftkit.batch.task import RunTask, TaskOutcome
+from raftkit.model import Result, Verdict
+from raftkit.runner.child.client import RunCancelled
 from raftkit.stress.live_view import PlainView
-from raftkit.stress.rounds import Rounds, StopCondition
+from raftkit.stress.loop import StopCondition, StressLoop
 from raftkit.stress.session import begin
 
 DEADLY = 104
 
 
-class MortalHands:
-    """Run whatever they are given, and die of one seed, with the rest of its chunk."""
+class InstantWorker:
+    """Every run passes at once."""
 
-    jobs = 1
+    def __init__(self, should_stop) -> None:
+        self.should_stop = should_stop
 
-    def __init__(self) -> None:
-        self.deaths = 0
-
-    def run(self, work: Round) -> RoundResult:
-        journal, has_died = Journal(Path(work.folder) / JOURNAL_FILE), False
-        for chunk in work.chunks:
-            for seed, _ in chunk.cases:
-                if seed == DEADLY:
-                    self.deaths, has_died = self.deaths + 1, True
-                    break
-                journal.append(entry(seed, test=work.asked.tests[chunk.test].name))
-        journal.close()
-        return RoundResult(has_lost_workers=has_died)
+    def make(self, task):
+        result = Result(id="Test0", part="2A", title="a test", verdict=Verdict.PASSED, seed=task.seed)
+        return TaskOutcome(task=task, result=result)
 
     def close(self) -> None:
         pass
 
 
-def test_a_run_that_costs_two_workers_their_life_is_an_error_and_others_are_made(tmp_path):
-    hands = MortalHands()
-    book = begin(asked(tests=1, seeds=Seeds(first=100, count=10)), tmp_path / "out", jobs=1)
-    rounds = Rounds(book, PlainView(io.StringIO()), StopCondition(), hands)
-    rounds.run()
-    found = {
-        line.seed: line for line in JournalReader(book.folder / JOURNAL_FILE, Entry).new(to_the_end=True)
-    }
-    assert sorted(found) == list(range(100, 110))
-    assert {seed for seed, line in found.items() if line.verdict is Verdict.ERROR} == {DEADLY}
-    assert "the worker process died twice while it ran this test" in found[DEADLY].broke.summary
-    assert hands.deaths <= 3
-    assert rounds.trouble == ""
+def stress(folder: Path, worker: type[InstantWorker], runs: int, view=None) -> tuple[StressLoop, list[Entry]]:
+    progress = begin(asked(tests=1, seeds=Seeds(first=100, count=runs)), folder, jobs=2)
+    view = view or PlainView(io.StringIO())
+    with closing(StressLoop(progress, view, StopCondition(), LocalPool(2, worker))) as loop:
+        loop.run()
+    return loop, list(JournalReader(folder / JOURNAL_FILE, Entry).new(to_the_end=True))
+
+
+def test_a_run_that_is_lost_with_its_workers_is_an_error_and_others_are_made(tmp_path):
+    class MortalWorker(InstantWorker):
+        def make(self, task):
+            return TaskOutcome(task=task, is_lost=True) if task.seed == DEADLY else super().make(task)
+
+    loop, entries = stress(tmp_path, MortalWorker, runs=10)
+    assert sorted(entry.seed for entry in entries) == list(range(100, 110))
+    [lost] = [entry for entry in entries if entry.verdict is Verdict.ERROR]
+    assert (lost.seed, lost.broke.summary) == (DEADLY, "the worker process died twice while it ran this test")
+    assert loop.trouble == ""
+
+
+def test_the_parent_takes_more_than_2000_results_a_second(tmp_path):
+    """Measured in processor time, which other programs on the machine hardly change."""
+    began = time.process_time()
+    _, entries = stress(tmp_path, InstantWorker, runs=4000)
+    assert len(entries) == 4000
+    assert time.process_time() - began < 2.0
+
+
+def test_a_closed_output_ends_the_runs_under_way_and_removes_their_folders(tmp_path):
+    class EndlessWorker(InstantWorker):
+        def make(self, task):
+            Path(task.folder).mkdir()
+            view.is_broken = True
+            while not self.should_stop():
+                time.sleep(0.01)
+            raise RunCancelled
+
+    class View(PlainView):
+        is_broken = False
+
+    view = View(io.StringIO())
+    _, entries = stress(tmp_path, EndlessWorker, runs=10, view=view)
+    assert entries == []
+    assert list(tmp_path.glob("Test*")) == []
+
+
+def test_after_a_stop_the_run_under_way_is_finished_and_no_other_begins():
+    has_begun, calls = threading.Event(), itertools.count()
+    may_end = threading.Event()
+
+    class SlowWorker(InstantWorker):
+        def make(self, task):
+            has_begun.set()
+            may_end.wait(30)
+            return super().make(task)
+
+    def should_stop() -> bool:
+        if has_begun.is_set() and next(calls):  # the pool has obeyed the call before this one
+            may_end.set()
+        return has_begun.is_set()
+
+    tasks = (RunTask(implementation="/raft.py", seed=seed) for seed in itertools.count())
+    with closing(LocalPool(1, SlowWorker)) as pool:
+        assert [outcome.task.seed for outcome in pool.outcomes(tasks, should_stop)] == [0]
+
+
+def test_a_large_pool_may_open_the_pipes_of_all_its_runner_children():
+    before = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (256, before[1]))
+    try:
+        LocalPool(2, InstantWorker).close()
+        assert resource.getrlimit(resource.RLIMIT_NOFILE)[0] == 256
+        LocalPool(64, InstantWorker).close()
+        assert resource.getrlimit(resource.RLIMIT_NOFILE)[0] > 512
+    finally:
+        resource.setrlimit(resource.RLIMIT_NOFILE, before)

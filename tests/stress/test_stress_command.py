@@ -48,7 +48,12 @@ def test_a_clean_run_ends_with_a_bound_on_the_rate(lab, raftkit):
     assert len(lines(Path("out"))) == 40
     report = json.loads(Path("o.json").read_text())
     assert (report["all"]["runs"], report["all"]["failed"], report["verdict"]) == (40, 0, "passed")
-    assert sorted(path.name for path in Path("out").iterdir()) == ["journal.jsonl", "run.json", "stress.json"]
+    assert sorted(path.name for path in Path("out").iterdir()) == [
+        ".lock",
+        "journal.jsonl",
+        "run.json",
+        "stress.json",
+    ]
 
 
 def test_failures_are_grouped_and_kept_and_repeatable(lab, raftkit):
@@ -125,6 +130,32 @@ def test_a_kill_loses_the_runs_under_way_alone(lab, raftkit, monkeypatch):
     done = raftkit("stress", "--resume", "out", "-n", "12")  # and two more
     assert done.returncode == 0
     assert "0 of 24 failed" in done.stdout
+
+
+def test_a_run_that_is_killed_and_resumed_gives_the_same_results(lab, raftkit):
+    """The first session hangs in seed 7, so the kill always comes in the middle."""
+    lab(
+        "if request.seed == 7 and not os.path.exists('killed'):",
+        "    time.sleep(60)",
+        "if request.seed % 3 == 1:",
+        f"    {FAIL}",
+    )
+    what = ("stress", "2A.yaml", "--seeds", "1..16", "-j", "2")
+    running = start(*what, "-o", "resumed")
+    wait_for(lambda: Path("resumed/TestFirst2A-7").exists())
+    running.kill()
+    running.communicate()
+    assert 0 < len(lines(Path("resumed"))) < 32
+    Path("killed").touch()
+    assert raftkit("stress", "--resume", "resumed", "-j", "2", "--json", "resumed.json").returncode == 1
+    assert raftkit(*what, "-o", "whole", "--json", "whole.json").returncode == 1
+
+    def results(name: str) -> tuple[object, ...]:
+        runs = [(one.test, one.seed, one.verdict, one.broke, one.folder) for one in lines(Path(name))]
+        files = [path.relative_to(name) for path in Path(name).glob("Test*/*")]
+        return sorted(runs), sorted(files), json.loads(Path(f"{name}.json").read_text())["groups"]
+
+    assert results("resumed") == results("whole")
 
 
 def test_an_implementation_that_changed_is_another(lab, raftkit):

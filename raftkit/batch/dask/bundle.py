@@ -25,14 +25,12 @@ class Bundle(msgspec.Struct, frozen=True, kw_only=True):
         engine: What would make the runs here.
         cwd: The current folder, from which code and failures name files.
         files: Their bytes, by absolute path; links are files here.
-        order: What else the work needs to know; opaque.
     """
 
     name: str
     engine: EngineVersion
     cwd: str
     files: dict[str, bytes]
-    order: bytes = b""
 
     def lay_out(self, folder: Path) -> None:
         """Write the files below a folder, each under the whole of its path.
@@ -60,9 +58,7 @@ def below(folder: Path, path: str) -> Path:
     return folder.joinpath(*pure.parts[1:])
 
 
-def pack(
-    specs: Iterable[str], suites: Iterable[str], order: bytes = b"", *, whole_folders: bool = False
-) -> Bundle:
+def pack(specs: Iterable[str], suites: Iterable[str], *, whole_folders: bool = False) -> Bundle:
     """Pack what these implementations may import from their own folders, and these suites.
 
     Other files are not sent, but for ``whole_folders`` that hold nothing else: a folder may hold anything, and
@@ -78,7 +74,7 @@ def pack(
         )
     except OSError as error:
         raise ClusterError(f"{relative_path(str(error.filename))} cannot be read: {error.strerror}") from None
-    return Bundle(name=uuid.uuid4().hex, engine=engine(), cwd=os.getcwd(), files=files, order=order)
+    return Bundle(name=uuid.uuid4().hex, engine=engine(), cwd=os.getcwd(), files=files)
 
 
 def _read(paths: Iterable[str]) -> dict[str, bytes]:

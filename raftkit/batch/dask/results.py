@@ -1,7 +1,8 @@
-"""How a worker tells of a run: result and trace as bytes, which are checked where they arrive."""
+"""How a Dask worker sends outcomes: as bytes, which the client checks before it uses them."""
 
 import hashlib
 import zlib
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, TypeVar
@@ -10,63 +11,96 @@ import msgspec
 
 from raftkit.batch.dask.version_check import ClusterError
 from raftkit.batch.dask.worker_folder import WorkerFolder
+from raftkit.batch.task import RunTask, TaskOutcome, TaskT
 from raftkit.model import Result
+from raftkit.past_runs.history import TRACE_FILE
 
 MOST_TRACE_BYTES = 256 << 20
-"""A longer trace stays where it is, and ends there."""
+"""A longer trace is not sent."""
 
 _Struct = TypeVar("_Struct")
 
 
-class EncodedRun(msgspec.Struct, frozen=True):
-    """One run, as it is told.
+class EncodedOutcome(msgspec.Struct, frozen=True, kw_only=True):
+    """The fields of a :class:`~raftkit.batch.task.TaskOutcome` that the worker fills, and the trace.
 
     Attributes:
         result: JSON.
-        trace: Compressed by zlib; None when there is none, or it is not worth keeping.
+        trace: Compressed with zlib; None if there is none, or it is not needed.
     """
 
-    result: bytes
-    trace: bytes | None
+    result: bytes | None = None
+    trace: bytes | None = None
+    refused: str = ""
+    unjudged: str = ""
+    tries: int = 1
+    memory_mb: int = 0
 
 
-def encode_run(shop: WorkerFolder, result: Result, trace_file: Path | None) -> EncodedRun:
-    """Tell of a run as if it had been made where its bundle comes from."""
-    trace = None
-    if trace_file is not None and trace_file.exists() and trace_file.stat().st_size <= MOST_TRACE_BYTES:
-        trace = shop.told_json(trace_file.read_bytes())
+class EncodedChunk(msgspec.Struct, frozen=True):
+    """The outcomes of a chunk in the order of its tasks, or why this Dask worker cannot be used."""
+
+    outcomes: tuple[EncodedOutcome, ...] = ()
+    trouble: str = ""
+
+
+def encode_outcome(
+    folder: WorkerFolder, outcome: TaskOutcome[TaskT], trace_file: Path | None
+) -> EncodedOutcome:
+    """Encode an outcome with the client's paths, as if the client had made the run."""
+    result, trace = outcome.result, None
+    if result and trace_file and trace_file.exists() and trace_file.stat().st_size <= MOST_TRACE_BYTES:
+        trace = folder.client_json(trace_file.read_bytes())
         if result.trace_digest:
             result = replace(result, trace_digest=hashlib.sha256(trace).hexdigest())
-    return EncodedRun(
-        shop.told_json(msgspec.json.encode(result)), None if trace is None else zlib.compress(trace, 1)
+    return EncodedOutcome(
+        result=None if result is None else folder.client_json(msgspec.json.encode(result)),
+        trace=None if trace is None else zlib.compress(trace, 1),
+        refused=folder.client_text(outcome.refused),
+        unjudged=folder.client_text(outcome.unjudged),
+        tries=outcome.tries,
+        memory_mb=outcome.memory_mb,
     )
 
 
-def decode_message(data: bytes, type_: type[_Struct]) -> _Struct:
-    """Read what a worker says.
+def receive_outcomes(data: bytes, tasks: Sequence[TaskT]) -> Iterator[TaskOutcome[TaskT]]:
+    """Yield the outcomes in a worker's answer, and write each trace into its task's folder.
 
     Raises:
-        ClusterError: That is nothing that a worker says.
+        ClusterError: The worker cannot be used, or its answer does not fit the tasks.
+        OSError: A trace cannot be written.
     """
-    return _decoded(msgspec.msgpack, data, type_)
+    chunk = _decoded(msgspec.msgpack, data, EncodedChunk)
+    if chunk.trouble:
+        raise ClusterError(chunk.trouble)
+    if len(chunk.outcomes) != len(tasks):
+        raise ClusterError(f"a worker reported {len(chunk.outcomes)} runs instead of {len(tasks)}")
+    for task, encoded in zip(tasks, chunk.outcomes, strict=True):
+        if (encoded.result is None) != (task.test is None or bool(encoded.refused)):
+            raise ClusterError(f"a worker's answer about {task.implementation} does not fit the request")
+        yield TaskOutcome(
+            task=task,
+            result=None if encoded.result is None else _receive_run(task, encoded.result, encoded.trace),
+            refused=encoded.refused,
+            unjudged=encoded.unjudged,
+            tries=encoded.tries,
+            memory_mb=encoded.memory_mb,
+        )
 
 
-def decode_run(told: EncodedRun, seed: int) -> tuple[Result, bytes | None]:
-    """The run that was told of, and its trace.
-
-    Raises:
-        ClusterError: It is another run, or its trace is not the one that the result speaks of.
-    """
-    result, trace = _decoded(msgspec.json, told.result, Result), None
-    if result.seed != seed:
-        raise ClusterError(f"a worker reported seed {result.seed} instead of seed {seed}")
-    if told.trace is not None:
-        trace = _unpacked(told.trace)
+def _receive_run(task: RunTask, encoded: bytes, compressed_trace: bytes | None) -> Result:
+    result, trace_file = _decoded(msgspec.json, encoded, Result), Path(task.folder, TRACE_FILE)
+    if result.seed != task.seed:
+        raise ClusterError(f"a worker reported seed {result.seed} instead of seed {task.seed}")
+    if compressed_trace is not None:
+        trace = _unpacked(compressed_trace)
         if result.trace_digest and hashlib.sha256(trace).hexdigest() != result.trace_digest:
             raise ClusterError(
-                f"the trace of {result.id} with seed {seed} does not have the checksum that its worker reported"
+                f"the trace of {result.id} with seed {task.seed} does not have the checksum that its worker reported"
             )
-    return result, trace
+        trace_file.parent.mkdir(parents=True, exist_ok=True)
+        trace_file.write_bytes(trace)
+    return replace(result, trace_file=str(trace_file))
 
 
 def _decoded(codec: Any, data: bytes, type_: type[_Struct]) -> _Struct:

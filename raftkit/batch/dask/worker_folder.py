@@ -22,7 +22,7 @@ from raftkit.batch.dask.version_check import engine, require_same_version
 LOOK_SECONDS = 0.25
 """How often a workshop looks whether its bundle is still wanted."""
 
-_workshops: dict[str, "WorkerFolder"] = {}
+_folders: dict[str, "WorkerFolder"] = {}
 _opening = threading.Lock()
 
 
@@ -59,11 +59,11 @@ class WorkerFolder:
         """Where a file of the bundle is."""
         return below(self.root, path)
 
-    def told(self, text: str) -> str:
+    def client_text(self, text: str) -> str:
         """A text as it would be where the bundle comes from."""
         return text.replace(str(self.root), "")
 
-    def told_json(self, data: bytes) -> bytes:
+    def client_json(self, data: bytes) -> bytes:
         """JSON as it would be where the bundle comes from."""
         return data.replace(self._beginning, b"")
 
@@ -94,7 +94,7 @@ class WorkerFolder:
         shutil.rmtree(self._folder, ignore_errors=True)
 
 
-def workshop(bundle: Bundle) -> WorkerFolder:
+def open_worker_folder(bundle: Bundle) -> WorkerFolder:
     """Return this worker's workshop for a bundle.
 
     Raises:
@@ -106,11 +106,11 @@ def workshop(bundle: Bundle) -> WorkerFolder:
     worker = get_worker()
     require_same_version(engine(), bundle.engine, worker.address)
     with _opening:
-        if bundle.name not in _workshops:
+        if bundle.name not in _folders:
             folder = tempfile.mkdtemp(prefix="raftkit-", dir=worker.local_directory)
-            _workshops[bundle.name] = WorkerFolder(bundle, Path(folder).resolve())
+            _folders[bundle.name] = WorkerFolder(bundle, Path(folder).resolve())
             threading.Thread(target=_keep, args=(bundle.name, worker), daemon=True).start()
-        return _workshops[bundle.name]
+        return _folders[bundle.name]
 
 
 def _keep(name: str, worker: Any) -> None:
@@ -118,7 +118,7 @@ def _keep(name: str, worker: Any) -> None:
     while name in worker.state.tasks:
         time.sleep(LOOK_SECONDS)
     with _opening:
-        closing = _workshops.pop(name)
+        closing = _folders.pop(name)
     closing.close()
 
 

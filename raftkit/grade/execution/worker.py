@@ -1,98 +1,82 @@
-"""Makes runs, each in a runner child; where the host may be to blame, twice. A pool makes several at a time.
+"""How a grading makes one run: twice if the machine may be to blame, and only with the expected isolation."""
 
-Another pool, on other machines, is in :mod:`raftkit.grade.execution.dask_pool`.
-"""
-
-import contextlib
-import shutil
+import subprocess
+import sys
 import tempfile
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable
+from functools import cache
 from pathlib import Path
-from typing import Protocol
+from typing import TypeAlias
 
-import msgspec
-
+from raftkit.batch.dask import ClusterError
+from raftkit.batch.run_folder import remove_run_folder
 from raftkit.batch.spec import PlannedTest
-from raftkit.batch.worker_pool import WorkerPool
+from raftkit.batch.task import RunTask, TaskOutcome
 from raftkit.errors import ContractError
 from raftkit.grade.execution.machine_health import machine_problem, possible_machine_fault
 from raftkit.grade.gradebook import STARVED
-from raftkit.model import SCHEDULE, Failure, Limits, Result, RunMode, Verdict
+from raftkit.model import SCHEDULE, Failure, Result, RunMode, Verdict
 from raftkit.past_runs.history import TRACE_FILE
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient, never_cancel
 from raftkit.runner.request import RunRequest
 
-# -- One run as plain data, so that it can be made in this process's children or on another machine
 
-
-class GradingTask(msgspec.Struct, frozen=True, kw_only=True):
-    """One run to make; without a test, a look at whether the submission can be plugged in.
+class GradingTask(RunTask, frozen=True, kw_only=True):
+    """One run of a submission, or the check that it can be loaded.
 
     Attributes:
         student: The student's key.
-        implementation: Absolute path.
-        test: Which test; None for the look.
-        seed: Its seed.
-        limits: What it may use.
-        mode: How it is run; a submission is locked in unless somebody says otherwise.
-        folder: Where its trace is written; empty for the look.
+        mode: Submissions are isolated by default.
     """
 
     student: str
-    implementation: str
-    test: PlannedTest | None = None
-    seed: int = 0
-    limits: Limits = msgspec.field(default_factory=Limits)
     mode: RunMode = RunMode(isolate=True, apart=True, schedule=SCHEDULE)
-    folder: str = ""
 
 
-class GradingOutcome(msgspec.Struct, frozen=True, kw_only=True):
-    """What came of a task.
+GradingOutcome: TypeAlias = TaskOutcome[GradingTask]
 
-    Attributes:
-        task: The task.
-        result: How the run ended; None for a look, and for what was refused.
-        refused: Why the submission cannot be plugged in; empty when it can.
-        unjudged: Why this says nothing about the submission; empty when it does.
-        tries: How often it was made.
-    """
-
-    task: GradingTask
-    result: Result | None = None
-    refused: str = ""
-    unjudged: str = ""
-    tries: int = 1
-
-
+LOST = "each machine that tried this run stopped working, because of this run or for another reason"
+_PRINT_ISOLATION = "from raftkit.worlds.sandbox import isolation_here; print(isolation_here().level)"
 UNFINISHED = "loading the implementation did not finish"
-"""What is said of code that loops at import; and of any on a machine that is too busy."""
+"""The refusal of code that loops when it is imported, and of any code on a machine that is too busy."""
 
 
 class GradingWorker:
-    """Keeps one runner child alive; a pool has as many as it makes runs at a time."""
+    """The :class:`~raftkit.batch.task.TaskWorker` of a grading.
 
-    def __init__(self, should_stop: Callable[[], bool] = never_cancel, *, cwd: Path | None = None) -> None:
+    Args:
+        should_stop: Asked ten times a second.
+        cwd: The runner child's folder.
+        isolation: The level of isolation that this machine must have; empty if the caller has checked it.
+    """
+
+    def __init__(
+        self, should_stop: Callable[[], bool] = never_cancel, *, cwd: Path | None = None, isolation: str = ""
+    ) -> None:
         self._child = RunnerClient(should_stop, cwd=cwd)
+        self._isolation = isolation
 
     def close(self) -> None:
         """End the child."""
         self._child.close()
 
     def make(self, task: GradingTask) -> GradingOutcome:
-        """Make a run, or a look.
+        """Make a run, or check a submission.
 
         Raises:
-            Stopped: ``should_stop`` said so.
+            RunCancelled: ``should_stop`` said so.
             OSError: The trace's folder cannot be made.
+            ClusterError: This machine isolates submissions in another way than expected.
         """
+        if self._isolation and task.mode.isolate:
+            _require_isolation(self._isolation)
         outcome = self._make(task)
         if UNFINISHED not in outcome.refused:
             return outcome
         outcome = self._make(task)
-        illness = machine_problem(Path(tempfile.gettempdir())) if UNFINISHED in outcome.refused else ""
-        return _starved(task, illness) if illness else outcome
+        problem = machine_problem(Path(tempfile.gettempdir())) if UNFINISHED in outcome.refused else ""
+        return _starved(task, problem) if problem else outcome
 
     def _make(self, task: GradingTask) -> GradingOutcome:
         try:
@@ -109,12 +93,11 @@ class GradingWorker:
         if possible_machine_fault(result):
             result, tries = self._run(task, test), 2
             why = possible_machine_fault(result)
-            illness = machine_problem(Path(task.folder)) if why else ""
-            if why and (illness or result.verdict is Verdict.ERROR):
-                unjudged = f"{why}; this happened twice" + (f", and {illness}" if illness else "")
+            problem = machine_problem(Path(task.folder)) if why else ""
+            if why and (problem or result.verdict is Verdict.ERROR):
+                unjudged = f"{why}; this happened twice" + (f", and {problem}" if problem else "")
         if result.verdict is Verdict.PASSED:
-            with contextlib.suppress(OSError):
-                shutil.rmtree(task.folder)
+            remove_run_folder(task.folder)
         return GradingOutcome(task=task, result=result, unjudged=unjudged, tries=tries)
 
     def _run(self, task: GradingTask, test: PlannedTest) -> Result:
@@ -132,14 +115,39 @@ class GradingWorker:
         return self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
 
 
-def _starved(task: GradingTask, illness: str) -> GradingOutcome:
-    """Loading took too long, and the machine is to blame: a look says nothing, a run is not judged."""
-    why = f"{UNFINISHED}; this happened twice, and {illness}"
-    result = None if task.test is None else not_judged(task.test, task.seed, STARVED, why)
+def _require_isolation(wanted: str) -> None:
+    if (found := _isolation_level()) != wanted:
+        raise ClusterError(
+            "a worker's machine isolates submissions in another way than this machine\n"
+            f"  expected   {wanted}\n"
+            f"  observed   {found}\n"
+            "  try        run `raftkit doctor` there: it shows what is missing"
+        )
+
+
+@cache
+def _isolation_level() -> str:
+    """Return this machine's level of isolation. A separate process finds it out, so that nothing stays behind."""
+    command = [sys.executable, "-P", "-c", _PRINT_ISOLATION]
+    return subprocess.run(command, capture_output=True, text=True, check=False).stdout.strip() or "none"
+
+
+def lost_outcome(task: GradingTask) -> GradingOutcome:
+    """Return the outcome of a task whose Dask workers died. A lost check proves nothing; the first run repeats it."""
+    if task.test is None:
+        return GradingOutcome(task=task)
+    result = _not_judged(task.test, task.seed, "HarnessFault", LOST)
+    return GradingOutcome(task=task, result=result, unjudged=LOST)
+
+
+def _starved(task: GradingTask, problem: str) -> GradingOutcome:
+    """Return the outcome of a task whose loading took too long because of the machine."""
+    why = f"{UNFINISHED}; this happened twice, and {problem}"
+    result = None if task.test is None else _not_judged(task.test, task.seed, STARVED, why)
     return GradingOutcome(task=task, result=result, unjudged=why, tries=2)
 
 
-def not_judged(test: PlannedTest, seed: int, kind: str, why: str) -> Result:
+def _not_judged(test: PlannedTest, seed: int, kind: str, why: str) -> Result:
     """The result of a run that says nothing about a submission."""
     return Result(
         id=test.id,
@@ -151,31 +159,3 @@ def not_judged(test: PlannedTest, seed: int, kind: str, why: str) -> Result:
         servers=test.servers,
         failure=Failure(kind=kind, summary=why),
     )
-
-
-class Pool(Protocol):
-    """Makes runs, in whatever order."""
-
-    def outcomes(self, tasks: Iterable[GradingTask]) -> Iterator[GradingOutcome]:
-        """Yield what came of each task, as it comes; ``tasks`` is asked only for what can be begun soon.
-
-        Raises:
-            OSError: The host has no room for more.
-            RaftkitError: No more runs can be made; what is known counts.
-        """
-        ...
-
-    def close(self) -> None:
-        """End what is under way, at once."""
-        ...
-
-
-class RunnerPool(WorkerPool[GradingWorker]):
-    """Runner children of this process, each spoken to by a thread of its own."""
-
-    def __init__(self, jobs: int) -> None:
-        super().__init__(jobs, GradingWorker)
-
-    def outcomes(self, tasks: Iterable[GradingTask]) -> Iterator[GradingOutcome]:
-        """Yield what came of each task, as it comes."""
-        return self.each(tasks, GradingWorker.make)

@@ -1,0 +1,87 @@
+"""How one run of a stress run is made, on this machine or on a Dask worker."""
+
+from collections.abc import Callable
+from pathlib import Path
+
+from raftkit.batch.run_folder import remove_run_folder
+from raftkit.batch.task import RunTask, TaskOutcome
+from raftkit.errors import ContractError
+from raftkit.model import Result, Verdict
+from raftkit.past_runs.history import TRACE_FILE
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.request import RunRequest
+from raftkit.stress.chaos_suites import suite_of, with_relative_suite
+
+MOST_MEMORY_GROWTH_MB = 256
+"""A runner child that has grown by more than this is replaced between two runs."""
+
+
+class StressTask(RunTask, frozen=True, kw_only=True):
+    """One run of a stress run.
+
+    Attributes:
+        version: The place of the implementation among those of the stress run.
+        salt: Which neighbour of the seed; 0 for the seed itself.
+    """
+
+    version: int = 0
+    salt: int = 0
+
+    def keeps_trace(self, verdict: Verdict) -> bool:
+        """Return whether the run leaves a folder, at least until its group has enough. Neighbours are only counted."""
+        return not self.salt and (self.keep == "all" or not verdict.is_fine)
+
+
+class StressWorker:
+    """A :class:`~raftkit.batch.task.TaskWorker` that makes each run once, and watches its runner child's memory."""
+
+    def __init__(self, should_stop: Callable[[], bool], *, cwd: Path | None = None) -> None:
+        self._child = RunnerClient(should_stop, cwd=cwd)
+        self._checked: set[str] = set()
+        self._first_memory_mb = 0
+
+    def close(self) -> None:
+        """End the runner child."""
+        self._child.close()
+
+    def make(self, task: StressTask) -> TaskOutcome[StressTask]:
+        """Make one run. Before its first run, each implementation is checked."""
+        try:
+            if task.implementation not in self._checked:
+                self._child.check(task.implementation, isolate=task.mode.isolate)
+                self._checked.add(task.implementation)
+            result = self._run(task)
+        except ContractError as error:
+            return TaskOutcome(task=task, refused=str(error))
+        if not task.keeps_trace(result.verdict):
+            remove_run_folder(task.folder)
+        return TaskOutcome(task=task, result=result, memory_mb=self._memory_mb())
+
+    def _run(self, task: StressTask) -> Result:
+        test, folder = task.test, Path(task.folder)
+        assert test is not None
+        folder.mkdir(exist_ok=True)
+        request = RunRequest(
+            suite=suite_of(test, task.seed, folder),
+            test=test.id,
+            implementation=task.implementation,
+            seed=task.seed,
+            limits=task.limits,
+            trace_file=str(folder / TRACE_FILE),
+            mode=task.mode,
+            network_salt=task.salt,
+        )
+        result = self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
+        return result if test.chaos is None else with_relative_suite(result)
+
+    def _memory_mb(self) -> int:
+        """Measure the runner child. One that has grown too much is replaced before the next run."""
+        process = self._child.start()
+        process.sample()
+        memory_mb = process.resident_bytes >> 20
+        self._first_memory_mb = self._first_memory_mb or memory_mb
+        if memory_mb - self._first_memory_mb > MOST_MEMORY_GROWTH_MB:
+            self._child.close()
+            self._first_memory_mb = 0
+        return memory_mb
