@@ -8,6 +8,9 @@ RaftkitError
 └── KernelBug        ours: says what can no longer be trusted
 """
 
+from collections.abc import Iterable
+
+from raftkit.evidence import Evidence
 from raftkit.model import Failure, Verdict
 
 
@@ -88,12 +91,25 @@ class RunFailed(RaftkitError):
         observed: str = "",
         advice: str = "",
         details: str = "",
+        servers: Iterable[int] = (),
+        term: int | None = None,
+        index: int | None = None,
+        evidence: Evidence | None = None,
         verdict: Verdict = Verdict.FAILED,
         unless: str = "",
     ) -> "RunFailed":
         """Make one of what is to be said; the fields are those of ``Failure``."""
         failure = Failure(
-            kind=kind, summary=summary, expected=expected, observed=observed, advice=advice, details=details
+            kind=kind,
+            summary=summary,
+            expected=expected,
+            observed=observed,
+            advice=advice,
+            details=details,
+            servers=tuple(dict.fromkeys(servers)),
+            term=term,
+            index=index,
+            evidence=evidence,
         )
         return cls(failure, verdict, unless=unless)
 

@@ -45,8 +45,6 @@ class Trait(Flag):
     """Servers send too much."""
     SNAPSHOTS = auto()
     """The explanation lists the snapshots of the first server."""
-    PROMISED_VOTE = auto()
-    """A copy of the voter has shown that a vote is not kept."""
     UNSAVED = auto()
     """A server promised what it had not saved; its last crash is part of the explanation."""
     LOST_ENTRY = auto()
@@ -126,7 +124,7 @@ KINDS = {
     "StateMachineSafetyViolated": FailureKind(
         rules.STATE_MACHINE_SAFETY, _T.SAFETY | _T.AT_EVENT | _T.INDEX | _T.LOST_ENTRY | _T.FOREIGN_ENTRY
     ),
-    "CommandLost": FailureKind(rules.STATE_MACHINE_SAFETY, _T.BY_STEP | _T.INDEX | _T.MISPLACED),
+    "CommandLost": FailureKind(rules.STATE_MACHINE_SAFETY, _T.BY_STEP | _T.MISPLACED),
     "WrongCommand": FailureKind(rules.STATE_MACHINE_SAFETY, _T.BY_STEP | _T.INDEX | _T.MISPLACED),
     "AppliedOutOfOrder": FailureKind(rules.ORDER, _T.SAFETY | _T.OWN_STEP | _T.INDEX),
     "OldCommandApplied": FailureKind(rules.ORDER),
@@ -140,8 +138,8 @@ KINDS = {
         rules.SAVED_TERM, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.TERM | _T.UNSAVED
     ),
     "EntriesNotSaved": FailureKind(rules.PERSISTENCE, _T.SAFETY | _T.IN_MESSAGES | _T.INDEX),
-    "VoteNotSaved": FailureKind(rules.PERSISTENCE, _T.SAFETY | _T.IN_MESSAGES | _T.TERM | _T.PROMISED_VOTE),
-    "VoteNotKept": FailureKind(rules.ONE_VOTE, _T.SAFETY | _T.IN_MESSAGES | _T.TERM | _T.PROMISED_VOTE),
+    "VoteNotSaved": FailureKind(rules.PERSISTENCE, _T.SAFETY | _T.IN_MESSAGES | _T.TERM),
+    "VoteNotKept": FailureKind(rules.ONE_VOTE, _T.SAFETY | _T.IN_MESSAGES | _T.TERM),
     # Snapshots
     "SnapshotMismatch": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
     "SnapshotWentBack": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),

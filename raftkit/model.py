@@ -1,11 +1,13 @@
 """The words that every room shares: ids, verdicts, failures, results.
 
-This file imports nothing of ours, and everybody may import it.
+This file imports only ``evidence``, and every other file may import it.
 """
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import StrEnum
+
+from raftkit.evidence import NO_EVIDENCE, Evidence
 
 STORM = "storm"
 """The part whose tests are short storms: it comes after the lab's parts, and has a total limit of its own."""
@@ -24,6 +26,9 @@ US = 1_000
 MS = 1_000_000
 SECOND = 1_000_000_000
 """Virtual time is an int of nanoseconds from 0; these are its units."""
+
+LATE_INDEX_NS = 100 * MS
+"""No thread is held up for so long: an index that is not applied by then has been skipped."""
 
 
 def seconds(ns: int) -> str:
@@ -180,7 +185,7 @@ class Explanation:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Failure:
-    """What broke, as data; every text that people read is made from it.
+    """What broke. The texts are for people; explanations read ``servers``, ``term``, ``index`` and ``evidence``.
 
     Attributes:
         kind: The error's name, for example ``AgreementFailed``.
@@ -192,6 +197,10 @@ class Failure:
         details: Stacks, thread tables, log tails: several lines, or empty.
         explanation: The rule that it is about, and what led there.
         learned: Meanings of the messages' fields that raftkit has learned, and that the failure may depend on.
+        servers: The servers that it is about; the first is the one to look at.
+        term: The term that it is about.
+        index: The log index that it is about.
+        evidence: What else the check saw.
     """
 
     kind: str
@@ -203,6 +212,15 @@ class Failure:
     details: str = ""
     explanation: Explanation | None = None
     learned: tuple[str, ...] = ()
+    servers: tuple[int, ...] = ()
+    term: int | None = None
+    index: int | None = None
+    evidence: Evidence | None = None
+
+    @property
+    def findings(self) -> Evidence:
+        """The evidence, which is empty for a failure without any."""
+        return self.evidence or NO_EVIDENCE
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -258,6 +276,7 @@ class Remark:
         observed: What was seen.
         advice: What to do about it.
         at_ns: When it was noticed.
+        servers: As in :class:`Failure`, like ``term`` and ``evidence``: ``--fail-on-remarks`` makes it one.
     """
 
     kind: str
@@ -266,6 +285,9 @@ class Remark:
     observed: str
     advice: str
     at_ns: int
+    servers: tuple[int, ...] = ()
+    term: int | None = None
+    evidence: Evidence | None = None
 
     @property
     def habit(self) -> str:

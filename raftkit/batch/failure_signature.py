@@ -17,9 +17,8 @@ import msgspec
 
 from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import Failure, Result, Verdict
+from raftkit.stack_text import stack_frames
 
-_FRAME = re.compile(r"^\s*(?P<file>\S.*?):(?P<line>\d+) in (?P<function>\S+)$")
-_THREAD = re.compile(r"^server \d+, thread ")
 _NUMBER = re.compile(r"(?<![A-Za-z])[+-]?\d+(?:\.\d+)?")
 _NUMBERED_THREAD = re.compile(r"Thread-\d+")
 _NAMES = re.compile(r"\bS\d+\b")
@@ -67,13 +66,11 @@ def failure_signature(result: Result, implementation: str) -> FailureSignature |
 def _own_place(failure: Failure, implementation: str) -> str:
     """The innermost own line of each stack that the failure shows, in a fixed order."""
     folder = os.path.dirname(implementation.partition(":")[0])
-    innermost: dict[int, str] = {}
-    stack = 0
-    for line in failure.details.splitlines():
-        if _THREAD.match(line):
-            stack += 1
-        elif (frame := _FRAME.match(line)) and (name := _own_name(frame["file"], folder)):
-            innermost[stack] = f"{name}:{frame['line']} in {frame['function']}"
+    innermost = {
+        frame.thread: f"{name}:{frame.line} in {frame.function}"
+        for frame in stack_frames(failure.details)
+        if frame.function and (name := _own_name(frame.file, folder))
+    }
     return " + ".join(sorted(set(innermost.values())))
 
 

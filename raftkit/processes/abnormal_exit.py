@@ -4,6 +4,7 @@ import os
 import signal
 
 from raftkit.errors import RunFailed
+from raftkit.evidence import Evidence
 from raftkit.model import Failure, Limits, Verdict
 from raftkit.processes.crash_output import CrashOutput
 from raftkit.text import describe_exit_code
@@ -43,7 +44,13 @@ def died(status: int | None, words: CrashOutput) -> RunFailed:
         advice=_advice(code),
         details=words.details,
         verdict=Verdict.CRASHED,
+        evidence=None if words.fatal else killed(code),
     )
+
+
+def killed(code: int) -> Evidence | None:
+    """Return the evidence that SIGKILL ended a process, if its exit code says so."""
+    return Evidence(was_killed=True) if code == -signal.SIGKILL else None
 
 
 def _advice(code: int) -> str:

@@ -13,6 +13,7 @@ from raftkit.report.failure_layout import assumptions, relative_path
 from raftkit.report.first_to_do import first_to_do
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.server_names import short_headline, short_server_names
+from raftkit.stack_text import stack_frames, values_text
 from raftkit.text import sanitize_line
 
 LONGEST_HEAD = 2
@@ -25,15 +26,10 @@ NARROWEST = 40
 LABEL_WIDTH = 7
 HOW_TO_READ_ON = "raftkit why shows the last failure in full, and raftkit timeline draws it."
 
-_FRAME = re.compile(r"^\s*(?P<file>\S.*?):(?P<line>\d+) in (?P<function>\S+)$")
-_GO_FRAME = re.compile(r"^\s+(?P<place>\S.*\.go:\d+)$")
-_THREAD = re.compile(r"^server \d+, thread ")
 _NUMBER = re.compile(r"\d+(?:\.\d+)?")
 _SERVER = re.compile(r"\bS\d")
 _BARE = re.compile(r"S(?P<server>\d+)( at|: it has done nothing since) (?P<moment>t=[\d.]+s)")
 """A server and a moment, without what it did."""
-_VALUES = re.compile(r"^ +where (.*)\n?\Z", re.MULTILINE)
-"""The end of a traceback: numbers that the line named which raised."""
 
 
 class FailureGroup:
@@ -116,8 +112,8 @@ def _cause_of(failure: Failure) -> tuple[str, str]:
             bare and failure.kind == "Deadlock"
         ):  # what it waits for comes first: there may be no room for the rest
             return "cause", f"S{bare['server']}: {failure.observed}, since {bare['moment']}"
-        if bare and (values := _VALUES.search(failure.details)):
-            return "cause", f"{blamed}, with {values[1]}"
+        if bare and (values := values_text(failure.details)) and "\n" not in values:
+            return "cause", f"{blamed}, with {values}"
         return "cause", f"{blamed}: {failure.observed}" if bare else blamed
     if general := _general(failure):
         return "seen", general
@@ -167,18 +163,14 @@ def code_of(failure: Failure) -> str:
 def _own_lines(failure: Failure) -> list[str]:
     """The lines of the implementation's own in the first stack that the failure shows, the innermost first."""
     found: list[str] = []
-    stacks = 0
-    for line in failure.details.splitlines():
-        stacks += bool(_THREAD.match(line))
-        if stacks > 1:
+    for frame in stack_frames(failure.details):
+        if frame.thread > 1 or not frame.is_caller:
             break
-        if line.lstrip().startswith("created by "):
-            break  # where another goroutine began this one: no caller
-        if go_frame := _GO_FRAME.match(line):
-            found.append(relative_path(go_frame["place"]))  # Go's stacks begin with the innermost frame
-        frame = _FRAME.match(line)
-        if frame and not (is_library_file(frame["file"]) or frame["file"].startswith("<")):
-            found.insert(0, f"{relative_path(frame['file'])}:{frame['line']} in {frame['function']}")
+        place = f"{relative_path(frame.file)}:{frame.line}"
+        if not frame.function:
+            found.append(place)
+        elif not (is_library_file(frame.file) or frame.file.startswith("<")):
+            found.insert(0, f"{place} in {frame.function}")
     return found
 
 

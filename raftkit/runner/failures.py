@@ -1,6 +1,5 @@
 """Failures that the runner finds by itself, in words: deadlocks, runs that prove nothing, faults of ours."""
 
-import re
 import traceback
 from collections.abc import Sequence
 from dataclasses import replace
@@ -8,12 +7,13 @@ from itertools import pairwise
 
 from msgspec import structs
 
-from raftkit.model import NO_SNAPSHOTS, Failure, FailureLocation, seconds
+from raftkit.evidence import Evidence, GrownEntries, LateIndex
+from raftkit.model import LATE_INDEX_NS, MS, NO_SNAPSHOTS, Failure, FailureLocation, seconds
 from raftkit.option_values import size_text
 from raftkit.oracles import describe_fact
 from raftkit.paths import is_raftkit_file
 from raftkit.runner.request import MEMORY_LIMIT
-from raftkit.worlds import StuckThread
+from raftkit.worlds import GrownList, StuckThread
 
 MOST_THREADS = 20
 """Threads that are shown; what goes wrong once goes wrong again and again."""
@@ -23,8 +23,6 @@ _ABOUT_A_POINT = (
     "move this step before the step that makes a server save, reply or apply an entry; to crash a leader, use "
     "`when: after_save`, because a leader does not reply to RPCs"
 )
-
-_NO_SNAPSHOTS = re.compile(r"there is no method snapshot$|an adapter needs a method compact\(", re.IGNORECASE)
 
 
 def required_event_missing(missing: Sequence[str], where: FailureLocation) -> Failure:
@@ -60,11 +58,6 @@ def followers_fetch(failure: Failure) -> Failure:
         expected=failure.expected,
         observed=failure.summary,
     )
-
-
-def lacks_snapshots(failure: Failure) -> bool:
-    """Whether a test ended because the implementation, or its adapter, has no method that takes a snapshot."""
-    return _NO_SNAPSHOTS.search(failure.summary) is not None
 
 
 def no_snapshots(failure: Failure) -> Failure:
@@ -104,6 +97,36 @@ def no_fault_effect(toothless: Sequence[tuple[int, str]], where: FailureLocation
         if "to this point: " in text
         else "make the fault last longer, add steps during the fault, or choose other servers or links for it",
     )
+
+
+def with_grown_list(failure: Failure, grown: Sequence[GrownList]) -> Failure:
+    """The failure of a leader that commits too early, with the last list in its requests that has grown, if any."""
+    own = [each for each in grown if each.server == failure.servers[0]]
+    if not own:
+        return failure
+    last = own[-1]
+    seen = (
+        f"a list in its {last.method} to server {last.target} has grown from {last.sent} to {last.now} items "
+        "since it was sent"
+    )
+    return replace(
+        failure,
+        observed=f"{failure.observed}; {seen}",
+        evidence=Evidence(grown_entries=GrownEntries(last.target, last.sent, last.now)),
+    )
+
+
+def with_late_index(failure: Failure, late: LateIndex | None) -> Failure:
+    """The failure of a server that left a gap, with what became of the missing index, if that is known."""
+    if late is None:
+        return failure
+    fate = (
+        f"did not come in the next {LATE_INDEX_NS // MS} ms"
+        if late.delay_ns is None
+        else f"came {late.delay_ns / MS:.2g} ms later"
+    )
+    observed = f"{failure.observed}; index {failure.index} {fate}"
+    return replace(failure, observed=observed, evidence=Evidence(late_index=late))
 
 
 def too_many_events(most: int) -> Failure:
@@ -149,6 +172,7 @@ def deadlock(chain: Sequence[StuckThread]) -> Failure:
         observed=", ".join(waits or [f"{thread.name!r} waits" for thread in chain]),
         advice="take locks in the same order everywhere, and release them before you wait for something else",
         details=threads_text([*dict.fromkeys(chain)]),
+        servers=(first.server,),
     )
 
 
@@ -165,6 +189,8 @@ def _never_released(ended: StuckThread, behind: Sequence[StuckThread]) -> Failur
         observed=f"{ended.name!r} has ended and still holds the lock; {behind[-1].name!r} waits for this lock",
         advice="find a return or an exception before release(), or write `with lock:`, which always releases it",
         details=threads_text([*dict.fromkeys([ended, *reversed(behind)])]),
+        servers=(ended.server,),
+        evidence=Evidence(lock_left_ns=ended.ended_ns) if ended.ended_ns >= 0 else None,
     )
 
 
@@ -177,6 +203,7 @@ def _held_over_put(thread: StuckThread, chain: Sequence[StuckThread]) -> Failure
         observed="the service is in snapshot(), which waits for that lock",
         advice="collect the messages under the lock, release the lock, and then call put",
         details=threads_text([*dict.fromkeys([thread, *chain])]),
+        servers=(thread.server,),
     )
 
 
@@ -191,6 +218,7 @@ def _sends_during_snapshot(sender: StuckThread, chain: Sequence[StuckThread]) ->
         "Snapshot waits for a lock",
         advice="collect the messages under the lock, release the lock, and then send them",
         details=threads_text([*dict.fromkeys(chain)]),
+        servers=(sender.server,),
     )
 
 
@@ -205,6 +233,7 @@ def _taken_twice(thread: StuckThread, behind: Sequence[StuckThread]) -> Failure:
         + (f"; also waiting for {thread.name!r}: {waiting}" if waiting else ""),
         advice="do not take the lock again in a function that runs while the lock is held, or use a threading.RLock",
         details=threads_text([*dict.fromkeys([thread, *behind])]),
+        servers=(thread.server,),
     )
 
 

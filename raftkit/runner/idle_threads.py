@@ -2,10 +2,12 @@
 
 import re
 from collections.abc import Sequence
+from dataclasses import replace
 
 from msgspec import structs
 
-from raftkit.model import MS, SECOND, seconds
+from raftkit.evidence import EndedThreads, Evidence, IdleServers
+from raftkit.model import MS, SECOND, Failure, seconds
 from raftkit.paths import is_stdlib_file
 from raftkit.runner.failures import threads_text
 from raftkit.worlds import StuckThread
@@ -23,10 +25,31 @@ _OUTERMOST = re.compile(r"\A(?P<file>\S.*):\d+ in (?P<function>\w+)$", re.MULTIL
 """The function that a thread runs. Of one that began in raftkit's adapter, only Python's own functions are shown."""
 
 
-def idle_threads(threads: Sequence[StuckThread], alive: Sequence[int], now_ns: int) -> str:
-    """Tell which thread of each server wakes up first, if none does for long; empty when one does soon.
+def with_idle_threads(
+    failure: Failure, threads: Sequence[StuckThread], alive: Sequence[int], now_ns: int
+) -> Failure:
+    """Add to a failure that all threads sleep on, and that threads of one server have ended, where that is so."""
+    lines, idle = [], None
+    if (first := _first_to_wake(threads, alive, now_ns)) is not None:
+        lines.append(threads_text(first) or "no thread of a server sleeps or waits with a timeout")
+        idle = IdleServers(min((thread.wakes_ns for thread in first), default=None))
+    ended = _ended_threads(threads, alive)
+    lines += [
+        f"server {each.server} has no thread in {' and '.join(each.functions)}, but all other servers have one"
+        for each in ended
+    ]
+    if not lines:
+        return failure
+    evidence = Evidence(idle_servers=idle, ended_threads=ended[0] if ended else None)
+    return replace(failure, details="\n".join(lines), evidence=evidence)
 
-    A server that has just answered the test tells nothing: it may sleep on.
+
+def _first_to_wake(
+    threads: Sequence[StuckThread], alive: Sequence[int], now_ns: int
+) -> list[StuckThread] | None:
+    """The thread of each server that wakes up first, if none does for long; None if one does soon.
+
+    A server that has just answered the test is left out: it may sleep on.
 
     Args:
         threads: Those of all servers.
@@ -41,13 +64,13 @@ def idle_threads(threads: Sequence[StuckThread], alive: Sequence[int], now_ns: i
         if any(thread.wakes_ns <= now_ns or thread.waits_for.startswith(ITS_TURN) for thread in sleeping):
             continue
         if not own or any(thread.asked_ns >= 0 or thread.has_ended for thread in own):
-            return ""
+            return None
         has_looked = True
         if sleeping:
             first.append(_first(sleeping))
     if not has_looked or any(thread.wakes_ns < now_ns + LONG_NS for thread in first):
-        return ""
-    return threads_text(first) or "no thread of a server sleeps or waits with a timeout"
+        return None
+    return first
 
 
 def _first(sleeping: Sequence[StuckThread]) -> StuckThread:
@@ -59,8 +82,8 @@ def _first(sleeping: Sequence[StuckThread]) -> StuckThread:
     return structs.replace(thread, waits_for=f"{thread.waits_for}, until t={seconds(wakes_ns)} at the latest")
 
 
-def missing_threads(threads: Sequence[StuckThread], alive: Sequence[int]) -> str:
-    """Tell which functions run in a thread of every server but one, since it began; empty when there are none."""
+def _ended_threads(threads: Sequence[StuckThread], alive: Sequence[int]) -> list[EndedThreads]:
+    """The functions that run in a thread of every server but one, since it began."""
     run: dict[int, set[str]] = {server: set() for server in alive}
     lasting: dict[int, set[str]] = {server: set() for server in alive}
     for server in alive:
@@ -73,11 +96,9 @@ def missing_threads(threads: Sequence[StuckThread], alive: Sequence[int]) -> str
                 run[server].add(outermost["function"])
                 if thread.began_ns <= first_ns + WITH_SERVER_NS:
                     lasting[server].add(outermost["function"])
-    lines = []
+    ended = []
     for server, functions in run.items():
         others = [lasting[other] for other in alive if other != server]
         if len(others) > 1 and (missing := sorted(set.intersection(*others) - functions)):
-            lines.append(
-                f"server {server} has no thread in {' and '.join(missing)}, but all other servers have one"
-            )
-    return "\n".join(lines)
+            ended.append(EndedThreads(server, tuple(missing)))
+    return ended

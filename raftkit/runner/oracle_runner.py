@@ -150,6 +150,9 @@ class OracleRunner:
                 expected=remark.expected,
                 observed=remark.observed,
                 advice=remark.advice,
+                servers=remark.servers,
+                term=remark.term,
+                evidence=remark.evidence,
             )
         if self._warns_at_once and is_traced:
             self._trace.emit(Warned(remark.at_ns, remark.summary))

@@ -11,6 +11,7 @@ import msgspec
 
 from raftkit.contract import Edition
 from raftkit.errors import RunFailed, SuiteError
+from raftkit.evidence import Evidence
 from raftkit.model import Failure, FailureLocation, Remark, Verdict
 from raftkit.suite._cluster_interface import (
     ClusterProtocol,
@@ -72,6 +73,8 @@ class SuiteRun:
 
     Attributes:
         wakes_ns: When the latest ``sleep`` step ends.
+        term_variables: Variables in which ``check_terms`` has saved the term.
+        acceptor_variables: Variables in which ``start`` has saved the server that accepted a command.
     """
 
     test_id: str
@@ -88,6 +91,8 @@ class SuiteRun:
     wakes_ns: int = 0
     clients: Any = None
     steps_run: int = 0
+    term_variables: set[str] = field(default_factory=set)
+    acceptor_variables: set[str] = field(default_factory=set)
     texts: dict[int, str] = field(default_factory=dict)
 
     def text(self, step: "Step") -> str:
@@ -197,6 +202,17 @@ class Context:
         names = [name for name in expression.names() if name in self.variables]
         return ", ".join(f"{name} = {show(self.variables[name])}" for name in names)
 
+    def evidence(self, expression: Expression) -> Evidence | None:
+        """What the variables in a condition say about elections, where steps have measured them."""
+        values = {name: self.variables[name] for name in expression.names() if name in self.variables}
+        terms = tuple(
+            value
+            for name, value in values.items()
+            if name in self.run_state.term_variables and type(value) is int
+        )
+        no_acceptor = any(values[name] is None for name in values.keys() & self.run_state.acceptor_variables)
+        return Evidence(compared_terms=terms, no_acceptor=no_acceptor) if terms or no_acceptor else None
+
     def fail(
         self,
         kind: str,
@@ -206,9 +222,21 @@ class Context:
         observed: str = "",
         advice: str = "",
         unless: str = "",
+        servers: tuple[int, ...] = (),
+        index: int | None = None,
+        evidence: Evidence | None = None,
     ) -> RunFailed:
         """Make the failure of a check; the step raises it."""
-        failure = Failure(kind=kind, summary=summary, expected=expected, observed=observed, advice=advice)
+        failure = Failure(
+            kind=kind,
+            summary=summary,
+            expected=expected,
+            observed=observed,
+            advice=advice,
+            servers=servers,
+            index=index,
+            evidence=evidence,
+        )
         return RunFailed(failure, unless=unless)
 
     # --- running steps -------------------------------------------------------

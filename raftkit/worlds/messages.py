@@ -254,6 +254,7 @@ class ServerRaised(_Message, frozen=True, tag="ServerRaised", gc=False):
     handler, thread Thread-3); ``details`` holds the traceback or the threads' stacks. ``observed`` says what was
     seen where that is more than kind and place. ``by_disk``: it raised over a save that was made to fail, as a process
     may that has lost its disk.
+    ``lacks_snapshots``: it has no method that takes a snapshot.
     """
 
     server: int
@@ -267,6 +268,7 @@ class ServerRaised(_Message, frozen=True, tag="ServerRaised", gc=False):
     advice: str = ""
     observed: str = ""
     by_disk: bool = False
+    lacks_snapshots: bool = False
 
 
 ToWorld = (

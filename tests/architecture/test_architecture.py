@@ -18,10 +18,12 @@ ROOT = Path(raftkit.__file__).parent
 
 ROOMS_UPWARDS = (
     *(
+        "evidence",
         "errors",
         "model",
         "paper_rules",
         "failure_kinds",
+        "stack_text",
         "exit_codes",
         "text",
         "paths",

@@ -5,6 +5,7 @@ from fake_world import FakeWorld, encode
 
 from raftkit.cluster.raft_group._missing_index import MissingIndex
 from raftkit.errors import RunFailed
+from raftkit.evidence import LateIndex
 from raftkit.model import MS
 from raftkit.worlds import ApplyMessage, Idle
 
@@ -29,21 +30,19 @@ class Later(FakeWorld):
 
 
 @pytest.mark.parametrize(
-    ("waiting", "later", "fate"),
+    ("waiting", "later", "delay_ns"),
     [
-        pytest.param([4, 2], [], "index 2 came 0 ms later", id="behind-it"),
-        pytest.param(
-            [4], [command(5), command(3), command(2)], "index 2 came 3 ms later", id="a-moment-later"
-        ),
-        pytest.param(
-            [4], [command(5), command(2, server=1)], "index 2 did not come in the next 100 ms", id="never"
-        ),
+        pytest.param([4, 2], [], 0, id="behind-it"),
+        pytest.param([4], [command(5), command(3), command(2)], 3 * MS, id="a-moment-later"),
+        pytest.param([4], [command(5), command(2, server=1)], None, id="never"),
     ],
 )
-def test_an_index_comes_later_or_never(waiting: list[int], later: list[ApplyMessage], fate: str) -> None:
+def test_an_index_comes_later_or_never(
+    waiting: list[int], later: list[ApplyMessage], delay_ns: int | None
+) -> None:
     """Other servers' entries have nothing to do with it."""
     missing = MissingIndex(0, 2, 5 * MS, [command(index) for index in waiting])
-    assert missing.fate(Later(*later)) == fate
+    assert missing.fate(Later(*later)) == LateIndex(delay_ns)
 
 
 def test_of_a_world_that_has_ended_nothing_is_said() -> None:
@@ -51,4 +50,4 @@ def test_of_a_world_that_has_ended_nothing_is_said() -> None:
         def run_until(self, at_ns: int) -> Idle:
             raise RunFailed.of("Ended", "", expected="", observed="", advice="")
 
-    assert MissingIndex(0, 2, 0, []).fate(Ended()) == ""
+    assert MissingIndex(0, 2, 0, []).fate(Ended()) is None

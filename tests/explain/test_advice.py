@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 from telling import MUTANTS, told
 
+from raftkit.evidence import Evidence
 from raftkit.model import MS, Failure
 from raftkit.report.explain import explain
 from raftkit.report.reported_result import ReportedResult
@@ -42,9 +43,14 @@ def append(ms: int, call: int, prev: int, *commands: int, commit: int = 0) -> li
     ]
 
 
-def explained(kind: str, summary: str, *events: Event) -> tuple[str, str]:
+def explained(
+    kind: str, summary: str, *events: Event, server: int = 0, index: int | None = None
+) -> tuple[str, str]:
     """The cause, and the advice."""
-    failure = explain(Failure(kind=kind, summary=summary, advice="what the check says"), [BEGAN, *events])
+    failure = Failure(
+        kind=kind, summary=summary, advice="what the check says", servers=(server,), index=index
+    )
+    failure = explain(failure, [BEGAN, *events])
     assert failure.explanation is not None
     return failure.explanation.broken_by, failure.advice
 
@@ -68,6 +74,8 @@ def test_a_late_copy_that_sets_the_commit_index_back_is_found() -> None:
         *append(10, 1, 0, 101),
         *append(20, 2, 1, commit=1),
         *applied,
+        server=2,
+        index=1,
     )
     assert cause.endswith("a late message at t=0.030s may have set commit_index back to 0")
     assert advice == "change commit_index only if the new value is larger"
@@ -82,6 +90,8 @@ def test_a_heartbeat_vouches_for_what_came_before_it() -> None:
         *append(10, 1, 0, 101)[:2],
         *append(20, 2, 1),
         StateRead(30 * MS, 1, 1, False),
+        server=2,
+        index=1,
     )
     assert cause == "S2 at t=0.020s: it answered AppendEntries from S0 before it had saved index 1"
 
@@ -99,7 +109,7 @@ def test_a_vote_that_is_counted_twice_is_no_majority() -> None:
     ]
     began = TestBegan(0, 1, "T", "2A", 1, 5, "reliable", "plain")
     failure = Failure(
-        kind="ElectedWithoutMajority", summary="server 0 leads term 1 without the votes of a majority"
+        kind="ElectedWithoutMajority", summary="server 0 leads term 1 without the votes of a majority", term=1
     )
     explanation = explain(failure, [began, *votes, *append(5, 9, 0)]).explanation
     assert explanation is not None
@@ -118,7 +128,12 @@ def test_an_index_that_start_returns_twice_is_named() -> None:
 def test_a_command_that_was_never_committed_is_not_called_lost(is_applied: bool) -> None:
     events: list[Event] = [Started(MS, 1, "x", 4, 2, True)]
     events += [Applied(2 * MS, 1, 1, 4, "x")] if is_applied else []
-    failure = Failure(kind="CommandLost", summary="1 of 2 commands", observed='missing: "x"', advice="save")
+    failure = Failure(
+        kind="CommandLost",
+        summary="1 of 2 commands",
+        evidence=Evidence(missing_commands='"x"'),
+        advice="save",
+    )
     explained = explain(failure, events)
     assert explained.explanation is not None
     told = 'no server ever applied "x"'

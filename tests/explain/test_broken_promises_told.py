@@ -89,8 +89,6 @@ def test_who_has_removed_entries_is_told_where_it_does_not_catch_up() -> None:
         *lost,
         *(event for ms in range(30, 35) for event in append(ms, 5, 1, success=False)),
     ]
-    explanation = explain(
-        Failure(kind="NotCaughtUp", summary="server 1 does not catch up"), events
-    ).explanation
+    explanation = explain(Failure(kind="NotCaughtUp", summary="", servers=(1,)), events).explanation
     assert explanation is not None
     assert "it refused an AppendEntries from S0, and removed index 5" in explanation.broken_by

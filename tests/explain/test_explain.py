@@ -121,7 +121,7 @@ def test_an_entry_is_named_where_the_trace_shows_it(index, expected):
 )
 def test_every_kind_has_a_rule(kind):
     """Where it stands, what it says, where to look; an unknown kind is an exception of the implementation's own."""
-    failure = explain(Failure(kind=kind, summary="server 1 did it at index 3 in term 2"), [BEGAN])
+    failure = explain(Failure(kind=kind, summary="", servers=(1,), term=2, index=3), [BEGAN])
     explanation = failure.explanation
     assert explanation.source
     assert explanation.rule.endswith(".")

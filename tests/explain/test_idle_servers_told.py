@@ -3,7 +3,8 @@
 import pytest
 from telling import MUTANTS, told
 
-from raftkit.model import SECOND, Failure
+from raftkit.evidence import EndedThreads, IdleServers
+from raftkit.model import SECOND
 from raftkit.report.explain.causes._ended_threads import cause_of_ended_threads
 from raftkit.report.explain.moments._elections import TIMER, Elections
 from raftkit.trace import Event, FaultBegan, FaultEnded, RpcSent, ServerCreated
@@ -18,20 +19,15 @@ def test_seconds_for_milliseconds(tmp_path) -> None:
     assert "time.monotonic() counts in seconds" in failure.advice
 
 
-@pytest.mark.parametrize(
-    "verb", ["sleeps or waits with a timeout", "waits for a time"], ids=["now", "before"]
-)
-def test_a_timer_that_nobody_waits_for_has_ended(verb: str) -> None:
+def test_a_timer_that_nobody_waits_for_has_ended() -> None:
     events = [ServerCreated(5 * SECOND, 0, 1, 0, 0)]
-    cause = Elections(events, f"no thread of a server {verb}").cause()
+    cause = Elections(events, IdleServers(None)).cause()
     assert cause.text == "No server asked for a vote: no thread waits for an election timeout"
     assert cause.advice == TIMER
     assert "no election timer fires, timeouts are longer" in Elections(events).cause().text
 
 
-MISSING = Failure(
-    kind="NotCaughtUp", summary="", details="server 2 has no thread in tick; all other servers have"
-)
+MISSING = EndedThreads(2, ("tick",))
 FREEZE = [FaultBegan(2, 1, "freeze", "", 9, [2]), FaultEnded(3 * SECOND, 1, 1)]
 
 

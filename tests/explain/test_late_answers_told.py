@@ -27,6 +27,7 @@ def told(values: str, *, answered_ms: int) -> str:
     ]
     failure = Failure(
         kind="IndexError",
+        servers=(0,),
         summary="server 0 raised IndexError: list index out of range in thread ticker",
         where=FailureLocation(suite="", line=1, test="T", step="", at_ns=90 * MS),
         details=f"raft.py:9 in send\n    self.log[i].term\n    where {values}\n",
@@ -61,6 +62,7 @@ def test_a_leader_that_adds_the_same_entries_twice_is_told(sent_ms: int, is_told
     ]
     failure = Failure(
         kind="IndexError",
+        servers=(0,),
         summary="server 0 raised IndexError: list index out of range in thread ticker",
         where=FailureLocation(suite="", line=1, test="T", step="", at_ns=90 * MS),
         details="raft.py:9 in send\n    self.log[i].term\n    where 6 items in self.log, i = 7\n",

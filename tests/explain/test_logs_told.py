@@ -2,6 +2,7 @@
 
 import pytest
 
+from raftkit.evidence import LateIndex
 from raftkit.model import MS
 from raftkit.report.explain.causes._broken_promises import unsaved_answer
 from raftkit.report.explain.causes._kept_conflict import kept_conflict
@@ -108,24 +109,24 @@ def test_a_skipped_index_is_told_from_one_that_was_overtaken(applied_ms: int, te
 
 
 @pytest.mark.parametrize(
-    ("observed", "text", "advice"),
+    ("late", "text", "advice"),
     [
         (
-            "index 3, command 103; index 2 came 0.4 ms later",
+            LateIndex(400_000),
             "S0 at t=0.015s: it applied index 3 before index 2, which came 0.4 ms later",
             "apply in one thread, in the order of the log",
         ),
         (
-            "index 3, command 103; index 2 did not come in the next 100 ms",
+            LateIndex(None),
             "S0 at t=0.015s: it skipped index 2 and applied index 3 after index 1; index 2 did not come later",
             "apply every index from last_applied + 1 to commit_index",
         ),
     ],
     ids=["overtaken", "skipped"],
 )
-def test_what_came_after_the_failure_decides(observed: str, text: str, advice: str) -> None:
+def test_what_came_after_the_failure_decides(late: LateIndex, text: str, advice: str) -> None:
     last = Applied(15 * MS, 0, 1, 3, 103)
-    cause = skipped_index([*append(10, 1, 1, 0, "term 1", "old", "new", commit=2), last], last, 1, observed)
+    cause = skipped_index([*append(10, 1, 1, 0, "term 1", "old", "new", commit=2), last], last, 1, late)
     assert (cause.text, cause.advice) == (text, advice)
 
 
@@ -135,17 +136,17 @@ def test_a_commit_index_behind_the_end_of_the_log_is_told_from_a_skipped_index()
     refused[2] = RpcReplied(20 * MS + 2000, 2, 1, 0, "append_entries", 9, {"term": 3, "success": False})
     last = Applied(30 * MS, 0, 1, 3, 103)
     events = [*append(10, 1, 1, 0, "term 1", commit=1), *refused, Applied(20 * MS + 3000, 0, 1, 1, 101), last]
-    observed = "index 3, command 103; index 2 did not come in the next 100 ms"
+    late = LateIndex(None)
     assert (
         "At t=0.020001s, it got leader_commit=2 in an AppendEntries that it refused"
-        in out_of_order(events, last, observed).text
+        in out_of_order(events, last, late).text
     )
     later = Applied(30 * MS, 0, 1, 4, 104)
-    assert "it skipped index 2" in out_of_order([*events[:-1], later], later, observed).text
+    assert "it skipped index 2" in out_of_order([*events[:-1], later], later, late).text
 
 
 def test_an_index_that_is_overtaken_after_a_restart_is_no_matter_of_the_restart() -> None:
     last = Applied(30 * MS, 0, 2, 2, 102)
     events = [ServerCreated(5 * MS, 0, 2, 9, 0), *append(10, 1, 1, 0, "term 1", "old", commit=2), last]
-    assert "it applied index 2 before index 1" in out_of_order(events, last, "index 1 came 0.1 ms later").text
-    assert "S0 restarted at" in out_of_order(events, last, "index 1 did not come in the next 100 ms").text
+    assert "it applied index 2 before index 1" in out_of_order(events, last, LateIndex(100_000)).text
+    assert "S0 restarted at" in out_of_order(events, last, LateIndex(None)).text

@@ -19,6 +19,7 @@ def told(events: list[Event], details: str, kind: str = "IndexError", summary: s
     raised = Raised(30 * MS, 0, kind, summary)
     failure = Failure(
         kind=kind,
+        servers=(0,),
         summary=f"server 0 raised it: {summary}",
         where=FailureLocation(suite="", line=1, test="T", step="", at_ns=30 * MS),
         details=details,

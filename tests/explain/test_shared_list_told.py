@@ -2,11 +2,12 @@
 
 import pytest
 
+from raftkit.evidence import GrownEntries
 from raftkit.model import MS
 from raftkit.report.explain.causes._wrong_commit import miscounted
 from raftkit.trace import Applied, Event, RpcAnswered, RpcReplied, RpcSent, Started, TestBegan
 
-GREW = "server 0 applies index 3; a list in its append_entries to server 1 has grown from 1 to 4 items since"
+GREW = GrownEntries(target=1, sent=1, now=4)
 
 
 def events(prev: int) -> list[Event]:
@@ -31,13 +32,13 @@ def test_a_list_that_has_grown_since_it_was_sent_is_told() -> None:
 
 
 @pytest.mark.parametrize(
-    "observed",
+    "grown",
     [
-        pytest.param("server 0 applies index 3", id="no-list-has-grown"),
-        pytest.param(GREW.replace("to 4", "to 2"), id="it-does-not-reach-the-index"),
-        pytest.param(GREW.replace("server 1", "server 2"), id="another-server-was-sent-it"),
+        pytest.param(None, id="no-list-has-grown"),
+        pytest.param(GrownEntries(target=1, sent=1, now=2), id="it-does-not-reach-the-index"),
+        pytest.param(GrownEntries(target=2, sent=1, now=4), id="another-server-was-sent-it"),
     ],
 )
-def test_other_miscounts_have_other_reasons(observed: str) -> None:
-    cause = miscounted(events(prev=0), Applied(14 * MS, 0, 1, 3, "y"), 3, observed)
+def test_other_miscounts_have_other_reasons(grown: GrownEntries | None) -> None:
+    cause = miscounted(events(prev=0), Applied(14 * MS, 0, 1, 3, "y"), 3, grown)
     assert "S1 acknowledged only entries up to index 1" in cause.text

@@ -2,12 +2,13 @@
 
 import pytest
 
-from raftkit.model import MS, Failure
+from raftkit.evidence import Evidence
+from raftkit.model import MS
 from raftkit.report.explain._cause import Cause
 from raftkit.report.explain.causes._suite_checks import cause_of_failed_check
-from raftkit.trace import Event, RpcReplied, RpcSent, ServerCreated, StepBegan
+from raftkit.trace import Event, RpcReplied, RpcSent, ServerCreated
 
-TERMS = "check that all are in the same term: `{}`"
+TERMS = Evidence(compared_terms=(2, 1))
 
 
 def append(ms: int, term: int, reply_term: int, *, success: bool = False) -> list[Event]:
@@ -23,46 +24,41 @@ def stand(ms: int) -> Event:
     return RpcSent(ms * MS, ms, 1, 2, "request_vote", 9, {"term": 2, "candidate_id": 1, "last_log_index": 0})
 
 
-def cause(observed: str, *events: Event, measured: str = TERMS) -> Cause:
-    """Why a check failed, where steps have measured what it compares."""
-    names = [part.partition(" ")[0] for part in observed.split(", ")]
-    steps = [StepBegan(1, "1", 1, measured.format(name)) for name in names]
-    return cause_of_failed_check(
-        Failure(kind="CheckFailed", summary="", observed=observed), [*steps, *events]
-    )
+def cause(evidence: Evidence, *events: Event) -> Cause:
+    return cause_of_failed_check(evidence, events)
 
 
 RESTART = ServerCreated(1000 * MS, 1, 2, 9, 0)
 
 
 def test_a_candidate_soon_after_its_restart_has_a_short_timeout() -> None:
-    told = cause("later = 2, term = 1", RESTART, stand(1255))
+    told = cause(TERMS, RESTART, stand(1255))
     assert told.text == (
         "S1 at t=1.255s: it became a candidate in term 2, only 255 ms after its restart: its election timeout is too short"
     )
 
 
 def test_a_candidate_soon_after_a_refusal_does_not_restart_its_timer() -> None:
-    told = cause("later = 2, term = 1", RESTART, *append(1600, 1, 1), stand(1690))
+    told = cause(TERMS, RESTART, *append(1600, 1, 1), stand(1690))
     assert told.text.endswith(
         "in term 2, 90 ms after it had refused AppendEntries from its leader S0: this message did not restart its election timer"
     )
 
 
 @pytest.mark.parametrize(
-    ("observed", "measured"),
-    [("later = 2, term = 1", "let `{}` be 1"), ("later = 1, term = 1", TERMS)],
+    "evidence",
+    [Evidence(), Evidence(compared_terms=(1, 1))],
     ids=["other-numbers", "the-same-term"],
 )
-def test_an_election_is_not_blamed_for_another_check(observed: str, measured: str) -> None:
-    assert not cause(observed, RESTART, stand(1255), measured=measured)
+def test_an_election_is_not_blamed_for_another_check(evidence: Evidence) -> None:
+    assert not cause(evidence, RESTART, stand(1255))
 
 
 def test_a_candidate_that_has_waited_for_long_may_stand() -> None:
-    assert not cause("later = 2, term = 1", RESTART, stand(1600))
+    assert not cause(TERMS, RESTART, stand(1600))
 
 
-ACCEPTS = "start a random command on all; the last that accepts is `{}`"
+NO_ACCEPTOR = Evidence(no_acceptor=True)
 
 
 def old_leader(success: bool, until_ms: int = 4000, reply_term: int = 2) -> list[Event]:
@@ -72,7 +68,7 @@ def old_leader(success: bool, until_ms: int = 4000, reply_term: int = 2) -> list
 
 
 def test_an_old_leader_keeps_a_server_from_standing() -> None:
-    told = cause("second = none", *old_leader(False), measured=ACCEPTS)
+    told = cause(NO_ACCEPTOR, *old_leader(False))
     assert told.text.startswith(
         "Since t=1.100s, S1 has refused AppendEntries of the old term 1, and has not become a"
     )
@@ -87,4 +83,4 @@ def test_an_old_leader_keeps_a_server_from_standing() -> None:
     ],
 )
 def test_who_has_a_leader_or_stands_does_not_wait_for_an_old_one(events: list[Event]) -> None:
-    assert not cause("second = none", *events, measured=ACCEPTS)
+    assert not cause(NO_ACCEPTOR, *events)

@@ -9,12 +9,19 @@ import pytest
 from raftkit.grade.execution import machine_health
 from raftkit.grade.execution.machine_health import machine_problem, possible_machine_fault
 from raftkit.model import Failure, Result, Verdict
+from raftkit.processes.abnormal_exit import killed
 
 
 def ended(
-    verdict: Verdict, kind: str, summary: str = "so it was", *, wall: float = 1.0, cpu: float = 1.0
+    verdict: Verdict,
+    kind: str,
+    summary: str = "so it was",
+    *,
+    wall: float = 1.0,
+    cpu: float = 1.0,
+    code: int = 0,
 ) -> Result:
-    failure = Failure(kind=kind, summary=summary)
+    failure = Failure(kind=kind, summary=summary, evidence=killed(code))
     return Result(
         id="TestA", part="2A", title="a", verdict=verdict, seed=1, reason=summary, failure=failure,
         wall_seconds=wall, cpu_seconds=cpu,
@@ -32,7 +39,9 @@ def ended(
         ),
         pytest.param(ended(Verdict.BUSY, "BusyLoop"), id="counted-loop"),
         pytest.param(ended(Verdict.FAILED, "MemoryLimitExceeded"), id="grew"),
-        pytest.param(ended(Verdict.CRASHED, "ProcessDied", "the process ended: exit status 3"), id="exited"),
+        pytest.param(
+            ended(Verdict.CRASHED, "ProcessDied", "the process ended: exit status 3", code=3), id="exited"
+        ),
         pytest.param(ended(Verdict.DEADLOCKED, "Deadlock", wall=500.0), id="deadlock"),
     ],
 )
@@ -48,7 +57,9 @@ def test_what_follows_from_the_seed_is_the_submissions_own(result: Result) -> No
         pytest.param(ended(Verdict.ERROR, "HarnessFault"), id="our-own-fault"),
         pytest.param(ended(Verdict.BUSY, "Hung"), id="guard-on-real-time"),
         pytest.param(ended(Verdict.TIMED_OUT, "CpuLimit", wall=900.0, cpu=120.0), id="squeezed"),
-        pytest.param(ended(Verdict.CRASHED, "ProcessDied", "was killed: SIGKILL (Killed)"), id="killed"),
+        pytest.param(
+            ended(Verdict.CRASHED, "ProcessDied", "was killed: SIGKILL (Killed)", code=-9), id="killed"
+        ),
     ],
 )
 def test_what_a_host_can_have_done_is_doubted(result: Result) -> None:

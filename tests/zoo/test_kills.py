@@ -5,13 +5,20 @@ there, shows here. ``raftkit zoo`` measures all columns; that takes an hour.
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
 
 import pytest
 
-from raftkit.model import Limits
+from raftkit.failure_kinds import Trait, has_trait
+from raftkit.model import Failure, Limits, Result
 from raftkit.paths import impls_dir
+from raftkit.report.explain import explain
+from raftkit.runner import RunRequest
 from raftkit.runner.child.client import RunnerClient
 from raftkit.suite import Test
+from raftkit.trace import read_trace
 from raftkit.zoo import COLUMNS, Column, Detection, Mutant, MutantRun, read_mutants
 
 MUTANTS = read_mutants(impls_dir() / "mutants")
@@ -24,6 +31,25 @@ def child() -> Iterator[RunnerClient]:
     runner = RunnerClient()
     yield runner
     runner.close()
+
+
+class TracingClient:
+    """Lets each run write its trace, and keeps the last result."""
+
+    def __init__(self, child: RunnerClient, trace: Path) -> None:
+        self._child = child
+        self.trace = trace
+
+    def run(self, request: RunRequest, *more: Any) -> Result:
+        self.trace.unlink(missing_ok=True)
+        self.last = self._child.run(replace(request, trace_file=str(self.trace)), *more)
+        return self.last
+
+
+def without_words(failure: Failure) -> Failure:
+    """A failure whose texts are all "x", except for the traceback of an exception."""
+    details = failure.details if has_trait(failure.kind, Trait.RAISED) else "x"
+    return replace(failure, summary="x", expected="x", observed="x", details=details)
 
 
 def test_named(column: Column, caught: Detection, seed: int) -> Test:
@@ -61,13 +87,21 @@ def test_a_mutant_says_what_is_wrong_and_which_rule_that_breaks(mutant: Mutant) 
     ("mutant", "column", "caught"), [pytest.param(*kill, id=kill[0].name) for kill in KILLS]
 )
 def test_it_is_caught_within_the_seeds_that_its_header_says(
-    child: RunnerClient, mutant: Mutant, column: Column, caught: Detection
+    child: RunnerClient, mutant: Mutant, column: Column, caught: Detection, tmp_path: Path
 ) -> None:
-    """The last of these seeds is the one that did it when the header was written, and is tried first."""
+    """The last of these seeds is the one that did it when the header was written, and is tried first.
+
+    The same run shows that the cause does not depend on the words of the failure.
+    """
+    tracing = TracingClient(child, tmp_path / "trace.jsonl")
     hunt = MutantRun(mutant=mutant, column=column, seeds=caught.seeds, limits=LIMITS)
     seeds = range(caught.seeds, 0, -1)
-    runs = (hunt.judge(child, seed, test_named(column, caught, seed)) for seed in seeds)
+    runs = (hunt.judge(tracing, seed, test_named(column, caught, seed)) for seed in seeds)
     assert any(run.convicts for run in runs), f"{mutant.path}: {column.name} {caught} is not true any more"
+    failure = tracing.last.failure
+    if failure.explanation is not None:  # a process that was ended has no explanation
+        events = list(read_trace(tracing.trace))
+        assert explain(without_words(failure), events).explanation == explain(failure, events).explanation
 
 
 @pytest.mark.parametrize(("column", "test", "seed"), SAME_FOR_ALL)

@@ -7,6 +7,7 @@ Elections that still go on get the same time again. In some correct Rafts, each 
 all servers. If half of them have logs that are too old to win, these can be the first to stand many times in a row.
 """
 
+from collections.abc import Sequence
 from typing import Any
 
 from raftkit.cluster.network import LEARNS_AFTER_MS
@@ -121,7 +122,17 @@ class Liveness:
 
     # -- failures ------------------------------------------------------------
 
-    def _failed(self, kind: str, summary: str, *, expected: str, observed: str, advice: str) -> RunFailed:
+    def _failed(
+        self,
+        kind: str,
+        summary: str,
+        *,
+        expected: str,
+        observed: str,
+        advice: str,
+        servers: Sequence[int] = (),
+        index: int | None = None,
+    ) -> RunFailed:
         calm = f"after t={seconds(self._began_ns)}, when all faults had ended and all servers could reach each other"
         return RunFailed.of(
             kind,
@@ -129,6 +140,8 @@ class Liveness:
             expected=f"{expected} {calm}",
             observed=observed,
             advice=advice,
+            servers=servers,
+            index=index,
         )
 
     def _within(self, more_ns: int = 0) -> str:
@@ -151,6 +164,7 @@ class Liveness:
             f"server {server} led term {term} at t={seconds(at_ns)}"
             for (server, term), at_ns in list(self._leaders.items())[-3:]
         )
+        index = None
         if not self._accepted:
             what, then = "no leader accepts a command", "start() never said that its server leads"
         else:
@@ -168,6 +182,7 @@ class Liveness:
             observed=f"{led}; {then}",
             advice="the leader must keep sending to followers that did not answer for a long time, and move next_index "
             "back until the logs match; a server with a shorter log must not get votes",
+            index=index,
         )
 
     def _not_caught_up(self, server: int, index: int) -> RunFailed:
@@ -182,4 +197,6 @@ class Liveness:
             ),
             advice="look at what the leader sends to that server, and at the answers; if the leader has deleted the "
             "entries, it must send its snapshot",
+            servers=[server],
+            index=applied + 1,
         )

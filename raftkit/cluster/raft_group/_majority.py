@@ -125,6 +125,7 @@ class Majority:
             "does not work"
             if self._patience_ns == self._within_ns
             else "choose a new random election timeout each time, from a wide range",
+            servers=self._servers,
         )
 
     def _lacked(self, has_leader: bool) -> str:

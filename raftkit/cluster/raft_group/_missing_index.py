@@ -8,11 +8,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from raftkit.errors import RunFailed
-from raftkit.model import MS
+from raftkit.evidence import LateIndex
+from raftkit.model import LATE_INDEX_NS
 from raftkit.worlds import ApplyMessage, TakeApply, World
-
-LOOK_NS = 100 * MS
-"""No thread of a server is held up for so long."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,18 +26,16 @@ class MissingIndex:
     at_ns: int
     waiting: Sequence[ApplyMessage]
 
-    def fate(self, world: World) -> str:
-        """Say whether it comes; empty where the world has come to its end."""
+    def fate(self, world: World) -> LateIndex | None:
+        """Find out whether it comes; None if the world ends before that is known."""
         try:
             came_ns = self._look(world)
         except (RunFailed, MemoryError):
-            return ""
-        if came_ns is None:
-            return f"index {self.index} did not come in the next {LOOK_NS // MS} ms"
-        return f"index {self.index} came {(came_ns - self.at_ns) / MS:.2g} ms later"
+            return None
+        return LateIndex(None if came_ns is None else came_ns - self.at_ns)
 
     def _look(self, world: World) -> int | None:
-        now_ns, end_ns = self.at_ns, self.at_ns + LOOK_NS
+        now_ns, end_ns = self.at_ns, self.at_ns + LATE_INDEX_NS
         messages = list(self.waiting)
         while True:
             for message in messages:

@@ -226,6 +226,7 @@ class Service:
                 observed="the tester of this lab's edition allows this; from 2022 on, it is an error",
                 advice=advice,
                 at_ns=self._cluster.now_ns,
+                servers=(self._server,),
             )
         )
 
@@ -250,6 +251,8 @@ class Service:
                 expected=f"snapshot_index={inside}, the last index inside the snapshot's bytes",
                 observed=f"snapshot_index={index}",
                 advice="save the snapshot's bytes and its last included index together, and read back both",
+                servers=[self._server],
+                index=index,
             )
         if index < self.last_applied:
             raise RunFailed.of(
@@ -259,6 +262,8 @@ class Service:
                 "applied this index (Raft §7)",
                 observed=f"a snapshot that ends at index {index}",
                 advice="ignore a snapshot that ends at or before last_applied",
+                servers=[self._server],
+                index=index,
             )
         if index > self.last_applied:
             self._may_resume = False
@@ -277,6 +282,7 @@ class Service:
                 if snapshot
                 else "no bytes at all: the snapshot was not saved with the state, or not sent",
                 advice="save and send the bytes of a snapshot unchanged",
+                servers=[self._server],
             )
         return contents
 

@@ -20,7 +20,6 @@ FREE_BYTES = 64 << 20
 PROBE_CPU_SECONDS = 0.03
 STARVED_FACTOR = 5.0
 """Wall clock in times of the processor's: from here on a host is starved."""
-_KILLED = "SIGKILL"
 CONTAINER_LIMITS = ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes")
 """Of cgroups, version 2 and 1."""
 UNBOUNDED_BYTES = 1 << 60
@@ -36,7 +35,7 @@ def possible_machine_fault(result: Result) -> str:
         return result.reason
     if kind == "CpuLimit" and result.wall_seconds > STARVED_FACTOR * result.cpu_seconds:
         return result.reason
-    if kind == "ProcessDied" and failure is not None and _KILLED in failure.summary:
+    if failure is not None and failure.findings.was_killed:
         return result.reason
     return ""
 

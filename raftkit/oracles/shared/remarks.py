@@ -23,7 +23,15 @@ class Remarks:
         self.listener: Callable[[Remark], None] = lambda _: None
 
     def make(
-        self, event: Event, kind: str, summary: str, *, expected: str, observed: str, advice: str
+        self,
+        event: Event,
+        kind: str,
+        summary: str,
+        *,
+        expected: str,
+        observed: str,
+        advice: str,
+        term: int | None = None,
     ) -> None:
         """Remark on something that an event shows."""
         if kind not in self.made:
@@ -35,6 +43,7 @@ class Remarks:
                     observed=observed,
                     advice=advice,
                     at_ns=event.at_ns,
+                    term=term,
                 )
             )
 

@@ -78,17 +78,15 @@ def _steps(events: Sequence[Event], cause: Cause) -> list[ExplanationStep]:
 
 
 def _moments(failure: Failure, events: Sequence[Event], subject: FailureContext) -> list[ExplanationStep]:
-    if failure.kind == "NoLeader":
-        return Elections(events, failure.details).why_nobody_leads()
-    if is_refused_everywhere(failure, events):
-        return Elections(events, failure.details).why_nobody_leads()
+    if failure.kind == "NoLeader" or is_refused_everywhere(failure, events):
+        return Elections(events, failure.findings.idle_servers).why_nobody_leads()
     if has_trait(failure.kind, Trait.TRAFFIC):
         return busiest(events)
     if failure.kind == "Deadlock" and subject.servers and subject.ends:
         return standstill(events, subject.servers[0], subject.ends[-1])
     if has_trait(failure.kind, Trait.RAISED) and subject.servers:
         return breakdown(events, subject.servers[0])
-    if has_trait(failure.kind, Trait.PROMISED_VOTE) and subject.ends:
+    if failure.findings.second_vote and subject.ends:
         return vote_story(events, subject.ends[0])
     if has_trait(failure.kind, Trait.SNAPSHOTS) and subject.servers:
         return snapshots(events, subject.servers[0])

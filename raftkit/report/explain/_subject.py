@@ -1,23 +1,15 @@
 """What a failure is about: an index, a term, servers; and the events by which it shows."""
 
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
 from raftkit.failure_kinds import Trait, has_trait
-from raftkit.model import Failure, seconds
+from raftkit.model import US, Failure
 from raftkit.report.explain._messages import granted, is_append, is_vote, term_of
 from raftkit.report.explain.moments._standstill import last_deed, last_news
 from raftkit.trace import Applied, Event, RpcReplied, RpcSent, ServerCrashed, StateRead, TestEnded
 from raftkit.trace.causality import server_of
 from raftkit.trace.messages import entry_range
-
-_INDEX = re.compile(r"\bindex (\d+)")
-_TERM = re.compile(r"\bterm (\d+)")
-_SERVER = re.compile(r"\bserver (\d+)")
-
-ENDED_WITH_A_LOCK = re.compile(r"ended without releasing the lock, at (?P<moment>t=[\d.]+s)")
-"""What the details of a deadlock say where a thread is gone, and its lock is not released."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,7 +19,7 @@ class FailureContext:
     Attributes:
         index: A log index, or None.
         term: A term, or None.
-        servers: Servers that its summary and its observation name, in that order.
+        servers: Those of the failure.
         ends: Numbers of the events by which it shows, in order.
     """
 
@@ -38,19 +30,14 @@ class FailureContext:
 
 
 def subject_of(failure: Failure, events: Sequence[Event]) -> FailureContext:
-    """Find what a failure is about, from its texts and its trace."""
-    text = f"{failure.summary} {failure.observed} {failure.expected}"
-    index = _number(_INDEX, text) if has_trait(failure.kind, Trait.INDEX) else None
-    if failure.kind == "AppliedOutOfOrder" and "left a gap" in failure.summary:
-        index = _number(_INDEX, failure.expected) or index  # the one that is missing
-    term = _number(_TERM, text) if has_trait(failure.kind, Trait.TERM) else None
+    """Return what the explanation of a failure follows, and the events that show the failure."""
+    servers = failure.servers
+    index = failure.index if has_trait(failure.kind, Trait.INDEX) else None
+    term = failure.term if has_trait(failure.kind, Trait.TERM) else None
     if has_trait(failure.kind, Trait.LOST_ENTRY) and index is not None:
-        term = _number(_TERM, failure.summary) or _last_leader(events, index)
-    servers = tuple(
-        dict.fromkeys(int(found) for found in _SERVER.findall(f"{failure.summary} {failure.observed}"))
-    )
-    if has_trait(failure.kind, Trait.PROMISED_VOTE) and servers:
-        given = _vote_given(events, servers[0], failure.observed)
+        term = failure.term or _last_leader(events, index)
+    if vote := failure.findings.second_vote:
+        given = _vote_given(events, servers[0], vote.first_ns)
         return FailureContext(index, term, servers, () if given is None else (given,))
     ends: set[int | None] = {_last(failure, events, servers)}
     if has_trait(failure.kind, Trait.TERM) and term is not None:
@@ -62,17 +49,12 @@ def subject_of(failure: Failure, events: Sequence[Event]) -> FailureContext:
     return FailureContext(index, term, servers, tuple(sorted(end for end in ends if end is not None)))
 
 
-def _number(pattern: re.Pattern[str], text: str) -> int | None:
-    found = pattern.search(text)
-    return int(found[1]) if found else None
-
-
 def _last(failure: Failure, events: Sequence[Event], servers: tuple[int, ...]) -> int | None:
     """The event at which it was noticed."""
     end = len(events) - 1
     if failure.kind == "Deadlock" and servers:
-        ended = ENDED_WITH_A_LOCK.search(failure.details)
-        before = last_news(events, servers[0], ended["moment"]) if ended else None
+        left_ns = failure.findings.lock_left_ns
+        before = None if left_ns is None else last_news(events, servers[0], left_ns)
         return last_deed(events, servers[0]) if before is None else before
     if (
         has_trait(failure.kind, Trait.AT_EVENT | Trait.OWN_STEP)
@@ -83,8 +65,8 @@ def _last(failure: Failure, events: Sequence[Event], servers: tuple[int, ...]) -
     return end if end >= 0 else None
 
 
-def _vote_given(events: Sequence[Event], voter: int, observed: str) -> int | None:
-    """The reply with which a server gave its vote, at the moment that was observed."""
+def _vote_given(events: Sequence[Event], voter: int, at_ns: int) -> int | None:
+    """The reply with which a server gave its vote, at a moment."""
     return next(
         (
             number
@@ -92,7 +74,7 @@ def _vote_given(events: Sequence[Event], voter: int, observed: str) -> int | Non
             if type(event) is RpcReplied
             and event.target == voter
             and granted(event)
-            and f"t={seconds(event.at_ns)}" in observed
+            and event.at_ns // US == at_ns // US
         ),
         None,
     )

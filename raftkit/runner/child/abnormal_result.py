@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 
 from raftkit.model import Failure, FailureLocation, Limits, Result, Verdict
 from raftkit.option_values import size_text
+from raftkit.processes.abnormal_exit import killed
 from raftkit.processes.stacks import python_stacks
 from raftkit.runner.child.last_events import LastEvents
 from raftkit.runner.child.process import Process
@@ -56,6 +57,7 @@ class AbnormalResult:
             observed=reason,
             advice=_advice_for_death(code),
             details=self._details(process),
+            evidence=killed(code),
         )
         return self._result(Verdict.CRASHED, reason, failure, process)
 

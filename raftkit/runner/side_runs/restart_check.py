@@ -157,4 +157,6 @@ def _entries_not_saved(success: Success) -> Failure:
         f"t={seconds(success.at_ns)}. A copy of server {success.follower}, started from the state that was saved "
         f"at that time, refuses the entries after index {success.index}",
         advice="save after you add the entries to the log, and before the reply",
+        servers=(success.follower, success.leader),
+        index=success.index,
     )

@@ -7,6 +7,7 @@ what it had saved. So copies are asked in more than one way, until one reason is
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from raftkit.evidence import Evidence, SecondVote
 from raftkit.model import MS, Failure, seconds
 from raftkit.runner.side_runs.restarted_copy import Disk, RestartedCopy
 from raftkit.trace import Event, RpcReplied, RpcSent
@@ -149,6 +150,9 @@ def _votes_twice(vote: Vote, *, is_about_zero: bool) -> Failure:
         expected="a server votes for at most one candidate in a term (Raft §5.2, Figure 2)",
         observed=seen,
         advice=advice,
+        servers=(vote.voter, vote.candidate, vote.rival),
+        term=vote.term,
+        evidence=Evidence(second_vote=SecondVote(vote.at_ns, after_restart=False)),
     )
 
 
@@ -169,6 +173,9 @@ def _vote_not_read(vote: Vote, *, is_about_zero: bool) -> Failure:
         expected="after a restart, voted_for has the value that was saved (Raft §5.1, Figure 2)",
         observed=seen,
         advice=advice,
+        servers=(vote.voter, vote.candidate, vote.rival),
+        term=vote.term,
+        evidence=Evidence(second_vote=SecondVote(vote.at_ns, after_restart=True)),
     )
 
 
@@ -180,6 +187,9 @@ def _vote_not_saved(vote: Vote) -> Failure:
         observed=f"{_voted(vote)}. A copy of server {vote.voter}, started from the state that was saved at that time, "
         f"votes for server {vote.rival} in the same term",
         advice="save each time voted_for is set, not only when current_term changes",
+        servers=(vote.voter, vote.candidate, vote.rival),
+        term=vote.term,
+        evidence=Evidence(second_vote=SecondVote(vote.at_ns, after_restart=True)),
     )
 
 

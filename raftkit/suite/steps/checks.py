@@ -79,6 +79,8 @@ class CheckTerms(Step):
                 advice=advice,
             )
         context.save(self.save, term)
+        if self.save:
+            context.run_state.term_variables.add(self.save.name)
 
     def words(self, n: int | None) -> str:
         """Say what must be."""
@@ -106,6 +108,7 @@ class CheckNotCommitted(ExcusableStep):
                 observed=f"{count} of {context.n} servers applied command {show(command)}",
                 advice="commit an entry only when a majority of ALL servers has it (Raft §5.3)",
                 unless=self.excuse,
+                index=index,
             )
 
     def words(self, n: int | None) -> str:
@@ -137,6 +140,7 @@ class CheckCommitted(Step):
                 if count
                 else "no server applied an entry at this index",
                 advice="maybe the entry was committed too late: the step before this one waits only for a limited time",
+                index=index,
             )
 
     def words(self, n: int | None) -> str:
@@ -247,6 +251,7 @@ class CheckStep(ExcusableStep):
                 expected=str(self.that),
                 observed=context.observed(self.that),
                 unless=self.excuse,
+                evidence=context.evidence(self.that),
             )
 
     def words(self, n: int | None) -> str:
@@ -292,6 +297,7 @@ class RemarkStep(Step):
                     observed=context.observed(self.when),
                     advice="Raft allows this: change it only if your users need something else",
                     at_ns=context.cluster.now_ns,
+                    evidence=context.evidence(self.when),
                 )
             )
 

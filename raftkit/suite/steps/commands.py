@@ -105,6 +105,7 @@ class Agree(Step):
                 expected=f"index {show(allowed)}",
                 observed=f"index {index}",
                 advice="each command must take exactly one log entry, and the first index is 1",
+                index=index,
             )
         context.save(self.save, index)
 
@@ -181,6 +182,8 @@ class StartStep(ExcusableStep):
         accepted = deciding is not None and deciding.accepted
         context.save(self.save_accepted, accepted)
         context.save_server(self.save_accepted_by, deciding.server if deciding and accepted else None)
+        if self.save_accepted_by:
+            context.run_state.acceptor_variables.add(self.save_accepted_by.name)
 
     def _ask(self, context: Context, server: int) -> _Answer:
         command = context.command(self.command)
@@ -208,6 +211,7 @@ class StartStep(ExcusableStep):
                 observed=said if answer.term is None else f"{said}, in term {answer.term}",
                 advice="start() must return immediately, and say whether this server thinks that it leads (Raft §5.3)",
                 unless=self.excuse,
+                servers=(answer.server,),
             )
         if expect.index is not None and not (
             answer.index is not None and allows(allowed := context.value(expect.index), answer.index)
@@ -220,6 +224,8 @@ class StartStep(ExcusableStep):
                 observed=f"index {answer.index}, in term {answer.term}",
                 advice="start() must return the index that the command will have if it is committed",
                 unless=self.excuse,
+                servers=(answer.server,),
+                index=answer.index,
             )
 
     def words(self, n: int | None) -> str:
@@ -278,6 +284,7 @@ class WaitCommitted(ExcusableStep):
                 observed=f"command {show(found)}",
                 advice="keep the entries that the leader has added: only the leader of a later term may replace them",
                 unless=self.excuse,
+                index=index,
             )
         context.save(self.save, found)
 

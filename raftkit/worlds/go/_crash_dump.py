@@ -8,6 +8,7 @@ from typing import IO
 
 from raftkit.errors import RunFailed
 from raftkit.model import Limits, Verdict
+from raftkit.processes.abnormal_exit import killed
 from raftkit.text import describe_exit_code
 from raftkit.worlds.sandbox import CrashOutput, struck
 
@@ -130,6 +131,8 @@ def died(code: int, dump: CrashDump, limits: Limits) -> RunFailed:
         advice="in the stack, look first at the top line from your own file",
         details=dump.stack,
         verdict=Verdict.CRASHED,
+        servers=[] if dump.server is None else [dump.server],
+        evidence=killed(code) if kind == "ProcessDied" else None,
     )
 
 

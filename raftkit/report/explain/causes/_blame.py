@@ -1,6 +1,5 @@
 """Who broke the rule, and when: said only where the trace proves it."""
 
-import re
 from collections.abc import Iterator, Sequence
 from itertools import takewhile
 from textwrap import indent
@@ -9,7 +8,7 @@ from raftkit.failure_kinds import Trait, has_trait, rule_of
 from raftkit.model import SECOND, Failure, seconds
 from raftkit.paper_rules import GO_CODE, RELEASE, STEP_DOWN
 from raftkit.report.explain._cause import UNKNOWN, Cause
-from raftkit.report.explain._subject import ENDED_WITH_A_LOCK, FailureContext
+from raftkit.report.explain._subject import FailureContext
 from raftkit.report.explain.causes._broken_promises import cut_by, unsaved_answer
 from raftkit.report.explain.causes._early_elections import cause_of_early_election, cause_of_early_elections
 from raftkit.report.explain.causes._ended_threads import cause_of_ended_threads
@@ -70,7 +69,6 @@ _ON_PANICS = {
     "concurrent map": "take the lock wherever this map is used",
 }
 """By what Go says when it ends a program."""
-_UNRETURNED = re.compile(r"(?<=; )[^;]+ has not returned")
 _TRYING_NS = 10 * SECOND
 """How long the tester offers a command to all servers."""
 
@@ -101,7 +99,7 @@ def _advice_on(failure: Failure, events: Sequence[Event]) -> str:
 def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext) -> Cause:
     """Return who did what, and what to change; UNKNOWN when nobody can be blamed."""
     last = events[subject.ends[-1]] if subject.ends else None
-    kind = failure.kind
+    kind, findings = failure.kind, failure.findings
     if has_trait(kind, Trait.HELD_LOCK) and (held := held_over_a_call(events)):
         return held
     if has_trait(kind, Trait.RAISED) and subject.servers and failure.where is not None:
@@ -119,12 +117,12 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
         return (
             cause_of_early_elections(events)
             or cause_of_waiting(events)
-            or Elections(events, failure.details).cause()
+            or Elections(events, findings.idle_servers).cause()
             or cause_of_kept_leader(events)
             or cause_of_unrest(events)
         )
     if is_refused_everywhere(failure, events):
-        return cause_of_waiting(events) or Elections(events, failure.details).cause_of_refusals()
+        return cause_of_waiting(events) or Elections(events, findings.idle_servers).cause_of_refusals()
     if last is None:
         return UNKNOWN
     if has_trait(kind, Trait.FOREIGN_ENTRY) and (resent := resent_request(events, last, subject.index)):
@@ -132,7 +130,7 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
     if has_trait(kind, Trait.PROGRESS):
         cause = (
             applied_elsewhere(events)
-            or cause_of_ended_threads(failure, events)
+            or cause_of_ended_threads(findings.ended_threads, events)
             or cause_of_early_elections(events)
             or cause_of_lag(events)
             or cause_of_silence(events)
@@ -150,12 +148,12 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
     if kind == "VotedTwice" and subject.term is not None and isinstance(last, RpcReplied | RpcSent):
         return second_vote(events, subject.term, last)
     if kind == "VotedForOutdatedLog" and isinstance(last, RpcReplied):
-        return cause_of_outdated_vote(events, last, failure.observed)
+        return cause_of_outdated_vote(events, last, subject.index or 0, findings.entry_term or 0)
     if kind == "TermWentBack":
         return took_term_of_snapshot(events, last) or _bare(last)
     if kind == "AnsweredBeforeSaving" and subject.servers:
         return unsaved_answer(events, subject.servers[0], subject.index, subject.term) or _bare(last)
-    if has_trait(kind, Trait.PROMISED_VOTE) and isinstance(last, RpcReplied):
+    if findings.second_vote and isinstance(last, RpcReplied):
         who = f"S{last.target} at t={seconds(last.at_ns)}"
         if kind == "VoteNotKept":
             return Cause(who, failure.advice)
@@ -178,7 +176,7 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
     if kind == "SnapshotWentBack" and isinstance(last, SnapshotApplied):
         return own_snapshot(events, last) or _bare(last)
     if kind == "AppliedOutOfOrder" and isinstance(last, Applied):
-        return out_of_order(events, last, failure.observed) or _bare(last)
+        return out_of_order(events, last, findings.late_index) or _bare(last)
     if (
         kind in ("CommittedWithoutMajority", "CommittedOldTerm")
         and subject.index is not None
@@ -186,12 +184,12 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
     ):
         if kind == "CommittedOldTerm":
             return old_term(events, last, subject.index)
-        return miscounted(events, last, subject.index, failure.observed)
+        return miscounted(events, last, subject.index, findings.grown_entries)
     if has_trait(kind, Trait.MISPLACED):
         misplaced = numbered_twice(events) or applied_again(events) or applied_elsewhere(events)
         if kind == "CommandLost":
-            return misplaced or never_committed(failure, events)
-        return misplaced or (cause_of_failed_check(failure, events) if kind == "CheckFailed" else UNKNOWN)
+            return misplaced or never_committed(findings.missing_commands, events)
+        return misplaced or (cause_of_failed_check(findings, events) if kind == "CheckFailed" else UNKNOWN)
     if kind == "EarlyElection":
         return cause_of_early_election(events) or _bare(last)
     if kind == "RpcFlood":
@@ -200,8 +198,9 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
         return busiest_way(events)
     if kind == "Deadlock" and subject.servers:
         server = subject.servers[0]
-        if ended := ENDED_WITH_A_LOCK.search(failure.details):
-            text = f"S{server} at {ended['moment']}: a thread took a lock, and ended without releasing it"
+        if findings.lock_left_ns is not None:
+            who = f"S{server} at t={seconds(findings.lock_left_ns)}"
+            text = f"{who}: a thread took a lock, and ended without releasing it"
             return Cause(text, failure.advice, RELEASE)
         return Cause(f"S{server}: it has done nothing since t={seconds(last.at_ns)}")
     return _bare(last) if has_trait(kind, Trait.OWN_STEP) else UNKNOWN
@@ -267,5 +266,5 @@ def held_over_a_call(events: Sequence[Event]) -> Cause:
 
 def unreturned_call(failure: Failure) -> str:
     """Return which call of the tester does not return, if the test never ends; else nothing."""
-    found = _UNRETURNED.search(failure.observed) if failure.kind == "TestLimitExceeded" else None
-    return found[0] if found else ""
+    call = failure.findings.unreturned_call
+    return f"{call} has not returned" if call and failure.kind == "TestLimitExceeded" else ""

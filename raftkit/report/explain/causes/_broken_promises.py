@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 
-from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import CopyReply, ExplanationStep, Failure, seconds
 from raftkit.report.explain._cause import UNKNOWN, Cause
 from raftkit.report.explain._messages import entry_at, granted, is_append, request_text, succeeded, term_of
@@ -41,13 +40,14 @@ def vote_story(events: Sequence[Event], vote: int) -> list[ExplanationStep]:
 
 
 def vote_of_copy(failure: Failure, subject: FailureContext) -> CopyReply | None:
-    """The second vote, which a copy of the voter gave after the run; None where the failure does not name a rival."""
-    if not has_trait(failure.kind, Trait.PROMISED_VOTE) or len(subject.servers) < 3 or subject.term is None:
+    """The second vote, which a copy of the voter gave after the run; None for other failures."""
+    vote = failure.findings.second_vote
+    if vote is None:
         return None
-    voter, candidate, rival = subject.servers[:3]
+    voter, candidate, rival = subject.servers
     start = (
         f"S{voter} restarted with its saved state"
-        if "started from" in failure.observed
+        if vote.after_restart
         else f"S{voter} voted for S{candidate} again"
     )
     text = f"{start}. Then S{rival} asked it for a vote in term {subject.term}, and S{voter} voted for S{rival} too"

@@ -1,31 +1,25 @@
 """A server whose threads have ended, though it was not killed."""
 
-import re
 from collections.abc import Sequence
 
-from raftkit.model import Failure, seconds
+from raftkit.evidence import EndedThreads
+from raftkit.model import seconds
 from raftkit.report.explain._cause import UNKNOWN, Cause
 from raftkit.report.explain._messages import is_append
 from raftkit.trace import Event, FaultBegan, FaultEnded, RpcSent, ServerCreated
-
-_MISSING = re.compile(
-    r"^server (?P<server>\d+) has no thread in (?P<functions>.+?)(?:; all|, but all) other servers have( one)?$",
-    re.M,
-)
 
 GO_ON = "a thread that wakes up late must continue: only kill() may end it"
 FIND = "find the `return` or `break` that ends these threads: only kill() may end them"
 
 
-def cause_of_ended_threads(failure: Failure, events: Sequence[Event]) -> Cause:
+def cause_of_ended_threads(ended: EndedThreads | None, events: Sequence[Event]) -> Cause:
     """Return which threads of a follower are gone, and until when the server had stood still, if it had.
 
     A leader may have other threads than followers.
     """
-    found = _MISSING.search(failure.details)
-    if found is None:
+    if ended is None:
         return UNKNOWN
-    server, leader = int(found["server"]), None
+    server, leader = ended.server, None
     thawed_ns = 0
     frozen = set[int]()
     for event in events:
@@ -40,7 +34,7 @@ def cause_of_ended_threads(failure: Failure, events: Sequence[Event]) -> Cause:
                 thawed_ns = event.at_ns
     if server == leader:
         return UNKNOWN
-    threads = f"its threads in {found['functions']} have ended, though kill() was not called"
+    threads = f"its threads in {' and '.join(ended.functions)} have ended, though kill() was not called"
     if thawed_ns:
         return Cause(f"S{server} was paused until t={seconds(thawed_ns)}. Now {threads}", GO_ON)
     return Cause(f"S{server}: {threads}", FIND)

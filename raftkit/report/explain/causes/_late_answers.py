@@ -1,29 +1,23 @@
 """A leader that looks for an entry behind the end of its log: a late answer says that a follower has it."""
 
-import re
 from collections.abc import Sequence
 
 from raftkit.model import Failure, seconds
 from raftkit.paper_rules import TERMS
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
 from raftkit.report.explain.causes._append_calls import append_calls
+from raftkit.stack_text import numbers_in_line
 from raftkit.trace import Event, RpcAnswered, Started
 from raftkit.trace.messages import message_name
 
 IGNORE = "ignore a reply if the term has changed since you sent the request"
 
 _NOT_THERE = frozenset({"IndexError", "KeyError"})
-_VALUES = re.compile(r"^ +where .*\Z", re.MULTILINE | re.DOTALL)
-"""The end of a traceback: numbers that the line named which raised."""
-_VALUE = re.compile(r" = (\d+)\b")
 
 
 def wanted_indexes(failure: Failure) -> set[int]:
     """The numbers in the line that has looked for an entry, and found none."""
-    values = _VALUES.search(failure.details)
-    if failure.kind not in _NOT_THERE or values is None:
-        return set()
-    return {int(value) for value in _VALUE.findall(values[0])}
+    return numbers_in_line(failure.details) if failure.kind in _NOT_THERE else set()
 
 
 def used_late_answer(events: Sequence[Event], server: int, failure: Failure) -> Cause:

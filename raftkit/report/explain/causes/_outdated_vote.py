@@ -1,6 +1,5 @@
 """Why a server voted for a candidate whose log is behind its own."""
 
-import re
 from collections.abc import Sequence
 from itertools import pairwise
 
@@ -13,8 +12,6 @@ from raftkit.trace import Event, Persisted, RpcReplied, RpcSent, ServerCrashed, 
 from raftkit.trace.causality import server_of
 from raftkit.trace.messages import number
 
-_ENTRY = re.compile(r"index (-?\d+) of term (-?\d+)")
-
 COMPARE = "compare the terms of both last entries; if they are equal, compare their indexes"
 ONE_SAVE = (
     "save the term and the candidate of a vote in one call, and compare the logs even if the candidate "
@@ -25,9 +22,8 @@ READ_BACK = (
 )
 
 
-def cause_of_outdated_vote(events: Sequence[Event], vote: RpcReplied, observed: str) -> Cause:
-    """Return what the voter did wrong; ``observed`` begins with the voter's entry that the candidate lacks."""
-    index, term = map(int, _ENTRY.findall(observed)[0])
+def cause_of_outdated_vote(events: Sequence[Event], vote: RpcReplied, index: int, term: int) -> Cause:
+    """Return what the voter did wrong; ``index`` and ``term`` are those of its entry that the candidate lacks."""
     before = events_before(events, vote)
     request = next(event for event in before if type(event) is RpcSent and event.call == vote.call)
     last_index, last_term = number(request.args, "last_log_index"), number(request.args, "last_log_term")

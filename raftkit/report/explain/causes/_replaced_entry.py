@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from raftkit.model import Failure, seconds
 from raftkit.paper_rules import AFTER_A_SNAPSHOT, ORDER
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
+from raftkit.stack_text import numbers_in_line
 from raftkit.trace import Applied, Event, Raised, Restored, ServerCrashed, SnapshotApplied
 
 AFTER_A_RESTART = "after a restart, set last_applied to the snapshot's last index, or to 0"
@@ -14,9 +15,6 @@ AFTER_INSTALLING = "when you install a snapshot, set last_applied to the snapsho
 _NOT_THERE = frozenset({"IndexError", "KeyError", "Panic"})
 _APPLIES = re.compile(r"^\S.* in \S*appl|^\S*appl\S*\(|\blast_?applied = ", re.MULTILINE | re.IGNORECASE)
 """A function that applies, in a stack of Python or Go; or its variable, in the line that raised."""
-_VALUES = re.compile(r"^ +where .*\Z", re.MULTILINE | re.DOTALL)
-"""The end of a traceback: numbers that the line named which raised."""
-_VALUE = re.compile(r" = (\d+)\b")
 _IN_FRONT = re.compile(r"index out of range \[(-\d+)\]")
 """What Go says of a place in front of a slice."""
 
@@ -67,5 +65,4 @@ def _is_looked_for(failure: Failure, applied: int, base: int) -> bool:
         return False
     if place := _IN_FRONT.search(failure.summary):  # a slice may begin with an empty entry
         return applied - 1 <= int(place[1]) + base <= applied + 1
-    values = _VALUES.search(failure.details)
-    return values is not None and not {applied, applied + 1}.isdisjoint(map(int, _VALUE.findall(values[0])))
+    return not {applied, applied + 1}.isdisjoint(numbers_in_line(failure.details))

@@ -1,31 +1,27 @@
 """A leader that sends its log's own list, and counts what has been appended to that since."""
 
-import re
 from collections.abc import Sequence
 
+from raftkit.evidence import GrownEntries
 from raftkit.model import seconds
 from raftkit.report.explain._cause import UNKNOWN, Cause
 from raftkit.report.explain.causes._append_calls import AppendCall
 
 COPY = "send a copy of the entries, such as log[i:], not the log's own list"
 
-_GREW = re.compile(r"to server (?P<target>\d+) has grown from (?P<sent>\d+) to (?P<now>\d+)(?: items)? since")
-"""What the failure says of a list in a request; older runs did not say "items"."""
 
-
-def sent_own_list(observed: str, own: Sequence[AppendCall], index: int, at_ns: int) -> Cause:
+def sent_own_list(grown: GrownEntries | None, own: Sequence[AppendCall], index: int, at_ns: int) -> Cause:
     """Return whose entries have grown up to an index since they were sent.
 
     Args:
-        observed: What was observed.
+        grown: The list in its requests that has grown, if any.
         own: The accepted AppendEntries of a leader in its term.
         index: What it commits.
         at_ns: When it does.
     """
-    grew = _GREW.search(observed)
-    if grew is None:
+    if grown is None:
         return UNKNOWN
-    target, sent, now = int(grew["target"]), int(grew["sent"]), int(grew["now"])
+    target, sent, now = grown.target, grown.sent, grown.now
     for call in own:
         if (call.target, call.last - call.prev) == (target, sent) and call.last < index <= call.prev + now:
             return Cause(

@@ -1,37 +1,26 @@
 """Why a server left a gap in what it applied: an index that was passed over, or one that was overtaken."""
 
-import re
 from collections.abc import Sequence
 
-from raftkit.model import MS, seconds
+from raftkit.evidence import LateIndex
+from raftkit.model import LATE_INDEX_NS, MS, seconds
 from raftkit.report.explain._cause import Cause, Proof
 from raftkit.report.explain._messages import is_append
 from raftkit.report.explain.causes._append_calls import append_calls
 from raftkit.trace import Applied, Event, RpcDelivered, RpcSent, ServerCreated
 from raftkit.trace.messages import number
 
-LATEST_NS = 100 * MS
-"""No thread is held up for so long, so what was not applied by then is not under way."""
 
-
-_CAME = re.compile(r"index (\d+) came (\S+) ms later")
-_DID_NOT_COME = re.compile(r"index (\d+) did not come")
-"""What the failure says of an index that was missing: the servers ran on for a moment."""
-
-
-def came_later(observed: str) -> bool:
-    """Whether the index that was missing came a moment later."""
-    return _CAME.search(observed) is not None
-
-
-def skipped_index(events: Sequence[Event], last: Applied, applied: int, observed: str = "") -> Cause:
+def skipped_index(
+    events: Sequence[Event], last: Applied, applied: int, late: LateIndex | None = None
+) -> Cause:
     """Return the first index that is missing, since when the server knew of its commit, and who applied it.
 
     Args:
         events: The run.
         last: What was applied behind the gap.
         applied: The index in front of the gap.
-        observed: What was observed; it may say whether the missing index came later.
+        late: Whether the missing index came later, if that is known.
     """
     server, missing = last.server, applied + 1
     known = _known_since(events, server, missing)
@@ -47,21 +36,21 @@ def skipped_index(events: Sequence[Event], last: Applied, applied: int, observed
         *(() if known is None else (Proof(known, _commit_text(known, missing)),)),
         Proof(last, f"S{server} applied index {last.index}, but has not applied index {missing}"),
     )
-    if came := _CAME.search(observed):
+    if late is not None and late.delay_ns is not None:
         return Cause(
             f"S{server} at t={seconds(last.at_ns)}: it applied index {last.index} before index {missing}, which came "
-            f"{came[2]} ms later",
+            f"{late.delay_ns / MS:.2g} ms later",
             "apply in one thread, in the order of the log",
             proofs=proofs,
         )
-    if known is not None and last.at_ns - known.at_ns > LATEST_NS:
+    if known is not None and last.at_ns - known.at_ns > LATE_INDEX_NS:
         return Cause(
             f"S{server} at t={seconds(known.at_ns)}: it knew that index {missing} is committed, but never applied it"
             f"{elsewhere}. After index {applied}, S{server} applied index {last.index}",
             "apply every index after last_applied; set last_applied to the index that you applied, not to commit_index",
             proofs=proofs,
         )
-    if _DID_NOT_COME.search(observed):
+    if late is not None:
         return Cause(
             f"S{server} at t={seconds(last.at_ns)}: it skipped index {missing} and applied index {last.index} after "
             f"index {applied}; index {missing} did not come later",

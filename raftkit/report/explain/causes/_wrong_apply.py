@@ -2,7 +2,8 @@
 
 from collections.abc import Sequence
 
-from raftkit.model import seconds
+from raftkit.evidence import LateIndex
+from raftkit.model import LATE_INDEX_NS, seconds
 from raftkit.report.explain._cause import UNKNOWN, Cause
 from raftkit.report.explain._messages import entry_at
 from raftkit.report.explain.causes._append_calls import (
@@ -14,7 +15,7 @@ from raftkit.report.explain.causes._append_calls import (
 )
 from raftkit.report.explain.causes._failed_save import cut_after_failed_save
 from raftkit.report.explain.causes._lost_snapshot import cause_of_lost_snapshot
-from raftkit.report.explain.causes._skipped_index import LATEST_NS, came_later, skipped_index
+from raftkit.report.explain.causes._skipped_index import skipped_index
 from raftkit.text import short_repr
 from raftkit.trace import (
     Applied,
@@ -111,8 +112,8 @@ def _restart_since(events: Sequence[Event], server: int, told: AppendCall | None
     return 0 if has_led else restarts[-1]
 
 
-def out_of_order(events: Sequence[Event], last: Applied, observed: str = "") -> Cause:
-    """Return why a server left a gap or went back; ``observed`` may say whether what is missing came later."""
+def out_of_order(events: Sequence[Event], last: Applied, late: LateIndex | None = None) -> Cause:
+    """Return why a server left a gap or went back; ``late`` says whether what is missing came later."""
     server, index = last.server, last.index
     restart, applied, applied_ns, restored, had_snapshot, waiting = None, 0, 0, (0, 0), 0, (0, 0)
     for event in events:
@@ -134,8 +135,8 @@ def out_of_order(events: Sequence[Event], last: Applied, observed: str = "") -> 
             ):
                 waiting = number(event.args, "included_index") or 0, event.at_ns
     who = f"S{server} at t={seconds(last.at_ns)}"
-    if came_later(observed):
-        return skipped_index(events, last, applied, observed)
+    if late is not None and late.delay_ns is not None:
+        return skipped_index(events, last, applied, late)
     if restart is not None and not applied:
         if lost := cut_after_failed_save(events, restart, index) or cause_of_lost_snapshot(events, restart):
             return lost
@@ -170,12 +171,11 @@ def out_of_order(events: Sequence[Event], last: Applied, observed: str = "") -> 
             call
             for call in delivered_to(events, server)
             if call.commit > applied and call.commit > (call.last if call.accepted else applied)
-            if (call.delivered_ns or 0) >= applied_ns - (LATEST_NS if call.commit + 1 == index else 0)
-            if call.commit + 1 == index or not observed
+            if call.commit + 1 == index and (call.delivered_ns or 0) >= applied_ns - LATE_INDEX_NS
         ]
         beyond = next((call for call in ahead if call.accepted), ahead[0] if ahead else None)
         if beyond is None:
-            return skipped_index(events, last, applied, observed)
+            return skipped_index(events, last, applied, late)
         how = f"ends at index {beyond.last}" if beyond.accepted else "it refused"
         return Cause(
             f"{who}: it applied index {index} after index {applied}. At t={seconds(beyond.delivered_ns or 0)}, it got "

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from raftkit.evidence import GrownEntries
 from raftkit.model import Quorum, seconds
 from raftkit.report.explain._cause import Cause
 from raftkit.report.explain.causes._append_calls import AppendCall, append_calls
@@ -13,10 +14,12 @@ from raftkit.trace.messages import message_name
 COUNT_ONCE = "count the leader once, and each other server only after it has accepted the entry"
 
 
-def miscounted(events: Sequence[Event], last: Applied | RpcSent, index: int, observed: str = "") -> Cause:
+def miscounted(
+    events: Sequence[Event], last: Applied | RpcSent, index: int, grown: GrownEntries | None = None
+) -> Cause:
     """Return what is known to have the entry, and what may have been counted instead.
 
-    ``observed`` may say that a list in a request has grown.
+    ``grown`` is a list in a request that has grown since it was sent.
     """
     leader = last.server if isinstance(last, Applied) else last.source
     calls = [call for call in append_calls(events) if call.source == leader]
@@ -48,7 +51,7 @@ def miscounted(events: Sequence[Event], last: Applied | RpcSent, index: int, obs
             text + earlier,
             "ignore replies to requests of an earlier term; set match_index to 0 after each election",
         )
-    if shared := sent_own_list(observed, own, index, last.at_ns):
+    if shared := sent_own_list(grown, own, index, last.at_ns):
         return shared
     if less := _less(own, index, having, taken_ns):
         return Cause(

@@ -4,13 +4,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 
+from raftkit.evidence import IdleServers
 from raftkit.model import MS, SECOND, ExplanationStep, Quorum, seconds
 from raftkit.report.explain._cause import UNKNOWN, Cause
 from raftkit.report.explain._messages import granted, is_append, is_vote, term_of
 from raftkit.report.explain.moments._candidates import Candidates
 from raftkit.report.explain.moments._growing_timeouts import cause_of_growing_timeouts
 from raftkit.report.explain.moments._refused_votes import cause_of_refused_votes, cause_of_some_refusals
-from raftkit.report.explain.moments._sleeping_servers import why_nothing_happens
 from raftkit.trace import (
     Event,
     FaultBegan,
@@ -61,11 +61,11 @@ class Elections:
 
     Args:
         events: The trace.
-        details: What the failure says of threads.
+        idle: Until when all threads sleep, if they do.
     """
 
-    def __init__(self, events: Sequence[Event], details: str = "") -> None:
-        self._idle = why_nothing_happens(details)
+    def __init__(self, events: Sequence[Event], idle: IdleServers | None = None) -> None:
+        self._idle = _idle_text(idle)
         self.servers = 0
         self.terms: dict[int, _Term] = {}
         self.end_ns = events[-1].at_ns if events else 0
@@ -342,3 +342,11 @@ def _range(terms: list[int]) -> str:
 
 def _count(number: int, one: str, many: str) -> str:
     return f"{number} {one if number == 1 else many}"
+
+
+def _idle_text(idle: IdleServers | None) -> str:
+    if idle is None:
+        return ""
+    if idle.until_ns is None:
+        return "no thread waits for an election timeout"
+    return f"threads sleep until t={seconds(idle.until_ns)} or later"

@@ -111,9 +111,9 @@ def last_deed(events: Sequence[Event], server: int) -> int | None:
     return None
 
 
-def last_news(events: Sequence[Event], server: int, moment: str) -> int | None:
-    """The number of the last event of a server up to a moment, ``t=2.314s``; what it saved aside."""
-    until_us = round(float(moment[2:-1]) * SECOND / US)
+def last_news(events: Sequence[Event], server: int, until_ns: int) -> int | None:
+    """The number of the last event of a server up to a moment, other than a save."""
+    until_us = until_ns // US
     for number in range(len(events) - 1, -1, -1):
         event = events[number]
         if event.at_ns // US <= until_us and server_of(event) == server and type(event) is not Persisted:

@@ -89,6 +89,11 @@ func needs(method reflect.Value) int {
 	return method.Type().NumIn()
 }
 
+// has says whether the Raft has a method of this name, whatever its type.
+func (l *lab) has(name string) bool {
+	return reflect.ValueOf(l.rf).MethodByName(name).IsValid()
+}
+
 // misfit says why a method cannot be called.
 func (l *lab) misfit(name string) string {
 	if found := reflect.ValueOf(l.rf).MethodByName(name); found.IsValid() {

@@ -68,7 +68,8 @@ func (s *server) snapshot(call int64, index int, data []byte) {
 		if take := s.snapshotter(index, data); take != nil {
 			take()
 		} else {
-			s.outOfShape(s.misfit("Snapshot"), "func (rf *Raft) Snapshot(index int, snapshot []byte)")
+			s.outOfShape(s.misfit("Snapshot"), "func (rf *Raft) Snapshot(index int, snapshot []byte)",
+				field{"lacks_snapshots", !s.has("Snapshot")})
 		}
 		s.snapshots.Add(-1)
 		select {

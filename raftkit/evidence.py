@@ -1,0 +1,75 @@
+"""What a check saw besides servers, term and index, and what the trace does not show: data for explanations."""
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True, slots=True)
+class GrownEntries:
+    """A list in a leader's request to ``target``: it had ``sent`` items when it was sent, and has ``now`` items."""
+
+    target: int
+    sent: int
+    now: int
+
+
+@dataclass(frozen=True, slots=True)
+class LateIndex:
+    """An index that a server skipped came ``delay_ns`` after the failure; None if it did not come."""
+
+    delay_ns: int | None
+
+
+@dataclass(frozen=True, slots=True)
+class IdleServers:
+    """No thread wakes up before ``until_ns``; None if no thread has a timer."""
+
+    until_ns: int | None
+
+
+@dataclass(frozen=True, slots=True)
+class EndedThreads:
+    """Functions that run in a thread of every server except this one."""
+
+    server: int
+    functions: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class SecondVote:
+    """A server voted at ``first_ns``, and a copy of it then voted for a rival, perhaps only after a restart."""
+
+    first_ns: int
+    after_restart: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Evidence:
+    """The findings of one failure; most failures have only one of them.
+
+    Attributes:
+        entry_term: The term of the entry at the failure's index.
+        lock_left_ns: When a thread ended without releasing its lock.
+        compared_terms: The terms in the condition of a suite's check.
+        no_acceptor: Whether that condition is about a command that no server accepted.
+        missing_commands: Commands that a suite misses in the log, listed as the failure shows them.
+        unreturned_call: The first call of the tester that has not returned.
+        lacks_snapshots: Whether the implementation, or its adapter, has no method that takes a snapshot.
+        was_killed: Whether the process was ended by SIGKILL.
+    """
+
+    entry_term: int | None = None
+    grown_entries: GrownEntries | None = None
+    late_index: LateIndex | None = None
+    second_vote: SecondVote | None = None
+    idle_servers: IdleServers | None = None
+    ended_threads: EndedThreads | None = None
+    lock_left_ns: int | None = None
+    compared_terms: tuple[int, ...] = ()
+    no_acceptor: bool = False
+    missing_commands: str = ""
+    unreturned_call: str = ""
+    lacks_snapshots: bool = False
+    was_killed: bool = False
+
+
+NO_EVIDENCE = Evidence()
