@@ -1,4 +1,4 @@
-"""A journal: one JSON line a run, appended the moment it ends; of a stress run, or of whoever else makes many.
+"""A journal of many runs: one line of JSON for each, appended as soon as the run ends.
 
 It is the one record. Workers append to it, the controller reads what is new, and a run that was killed
 goes on from it. A line that was cut off by a kill is passed over: its run is made again.
@@ -35,7 +35,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         broke: What broke, if something did.
         folder: The folder with its trace, below the run's; empty when none was kept.
         not_judged: What its oracles could not see.
-        remarks: What they noticed that fails nobody.
+        remarks: What they noticed that does not fail the test.
     """
 
     test: str
@@ -102,7 +102,7 @@ class JournalReader(Generic[Line]):
     def new(self, *, to_the_end: bool = False) -> Iterator[Line]:
         """Yield the entries that came.
 
-        The newest line may still be on its way, unless ``to_the_end`` says that nobody writes any more.
+        The newest line may be incomplete, unless ``to_the_end`` says that writing has ended.
         """
         while data := self._read():
             *lines, self._rest = (self._rest + data).split(b"\n")

@@ -1,8 +1,8 @@
-"""A page that shows long work while it goes on, for people who would rather look than read.
+"""A web page that shows the progress of long work.
 
-It is served to this machine only, below an address that nobody can guess, since others may use the machine too.
-The server has threads of its own and knows no more than the last :class:`Progress` that it was shown: whoever does the
-work never waits for a browser. It ends with the command.
+It is served to this machine only, under an unguessable address, since others may use the machine too.
+The server has its own threads and knows only the last :class:`Progress` that it was given, so the work
+never waits for a browser. It ends with the command.
 """
 
 import contextlib
@@ -57,8 +57,8 @@ class Progress:
     """How the work stands.
 
     Attributes:
-        total: How many runs there will be; None when nobody knows.
-        seconds_left: At this pace; None when nobody knows.
+        total: How many runs there will be; None if unknown.
+        seconds_left: At this pace; None if unknown.
     """
 
     title: str
@@ -138,7 +138,7 @@ class LivePage:
     # -- what a browser asks for
 
     def answer(self, path: str) -> tuple[HTTPStatus, str, bytes]:
-        """Return status, type and content for a path; who does not know the token learns nothing."""
+        """Return status, type and content for a path; a request without the token learns nothing."""
         _, token, *rest = [*path.split("/"), ""]
         if not secrets.compare_digest(token.encode("utf-8", "replace"), self._token.encode()):
             return _NOTHING

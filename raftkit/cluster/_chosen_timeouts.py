@@ -22,7 +22,7 @@ class ChosenTimeout:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TimeoutOrder:
-    """Who times out first, second and so on, up to a moment; then chance decides.
+    """The order in which servers time out, up to a moment; after it, chance decides.
 
     Attributes:
         servers: All servers, in this order.

@@ -266,7 +266,7 @@ def _path(text: str | None, config: pytest.Config) -> Path | None:
     return None if text is None else config.invocation_params.dir / text
 
 
-# --- what was decided here, once, for all processes ---
+# --- decisions shared with the workers ---
 
 
 @dataclass(frozen=True, slots=True)

@@ -76,7 +76,7 @@ class Tally:
         self.all = Count()
         self._groups: dict[tuple[str, str, str], Group] = {}
         self.recent_failures: deque[float] = deque(maxlen=RECENT)
-        """When the last ones came, on the clock of whoever adds them."""
+        """When the latest failures came, on the caller's clock."""
         self.most_memory_mb = 0
         self.unjudged = UncheckedSummary()
         self.remarks = RemarksTold()

@@ -15,7 +15,7 @@ from raftkit.stress.progress import RunProgress
 from raftkit.stress.summary import failure_title, first_test, progress_text, repeat_command
 from raftkit.text import format_count, format_duration, shorten
 
-# -- The rows of the table of tests, as many as there is room for
+# -- The table of tests
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +88,7 @@ class PlainView:
 
     @property
     def is_broken(self) -> bool:
-        """Whether nobody reads any more."""
+        """Whether the output has lost its reader."""
         return self._screen.is_broken
 
     def show(self, progress: RunProgress) -> None:

@@ -17,7 +17,7 @@ class PageView:
 
     @property
     def is_broken(self) -> bool:
-        """Whether nobody reads the terminal any more: a closed browser ends nothing."""
+        """Whether the terminal has lost its reader; a closed browser ends nothing."""
         return self._view.is_broken
 
     def show(self, progress: RunProgress) -> None:

@@ -39,7 +39,7 @@ class RunProgress:
         self.before = 0
         """Runs that were done when this session began."""
         self.news: list[tuple[Group, Entry]] = []
-        """What broke for the first time since somebody last looked; with ``tells_all`` whatever broke."""
+        """New kinds of failure that have not been shown yet; with ``tells_all``, all new failures."""
         self.tells_all = False
         self._reader = JournalReader(folder / JOURNAL_FILE, Entry)
         self._listed: list[Entry] = []
@@ -62,7 +62,7 @@ class RunProgress:
 
     @property
     def seconds_left(self) -> float | None:
-        """How long it will still take at this pace; None when nobody knows."""
+        """How long the work will still take at this pace; None if unknown."""
         size, done = self.planner.size, self.done
         if size is None or done <= self.before:
             return None

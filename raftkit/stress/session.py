@@ -179,7 +179,7 @@ def _run(options: StressOptions, pool: Pool[StressTask], stack: ExitStack) -> in
 
 
 def _begin(options: StressOptions, jobs: int, stack: ExitStack) -> RunProgress | None:
-    named_tests = _named_tests(options)  # first: somebody may have put the code's name there
+    named_tests = _named_tests(options)  # first: the user may have given the implementation's name as a test
     version = load_implementation(options.implementation or default_implementation())
     if options.chaos is None:
         tests = _planned_tests(named_tests, version)
@@ -334,7 +334,7 @@ def finish(progress: RunProgress, loop: StressLoop, json: Path | None) -> int:
 
 
 def draw_pictures(progress: RunProgress) -> None:
-    """Draw the first failure of each kind that is told; others are drawn by raftkit timeline when somebody looks."""
+    """Draw the first failure of each kind in the summary; ``raftkit timeline`` draws the others on demand."""
     for group in progress.tally.groups[:GROUPS_TOLD]:
         for entry in group.kept[:1]:
             write_timeline(progress.folder / entry.folder)

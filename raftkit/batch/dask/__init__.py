@@ -1,14 +1,14 @@
-"""Work for other machines: a Dask cluster, where there is one.
+"""Runs work on other machines, through a Dask cluster.
 
-A *bundle* is sent once: the texts that runs follow from, under the paths that they have here. A worker lays
-it out in a *workshop*, a folder of its own, and whatever comes back from there names the paths of whoever asked. What
-the work is, the room does not know: stress runs and grading bring a function each.
+A *bundle* is sent once: the files that the runs depend on, under their paths on the client. A worker
+unpacks it into a folder of its own, and the results name the client's paths. The package does not know
+what the work is: the caller supplies the function.
 
-Results are a function of seed, texts, raftkit and Python. So workers must have the same raftkit and Python as
-the one who asks: then it does not matter where a run was made.
+Results are a function of seed, texts, raftkit and Python. So workers must have the same raftkit and
+Python as the client: then it does not matter where a run was made.
 
-``dask.distributed`` is an extra, and is imported by whoever opens a farm. Whoever may send messages to a Dask
-scheduler can run code on all that are connected to it; that is how Dask is made. A farm is one's own.
+``dask.distributed`` is an extra, imported only when a cluster is opened. By Dask's design, any client
+of a scheduler can run code on all machines connected to it. So use only a cluster of your own.
 """
 
 from raftkit.batch.dask.version_check import ClusterError

@@ -175,7 +175,7 @@ class DaskCluster:
             require_same_version(theirs, engine(), worker)
 
     def _wait_for_a_worker(self) -> None:
-        """Wait until somebody can work; an adaptive cluster starts its workers for work that waits."""
+        """Wait until there is a worker; an adaptive cluster starts workers only for pending work."""
         work = self._client.submit(engine, pure=False)
         try:
             self._client.wait_for_workers(1, timeout=CONNECT_SECONDS)

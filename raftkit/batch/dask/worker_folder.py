@@ -1,8 +1,8 @@
 """A worker's side: where a bundle is laid out, for as long as Dask keeps the bundle there.
 
-The bundle's files stand below the workshop's folder under their whole paths, and runs are made there as
-if that were the root. So whatever a run says of a file begins with the workshop's folder; without that,
-it is what the same run says where the bundle comes from. Nobody else's text has that beginning.
+The bundle's files lie below the worker's folder under their full paths, and runs are made there as if
+that folder were the root. So each path in a result begins with the worker's folder; without this
+prefix, it equals the path on the client. No other text has that prefix.
 """
 
 import contextlib
@@ -20,7 +20,7 @@ from raftkit.batch.dask.bundle import Bundle, below
 from raftkit.batch.dask.version_check import engine, require_same_version
 
 LOOK_SECONDS = 0.25
-"""How often a workshop looks whether its bundle is still wanted."""
+"""How often a worker checks whether a folder's bundle is still needed."""
 
 _folders: dict[str, "WorkerFolder"] = {}
 _opening = threading.Lock()
@@ -69,7 +69,7 @@ class WorkerFolder:
 
     @contextlib.contextmanager
     def reuse(self, make: Callable[[], _Tool]) -> Iterator[_Tool]:
-        """Have a tool to oneself: one that somebody used before, or a new one."""
+        """Borrow a tool for exclusive use: an idle one, or a new one."""
         tool = self._tools.pop() if self._tools else make()
         try:
             yield tool
@@ -87,7 +87,7 @@ class WorkerFolder:
             yield Path(folder)
 
     def close(self) -> None:
-        """End the tools that nobody uses, and remove all files; a tool in use is ended when it comes back."""
+        """Close the idle tools, and remove all files; a tool in use is closed when it is returned."""
         self._is_closed = True
         while self._tools:
             self._tools.pop().close()
@@ -95,10 +95,10 @@ class WorkerFolder:
 
 
 def open_worker_folder(bundle: Bundle) -> WorkerFolder:
-    """Return this worker's workshop for a bundle.
+    """Return this worker's folder for a bundle.
 
     Raises:
-        ClusterError: This is not a worker whose results are those of whoever asks.
+        ClusterError: This worker's versions differ from the client's, so its results could differ, too.
         OSError: There is no room for it.
     """
     from distributed import get_worker
@@ -114,7 +114,7 @@ def open_worker_folder(bundle: Bundle) -> WorkerFolder:
 
 
 def _keep(name: str, worker: Any) -> None:
-    """Close a workshop when its bundle has gone: its work is done, or whoever sent it is gone."""
+    """Close a worker's folder when its bundle is gone: the work is done, or the client has left."""
     while name in worker.state.tasks:
         time.sleep(LOOK_SECONDS)
     with _opening:
@@ -123,7 +123,7 @@ def _keep(name: str, worker: Any) -> None:
 
 
 def is_cancelled() -> bool:
-    """Whether nobody waits any more for the work that this thread does."""
+    """Whether the task that this thread runs has been cancelled or forgotten."""
     from distributed import get_worker
 
     worker = get_worker()

@@ -1,7 +1,7 @@
 """Clients of a service above Raft, and the service: what they saw is judged at the end.
 
 A replica of the service runs above each server and takes the commands of its log, as in the lab that follows. Clients
-ask one server after another, retry, and give up; all that they do is in the trace. The room knows nothing of suites.
+ask one server after another, retry, and give up; all that they do is in the trace. The package knows no suites.
 """
 
 from raftkit.cluster.clients._state_machine import Replica, Request

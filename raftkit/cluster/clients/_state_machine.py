@@ -63,7 +63,7 @@ class Replica:
 
 
 class Replicas:
-    """One above each server. Who is started again, or takes a snapshot, gets a new one from its log."""
+    """One replica for each server. A server that restarts or takes a snapshot gets a new one from its log."""
 
     def __init__(self, model: Model[Any], requests: Mapping[str, Request], *, sessions: bool) -> None:
         self._new = partial(Replica, model, requests, sessions=sessions)

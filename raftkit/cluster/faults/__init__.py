@@ -1,7 +1,7 @@
-"""Faults that come and heal: what may go wrong around a Raft, and a book of what does.
+"""Faults that come and heal: what may go wrong around a Raft, and a record of the active faults.
 
 A *fault* is a small frozen thing: what it is, in words, and how it begins and ends on a cluster. It tells when it
-*bites*, that is, has an effect; one that never did has tested nothing. The room knows clusters and their network,
+*bites*, that is, has an effect; one that never did has tested nothing. The package knows clusters and their network,
 and nothing of suites and verdicts.
 """
 

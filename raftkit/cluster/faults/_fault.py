@@ -20,7 +20,7 @@ class Fault:
     Attributes:
         kind: A word for its sort, the step's name in a suite.
         text: What it is, in words: ``cut S2 off from all others``.
-        servers: Whom it is about; empty when it is about no one in particular.
+        servers: The affected servers; empty if it affects none in particular.
         links: Those that it cuts.
     """
 

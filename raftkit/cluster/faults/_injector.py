@@ -1,4 +1,4 @@
-"""The book of faults: it numbers them, lets them begin and end, and writes that into the trace."""
+"""The fault injector: numbers faults, begins and ends them, and writes that into the trace."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -27,10 +27,10 @@ class _ActiveFault:
 
 
 class FaultInjector:
-    """Brings faults over a cluster.
+    """Injects faults into a cluster.
 
     Args:
-        cluster: Whom they strike.
+        cluster: The cluster that they strike.
         seed: Names the faults' random streams: each has one of its own.
     """
 

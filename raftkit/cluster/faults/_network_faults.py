@@ -20,7 +20,8 @@ RPCS = {
 __all__ = ["RPCS", "MessageFilter"]
 
 
-# -- Faults of the network: rules on its links, in force from beginning to end
+# -- Network faults
+# Each is a rule on the links, in force from the fault's beginning to its end.
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -42,7 +43,7 @@ LEARNS_OF_LOSS_MS = (1, 26)
 class Drop(Fault):
     """Lose messages; their callers are told soon, as on an unreliable network.
 
-    Not at once: who calls again as soon as a call has failed would then do so without pause.
+    Not at once: a server that retries as soon as a call has failed would then retry without pause.
     """
 
     kind: ClassVar[str] = "drop"

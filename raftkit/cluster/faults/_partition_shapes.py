@@ -28,7 +28,7 @@ class Sides:
 
     Attributes:
         links: What is cut, both directions.
-        text: Who stands where.
+        text: The servers on each side, in words.
         inside: The group with the server that it is about; empty where there are no two sides.
     """
 

@@ -93,7 +93,7 @@ class _CrashPointWatcher:
         self._point = WHENS[fault.when]
         self._left = fault.nth
         self.struck: list[tuple[int, bool]] = []
-        """Whom it has crashed, and whether that one was connected."""
+        """Each server that it has crashed, and whether the server was connected."""
         self._have_saved: set[int] = set()
         self.remove: Callable[[], None] = lambda: None
 
@@ -162,7 +162,7 @@ class _FrozenTraffic:
 
 @dataclass(frozen=True, kw_only=True)
 class SkewClocks(Fault):
-    """Set servers' clocks wrong; a restart does not mend them. It bites at once: whom it hurts shows only later.
+    """Set servers' clocks wrong; a restart does not fix them. It counts as effective at once: harm shows later.
 
     Attributes:
         ahead_ns: How far the clock on the wall jumps; back, below 0. Clocks of the other kind do not jump.

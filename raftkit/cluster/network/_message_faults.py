@@ -50,7 +50,7 @@ class DeliveryPlan:
         learns_ns: For a lost one: after how long the caller is told that its call has failed.
         delay_ns: How much later than usual it arrives.
         copies_ns: For each further copy of a request: how long after the first it arrives.
-        why: Who delays or copies it.
+        why: The fault that delays or copies it.
     """
 
     lost: str = ""

@@ -1,1 +1,1 @@
-"""The runs of a grading: who makes them, what is known of those that were made, and which of them count."""
+"""The runs of a grading: how they are made, what is known of the finished ones, and which of them count."""

@@ -100,7 +100,7 @@ def is_whole(folder: Path) -> bool:
     return (folder / RESULT_FILE).is_file()
 
 
-# -- Paths as a submission's author knows them: those of the folder that was handed in
+# -- Paths relative to the submission
 
 
 def own_paths(text: str, folder: Path) -> str:

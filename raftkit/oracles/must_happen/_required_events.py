@@ -1,9 +1,9 @@
 """Facts: what must have happened for a pass to count.
 
-A test of crash recovery in which nobody crashed has passed nothing. Each fact is a question to the
-trace that is answered yes at the first event that shows it. Facts read what every implementation
-shows, whatever its messages are called: who says that it leads, who has heard from whom, what is applied,
-which faults struck.
+A test of crash recovery in which no server crashed proves nothing. Each fact is a question to the trace
+that is answered yes at the first event that shows it. Facts read what every implementation shows,
+whatever its messages are called: which server says that it leads, which has heard from which, what is
+applied, which faults struck.
 """
 
 from collections.abc import Callable

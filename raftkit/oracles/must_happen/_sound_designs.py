@@ -135,7 +135,7 @@ class ElectionsAfterRestart:
         self._silence_ended: dict[int, int] = {}
 
     def shows(self, event: Event, leader: int | None) -> bool:
-        """Whether the first candidate after a restart had heard nobody, or any candidate was told to stand."""
+        """Whether the first candidate after a restart had heard no server, or any candidate was told to stand."""
         if type(event) is ServerCreated:
             self._heard[event.server] = event.at_ns
             self._has_restarted = event.incarnation > 1

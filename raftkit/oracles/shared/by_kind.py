@@ -24,7 +24,7 @@ class TakesByKind:
 
 
 class GivesUp(TakesByKind):
-    """One that judges no more once it has seen a message that it cannot read: it could wrong somebody.
+    """An oracle that stops judging after a message that it cannot read, to avoid a false alarm.
 
     Attributes:
         gave_up: What it gave up at; empty while it judges.

@@ -1,8 +1,8 @@
 """What servers owe: answers that were given on the strength of state that they had not saved.
 
-A debt is paid by the next save, and can no longer be paid after a crash. It is held against a server when servers
-of the run restart: an implementation that does not save yet is at work on an earlier part of the lab, whose
-tests crash nobody.
+A debt is paid by the next save, and can no longer be paid after a crash. It is held against a server
+when servers of the run restart: an implementation that does not save yet is at work on an earlier part
+of the lab, whose tests crash no server.
 """
 
 from collections.abc import Callable

@@ -16,7 +16,7 @@ class Proof:
 
 @dataclass(frozen=True, slots=True)
 class Cause:
-    """Who took the wrong step, and what to change; false where that is not known.
+    """The server that took the wrong step, and what to change; false if that is unknown.
 
     Attributes:
         text: Which server did what, and when, in a sentence.

@@ -58,7 +58,7 @@ class Shadow:
         self._objects: dict[int, tuple[Any, dict[str, _Cell]]] = {}
         self._sweep_at = SWEEP_FROM
 
-    # -- what code calls: each returns the object that it is given ---------------
+    # -- hooks for instrumented code; each returns its object ---------------
 
     def read(self, obj: Any, name: str, site: int) -> Any:
         """An attribute is about to be read, or called."""

@@ -1,1 +1,1 @@
-"""Who broke a rule, and when: said only where the trace proves it."""
+"""Finds which server broke a rule, and when; a cause is given only if the trace proves it."""

@@ -8,7 +8,7 @@ from raftkit.trace import Applied, Event, RpcAnswered, RpcDelivered, RpcReplied,
 from raftkit.trace.messages import entry_range, field, key_of, number
 
 MANY = 3
-"""Answers that say the same are no chance."""
+"""This many equal answers are not a coincidence."""
 NO_BYTES = "(0 bytes)"
 """How a trace shows them."""
 
@@ -37,12 +37,10 @@ class AppendCall:
 
     @property
     def source(self) -> int:
-        """Who sent it."""
         return self.request.source
 
     @property
     def target(self) -> int:
-        """Who was to take it."""
         return self.request.target
 
 

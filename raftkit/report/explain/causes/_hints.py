@@ -12,7 +12,7 @@ from raftkit.trace import Event, RpcReplied
 from raftkit.trace.messages import message_name, places_to_retry
 
 MANY = 3
-"""The same refusal again and again is no chance."""
+"""This many equal refusals are not a coincidence."""
 
 ASK_FOR_LESS = "when you refuse entries, ask for the entry at prev_log_index or for an earlier one"
 NO_MATCH = "only a success may raise match_index; after each refusal, go back as far as the follower asks"

@@ -10,7 +10,7 @@ from raftkit.trace import Event, RpcAnswered, RpcReplied, RpcSent, TestBegan
 from raftkit.trace.messages import flag, message_name, parse_vote_request
 
 HEARS_NS = SECOND // 2
-"""Who heard a leader so lately need not miss it."""
+"""A server that heard from a leader within this time has no reason to begin an election."""
 TOO_LONG_NS = 2 * SECOND
 """No leader should lead for so long without answers from a majority."""
 MANY = 2

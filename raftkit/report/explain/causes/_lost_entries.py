@@ -1,4 +1,4 @@
-"""Who let go of an entry that had been committed."""
+"""Finds the server that dropped a committed entry."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -31,10 +31,10 @@ class _Held:
 
 
 class Loss:
-    """Follows who has the first entry that was applied at an index, and finds who let go of it.
+    """Tracks the servers that hold the first entry applied at an index, and finds one that dropped it.
 
     Attributes:
-        who: The last one found.
+        who: The latest cause found.
     """
 
     def __init__(self, events: Sequence[Event], index: int) -> None:

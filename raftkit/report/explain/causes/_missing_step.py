@@ -20,7 +20,7 @@ from raftkit.trace.messages import field as message_field
 PATIENCE_NS = SECOND
 """A leader commits at once what a majority has acknowledged. After this time it does not."""
 MANY = 3
-"""The same message again and again is no chance."""
+"""This many equal messages are not a coincidence."""
 
 COUNT_ITSELF = "the leader must count itself, too: {majority} of {servers} servers are a majority"
 NOT_ALL = "do not wait for all servers: {majority} of {servers} are enough, the leader included"
@@ -168,7 +168,7 @@ def _entries(events: Sequence[Event], calls: Sequence[AppendCall]) -> Iterator[_
 
 
 def cause_of_no_entry(events: Sequence[Event], calls: Sequence[AppendCall]) -> Cause:
-    """Return which command a leader took and did not append, or sends to nobody."""
+    """Return which command a leader accepted and did not append, or sends to no follower."""
     taken = next((event for event in reversed(events) if type(event) is Started and event.accepted), None)
     if taken is None:
         return UNKNOWN

@@ -1,4 +1,4 @@
-"""Who began the first election that nothing called for, and whether its timeout was too short."""
+"""Finds the server that began the first needless election, and whether its timeout was too short."""
 
 from collections.abc import Sequence
 
@@ -13,7 +13,7 @@ from raftkit.trace.messages import kind_of, parse_vote_request
 SHORT_NS = 400 * MS
 """The lab's heartbeats are 100 ms apart, and may be late or lost."""
 SOON_NS = 150 * MS
-"""Who stands so soon after a message has not missed several heartbeats."""
+"""A server that becomes a candidate this soon after a message has not missed several heartbeats."""
 
 LONGER = "choose election timeouts of 0.5 to 1 s, at random"
 

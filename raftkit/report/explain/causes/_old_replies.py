@@ -31,7 +31,7 @@ class _Refusals:
     count: int = 0
 
     def cause(self) -> Cause:
-        """Who cannot learn of which term."""
+        """Return which server cannot learn of which term."""
         refuser, asker, own = f"S{self.first.target}", f"S{self.first.source}", self.own.term
         name = message_name(self.first.method)
         role = "candidate" if is_vote(self.first.method) else "leader"

@@ -11,7 +11,7 @@ from raftkit.trace.messages import parse_vote_request
 TOGETHER_NS = 2 * MS
 """Two random timeouts are hardly ever so close to each other."""
 MANY = 3
-"""So many servers that stand together with the first of their term are no chance."""
+"""If this many servers become candidates together with their term's first one, it is not a coincidence."""
 
 ADVICE = "at each heartbeat, restart the timer with a new random timeout"
 

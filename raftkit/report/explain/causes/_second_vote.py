@@ -1,4 +1,4 @@
-"""Who voted twice in a term, and what became of its first vote."""
+"""Finds the server that voted twice in a term, and what became of its first vote."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -71,7 +71,7 @@ def second_vote(events: Sequence[Event], term: int, last: RpcReplied | RpcSent) 
                 advice = "save voted_for before the reply, and read it back after a restart"
                 if isinstance(
                     last, RpcSent
-                ):  # whoever stands has raised its term: so that had gone back, too
+                ):  # a candidate has raised its term, so the term had gone back, too
                     lost = "it had forgotten that term and its first vote"
                     advice = "save current_term and voted_for at each change, and read them back"
                 return Cause(f"{text}; after its restart at t={seconds(event.at_ns)}, {lost}", advice)

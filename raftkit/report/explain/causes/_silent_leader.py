@@ -50,9 +50,9 @@ def cause_of_silence(events: Sequence[Event]) -> Cause:
     heard: dict[int, tuple[int, RpcReplied]] = {}  # by follower: its leader's term, and its last reply
     answered: dict[int, dict[int, int]] = {}  # by leader: when it last got each follower's answer
     waits_for: dict[int, dict[int, RpcSent]] = {}  # by server: its calls that have not ended
-    at_once: set[int] = set()  # who has ever had two of them
+    at_once: set[int] = set()  # servers that have ever had two of them
     servers = 0
-    newest = -1  # the latest term in which somebody stood: that ends the leaders of earlier ones
+    newest = -1  # the latest term that had a candidate: that ends the leaders of earlier terms
     pauses: list[int] = []
     cause = UNKNOWN
     for event in events:

@@ -1,4 +1,4 @@
-"""Why nobody leads for long: servers refuse votes that they have to give."""
+"""Why no leader lasts: servers refuse votes that they must grant."""
 
 from collections.abc import Sequence
 

@@ -1,4 +1,4 @@
-"""Who broke the rule of one leader and one vote a term."""
+"""Finds the server that broke the rule of one leader and one vote in a term."""
 
 from collections.abc import Sequence
 

@@ -43,7 +43,7 @@ class _Server:
     Attributes:
         since_ns: When it last stood, or heard what restarts its election timer.
         sent_ns: When it last sent something.
-        votes: Who voted for it in its term.
+        votes: The votes that it got in its term.
         stood: How often it began an election.
         request: Its first request for a vote in its last election.
         asked: The calls of that election, by the server that was asked.
@@ -164,7 +164,7 @@ class Candidates:
         return Cause(text, ONLY_ONCE if is_once else ONLY_FOLLOWERS, ELECTION, proofs)
 
     def _asks_in_turn(self, waiting: Mapping[int, _Server]) -> Cause:
-        """Who has not asked all others, since one does not answer."""
+        """Find a candidate that has not asked all other servers, because one of them does not answer."""
         for number, server in waiting.items():
             last = max(server.asked.values(), key=lambda event: event.at_ns, default=None)
             others = server.asked.keys() - {number}
@@ -184,7 +184,7 @@ def _votes(server: _Server) -> str:
 
 
 def _stood(candidates: Mapping[int, _Server]) -> str:
-    """Who stood for which term, and with how many votes."""
+    """Say which servers were candidates in which term, and with how many votes."""
     terms = {server.term for server in candidates.values()}
     if len(terms) == 1:
         *others, last = (f"S{number}" for number in candidates)

@@ -1,4 +1,4 @@
-"""Candidates that wait longer after each election that nobody wins."""
+"""Candidates that wait longer after each election without a winner."""
 
 from collections.abc import Sequence
 from itertools import pairwise

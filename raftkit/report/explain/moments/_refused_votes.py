@@ -1,4 +1,4 @@
-"""Why voters refuse everybody: what they had voted for before, and how the logs compared."""
+"""Why voters refuse every candidate: their earlier votes, and how the logs compared."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
@@ -89,9 +89,10 @@ def cause_of_some_refusals(events: Sequence[Event], since_ns: int) -> Cause:
 def _refusals(events: Sequence[Event], since_ns: int) -> _Refusals:
     voters: dict[int, _Voter] = {}
     requests: dict[int, RpcSent] = {}
-    after_a_vote: list[tuple[_Voter, int]] = []  # who refused without a good reason, and the term
+    after_a_vote: list[tuple[_Voter, int]] = []  # voters that refused without a good reason, and the term
     without_a_vote: list[tuple[_Voter, int]] = []
-    has_changed = has_accepted_equal = False  # whether anybody has voted for two, or for an equal log
+    # whether any server has voted for two candidates, or for an equal log
+    has_changed = has_accepted_equal = False
     for event in events:
         match event:
             case ServerCreated():

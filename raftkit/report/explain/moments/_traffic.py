@@ -1,4 +1,4 @@
-"""The story of traffic: who sent what, how often, and what made it send again."""
+"""Describes the traffic: which server sent what, how often, and what made it send again."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -11,7 +11,7 @@ from raftkit.trace.messages import entry_range, message_name
 
 TOP = 5
 WORTH = 10
-"""Who sends less than a tenth of what the busiest sends is not told."""
+"""A sender with less than a tenth of the busiest sender's traffic is not listed."""
 SOON_NS = 1 * MS
 """What is sent so soon after an answer is sent because of it."""
 
