@@ -1,4 +1,4 @@
-"""The words that every room shares: ids, verdicts, failures, results.
+"""The types that all packages share: verdicts, failures, results.
 
 This file imports only ``evidence``, and every other file may import it.
 """
@@ -146,7 +146,7 @@ class CopyReply:
 
     Attributes:
         server: The server that was copied.
-        peer: Whom the copy answered.
+        peer: The server that the copy answered.
         text: How the copy came to its answer.
     """
 
@@ -253,7 +253,7 @@ class NotJudged:
     Attributes:
         what: The message that would have shown it.
         instead: What was seen in its place, untrusted.
-        oracles: Who would have needed it.
+        oracles: The oracles that would have needed it.
         missing: The paper's names for what was looked for in it, and not found.
         language: That of the implementation.
     """
@@ -345,14 +345,15 @@ class RunMode:
     Attributes:
         isolate: Whether the implementation is locked in a process of its own.
         apart: Whether each server is a world of its own: with ``isolate``, in a process of its own.
-        oracles: Who judges.
+        oracles: The oracles that judge the run.
         preempt: Whether threads of a server are interrupted between any two lines.
         race: The same, and what they share is watched.
         clock: By which time passes.
-        schedule: What a seed is turned into. 1: computing takes no time, and messages have no weather of their own.
-            2: threads are held up now and then, clocks differ, the network of 2B-2D is rough, and named tuples show
-            their fields. 3: the clients of the churn tests offer a bounded number of commands.
-            What was recorded before schedules had numbers has none, and means 1.
+        schedule: What a seed is turned into. 1: computing takes no time, and messages have no extra
+            delays or copies. 2: threads are held up now and then, clocks differ, the network of 2B-2D
+            is rough, and named tuples show their fields. 3: the clients of the churn tests offer a
+            bounded number of commands. What was recorded before schedules had numbers has none, and
+            means 1.
         fail_on_remarks: Whether a remark fails the test in which it is made.
         clock_factor: How many seconds pass on the servers' clocks during one second of the test.
     """
@@ -376,7 +377,7 @@ class RunMode:
 
 
 USUAL_MODE = RunMode(schedule=SCHEDULE)
-"""How tests are run today when nobody asks for anything else."""
+"""The default mode of this version."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -401,7 +402,7 @@ class Result:
         failure: The evidence, for every verdict but passed.
         warnings: Sentences for the reader that do not change the verdict.
         not_judged: What a pass says nothing about, since oracles could not see it.
-        remarks: What oracles noticed that fails nobody, once a kind.
+        remarks: What oracles noticed that does not fail the test, once for each kind.
         clock: By which it ran. By the real one ``lab_ns`` is real time, and its seed does not repeat it.
         printed_lines: How many lines the implementation printed.
     """

@@ -60,7 +60,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     @property
     def has_failed(self) -> bool:
         """Whether the implementation broke something."""
-        return not (self.verdict.is_fine or self.verdict.is_inconclusive)
+        return self.verdict.is_failure
 
 
 class Journal:

@@ -76,7 +76,7 @@ def container_memory_bytes() -> int | None:
 
 
 def _container_use_bytes() -> int:
-    """Without files that are kept in memory as long as nobody needs it."""
+    """Return the container's memory use, without the file cache that the kernel can free."""
     for file in CONTAINER_LIMITS:
         with contextlib.suppress(OSError, ValueError, KeyError):
             folder = Path(file).parent

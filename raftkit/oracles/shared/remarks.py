@@ -14,7 +14,7 @@ class Remarks:
 
     Attributes:
         made: The remarks, by habit.
-        listener: Who is told at once; what it raises ends the run.
+        listener: Called at once for each remark; what it raises ends the run.
     """
 
     def __init__(self, *, is_traced: bool = True) -> None:

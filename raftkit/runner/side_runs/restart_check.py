@@ -1,9 +1,10 @@
 """Checks that a server had saved what it promised: a copy is started from its saved state, and asked.
 
-A save between a request and its reply may hold the new term and not the vote, or the log without its newest entries;
-no event tells. So the last promises of a run are tried once the test has passed, as if the power had failed when the
-reply left. A voter meets the leader of the term before, which stands in the same term: who remembers refuses. A
-follower gets the leader's next message once more, which begins behind what it had accepted: who remembers accepts.
+A save between a request and its reply may hold the new term and not the vote, or the log without its
+newest entries; no event tells. So the last promises of a run are tried once the test has passed, as if
+the power had failed when the reply left. A voter meets the leader of the term before, which stands in
+the same term: a voter that remembers its vote refuses. A follower gets the leader's next message once
+more, which begins behind what it had accepted: a follower that remembers its entries accepts.
 """
 
 from collections import deque

@@ -22,7 +22,7 @@ class Vote:
     """A vote that was given in a run.
 
     Attributes:
-        rival: Who led the term before, and was not elected now.
+        rival: The leader of the previous term, which was not elected now.
         disks: What the voter and the rival had saved when the vote left.
         disk_before: What the voter had saved when it was asked.
         method: That of the candidate's request, and what it was called with.

@@ -23,11 +23,9 @@ class CheckOneLeader(Step):
     save: Saved | None = saves(ValueKind.SERVER, "Variable for the leader.")
 
     def run(self, context: Context) -> None:
-        """Ask the cluster."""
         context.save_server(self.save, context.group.check_one_leader())
 
     def words(self, n: int | None) -> str:
-        """Say what must be."""
         return "check that there is one leader" + (f": `{self.save.name}`" if self.save else "")
 
 
@@ -37,11 +35,9 @@ class CheckNoLeader(Step):
     """Check that no connected server says that it leads."""
 
     def run(self, context: Context) -> None:
-        """Ask the cluster."""
         context.group.check_no_leader()
 
     def words(self, n: int | None) -> str:
-        """Say what must be."""
         return "check that no connected server leads"
 
 
@@ -54,7 +50,6 @@ class CheckTerms(Step):
     save: Saved | None = saves(ValueKind.NUMBER, "Variable for the term.")
 
     def run(self, context: Context) -> None:
-        """Ask the cluster, then look at the term."""
         term, least = context.group.check_terms(), context.number(self.at_least)
         advice = (
             "start in term 0, and let a candidate increment its term before it asks for votes (Raft §5.2)"
@@ -83,7 +78,6 @@ class CheckTerms(Step):
             context.run_state.term_variables.add(self.save.name)
 
     def words(self, n: int | None) -> str:
-        """Say what must be."""
         least = "" if self.at_least.constant(n) == 0 else f", at least {self.at_least.words(n)}"
         return f"check that all are in the same term{least}" + (f": `{self.save.name}`" if self.save else "")
 
@@ -97,7 +91,6 @@ class CheckNotCommitted(ExcusableStep):
     unless: str | None = declared(UNLESS, optional=True)
 
     def run(self, context: Context) -> None:
-        """Count the servers."""
         index = context.number(self.index)
         count, command = context.group.committed(index)
         if count > 0:
@@ -112,7 +105,6 @@ class CheckNotCommitted(ExcusableStep):
             )
 
     def words(self, n: int | None) -> str:
-        """Say what must be."""
         return f"check that index {self.index.words(n)} is committed nowhere"
 
 
@@ -126,7 +118,6 @@ class CheckCommitted(Step):
     command: Expression | None = value(COMMAND, "The command that must be at this index.", optional=True)
 
     def run(self, context: Context) -> None:
-        """Count the servers, then look at the command."""
         index, servers = context.number(self.index), context.number(self.servers)
         count, found = context.group.committed(index)
         wanted = found if self.command is None else context.command(self.command)
@@ -144,7 +135,6 @@ class CheckCommitted(Step):
             )
 
     def words(self, n: int | None) -> str:
-        """Say what must be."""
         command = f" with command {self.command.words(n)}" if self.command else ""
         return (
             f"check that index {self.index.words(n)} is applied by {servers_words(self.servers, n)}{command}"
@@ -168,7 +158,7 @@ class CheckLiveness(Step):
     command: Expression = value(COMMAND, "The command to commit.", default="random")
 
     def run(self, context: Context) -> None:
-        """Refuse weather that has not cleared, then ask the cluster."""
+        """Refuse a cluster that still has faults, then run the check."""
         troubles = context.cluster.troubles() + context.nemesis.troubles()
         if troubles:
             raise self.place.error(
@@ -179,7 +169,6 @@ class CheckLiveness(Step):
         context.group.check_liveness(context.command(self.command), context.duration(self.within))
 
     def words(self, n: int | None) -> str:
-        """Say how soon."""
         return f"check that within {self.within.words(n)} somebody leads, commands commit, and all catch up"
 
 
@@ -201,7 +190,7 @@ class CheckMajority(Step):
     command: Expression = value(COMMAND, "The command to commit.", default="random")
 
     def run(self, context: Context) -> None:
-        """See who hears whom, refuse what is no such majority, then ask the cluster."""
+        """Refuse servers that are not a fully connected majority, then run the check."""
         hears = _hears(context)
         servers = sorted(set(context.servers(self.servers)))
         are_linked = all(set(servers) <= set(hears[each]) for each in servers)
@@ -214,7 +203,6 @@ class CheckMajority(Step):
         context.group.check_majority(servers, hears, command, within_ns)
 
     def words(self, n: int | None) -> str:
-        """Say who, and how soon."""
         return f"check that {self.servers.words(n)} have a leader that commits a command within {self.within.words(n)}"
 
 
@@ -243,7 +231,6 @@ class CheckStep(ExcusableStep):
     unless: str | None = declared(UNLESS, optional=True)
 
     def run(self, context: Context) -> None:
-        """Evaluate it."""
         if not context.truth(self.that):
             raise context.fail(
                 "CheckFailed",
@@ -255,7 +242,6 @@ class CheckStep(ExcusableStep):
             )
 
     def words(self, n: int | None) -> str:
-        """Say what must hold."""
         return f"check that {self.that.words(n)}"
 
 
@@ -268,12 +254,10 @@ class Warn(Step):
     text: str = declared(TextSpec(doc="The warning."))
 
     def run(self, context: Context) -> None:
-        """Evaluate, and tell."""
         if context.truth(self.when):
             context.cluster.warn(f"{self.text} ({context.observed(self.when)})")
 
     def words(self, n: int | None) -> str:
-        """Say when, and what."""
         return f"warn when {self.when.words(n)}: {self.text}"
 
 
@@ -287,7 +271,6 @@ class RemarkStep(Step):
     text: str = declared(TextSpec(doc="The remark: what the implementation could do better."))
 
     def run(self, context: Context) -> None:
-        """Evaluate, and remark."""
         if context.truth(self.when):
             context.run_state.on_remark(
                 Remark(
@@ -302,5 +285,4 @@ class RemarkStep(Step):
             )
 
     def words(self, n: int | None) -> str:
-        """Say when, and what."""
         return f"remark when {self.when.words(n)}: {self.text}"

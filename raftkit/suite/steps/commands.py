@@ -93,7 +93,6 @@ class Agree(Step):
     save: Saved | None = saves(ValueKind.NUMBER, "Variable for the log index.")
 
     def run(self, context: Context) -> None:
-        """Agree, then look at the index."""
         command = context.command(self.command)
         servers = context.number(self.servers)
         retry = context.truth(self.retry) or context.run_state.edition.always_retries
@@ -110,7 +109,6 @@ class Agree(Step):
         context.save(self.save, index)
 
     def words(self, n: int | None) -> str:
-        """Say what, by how many, and how patiently."""
         text = f"agree on {command_words(self.command, n)}, applied by {servers_words(self.servers, n)}"
         retry = self.retry.constant(n)
         if retry is not False:
@@ -229,7 +227,6 @@ class StartStep(ExcusableStep):
             )
 
     def words(self, n: int | None) -> str:
-        """Say what, on whom, and what must come of it."""
         times = "" if self.times.constant(n) == 1 else f", {self.times.words(n)} times"
         text = f"start {command_words(self.command, n)} on {self.server.words(n)}{times}"
         if self.expect:
@@ -263,7 +260,6 @@ class WaitCommitted(ExcusableStep):
     unless: str | None = declared(UNLESS, optional=True)
 
     def run(self, context: Context) -> None:
-        """Wait, then look at the command."""
         index = context.number(self.index)
         term = None if self.start_term is None else context.number(self.start_term)
         try:
@@ -289,7 +285,6 @@ class WaitCommitted(ExcusableStep):
         context.save(self.save, found)
 
     def words(self, n: int | None) -> str:
-        """Say what is waited for."""
         text = f"wait until index {self.index.words(n)} is applied by {servers_words(self.servers, n)}"
         if self.start_term is not None:
             text += f", or a term is past {self.start_term.words(n)}"

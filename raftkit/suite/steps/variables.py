@@ -56,7 +56,6 @@ class AppendStep(Step):
             )
 
     def run(self, context: Context) -> None:
-        """Change the list in place."""
         items = context.value(self.to)
         if not isinstance(items, list) or len(items) >= MAX_LIST:
             raise self.place.error(f"a list can have at most {MAX_LIST} items")

@@ -1,4 +1,4 @@
-"""Who broke the rule, and when: said only where the trace proves it."""
+"""Finds which server broke the rule, and when; a cause is given only if the trace proves it."""
 
 from collections.abc import Iterator, Sequence
 from itertools import takewhile
@@ -97,7 +97,7 @@ def _advice_on(failure: Failure, events: Sequence[Event]) -> str:
 
 
 def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext) -> Cause:
-    """Return who did what, and what to change; UNKNOWN when nobody can be blamed."""
+    """Return which server did what, and what to change; UNKNOWN if no server can be blamed."""
     last = events[subject.ends[-1]] if subject.ends else None
     kind, findings = failure.kind, failure.findings
     if has_trait(kind, Trait.HELD_LOCK) and (held := held_over_a_call(events)):

@@ -1,4 +1,4 @@
-"""The story of elections that came to nothing: who stood, who voted, and why nobody leads."""
+"""Describes elections without a winner: the candidates, the votes, and why there is no leader."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
@@ -45,7 +45,7 @@ class _Term:
     """One term's election; candidates by the moment and the line of their first request.
 
     Attributes:
-        votes: Who voted for whom.
+        votes: The voters, by candidate.
         counted: The same, where the vote has reached its candidate.
     """
 
@@ -125,7 +125,7 @@ class Elections:
         return max(self.end_ns - WINDOW_NS, 0)
 
     def _recent(self) -> dict[int, _Term]:
-        """The terms for which somebody stood in the last seconds."""
+        """The terms that had a candidate in the last seconds."""
         return {
             term: story
             for term, story in self.terms.items()
@@ -146,7 +146,7 @@ class Elections:
         return [_said(summary), *(_said(reason.text) for reason in self._reasons(recent)), *candidacies]
 
     def cause(self) -> Cause:
-        """Why nobody leads, where elections tell that."""
+        """Return why there is no leader, if the elections show it."""
         recent = self._recent()
         if recent:
             return next(iter(self._reasons(recent)), UNKNOWN)
@@ -188,7 +188,7 @@ class Elections:
         return [term for term in sorted(recent) if term > last and recent[term].refusals]
 
     def cause_of_refusals(self) -> Cause:
-        """Why ``start`` refuses a command everywhere: nobody leads, or who leads takes none."""
+        """Return why ``start`` refuses a command everywhere: there is no leader, or the leader accepts none."""
         term = max(self.terms, default=0)
         leaders = sorted(self.terms[term].leaders - self._gone) if term else []
         if not leaders:
@@ -317,7 +317,7 @@ class Elections:
         return lines[-2:]
 
     def _stood(self, term: int) -> list[ExplanationStep]:
-        """Who stood for a term, and whose votes came of it."""
+        """List a term's candidates, and the votes that each got."""
         story = self.terms[term]
         moments = []
         for candidate, (at_ns, line) in story.candidates.items():
