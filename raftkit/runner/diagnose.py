@@ -1,0 +1,224 @@
+"""Finds the verdict of a run that did not pass, and adds to its failure what the world and the trace still show."""
+
+import signal
+import time
+from collections.abc import Callable
+from dataclasses import replace
+
+from raftkit.cluster.raft_group import RaftGroup
+from raftkit.errors import RunFailed
+from raftkit.evidence import Evidence
+from raftkit.failure_kinds import is_overdue, is_unsafe
+from raftkit.model import (
+    CHAOS,
+    MISSING_PARTS,
+    SECOND,
+    STORM,
+    Failure,
+    FailureLocation,
+    Result,
+    Verdict,
+    seconds,
+)
+from raftkit.option_values import size_text
+from raftkit.report.explain import explain, lacks_candidates
+from raftkit.runner import progress
+from raftkit.runner.failures import (
+    deadlock,
+    followers_fetch,
+    internal_error,
+    interrupted,
+    no_fault_effect,
+    no_snapshots,
+    not_a_matter_of_safety,
+    out_of_memory,
+    required_event_missing,
+    ruled_out,
+    threads_text,
+    with_grown_list,
+    with_late_index,
+)
+from raftkit.runner.idle_threads import with_idle_threads
+from raftkit.runner.oracle_runner import OracleRunner
+from raftkit.runner.request import ADDRESS_FACTOR, RunRequest
+from raftkit.runner.side_runs.slow_timers import with_slow_timers
+from raftkit.suite import StepMark, Test
+from raftkit.trace import read_trace
+from raftkit.worlds import StuckThread
+
+DEADLOCK_LOOK_NS = 1 * SECOND
+"""How often the threads are looked at for a deadlock."""
+PATIENCE_NS = 10 * SECOND
+"""How long a call of the tester may hang behind a lock that no thread seems able to release."""
+
+UNDER_WAY_NS = 1 * SECOND
+"""If something did not happen in time, the failure lists the handlers that have run for longer than this."""
+
+
+class Diagnosis:
+    """Examines a run at the moment when it ends, while its servers still exist.
+
+    Attributes:
+        step: The step that began last.
+    """
+
+    def __init__(
+        self,
+        request: RunRequest,
+        test: Test,
+        group: RaftGroup,
+        oracle_runner: OracleRunner,
+        is_debugged: bool,
+    ) -> None:
+        self._request = request
+        self._test = test
+        self._group = group
+        self._cluster = group.cluster
+        self._world = group.cluster.world
+        self._oracle_runner = oracle_runner
+        self._is_debugged = is_debugged
+        self._only_safety = test.judged_by == "safety"
+        self.step = StepMark(path="", line=test.line, text="", entering=True)
+
+    def of_error(self, error: Exception | KeyboardInterrupt) -> tuple[Verdict, Failure]:
+        """Return the verdict of a run that an exception has ended. The user's own Ctrl-C is raised again."""
+        if isinstance(error, RunFailed):
+            return self._of_failed_check(error)
+        if isinstance(error, MemoryError) and not self._request.has_own_process:
+            return Verdict.FAILED, out_of_memory(self._request.limits.memory_bytes, self.where())
+        if not isinstance(error, KeyboardInterrupt):
+            return Verdict.ERROR, internal_error(error)
+        if signal.getsignal(signal.SIGINT) is not signal.SIG_IGN:
+            raise error
+        return Verdict.CRASHED, interrupted(error)  # Ctrl-C is ignored, so the implementation raised it
+
+    def if_untested(self) -> tuple[Verdict, Failure] | None:
+        """Return the verdict of a run in which nothing broke, if what the test is about never happened."""
+        if missing := self._oracle_runner.facts.missing:
+            failure = required_event_missing(missing, self.where())
+        elif without_effect := self._oracle_runner.fault_effects.toothless:
+            failure = no_fault_effect(without_effect, self.where())
+        else:
+            return None
+        if self._oracle_runner.fetching.is_shown:
+            return Verdict.NOT_APPLICABLE, followers_fetch(failure)
+        fact = self._oracle_runner.excuse(*self._test.ruled_out_by)
+        return (Verdict.NOT_APPLICABLE, ruled_out(failure, fact)) if fact else (Verdict.VACUOUS, failure)
+
+    def watch_for_deadlock(self) -> None:
+        """Look for a deadlock again and again; this runs as a task beside the test."""
+        while True:
+            self._cluster.sleep(DEADLOCK_LOOK_NS)
+            overdue = self._cluster.now_ns - PATIENCE_NS
+            stuck_for_long = any(since_ns < overdue for _, since_ns in self._cluster.unanswered())
+            chain = self._world.deadlock(certain=self._only_safety or not stuck_for_long)
+            if chain:
+                raise RunFailed(deadlock(chain), Verdict.DEADLOCKED)
+
+    def _of_failed_check(self, error: RunFailed) -> tuple[Verdict, Failure]:
+        """Return the verdict of a failed check. If threads are deadlocked, the deadlock is the failure."""
+        verdict, failure = error.verdict, error.failure
+        if failure.where is None:
+            failure = replace(failure, where=self.where())
+        if fact := self._oracle_runner.excuse(error.unless):
+            return Verdict.NOT_APPLICABLE, ruled_out(failure, fact)
+        if self._test.part in (STORM, CHAOS) and failure.findings.lacks_snapshots:
+            return Verdict.NOT_APPLICABLE, no_snapshots(failure)
+        if failure.kind == MemoryError.__name__:  # Python gives it no message
+            limit = size_text(ADDRESS_FACTOR * self._request.limits.memory_bytes, gap=" ")
+            failure = replace(
+                failure,
+                expected=f"the implementation does not ask for more than {limit} of memory "
+                "(--memory-limit changes the limit)",
+            )
+        if verdict in (Verdict.FAILED, Verdict.TIMED_OUT):
+            chain = self._world.deadlock(certain=self._only_safety)
+            if chain:
+                seen_as = f"{failure.kind}: {failure.summary}"
+                return Verdict.DEADLOCKED, replace(deadlock(chain), where=failure.where, observed=seen_as)
+        is_off_course = self._oracle_runner.fetching.is_shown and self._test.steps_assume_pushed_entries
+        if is_off_course and verdict is Verdict.FAILED and not is_unsafe(verdict, failure.kind):
+            return Verdict.NOT_APPLICABLE, followers_fetch(failure)
+        if verdict is Verdict.TIMED_OUT:
+            failure = replace(failure, observed=self._pending(), details=failure.details or self._stacks())
+            if calls := [what for what, _ in self._cluster.unanswered()]:
+                failure = replace(failure, evidence=Evidence(unreturned_call=calls[0]))
+            if silent := self._cluster.silent_servers():
+                look = f"find out what S{silent[0]} waits for: `raftkit why` shows the stacks of its threads"
+                failure = replace(failure, advice=look)
+        elif is_overdue(failure.kind) and not failure.details:
+            failure = self._with_threads(failure)
+        elif failure.kind == "CommittedWithoutMajority":
+            failure = with_grown_list(failure, self._world.grown_lists())
+        elif failure.kind == "AppliedOutOfOrder" and not self._is_debugged:
+            failure = with_late_index(failure, self._group.fate_of_gap())
+        return verdict, failure
+
+    def where(self) -> FailureLocation:
+        """Return the present step and time."""
+        return FailureLocation(
+            suite=self._test.suite,
+            line=self.step.line,
+            test=self._test.id,
+            step=self.step.path,
+            at_ns=self._cluster.now_ns,
+        )
+
+    def _pending(self) -> str:
+        pending = [
+            f"{what} has not returned since t={seconds(since)}" for what, since in self._cluster.unanswered()
+        ]
+        step = (
+            f"step {self.step.path} ({self.step.text}) was still running"
+            if self.step.path
+            else "the test was still running"
+        )
+        return "; ".join([step, *pending])
+
+    def _stacks(self) -> str:
+        """What each thread waits for; first those in which the tester's own calls hang, then others of that server."""
+        pending = {what for what, _ in self._cluster.unanswered()}
+        silent = self._cluster.silent_servers()
+
+        def order(one: StuckThread) -> tuple[bool, bool]:
+            return f"{one.name} of server {one.server}" not in pending, one.server not in silent
+
+        return threads_text(sorted(self._world.threads(), key=order))
+
+    def _with_threads(self, failure: Failure) -> Failure:
+        """Add the threads that have ended and the calls that do not return; or else why nothing happens any more."""
+        now_ns = self._cluster.now_ns
+        threads = self._world.threads()
+        gone = [thread for thread in threads if thread.has_ended]
+        stuck = [
+            thread
+            for thread in threads
+            if 0 <= thread.asked_ns < now_ns - UNDER_WAY_NS and not 0 <= thread.wakes_ns <= now_ns
+        ]
+        alive = [server for server in range(self._test.servers) if self._cluster.is_alive(server)]
+        if gone or stuck:
+            return replace(failure, details=threads_text(gone + stuck))
+        return with_idle_threads(failure, threads, alive, now_ns)
+
+
+def only_if_unsafe(verdict: Verdict, failure: Failure) -> tuple[Verdict, Failure]:
+    """Keep a failure that breaks safety; make any other failure vacuous."""
+    if not verdict.is_failure or is_unsafe(verdict, failure.kind):
+        return verdict, failure
+    return Verdict.VACUOUS, not_a_matter_of_safety(failure)
+
+
+def explained(
+    result: Result, request: RunRequest, test: Test, run: Callable[[RunRequest], Result], *, is_debugged: bool
+) -> Result:
+    """Add an explanation from the trace to the result's failure. ``run`` repeats the test, if that is needed."""
+    if result.failure is None or not result.trace_file or result.verdict is Verdict.ERROR:
+        return result
+    if result.failure.kind in MISSING_PARTS:  # no rule was broken
+        return result
+    progress.progress = time.monotonic_ns  # a slow explanation must not look like a hang
+    events = list(read_trace(result.trace_file))
+    failure = explain(result.failure, events)
+    if not is_debugged and lacks_candidates(failure, events):
+        failure = with_slow_timers(failure, request, test, run)
+    return replace(result, failure=failure)

@@ -1,0 +1,42 @@
+"""What the servers of a test log and print: counted for the result, and forwarded for ``-v``."""
+
+from collections.abc import Callable
+
+from raftkit.runner.request import LogEvent
+from raftkit.trace import Event, Logged, Trace
+
+PRINTED = "PRNT"
+"""The topic of lines that an implementation prints, in the trace."""
+
+OnLog = Callable[[LogEvent], None]
+
+
+class ServerOutput:
+    """Passes each line to ``on_log`` once, even if the test begins again and repeats its lines."""
+
+    def __init__(self, on_log: OnLog | None) -> None:
+        self._on_log = on_log
+        self._forwarded = self._lines = self.printed_lines = self._breakpoints = 0
+
+    def listen(self, trace: Trace) -> None:
+        """Begin to count the lines of a new try."""
+        self._lines = self.printed_lines = self._breakpoints = 0
+        trace.subscribe(self._on_logged, Logged)
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        return ("breakpoint() was ignored: use `raftkit test -s` to stop there",) if self._breakpoints else ()
+
+    def _on_logged(self, event: Event) -> None:
+        assert isinstance(event, Logged)
+        self._lines += 1
+        self.printed_lines += event.topic == PRINTED
+        self._breakpoints += event.topic == "WARN" and event.text.startswith("breakpoint()")
+        if self._on_log is not None and self._lines > self._forwarded:
+            self._forwarded = self._lines
+            fields = {key: str(value) for key, value in event.fields.items()}
+            self._on_log(
+                LogEvent(
+                    at_ns=event.at_ns, server=event.server, topic=event.topic, text=event.text, fields=fields
+                )
+            )
