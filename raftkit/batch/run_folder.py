@@ -1,6 +1,7 @@
 """The folder of one run in a batch: its trace, its result, and the files that repeat it."""
 
 import contextlib
+import os
 import shutil
 from pathlib import Path
 
@@ -51,5 +52,9 @@ def write_timeline(folder: Path) -> None:
 
 def remove_run_folder(folder: Path | str) -> None:
     """Remove a run's folder, if that is possible."""
-    with contextlib.suppress(OSError):
-        shutil.rmtree(folder)
+    try:  # most folders have only the trace, and this takes half the time of rmtree
+        os.unlink(os.path.join(folder, TRACE_FILE))
+        os.rmdir(folder)
+    except OSError:
+        with contextlib.suppress(OSError):
+            shutil.rmtree(folder)

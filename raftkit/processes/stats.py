@@ -91,8 +91,8 @@ def command_cpu_seconds() -> float:
 def _stat(pid: int) -> list[bytes]:
     """The fields of /proc/PID/stat from the state on; none if there is no such file."""
     try:
-        with open(f"/proc/{pid}/stat", "rb") as file:
-            return file.read().rpartition(b")")[2].split()
+        with open(f"/proc/{pid}/stat", "rb", buffering=0) as file:
+            return file.read(4096).rpartition(b")")[2].split()
     except OSError:
         return []
 

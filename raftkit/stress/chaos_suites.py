@@ -31,7 +31,7 @@ def tested_chaos(options: ChaosOptions) -> PlannedTest:
     )
 
 
-def suite_of(tested: PlannedTest, seed: int, folder: Path) -> str:
+def suite_of(tested: PlannedTest, seed: int, folder: Path | str) -> str:
     """Return the suite of a run: the test's own, or the one that its seed draws, written into the run's folder.
 
     Raises:
@@ -39,7 +39,7 @@ def suite_of(tested: PlannedTest, seed: int, folder: Path) -> str:
     """
     if tested.chaos is None:
         return tested.suite
-    path = folder / SUITE_COPY
+    path = Path(folder, SUITE_COPY)
     path.write_text(draw_suite(tested.chaos, seed), encoding="utf-8")
     return os.path.abspath(path)
 

@@ -1,6 +1,8 @@
 """How one run of a stress run is made, on this machine or on a Dask worker."""
 
+import os
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 
 from raftkit.batch.run_folder import remove_run_folder
@@ -59,16 +61,17 @@ class StressWorker:
         return TaskOutcome(task=task, result=result, memory_mb=self._memory_mb())
 
     def _run(self, task: StressTask) -> Result:
-        test, folder = task.test, Path(task.folder)
+        test = task.test
         assert test is not None
-        folder.mkdir(exist_ok=True)
+        with suppress(FileExistsError):
+            os.mkdir(task.folder)
         request = RunRequest(
-            suite=suite_of(test, task.seed, folder),
+            suite=suite_of(test, task.seed, task.folder),
             test=test.id,
             implementation=task.implementation,
             seed=task.seed,
             limits=task.limits,
-            trace_file=str(folder / TRACE_FILE),
+            trace_file=os.path.join(task.folder, TRACE_FILE),
             mode=task.mode,
             network_salt=task.salt,
         )
