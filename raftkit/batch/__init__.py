@@ -1,1 +1,1 @@
-"""What all commands share that make many runs: seeds, journals, statistics, signatures of failures, a Dask cluster."""
+"""What the commands with many runs share: the pool, seeds, journals, statistics and signatures of failures."""

@@ -1,7 +1,7 @@
 """A journal of many runs: one line of JSON for each, appended as soon as the run ends.
 
-It is the one record. Workers append to it, the controller reads what is new, and a run that was killed
-goes on from it. A line that was cut off by a kill is passed over: its run is made again.
+It is the only record, and a command that was killed resumes from it. The reader skips a line that the kill has cut
+off, so that run is made again.
 """
 
 import os
@@ -31,7 +31,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         lab_ns: Virtual time.
         wall_seconds: Real time.
         cpu_seconds: Processor time.
-        memory_mb: What the runner child held when it had ended, in MiB.
+        memory_mb: The size of the runner child after the run, in MiB.
         broke: What broke, if something did.
         folder: The folder with its trace, below the run's; empty when none was kept.
         not_judged: What its oracles could not see.
@@ -64,10 +64,10 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
 
 class Journal:
-    """The writing end; any number of processes may have one open."""
+    """Appends to a journal; several processes may have it open."""
 
     def __init__(self, path: Path) -> None:
-        """Open it.
+        """Open the file.
 
         Raises:
             OSError: It cannot be written.
@@ -79,19 +79,19 @@ class Journal:
         """Write a line; one system call, so that lines of several processes never mix.
 
         Raises:
-            OSError: The disk is full, or worse.
+            OSError: The line cannot be written.
         """
         data = b"\n" + self._encode(entry)  # a line that was cut off stays alone
         if (written := os.write(self._file, data)) < len(data):
-            os.write(self._file, data[written:])  # raises what was in the way
+            os.write(self._file, data[written:])  # raises the error that cut the first write short
 
     def close(self) -> None:
-        """Close it."""
+        """Close the file."""
         os.close(self._file)
 
 
 class JournalReader(Generic[Line]):
-    """The reading end: gives what is new since it was last asked; ``kind`` is what each line is."""
+    """Reads the lines that were appended since the last call; ``kind`` is their type."""
 
     def __init__(self, path: Path, kind: type[Line]) -> None:
         self._path = path
@@ -100,7 +100,7 @@ class JournalReader(Generic[Line]):
         self._decode = msgspec.json.Decoder(kind).decode
 
     def new(self, *, to_the_end: bool = False) -> Iterator[Line]:
-        """Yield the entries that came.
+        """Yield the new entries.
 
         The newest line may be incomplete, unless ``to_the_end`` says that writing has ended.
         """

@@ -54,7 +54,7 @@ class Problem:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Progress:
-    """How the work stands.
+    """The state of the work.
 
     Attributes:
         total: How many runs there will be; None if unknown.
@@ -87,7 +87,7 @@ class LivePage:
         self._token = secrets.token_urlsafe(24)
         self._state = b"{}"
         self._folders: list[Path] = []
-        """Those of the pictures that there are, by number: a browser names no paths."""
+        """The folders that have pictures, by number, so that a browser never names a path."""
         self._drawing = threading.Lock()
         self._asked_at = 0.0
         self._is_over = False
@@ -104,7 +104,7 @@ class LivePage:
         return f"http://{THIS_MACHINE}:{self._server.server_port}/{self._token}/"
 
     def show(self, progress: Progress) -> None:
-        """Have the page show how it stands."""
+        """Set the state that the page shows."""
         self._state = json.dumps(self._shown(progress)).encode()
 
     def close(self) -> None:
@@ -200,7 +200,7 @@ def _server(shown: LivePage) -> ThreadingHTTPServer:
         block_on_close = False
 
         def handle_error(self, request: Any, client_address: Any) -> None:
-            """A browser that goes away in the middle is no news."""
+            """Ignore a browser that disconnects during an answer."""
 
     return Server((THIS_MACHINE, 0), Handler)
 

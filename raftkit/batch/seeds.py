@@ -27,7 +27,7 @@ class Seeds(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     @classmethod
     def drawn(cls, count: int | None) -> Self:
-        """Begin somewhere new, so that two runs do not try the same."""
+        """Return seeds from a random start, so that two stress runs try different ones."""
         return cls(first=draw_seed() % DRAWN_BOUND // ROUND_NUMBER * ROUND_NUMBER, count=count)
 
     @property

@@ -22,14 +22,14 @@ ASKED_FILE = STRESS_FILE
 
 
 class StressError(RaftkitError):
-    """A stress run cannot begin, or go on; the text says what to do."""
+    """A stress run cannot begin or continue; the text says what to do."""
 
 
 class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
     """One test.
 
     Attributes:
-        name: Its name in this run: unlike all others.
+        name: Its unique name in this stress run.
         id: Its name in its suite.
         command: Its name for ``raftkit test``; empty where each seed draws its own suite.
         suite: Absolute path; empty where each seed draws its own.
@@ -37,7 +37,7 @@ class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
         title: The lab's title.
         servers: Size of the cluster.
         cost: Processor time relative to an ordinary test.
-        chaos: What each seed draws its suite by; None where it has one.
+        chaos: The options for drawing a suite from each seed; None if the test has a suite.
     """
 
     name: str
@@ -52,7 +52,7 @@ class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
-    """What was asked for: enough to go on after a kill.
+    """The options of a stress run: all that is needed to resume it.
 
     Attributes:
         versions: The implementations; a stress run has one.
@@ -78,7 +78,7 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
         return any(test.chaos is not None for test in self.tests)
 
     def save(self, folder: Path) -> None:
-        """Write it down.
+        """Write the spec into a stress run's folder.
 
         Raises:
             OSError: It cannot be written.
@@ -87,7 +87,7 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def load_spec(folder: Path) -> BatchSpec:
-    """Read what was asked for.
+    """Read the spec from a stress run's folder.
 
     Raises:
         StressError: That is no stress run's folder, or it is damaged.

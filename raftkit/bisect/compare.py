@@ -2,7 +2,7 @@
 
 A seed that passes with the new version need not mean anything: the slightest change of the code moves
 every message, and a rare failure with it. So rates are compared, by Fisher's exact test, and failing
-seeds are tried again in their *neighbourhood*: the same run, the network's chance drawn anew.
+seeds are tried again in their *neighbourhood*: the same run with other random numbers for the network.
 """
 
 import re
@@ -17,7 +17,7 @@ from raftkit.batch.journal import Entry
 from raftkit.batch.statistics import Interval, binomial_interval
 
 LEVEL = 0.05
-"""Below this chance of arising from equal rates, a difference is one."""
+"""A difference counts if equal rates would produce it with less than this probability."""
 _LINE = re.compile(r"(?<=\.py):\d+(?= in )")
 
 SeededTest = tuple[str, int]
@@ -55,7 +55,7 @@ class Compared:
 
     @property
     def change(self) -> Change:
-        """What that means."""
+        """Whether the new version is better, worse or the same."""
         if self.chance >= LEVEL:
             return Change.SAME
         return Change.BETTER if self.new.rate < self.old.rate else Change.WORSE
@@ -93,7 +93,7 @@ class KindComparison:
 
 
 class Comparison:
-    """Takes the journal of both versions."""
+    """Compares two versions by the entries of their journal."""
 
     def __init__(self, tests: Iterable[str]) -> None:
         self.tests = {test: TestComparison() for test in tests}
@@ -104,7 +104,7 @@ class Comparison:
         self._waiting: dict[SeededTest, Entry] = {}
 
     def add(self, entry: Entry) -> None:
-        """Take a run."""
+        """Count a run."""
         if entry.salt:
             if not entry.verdict.is_inconclusive:
                 counters = self.neighbours.setdefault(entry.test, [Counter(), Counter()])

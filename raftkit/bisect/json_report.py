@@ -1,4 +1,4 @@
-"""What a comparison of two versions says: to programs."""
+"""The JSON report of a comparison of two versions."""
 
 from typing import Any
 
@@ -9,7 +9,7 @@ from raftkit.stress.json_report import rate
 
 
 def bisect_report(bisect: Bisect) -> dict[str, Any]:
-    """Return what it came to."""
+    """Return the report of a comparison."""
     found = bisect.compared()
     return {
         "schema_version": SCHEMA_VERSION,

@@ -32,7 +32,7 @@ from raftkit.text import sanitize_lines
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class BisectOptions:
-    """What the user asked for, understood."""
+    """The parsed options."""
 
     old: str
     new: str

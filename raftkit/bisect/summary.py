@@ -1,4 +1,4 @@
-"""What a comparison of two versions says: to people."""
+"""The printed summary of a comparison of two versions."""
 
 from collections.abc import Callable, Iterator
 
@@ -29,7 +29,7 @@ _WORDS = {
 
 
 def bisect_ending(bisect: Bisect) -> Iterator[Line]:
-    """Yield what it came to."""
+    """Yield the lines of the summary."""
     found, progress = bisect.compared(), bisect.progress
     old, new = (sanitize_line(label) for label in bisect.labels)
     yield f"old: {old}   new: {new}", "bold"

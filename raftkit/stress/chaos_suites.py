@@ -31,30 +31,30 @@ def tested_chaos(options: ChaosOptions) -> PlannedTest:
     )
 
 
-def suite_of(tested: PlannedTest, seed: int, folder: Path | str) -> str:
+def suite_of(test: PlannedTest, seed: int, folder: Path | str) -> str:
     """Return the suite of a run: the test's own, or the one that its seed draws, written into the run's folder.
 
     Raises:
         OSError: It cannot be written.
     """
-    if tested.chaos is None:
-        return tested.suite
+    if test.chaos is None:
+        return test.suite
     path = Path(folder, SUITE_COPY)
-    path.write_text(draw_suite(tested.chaos, seed), encoding="utf-8")
+    path.write_text(draw_suite(test.chaos, seed), encoding="utf-8")
     return os.path.abspath(path)
 
 
 def with_relative_suite(result: Result) -> Result:
-    """Name a drawn suite as it is found in the run's folder, wherever that is or comes to be."""
+    """Name a drawn suite relative to the run's folder, so that the folder can be moved."""
     failure = result.failure
     if failure is None or failure.where is None:
         return result
     return replace(result, failure=replace(failure, where=replace(failure.where, suite=SUITE_COPY)))
 
 
-def repeat_run(spec: BatchSpec, tested: PlannedTest, implementation: Implementation, seed: int) -> str:
+def repeat_run(spec: BatchSpec, test: PlannedTest, implementation: Implementation, seed: int) -> str:
     """Return the command that makes a run again."""
-    if tested.chaos is None:
-        return repeat_test(tested, implementation, seed, spec.limits, spec.mode)
-    drawing = [*tested.chaos.of_seed(seed).arguments(), "--impl", implementation.named, "--seeds", str(seed)]
+    if test.chaos is None:
+        return repeat_test(test, implementation, seed, spec.limits, spec.mode)
+    drawing = [*test.chaos.of_seed(seed).arguments(), "--impl", implementation.named, "--seeds", str(seed)]
     return shlex.join(["raftkit", "chaos", *drawing, *run_options(spec.limits, spec.mode)])

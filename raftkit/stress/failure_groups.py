@@ -1,4 +1,4 @@
-"""What a stress run has found so far: counts a test, and groups of failures. Its size does not grow with the run."""
+"""What a stress run has found so far: counts for each test, and groups of failures, in constant memory."""
 
 from bisect import insort
 from collections import deque
@@ -14,7 +14,7 @@ from raftkit.model import Verdict
 from raftkit.report.remarks import RemarksTold
 from raftkit.report.totals import UncheckedSummary
 
-TOLD_OF_A_GROUP = 5
+SEEDS_OF_A_GROUP = 5
 """Seeds that are remembered of a group; one is enough to repeat it."""
 RECENT = 200
 """Failures whose moments are remembered, for the rate of the last minutes."""
@@ -24,7 +24,7 @@ _T = TypeVar("_T")
 
 @dataclass(slots=True)
 class Group:
-    """Failures that belong together; those with the lowest seeds speak for all, whichever came first.
+    """Failures with one signature. Those with the lowest seeds represent the group, whichever ended first.
 
     Attributes:
         tests: How many in each test.
@@ -55,7 +55,7 @@ class Group:
     def add(self, entry: Entry) -> None:
         """Count one more."""
         self.tests[entry.test] = self.tests.get(entry.test, 0) + 1
-        _insert(self.first, entry, most=TOLD_OF_A_GROUP)
+        _insert(self.first, entry, most=SEEDS_OF_A_GROUP)
 
     def keep(self, entry: Entry) -> Entry | None:
         """Keep the folder of a run; return the run whose folder is one too many, if any."""
@@ -63,7 +63,7 @@ class Group:
 
 
 def _insert(entries: list[Entry], entry: Entry, *, most: int) -> Entry | None:
-    """Put it in its place by seed and test; return what is beyond ``most`` then."""
+    """Insert an entry by seed and test; remove and return the last one if there are more than ``most``."""
     insort(entries, entry, key=lambda entry: (entry.seed, entry.test))
     return entries.pop() if len(entries) > most else None
 
@@ -98,7 +98,7 @@ class Tally:
 
     @property
     def groups(self) -> list[Group]:
-        """What broke, the most frequent first; what only could not be judged comes last."""
+        """The groups, the largest first; groups of inconclusive runs come last."""
         found = sorted(self._groups.values(), key=lambda group: -group.count)
         return sorted(found, key=lambda group: group.verdict.is_inconclusive)
 

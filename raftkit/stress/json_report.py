@@ -11,7 +11,7 @@ from raftkit.stress.summary import repeat_command
 
 
 def stress_report(progress: RunProgress) -> dict[str, Any]:
-    """Return what the run came to."""
+    """Return the report of a stress run."""
     return {
         "schema_version": SCHEMA_VERSION,
         "implementation": progress.spec.versions[0].named,

@@ -1,4 +1,4 @@
-"""Shows a stress run while it goes on: a table that lives on a terminal, a line now and then elsewhere."""
+"""Shows a stress run while it goes on: a live table on a terminal, and occasional lines elsewhere."""
 
 import sys
 from collections.abc import Sequence
@@ -15,12 +15,10 @@ from raftkit.stress.progress import RunProgress
 from raftkit.stress.summary import failure_title, first_test, progress_text, repeat_command
 from raftkit.text import format_count, format_duration, shorten
 
-# -- The table of tests
-
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One row: a test, or several of a part that have nothing to tell apart; a count for each version."""
+    """One row: a test, or several tests together, with a count for each version."""
 
     name: str
     counts: tuple[Count, ...]
@@ -92,7 +90,7 @@ class PlainView:
         return self._screen.is_broken
 
     def show(self, progress: RunProgress) -> None:
-        """Say what broke anew, and now and then how far it is."""
+        """Print new failures, and occasionally the progress."""
         while progress.news:
             for text, _ in new_failure_lines(progress, *progress.news.pop(0)):
                 self._screen.line(text)
@@ -104,14 +102,14 @@ class PlainView:
             self._screen.line(f"{format_duration(progress.seconds):>6}  {progress_text(progress)}{ending}")
 
     def close(self) -> None:
-        """Nothing to take away."""
+        """Do nothing: no line is redrawn."""
 
 
 class LiveView(TerminalScreen):
-    """For people: a page that is drawn anew, below all that broke."""
+    """For terminals: a table that is redrawn below the failures."""
 
     def show(self, progress: RunProgress) -> None:
-        """Draw it anew."""
+        """Print new failures, and redraw the table."""
         try:
             self._draw(progress)
         except OSError:  # the terminal was closed
@@ -175,7 +173,7 @@ class LiveView(TerminalScreen):
 
 
 def new_failure_lines(progress: RunProgress, group: Group, entry: Entry) -> list[tuple[str, str]]:
-    """What is said when something breaks: text and style of each line."""
+    """Return the lines that announce a failure, each with its style."""
     style = "yellow" if group.verdict.is_inconclusive else "red"
     broke = entry.broke or group.broke
     return [

@@ -21,7 +21,7 @@ class PageView:
         return self._view.is_broken
 
     def show(self, progress: RunProgress) -> None:
-        """Show how it stands."""
+        """Update the view and the page."""
         self._view.show(progress)
         self._page.show(page_progress(progress))
 

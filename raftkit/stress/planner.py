@@ -42,7 +42,7 @@ _Ordered = tuple[float, int, int, Chunk]
 
 
 class Planner:
-    """Knows what was asked for and what is done, and gives out what is left."""
+    """Tracks which runs are done, and yields the missing ones."""
 
     def __init__(self, spec: BatchSpec, jobs: int) -> None:
         self._spec = spec
@@ -54,7 +54,7 @@ class Planner:
             for place in range(len(spec.tests))
         }
         self.extra = 0
-        """Runs beside those: neighbours of seeds."""
+        """The number of additional runs, for neighbours of seeds."""
 
     @property
     def size(self) -> int | None:

@@ -1,4 +1,4 @@
-"""The progress of a stress run: its folder, what was asked for, what is done, what broke."""
+"""The progress of a stress run: its folder, its spec, the runs that are done, and their failures."""
 
 import contextlib
 import time
@@ -23,7 +23,7 @@ MOST_LISTED = 100
 
 
 class RunProgress:
-    """Takes what is new in the journal, and answers for the run as a whole."""
+    """Counts the runs of a stress run, and gives its verdict."""
 
     def __init__(self, folder: Path, spec: BatchSpec, jobs: int) -> None:
         self.folder = folder
@@ -39,20 +39,20 @@ class RunProgress:
         self.before = 0
         """Runs that were done when this session began."""
         self.news: list[tuple[Group, Entry]] = []
-        """New kinds of failure that have not been shown yet; with ``tells_all``, all new failures."""
-        self.tells_all = False
+        """New kinds of failure that have not been shown yet; with ``is_verbose``, all new failures."""
+        self.is_verbose = False
         self._reader = JournalReader(folder / JOURNAL_FILE, Entry)
         self._listed: list[Entry] = []
         self._tests = {test.name: test for test in spec.tests}
 
     @property
     def tally(self) -> Tally:
-        """The only version's."""
+        """The tally of the first implementation."""
         return self.tallies[0]
 
     @property
     def seconds(self) -> float:
-        """Since this session began."""
+        """The time since this session began."""
         return time.monotonic() - self.began
 
     @property
@@ -70,11 +70,11 @@ class RunProgress:
 
     @property
     def failures_a_minute(self) -> float:
-        """Over the last minute."""
+        """The rate of failures in the last minute."""
         return sum(tally.failures_a_minute(self.seconds) for tally in self.tallies)
 
     def test(self, name: str) -> PlannedTest:
-        """One of its tests."""
+        """Return the test with this name."""
         return self._tests[name]
 
     def cpu_seconds(self, place: int) -> float:
@@ -89,11 +89,11 @@ class RunProgress:
     # --- counting runs ---
 
     def read(self, *, to_the_end: bool = False) -> int:
-        """Take what is new in the journal; return how many runs that was."""
+        """Count the journal's lines that were not read before; return how many were new runs."""
         return sum(map(self.add, self._reader.new(to_the_end=to_the_end)))
 
     def resume(self) -> None:
-        """Take what an earlier session did."""
+        """Count the runs of earlier sessions."""
         self.before = self.read(to_the_end=True)
         self.news.clear()
         for tally in self.tallies:
@@ -109,7 +109,7 @@ class RunProgress:
         group = self.tallies[entry.version].add(entry, self.seconds)
         if group is not None:
             self._keep(entry, group)
-            if group.count == 1 or self.tells_all:
+            if group.count == 1 or self.is_verbose:
                 self.news.append((group, entry))
         return True
 
@@ -158,11 +158,11 @@ class RunProgress:
             AtomicFile(self.folder / RUN_FILE).write_value(report)
 
     def _listing(self, entry: Entry) -> dict[str, Any]:
-        tested = self._tests[entry.test]
+        test = self._tests[entry.test]
         return {
-            "id": tested.id,
-            "part": tested.part,
-            "title": tested.title,
+            "id": test.id,
+            "part": test.part,
+            "title": test.title,
             "verdict": entry.verdict.value,
             "reason": f"{entry.broke.kind}: {entry.broke.summary}" if entry.broke else "",
             "seed": entry.seed,
@@ -172,10 +172,10 @@ class RunProgress:
 
 
 def resume_run(folder: Path, jobs: int, **changes: Any) -> RunProgress:
-    """Open the progress of an earlier run, with some of what was asked for changed.
+    """Open the progress of an earlier run, with ``changes`` to its spec.
 
     Raises:
-        StressError: There is none, or its implementation is not what it was.
+        StressError: There is none, or its implementation has changed.
     """
     spec = load_spec(folder)
     if len(spec.versions) > 1:

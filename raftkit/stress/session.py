@@ -39,7 +39,7 @@ from raftkit.stress.live_view import open_view
 from raftkit.stress.loop import StopCondition, StressLoop
 from raftkit.stress.page_view import PageView
 from raftkit.stress.progress import RunProgress, resume_run
-from raftkit.stress.summary import GROUPS_TOLD, resume_command, summary_lines
+from raftkit.stress.summary import GROUPS_IN_SUMMARY, resume_command, summary_lines
 from raftkit.stress.worker import StressTask, StressWorker
 from raftkit.suite import Test, suites_dir
 from raftkit.text import pluralize, sanitize_line, sanitize_lines
@@ -122,7 +122,7 @@ USUAL_RUNS = 100
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StressOptions:
-    """What the user asked for, understood; None and empty for what was left out."""
+    """The parsed options; those that were not given are None or empty."""
 
     names: list[str]
     chaos: ChaosOptions | None = None
@@ -163,7 +163,7 @@ def _run(options: StressOptions, pool: Pool[StressTask], stack: ExitStack) -> in
     if progress is None:
         print_error("no test matches")
         return Exit.NOTHING
-    progress.tells_all = options.verbose
+    progress.is_verbose = options.verbose
     until = StopCondition(seconds=options.seconds, failure=options.until_fail)
     with open_page(options.page) as page:
         view = PageView(open_view(), page) if page else open_view()
@@ -224,7 +224,7 @@ def _planned_tests(tests: list[Test], version: Implementation) -> tuple[PlannedT
 
 
 def _possible(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> ChaosOptions:
-    """Leave out what the implementation cannot have."""
+    """Leave out the faults and services that the implementation does not support."""
     from raftkit.runner.go_lab import impossible_faults
 
     location = locate(version.spec)
@@ -312,7 +312,7 @@ def _warnings(spec: BatchSpec) -> tuple[str, ...]:
 
 
 def finish(progress: RunProgress, loop: StressLoop, json: Path | None) -> int:
-    """Say what it came to, write it down, and return the exit code."""
+    """Print the summary, write the reports, and return the exit code."""
     progress.write_run(progress.verdict)
     say(summary_lines(progress, open_screen().width))
     draw_pictures(progress)
@@ -335,7 +335,7 @@ def finish(progress: RunProgress, loop: StressLoop, json: Path | None) -> int:
 
 def draw_pictures(progress: RunProgress) -> None:
     """Draw the first failure of each kind in the summary; ``raftkit timeline`` draws the others on demand."""
-    for group in progress.tally.groups[:GROUPS_TOLD]:
+    for group in progress.tally.groups[:GROUPS_IN_SUMMARY]:
         for entry in group.kept[:1]:
             write_timeline(progress.folder / entry.folder)
 
@@ -348,7 +348,7 @@ def say(lines: Iterable[Line]) -> None:
 
 
 def write_report(report: Callable[[], dict[str, Any]], path: Path | None) -> bool:
-    """Write a report that was asked for; say whether all is well."""
+    """Write a report if there is a path; return False if that fails."""
     if path is None:
         return True
     try:

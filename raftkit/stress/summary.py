@@ -1,4 +1,4 @@
-"""What a stress run says at its end: the tests, what broke, and a number that means something."""
+"""The summary of a stress run: the tests, the groups of failures, and the failure rate."""
 
 import shlex
 from collections.abc import Iterator
@@ -63,7 +63,7 @@ def progress_text(progress: RunProgress) -> str:
     return ", ".join(parts)
 
 
-GROUPS_TOLD = 20
+GROUPS_IN_SUMMARY = 20
 _STYLES = {RunVerdict.PASSED: "bold green", RunVerdict.FAILED: "bold red"}
 
 
@@ -74,10 +74,13 @@ def summary_lines(progress: RunProgress, width: int | None = None) -> Iterator[L
         yield from counts_table(((test, count) for test, count in tally.tests.items() if count.done), width)
         yield "", ""
     groups = tally.groups
-    for group in groups[:GROUPS_TOLD]:
+    for group in groups[:GROUPS_IN_SUMMARY]:
         yield from _group(progress, group)
-    if len(groups) > GROUPS_TOLD:
-        yield f"and {pluralize(len(groups) - GROUPS_TOLD, 'other kind')} of failure; --json lists all", ""
+    if len(groups) > GROUPS_IN_SUMMARY:
+        yield (
+            f"and {pluralize(len(groups) - GROUPS_IN_SUMMARY, 'other kind')} of failure; --json lists all",
+            "",
+        )
     if groups:
         yield "", ""
     yield sentence(tally.all.rate), "bold"
@@ -110,7 +113,7 @@ def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iter
 
 
 def run_name(progress: RunProgress) -> str:
-    """By what name a shell's commands find the run: its id, or its folder's path where that is not the usual one."""
+    """Return the run's name for other commands: its id, or its path if it is outside the usual folder."""
     return _name_in_shell(progress.folder)
 
 

@@ -1,4 +1,4 @@
-"""Tally, book, rows and texts: counts, groups, what is kept, what is said."""
+"""Tally, progress, rows and texts: counts, groups, what is kept, what is said."""
 
 import io
 
@@ -21,16 +21,16 @@ from raftkit.text import format_duration
 
 
 @pytest.fixture
-def book(tmp_path):
+def progress(tmp_path):
     return RunProgress(tmp_path, asked(tests=4), jobs=1)
 
 
-def put(book, *entries):
-    journal = Journal(book.folder / JOURNAL_FILE)
+def put(progress, *entries):
+    journal = Journal(progress.folder / JOURNAL_FILE)
     for one in entries:
         journal.append(one)
     journal.close()
-    return book.read()
+    return progress.read()
 
 
 def test_vacuous_runs_and_errors_are_no_failures_and_no_passes():
@@ -42,13 +42,13 @@ def test_vacuous_runs_and_errors_are_no_failures_and_no_passes():
     assert (count.rate.failed, count.rate.of) == (2, 3)
 
 
-def test_what_oracles_could_not_see_is_told_at_the_end(book):
+def test_what_oracles_could_not_see_is_told_at_the_end(progress):
     """Passes of an implementation that speaks in words of its own."""
     blind = (NotJudged(what="an AppendEntries", instead="methods called tell", oracles=("log_matching",)),)
-    put(book, entry(100), entry(101, not_judged=blind), entry(102, not_judged=blind))
-    told = [text for text, _ in summary_lines(book)]
+    put(progress, entry(100), entry(101, not_judged=blind), entry(102, not_judged=blind))
+    told = [text for text, _ in summary_lines(progress)]
     assert "these checks could not judge everything, in 2 of 3 runs: log_matching" in told
-    [known] = stress_report(book)["not_judged"]
+    [known] = stress_report(progress)["not_judged"]
     assert known == {
         "seen": "methods called tell",
         "wanted": ["an AppendEntries"],
@@ -58,27 +58,27 @@ def test_what_oracles_could_not_see_is_told_at_the_end(book):
     assert "  seen    methods called tell" in told
 
 
-def test_a_run_that_is_in_the_journal_twice_counts_once(book):
-    assert put(book, entry(100), entry(100), entry(101), entry(5)) == 2
-    assert book.done == 2
+def test_a_run_that_is_in_the_journal_twice_counts_once(progress):
+    assert put(progress, entry(100), entry(100), entry(101), entry(5)) == 2
+    assert progress.done == 2
 
 
 @pytest.mark.parametrize("order", [range(100, 106), range(105, 99, -1), (104, 100, 103, 105, 102, 101)])
-def test_few_traces_are_kept_of_each_kind(book, order):
+def test_few_traces_are_kept_of_each_kind(progress, order):
     """Those with the lowest seeds, in whichever order runs end; the others are repeated by their seed."""
     for seed in order:
-        (book.folder / f"Test0-{seed}").mkdir()
-    put(book, *(entry(seed, Verdict.FAILED, folder=f"Test0-{seed}") for seed in order))
-    assert sorted(path.name for path in book.folder.glob("Test0-*")) == [
+        (progress.folder / f"Test0-{seed}").mkdir()
+    put(progress, *(entry(seed, Verdict.FAILED, folder=f"Test0-{seed}") for seed in order))
+    assert sorted(path.name for path in progress.folder.glob("Test0-*")) == [
         "Test0-100",
         "Test0-101",
         "Test0-102",
     ]
-    (group,) = book.tally.groups
+    (group,) = progress.tally.groups
     assert (group.count, group.first[0].test, group.first[0].seed) == (6, "Test0", 100)
     assert group.broke.summary == "it broke at 100"
-    text = "\n".join(line for line, _ in summary_lines(book))
-    assert f"look     raftkit logs {book.folder}/Test0-100" in text
+    text = "\n".join(line for line, _ in summary_lines(progress))
+    assert f"look     raftkit logs {progress.folder}/Test0-100" in text
 
 
 @pytest.mark.parametrize(
@@ -90,43 +90,49 @@ def test_few_traces_are_kept_of_each_kind(book, order):
         ([Verdict.ERROR, Verdict.FAILED], RunVerdict.FAILED),
     ],
 )
-def test_the_verdict(book, verdicts, expected):
-    put(book, *(entry(100 + n, verdict) for n, verdict in enumerate(verdicts)))
-    assert book.verdict is expected
+def test_the_verdict(progress, verdicts, expected):
+    put(progress, *(entry(100 + n, verdict) for n, verdict in enumerate(verdicts)))
+    assert progress.verdict is expected
 
 
-def test_the_table_takes_the_room_that_there_is(book):
+def test_the_table_takes_the_room_that_there_is(progress):
     """Tests that never failed share a row; those that did are told apart as long as that goes."""
     put(
-        book,
+        progress,
         entry(100, Verdict.FAILED, "Test1"),
         entry(100),
         entry(100, test="Test2"),
         entry(100, test="Test3"),
     )
-    names = {room: [row.name for row in rows(book, room)] for room in (4, 3, 2, 1)}
+    names = {room: [row.name for row in rows(progress, room)] for room in (4, 3, 2, 1)}
     assert names[4] == ["Test0", "Test1", "Test2", "Test3"]
     assert names[3] == ["Test1", "2A, others", "2B (2 tests)"]
     assert names[2] == ["Test1", "all others (3 tests)"]
     assert names[1] == ["all (4 tests)"]
     for room in names:
-        assert sum(count.done for row in rows(book, room) for count in row.counts) == 4
+        assert sum(count.done for row in rows(progress, room) for count in row.counts) == 4
 
 
-def test_the_ending_has_the_rate_the_groups_and_a_seed_of_each(book):
-    put(book, *(entry(seed, Verdict.FAILED if seed == 103 else Verdict.PASSED) for seed in range(100, 110)))
-    text = "\n".join(line for line, _ in summary_lines(book))
+def test_the_ending_has_the_rate_the_groups_and_a_seed_of_each(progress):
+    put(
+        progress,
+        *(entry(seed, Verdict.FAILED if seed == 103 else Verdict.PASSED) for seed in range(100, 110)),
+    )
+    text = "\n".join(line for line, _ in summary_lines(progress))
     assert "1 ×  Broken: it broke at 103" in text
     assert "repeat   raftkit test Test0 --impl v0.py --seed 103" in text
     assert "1 of 10 failed: a failure rate of 10 %, between 0.25 % and 45 % at 95 % confidence" in text
     assert "30 runs left; to continue: raftkit stress --resume" in text
 
 
-def test_a_narrow_screen_gets_no_broken_rows(book):
+def test_a_narrow_screen_gets_no_broken_rows(progress):
     """The table gives up its times, and sentences are folded; only commands stay whole."""
-    put(book, *(entry(seed, Verdict.FAILED if seed == 103 else Verdict.PASSED) for seed in range(100, 110)))
+    put(
+        progress,
+        *(entry(seed, Verdict.FAILED if seed == 103 else Verdict.PASSED) for seed in range(100, 110)),
+    )
     wide, narrow = (
-        "\n".join(fit(line, width) for line, _ in summary_lines(book, width)) for width in (100, 60)
+        "\n".join(fit(line, width) for line, _ in summary_lines(progress, width)) for width in (100, 60)
     )
     assert "mean virtual s" in wide
     assert "mean virtual s" not in narrow
@@ -135,22 +141,22 @@ def test_a_narrow_screen_gets_no_broken_rows(book):
     assert [line for line in before_the_end if len(line) > 60 and "raftkit " not in line] == []
 
 
-def test_a_scenario_of_raftkit_is_repeated_by_its_short_name(book):
+def test_a_scenario_of_raftkit_is_repeated_by_its_short_name(progress):
     """The path of an installed suite is long, and wrong on another machine."""
     [scenario] = name_tests(find_tests(["TestBurstChaos"], suites_dir=suites_dir()))
-    command = repeat_run(book.spec, scenario, book.spec.versions[0], 3)
+    command = repeat_run(progress.spec, scenario, progress.spec.versions[0], 3)
     assert command == "raftkit test chaos/quiet::TestBurstChaos --impl v0.py --seed 3"
 
 
-def test_plain_output_tells_what_is_new_at_once_and_progress_now_and_then(book):
+def test_plain_output_tells_what_is_new_at_once_and_progress_now_and_then(progress):
     stream = io.StringIO()
     view = PlainView(stream)
-    put(book, entry(100, Verdict.FAILED), entry(101, Verdict.FAILED))
-    view.show(book)
+    put(progress, entry(100, Verdict.FAILED), entry(101, Verdict.FAILED))
+    view.show(progress)
     assert stream.getvalue() == "Broken: it broke at 100\n    raftkit test Test0 --impl v0.py --seed 100\n"
-    book.began -= 61
-    view.show(book)
-    view.show(book)
+    progress.began -= 61
+    view.show(progress)
+    view.show(progress)
     assert stream.getvalue().count("2 of 40 runs, 2 failed") == 1
 
 

@@ -1,8 +1,7 @@
 """Runs work on other machines, through a Dask cluster.
 
 A *bundle* is sent once: the files that the runs depend on, under their paths on the client. A worker
-unpacks it into a folder of its own, and the results name the client's paths. The package does not know
-what the work is: the caller supplies the function.
+unpacks it into a folder of its own, and the results name the client's paths.
 
 Results are a function of seed, texts, raftkit and Python. So workers must have the same raftkit and
 Python as the client: then it does not matter where a run was made.

@@ -1,4 +1,4 @@
-"""The texts that runs follow from, as bytes: an implementation's Python files, and suites."""
+"""The files that a Dask worker needs for runs: an implementation's sources, and suites."""
 
 import os
 import uuid
@@ -14,15 +14,15 @@ from raftkit.runner.recipe import python_files
 
 MOST_FILES = 4000
 MOST_BYTES = 96 << 20
-"""More is no implementation, but a folder that holds one beside all sorts of things."""
+"""A larger folder holds much besides an implementation."""
 
 
 class Bundle(msgspec.Struct, frozen=True, kw_only=True):
     """What a worker needs in order to make runs.
 
     Attributes:
-        name: Unlike any other's.
-        engine: What would make the runs here.
+        name: A unique name.
+        engine: The client's versions of raftkit and Python.
         cwd: The current folder, from which code and failures name files.
         files: Their bytes, by absolute path; links are files here.
     """
@@ -36,7 +36,7 @@ class Bundle(msgspec.Struct, frozen=True, kw_only=True):
         """Write the files below a folder, each under the whole of its path.
 
         Raises:
-            ClusterError: A path is none that could be below.
+            ClusterError: A path would lead out of the folder.
             OSError: They cannot be written.
         """
         below(folder, self.cwd).mkdir(parents=True, exist_ok=True)
@@ -61,8 +61,7 @@ def below(folder: Path, path: str) -> Path:
 def pack(specs: Iterable[str], suites: Iterable[str], *, whole_folders: bool = False) -> Bundle:
     """Pack what these implementations may import from their own folders, and these suites.
 
-    Other files are not sent, but for ``whole_folders`` that hold nothing else: a folder may hold anything, and
-    what is sent is seen by others.
+    Other files may be private, so they are sent only with ``whole_folders``, which is for submissions.
 
     Raises:
         ContractError: There is no such implementation.

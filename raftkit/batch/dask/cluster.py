@@ -15,7 +15,7 @@ from raftkit.batch.dask.version_check import ClusterError, EngineVersion, engine
 from raftkit.report.terminal import print_error
 
 CONNECT_SECONDS = 5.0
-"""How long a scheduler may take to answer, and a worker to be there before we say that we wait for one."""
+"""How long the client waits for a scheduler's answer, and for a worker before it prints that it is waiting."""
 PATIENCE_SECONDS = 300.0
 """How long there may be no worker at all: an adaptive cluster starts them when there is work, machines included."""
 LOOK_SECONDS = 0.25
@@ -25,17 +25,16 @@ MOST_ANSWER_BYTES = 1 << 30
 
 _Task = TypeVar("_Task")
 Work = Callable[[Bundle, Any], bytes]
-"""A function of a module that workers can import, and what it is about."""
+"""A function that workers can import; its arguments are a bundle and a task."""
 
 
 @dataclass(frozen=True, slots=True)
 class TaskAnswer(Generic[_Task]):
-    """What came of a piece of work.
+    """The answer to one Dask task.
 
     Attributes:
-        task: What it was about.
-        data: What its function returned; None when the workers that had it died, again and again,
-            and so did those that had nothing else.
+        task: The function's argument.
+        data: What the function returned; None if workers died repeatedly while they had only this task.
     """
 
     task: _Task
@@ -43,7 +42,7 @@ class TaskAnswer(Generic[_Task]):
 
 
 class DaskCluster:
-    """A Dask cluster, for as long as we need it."""
+    """A connection to a Dask scheduler."""
 
     def __init__(self, address: str) -> None:
         """Connect.
@@ -68,30 +67,28 @@ class DaskCluster:
         self.close()
 
     def close(self) -> None:
-        """Let go of the cluster; what is left there of ours ends by itself."""
+        """Disconnect. The scheduler then cancels this client's tasks."""
         with contextlib.suppress(Exception):  # the scheduler may have gone, in one of many ways
             self._client.close()
 
     @property
     def jobs(self) -> int:
-        """How many pieces of work there are at a time, as of now; 1 while all workers are starting anew."""
+        """How many tasks the workers can run at a time; 1 while all workers are restarting."""
         return max(1, sum(self._threads().values()))
 
     def answers(
         self, work: Work, tasks: Iterable[tuple[Bundle, _Task]], should_stop: Callable[[], bool]
     ) -> Generator[TaskAnswer[_Task]]:
-        """Have each task done by some worker, and yield what came of it, as it comes.
+        """Call ``work`` for each task on some worker, and yield the answers as they arrive.
 
-        ``tasks`` is asked only for what can be begun soon. When the caller closes this, workers end what is under way.
+        ``tasks`` is read only as far as tasks can begin soon. Closing the generator cancels the tasks under way.
 
         Raises:
-            ClusterError: The cluster is gone, or something went wrong there that is not the work's own.
+            ClusterError: The cluster is gone, or ``work`` has raised an exception.
         """
         waiting, ended = iter(tasks), queue.SimpleQueue[Any]()
         under_way: dict[str, tuple[Any, Bundle, _Task]] = {}
-        suspects: deque[tuple[Bundle, _Task]] = (
-            deque()
-        )  # they were on workers that died: which of them did it?
+        suspects: deque[tuple[Bundle, _Task]] = deque()  # lost with a worker; each is run again alone
         is_alone = False
         try:
             while not should_stop():
@@ -132,11 +129,11 @@ class DaskCluster:
         return self._client.submit(work, self._bundles[bundle.name], task, pure=False)
 
     def _keep(self, names: set[str]) -> None:
-        """Drop the bundles that no work needs just now: their workshops hold folders and processes."""
+        """Drop the bundles that no task needs, so that workers free their folders and processes."""
         self._bundles = {name: future for name, future in self._bundles.items() if name in names}
 
     def _ended(self, ended: "queue.SimpleQueue[Any]") -> Iterator[Any]:
-        """What ended by now, after a moment's wait."""
+        """Yield the futures that have ended; wait briefly for the first."""
         with contextlib.suppress(queue.Empty):
             yield ended.get(timeout=LOOK_SECONDS)
             while True:
@@ -159,12 +156,12 @@ class DaskCluster:
             )
         raise ClusterError(f"the scheduler {self.address} has lost or cancelled the work")
 
-    # --- who is there ---
+    # --- the scheduler and its workers ---
 
     def _check(self) -> None:
         self._wait_for_a_worker()
         try:
-            self._client.run_on_scheduler(engine)  # it looks at what it passes on
+            self._client.run_on_scheduler(engine)  # the scheduler unpickles tasks, so it needs raftkit
         except Exception as error:
             raise _without_raftkit(f"the scheduler {self.address}", error) from None
         for worker, theirs in sorted(self._client.run(engine, on_error="return").items()):
@@ -231,10 +228,10 @@ def _connected(address: str) -> Any:
         raise ClusterError("Dask is not installed\n  try        pip install distributed") from None
     for name in list(logging.root.manager.loggerDict):
         if name.startswith("distributed"):
-            logging.getLogger(name).setLevel(logging.CRITICAL)  # what goes wrong, we say
+            logging.getLogger(name).setLevel(logging.CRITICAL)  # raftkit reports errors itself
     client: Any = distributed.Client
     try:
-        get_address_host_port(address)  # of an address that is none, a client would be long in dying
+        get_address_host_port(address)  # a client is slow to give up on an invalid address
         return client(address, timeout=CONNECT_SECONDS, set_as_default=False)
     except (OSError, ValueError) as error:
         raise ClusterError(
@@ -244,5 +241,5 @@ def _connected(address: str) -> Any:
 
 
 def _same(bundle: Bundle) -> Bundle:
-    """Give back what was sent: a piece of work like any other, which Dask repeats where its worker has died."""
+    """Return the bundle. As the result of a task, Dask restores it when its worker dies."""
     return bundle

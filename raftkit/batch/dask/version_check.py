@@ -16,11 +16,11 @@ class ClusterError(RaftkitError):
 
 
 class EngineVersion(msgspec.Struct, frozen=True):
-    """What runs tests somewhere.
+    """The versions of raftkit and Python on one machine.
 
     Attributes:
         raftkit: Version.
-        digest: SHA-256 of raftkit's own code, beginning: two checkouts may call themselves the same.
+        digest: The beginning of the SHA-256 of raftkit's code, since two checkouts may have the same version.
         python: Name and version, without the last number.
     """
 
@@ -34,7 +34,7 @@ class EngineVersion(msgspec.Struct, frozen=True):
 
 @cache
 def engine() -> EngineVersion:
-    """Say what runs tests here."""
+    """Return the versions on this machine."""
     package = Path(raftkit.__file__).parent
     sums = hashlib.sha256()
     for file in sorted(package.rglob("*.py")):
@@ -45,7 +45,7 @@ def engine() -> EngineVersion:
 
 
 def require_same_version(theirs: EngineVersion, ours: EngineVersion, where: str) -> None:
-    """Refuse a worker that would not come to our results.
+    """Refuse a worker whose results could differ from the client's.
 
     Raises:
         ClusterError: It has another raftkit or Python.

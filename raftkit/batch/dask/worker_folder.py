@@ -27,7 +27,7 @@ _opening = threading.Lock()
 
 
 class Reusable(Protocol):
-    """What is worth keeping from one piece of work to the next: a process, mostly."""
+    """An object that is kept from one task to the next, such as a worker with its runner child."""
 
     def close(self) -> None:
         """End it."""
@@ -60,11 +60,11 @@ class WorkerFolder:
         return below(self.root, path)
 
     def client_text(self, text: str) -> str:
-        """A text as it would be where the bundle comes from."""
+        """Return a text with the client's paths."""
         return text.replace(str(self.root), "")
 
     def client_json(self, data: bytes) -> bytes:
-        """JSON as it would be where the bundle comes from."""
+        """Return JSON with the client's paths."""
         return data.replace(self._beginning, b"")
 
     @contextlib.contextmanager

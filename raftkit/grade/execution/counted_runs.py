@@ -17,7 +17,7 @@ class CountedRuns:
         lines: The runs that count, as far as they are known.
         missing: Seeds that are still to be run.
         instead_of: Of a run with another seed the rubric's seed in whose place it counts.
-        waiting: Missing seeds that may not be needed: the runs before them will tell.
+        waiting: Missing seeds that may not be needed: the runs before them decide.
         is_lost: Whether the first runs have lost all points, so that no others are made.
     """
 

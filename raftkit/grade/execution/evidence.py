@@ -38,7 +38,7 @@ def trace_folder(folder: Path, test: GradedTest, seed: int) -> Path:
 
 
 class Evidence:
-    """Keeps what is worth it of one grading's runs."""
+    """Keeps the traces that explain the grades."""
 
     def __init__(self, limits: Limits, mode: RunMode) -> None:
         self._limits, self._mode = limits, mode

@@ -1,4 +1,4 @@
-"""What a grading was asked for, as far as its runs follow from it: by this a later session knows what it may keep."""
+"""The options that determine a grading's runs. A later session compares them to decide which runs still count."""
 
 import hashlib
 from contextlib import ExitStack
@@ -87,13 +87,13 @@ class ResumeFingerprint(msgspec.Struct, frozen=True, kw_only=True):
 def resume_fingerprint(rubric: Rubric, terms: RunConditions) -> ResumeFingerprint:
     """Say what the runs of a rubric follow from."""
     suites = {test.test.suite: text_digest(Path(test.test.suite)) for test in rubric.tests}
-    deeds = {suite: _deeds(Path(suite)) for suite in suites}
+    digests = {suite: _test_digests(Path(suite)) for suite in suites}
     return ResumeFingerprint(
         raftkit=raftkit.__version__,
         python=terms.python,
         limits=hashlib.sha256(msgspec.json.encode(terms)).hexdigest(),
         suites=suites,
-        tests={key_of(test.test): deeds[test.test.suite].get(test.test.id, "") for test in rubric.tests},
+        tests={key_of(test.test): digests[test.test.suite].get(test.test.id, "") for test in rubric.tests},
     )
 
 
@@ -136,7 +136,7 @@ def _forget(journal: Path, tests: tuple[str, ...]) -> None:
         AtomicFile(journal).write(b"".join(line for line in lines if not any(name in line for name in names)))
 
 
-def _deeds(suite: Path) -> dict[str, str]:
+def _test_digests(suite: Path) -> dict[str, str]:
     """SHA-256 of what each test of a suite does."""
     try:
         root = parse_document(suite.read_bytes(), str(suite))

@@ -13,13 +13,13 @@ from raftkit.grade.execution.fingerprint import ResumeFingerprint, read_fingerpr
 from raftkit.grade.execution.journal import JournalEntry
 
 
-def join_gradings(folder: Path, others: Sequence[Path], asked: ResumeFingerprint) -> None:
+def join_gradings(folder: Path, others: Sequence[Path], fingerprint: ResumeFingerprint) -> None:
     """Take over the runs of other gradings, and the failures that they have kept.
 
     Args:
         folder: Where this grading is, which has begun.
         others: Folders of others, by the same rubric; the place of its suites may differ.
-        asked: What this one was asked for.
+        fingerprint: What this one was asked for.
 
     Raises:
         GradeError: One is no grading.
@@ -30,7 +30,7 @@ def join_gradings(folder: Path, others: Sequence[Path], asked: ResumeFingerprint
     known = set(lines)
     for other in others:
         theirs = read_fingerprint(other)
-        same = _same_tests(theirs, asked)
+        same = _same_tests(theirs, fingerprint)
         for entry in JournalReader(other / JOURNAL_FILE, JournalEntry).new(to_the_end=True):
             if not entry.test or entry.test in same:
                 line = msgspec.json.encode(msgspec.structs.replace(entry, test=same.get(entry.test, "")))

@@ -16,12 +16,12 @@ from raftkit.model import CHECKS, MISSING_PARTS, SCHEDULE, SECOND, NotJudged, Re
 
 
 class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """One line of the journal: a run, or without a test a look at a submission.
+    """One line of the journal: a run, or the check that a submission can be loaded.
 
     Attributes:
         student: The student's key.
         submission: SHA-256 of what was handed in, so that what is handed in anew is run anew.
-        test: The suite's path and the test's name in it; empty for a look.
+        test: The suite's path and the test's name in it; empty for the check.
         seed: Its seed.
         verdict: How it ended.
         refused: Why the submission cannot be plugged in.
@@ -66,12 +66,12 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
 
 
 def key_of(test: PlannedTest) -> str:
-    """A test's name in the journal, unlike that of all others."""
+    """Return a test's unique name in the journal."""
     return f"{test.suite}::{test.id}"
 
 
 class GradingJournal:
-    """The journal of a grading, and what stands in it.
+    """The journal of a grading, and its entries.
 
     Attributes:
         older: How many runs were made in a way that is no longer today's, by that way: all points must be earned
@@ -110,7 +110,7 @@ class GradingJournal:
         self._journal = Journal(folder / JOURNAL_FILE)
 
     def find(self, student: str, submission: str, test: str = "", seed: int = 0) -> JournalEntry | None:
-        """Return what is known of a run, or of a look."""
+        """Return the entry of a run, or without a test that of the check."""
         return self._lines.get((student, submission, test, seed))
 
     def knows(self, student: str, submission: str) -> bool:
@@ -118,10 +118,10 @@ class GradingJournal:
         return any(line.student == student and line.submission == submission for line in self._lines.values())
 
     def note(self, outcome: GradingOutcome, submission: str, test: str) -> JournalEntry:
-        """Write down what came of a task.
+        """Append the outcome of a task.
 
         Raises:
-            OSError: The disk is full, or worse.
+            OSError: The line cannot be written.
         """
         task, result = outcome.task, outcome.result
         line = JournalEntry(

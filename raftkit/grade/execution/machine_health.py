@@ -1,4 +1,4 @@
-"""Whether an end says something about the submission, or about the machine that ran it.
+"""Whether a verdict says something about the submission, or about the machine that ran it.
 
 Three things can be blamed on a host: it was short of processor time, memory or disk space; it killed a
 process; raftkit failed on it. Limits on the lab clock are none of them: they follow from the seed. Nor is processor
@@ -26,7 +26,7 @@ UNBOUNDED_BYTES = 1 << 60
 
 
 def possible_machine_fault(result: Result) -> str:
-    """Say why this end may be the host's; empty when it is the submission's own, whatever the host does."""
+    """Return why the machine may have caused this result; empty if only the submission can have."""
     failure = result.failure
     kind = failure.kind if failure else ""
     if result.verdict is Verdict.ERROR:
@@ -86,7 +86,7 @@ def _container_use_bytes() -> int:
 
 
 def _processor() -> str:
-    """Burn a little, and see how long that takes on the wall's clock."""
+    """Use a little processor time, and measure how much real time that takes."""
     wall, cpu = time.perf_counter(), time.thread_time()
     while (burned := time.thread_time() - cpu) < PROBE_CPU_SECONDS:
         pass

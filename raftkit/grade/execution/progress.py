@@ -7,11 +7,11 @@ from raftkit.grade.gradebook import Gradebook, RunGrade
 from raftkit.text import pluralize
 
 MOST_NAMED = 4
-"""People who are named at a cause; of more the number says enough."""
+"""Students who are named for one cause; the others are only counted."""
 
 
 def progress_of(book: Gradebook, folder: Path, done: int, total: int, seconds_left: float | None) -> Progress:
-    """Return how it stands, by a gradebook of this moment; ``folder`` is the grading's."""
+    """Return the state for the page, from the current gradebook; ``folder`` is the grading's."""
     groups: dict[tuple[str, str, str], list[tuple[str, RunGrade]]] = {}
     for student in book.students:
         for test in student.tests:
@@ -31,12 +31,12 @@ def progress_of(book: Gradebook, folder: Path, done: int, total: int, seconds_le
 
 def _problem(group: list[tuple[str, RunGrade]], folder: Path) -> Problem:
     names = list(dict.fromkeys(name for name, _ in group))
-    told = next((run for _, run in group if run.trace), group[0][1])
-    broke = told.broke
+    example = next((run for _, run in group if run.trace), group[0][1])
+    broke = example.broke
     others = f" and {pluralize(len(names) - MOST_NAMED, 'other')}" if len(names) > MOST_NAMED else ""
     return Problem(
-        title=f"{broke.kind}: {broke.summary}" if broke else told.verdict.value,
+        title=f"{broke.kind}: {broke.summary}" if broke else example.verdict.value,
         count=len(group),
         where=", ".join(names[:MOST_NAMED]) + others,
-        folder=folder / told.trace if told.trace else None,
+        folder=folder / example.trace if example.trace else None,
     )
