@@ -57,8 +57,8 @@ def test_a_run_that_is_lost_with_its_workers_is_an_error_and_others_are_made(tmp
     assert loop.trouble == ""
 
 
-def test_the_parent_takes_more_than_2000_results_a_second(tmp_path):
-    """Measured in processor time, which other programs on the machine hardly change."""
+def test_pool_loop_and_journal_take_more_than_2000_results_a_second(tmp_path):
+    """Measured in processor time, and without the pipes to runner children."""
     began = time.process_time()
     _, entries = stress(tmp_path, InstantWorker, runs=4000)
     assert len(entries) == 4000
