@@ -155,6 +155,14 @@ class CopyReply:
     text: str
 
 
+@dataclass(frozen=True, slots=True)
+class BareCause:
+    """A cause that names only a server and a moment. The failure's ``observed`` says what the server did."""
+
+    server: int
+    at_ns: int
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Explanation:
     """Why a test failed, for its author.
@@ -170,6 +178,7 @@ class Explanation:
         key_lines: Lines of the few events that tell it in short, that of the cause always among them.
         copy_reply: The wrong step, where only a copy of a server took it. Then ``cause_line`` is the event from which
             the copy was made.
+        bare_cause: The server and the moment, where ``broken_by`` says no more than these.
     """
 
     source: str
@@ -181,6 +190,7 @@ class Explanation:
     cause_line: int = 0
     key_lines: tuple[int, ...] = ()
     copy_reply: CopyReply | None = None
+    bare_cause: BareCause | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -16,7 +16,6 @@ from raftkit.option_values import nanoseconds, parse_duration, parse_size
 from raftkit.run_options import RUN_OPTIONS
 
 _T = TypeVar("_T")
-_MOST_SERVERS = 1000
 _MOST_DIGITS = 18
 
 

@@ -28,8 +28,8 @@ HOW_TO_READ_ON = "raftkit why shows the last failure in full, and raftkit timeli
 
 _NUMBER = re.compile(r"\d+(?:\.\d+)?")
 _SERVER = re.compile(r"\bS\d")
-_BARE = re.compile(r"S(?P<server>\d+)( at|: it has done nothing since) (?P<moment>t=[\d.]+s)")
-"""A server and a moment, without what it did."""
+_STORED_BARE = re.compile(r"S(?P<server>\d+)( at|: it has done nothing since) (?P<moment>t=[\d.]+s)")
+"""A bare cause in a result of an older version, which has neither ``bare_cause`` nor ``servers``."""
 
 
 class FailureGroup:
@@ -105,16 +105,19 @@ def cause_of(failure: Failure) -> tuple[str, str]:
 def _cause_of(failure: Failure) -> tuple[str, str]:
     explanation = failure.explanation
     if explanation is not None and (blamed := explanation.broken_by):
-        bare = _BARE.fullmatch(blamed)
-        if bare and f"server {bare['server']} " in failure.observed and bare["moment"] in failure.observed:
+        if bare := explanation.bare_cause:
+            server, moment = str(bare.server), f"t={seconds(bare.at_ns)}"
+        elif not failure.servers and (stored := _STORED_BARE.fullmatch(blamed)):
+            server, moment = stored.group("server", "moment")
+        else:
+            return "cause", blamed
+        if f"server {server} " in failure.observed and moment in failure.observed:
             return "cause", failure.observed  # it names both itself
-        if (
-            bare and failure.kind == "Deadlock"
-        ):  # what it waits for comes first: there may be no room for the rest
-            return "cause", f"S{bare['server']}: {failure.observed}, since {bare['moment']}"
-        if bare and (values := values_text(failure.details)) and "\n" not in values:
+        if failure.kind == "Deadlock":  # what it waits for comes first: there may be no room for the rest
+            return "cause", f"S{server}: {failure.observed}, since {moment}"
+        if (values := values_text(failure.details)) and "\n" not in values:
             return "cause", f"{blamed}, with {values}"
-        return "cause", f"{blamed}: {failure.observed}" if bare else blamed
+        return "cause", f"{blamed}: {failure.observed}"
     if general := _general(failure):
         return "seen", general
     seen, where = failure.observed.strip().replace("\n", "; "), failure.where

@@ -82,9 +82,9 @@ def not_a_matter_of_safety(failure: Failure) -> Failure:
     )
 
 
-def no_fault_effect(toothless: Sequence[tuple[int, str]], where: FailureLocation) -> Failure:
-    """The failure of a run whose faults had no effect. Each fault is given by its line and its description."""
-    line, text = toothless[0]
+def no_fault_effect(toothless: Sequence[tuple[int, str, str]], where: FailureLocation) -> Failure:
+    """The failure of a run whose faults had no effect. Each fault is given by its line, kind and text."""
+    line, kind, text = toothless[0]
     others = len(toothless) - 1
     more = f", and {others} more" if others else ""
     return Failure(
@@ -94,7 +94,7 @@ def no_fault_effect(toothless: Sequence[tuple[int, str]], where: FailureLocation
         expected="every fault has an effect: for example, a message is lost on a cut link, or a server crashes",
         observed="this fault had no effect, so a pass would prove nothing",
         advice=_ABOUT_A_POINT
-        if "to this point: " in text
+        if kind == "crash"
         else "make the fault last longer, add steps during the fault, or choose other servers or links for it",
     )
 
@@ -158,9 +158,9 @@ def deadlock(chain: Sequence[StuckThread]) -> Failure:
         return _never_released(chain[-1], chain[:-1])
     if len(chain) > 1 and chain[-1] == chain[-2]:
         return _taken_twice(chain[-1], chain[:-2])
-    if (busy := next((thread for thread in chain if "ApplyMsg" in thread.waits_for), None)) is not None:
+    if (busy := next((thread for thread in chain if thread.is_in_put), None)) is not None:
         return _held_over_put(busy, chain)
-    if chain[0].waits_for == "chan send":
+    if chain[0].waits_for == "chan send":  # Go's own name of this state
         return _sends_during_snapshot(chain[0], chain)
     first = chain[0]
     is_circle = chain[-1] in chain[:-1]

@@ -15,9 +15,6 @@ from raftkit.worlds import StuckThread
 LONG_NS = 2 * SECOND
 """No election timeout is as long, where a new leader has to come within 5 s."""
 
-ITS_TURN = "its turn"
-"""What a thread waits for that has something to do, also if it was held up."""
-
 WITH_SERVER_NS = 100 * MS
 """A constructor starts its threads within this time. Others may be calls, which end."""
 
@@ -61,7 +58,7 @@ def _first_to_wake(
     for server in alive:
         own = [thread for thread in threads if thread.server == server]
         sleeping = [thread for thread in own if thread.wakes_ns >= 0]
-        if any(thread.wakes_ns <= now_ns or thread.waits_for.startswith(ITS_TURN) for thread in sleeping):
+        if any(thread.wakes_ns <= now_ns or thread.is_ready for thread in sleeping):
             continue
         if not own or any(thread.asked_ns >= 0 or thread.has_ended for thread in own):
             return None

@@ -84,7 +84,10 @@ class OracleRunner:
         for listener in (self._unreadable, self.facts, self._excuses):
             self._subscribe(listener)
         self.fault_effects = FaultEffects(
-            {plague.fault.place.line: plague.words(test.servers) for plague in test.background},
+            {
+                plague.fault.place.line: (plague.fault.name, plague.words(test.servers))
+                for plague in test.background
+            },
             one_is_enough=test.must_bite == "any",
         )
         self._subscribe(self.fault_effects)

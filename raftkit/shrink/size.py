@@ -174,11 +174,11 @@ def measure(failing: Candidate) -> Measures:
 
 def size_change_text(before: Measures, after: Measures) -> str:
     """``14 steps → 3, 5 servers → 3, 22.1 s → 1.4 s, 3,412 events → 210``."""
-    pairs = [
-        (pluralize(before.steps, "step"), f"{after.steps:,}"),
-        (pluralize(before.faults, "fault"), str(after.faults)),
-        (pluralize(before.servers, "server"), str(after.servers)),
-        (f"{before.lab_ns / SECOND:.1f} s", f"{after.lab_ns / SECOND:.1f} s"),
-        (f"{before.events:,} events", f"{after.events:,}"),
+    changes = [
+        before.steps and f"{pluralize(before.steps, 'step')} → {after.steps:,}",
+        before.faults and f"{pluralize(before.faults, 'fault')} → {after.faults}",
+        before.servers and f"{pluralize(before.servers, 'server')} → {after.servers}",
+        f"{before.lab_ns / SECOND:.1f} s → {after.lab_ns / SECOND:.1f} s",
+        before.events and f"{before.events:,} events → {after.events:,}",
     ]
-    return ", ".join(f"{was} → {now}" for was, now in pairs if not was.startswith("0 "))
+    return ", ".join(change for change in changes if change)

@@ -71,10 +71,15 @@ class Pauses:
         return draw
 
 
-class _HeldUp:
+class Turn:
+    """What a thread is parked on that could run, but was stopped for a moment."""
+
+    def __init__(self, why: str) -> None:
+        self._why = why
+
     def __str__(self) -> str:
-        return "its turn: it was delayed for a moment"
+        return f"its turn: {self._why}"
 
 
-HELD_UP = _HeldUp()
+HELD_UP = Turn("it was delayed for a moment")
 """What a thread is parked on meanwhile."""

@@ -19,6 +19,7 @@ from random import Random
 from typing import Any
 
 from raftkit.simulator._kernel import Kernel, Task
+from raftkit.simulator._pauses import Turn
 
 SHARE = 0.2
 """How much of a place's executions is interrupted, where its thread holds no lock."""
@@ -35,13 +36,7 @@ _UNSAFE = frozenset({"<module>", "__del__"})
 A half-imported module is unusable, and a finalizer may run anywhere.
 """
 
-
-class _Interrupted:
-    def __str__(self) -> str:
-        return "its turn: it was interrupted"
-
-
-INTERRUPTED = _Interrupted()
+INTERRUPTED = Turn("it was interrupted")
 
 
 class Preemption:

@@ -315,6 +315,7 @@ class StuckThread(msgspec.Struct, frozen=True, gc=False):
     implementation's own threads. One that ``has_ended`` waits for nothing any more. If it ended with a lock,
     ``ended_ns`` is when, and the stack is the line that took the lock. ``began_ns`` is when it was
     started, and ``wakes_ns`` when it goes on by itself: -1 if it does not, or if its world cannot tell.
+    ``is_in_put``: it waits for the service to take a message. ``is_ready``: it waits only for its turn to run.
     """
 
     server: int
@@ -326,6 +327,8 @@ class StuckThread(msgspec.Struct, frozen=True, gc=False):
     ended_ns: int = -1
     began_ns: int = -1
     wakes_ns: int = -1
+    is_in_put: bool = False
+    is_ready: bool = False
 
 
 class GrownList(msgspec.Struct, frozen=True, gc=False):

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.model import Explanation, Failure, Result, Verdict
+from raftkit.model import BareCause, Explanation, Failure, Result, Verdict
 from raftkit.report.first_to_do import first_to_do
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.server_names import short_headline
@@ -22,6 +22,26 @@ def lines(failure: Failure, width: int = 80) -> list[str]:
     """The paragraph of a failure."""
     result = Result(id="TestX2D", part="2D", title="x", verdict=Verdict.CRASHED, seed=1, failure=failure)
     return FailureGroup(ReportedResult(result=result, repeat="raftkit test")).lines("", width)
+
+
+@pytest.mark.parametrize(
+    ("servers", "text", "bare", "cause"),
+    [
+        pytest.param((1,), "x", BareCause(1, 1_301_000_000), "S1: 'T' waits, since t=1.301s", id="data"),
+        pytest.param((1,), "S1 at t=1.301s", None, "S1 at t=1.301s", id="text-is-not-read"),
+        pytest.param(
+            (), "S1: it has done nothing since t=1.301s", None, "S1: 'T' waits, since t=1.301s", id="stored"
+        ),
+    ],
+)
+def test_the_text_of_a_bare_cause_is_read_only_in_results_of_older_versions(
+    servers: tuple[int, ...], text: str, bare: BareCause | None, cause: str
+) -> None:
+    explanation = Explanation(source="", rule="", broken_by=text, bare_cause=bare)
+    failure = Failure(
+        kind="Deadlock", summary="x", observed="'T' waits", servers=servers, explanation=explanation
+    )
+    assert lines(failure)[1] == f"  cause   {cause}"
 
 
 @pytest.mark.parametrize(

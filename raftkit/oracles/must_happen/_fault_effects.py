@@ -9,13 +9,13 @@ class FaultEffects:
     A nemesis is a place in a suite: of the faults that it brings, one must bite.
 
     Args:
-        announced: Nemeses that ought to bring faults: line in the suite, and what it says.
+        announced: Nemeses that ought to bring faults: by line in the suite, the kind of fault and its text.
         one_is_enough: Whether one that bites speaks for all, as in weather that chance has put together.
     """
 
     reads = (FaultBegan, FaultBit)
 
-    def __init__(self, announced: dict[int, str], *, one_is_enough: bool = False) -> None:
+    def __init__(self, announced: dict[int, tuple[str, str]], *, one_is_enough: bool = False) -> None:
         self._one_is_enough = one_is_enough
         self._waiting = dict(announced)
         self._bitten: set[int] = set()
@@ -26,15 +26,15 @@ class FaultEffects:
         if type(event) is FaultBegan:
             self._lines[event.fault] = event.line
             if event.line not in self._bitten:
-                self._waiting.setdefault(event.line, event.text)
+                self._waiting.setdefault(event.line, (event.kind, event.text))
         elif type(event) is FaultBit:
             line = self._lines[event.fault]
             self._bitten.add(line)
             self._waiting.pop(line, None)
 
     @property
-    def toothless(self) -> list[tuple[int, str]]:
-        """Those without the effect that a pass needs, by line: the line, and the fault in words."""
+    def toothless(self) -> list[tuple[int, str, str]]:
+        """Those without the effect that a pass needs, by line: the line, the kind, and the text."""
         if self._one_is_enough and self._bitten:
             return []
-        return sorted(self._waiting.items())
+        return sorted((line, kind, text) for line, (kind, text) in self._waiting.items())

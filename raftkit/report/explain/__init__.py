@@ -51,6 +51,7 @@ def explain(failure: Failure, events: Sequence[Event]) -> Failure:
         cause_line=lines[-1] if lines else key.cause,
         key_lines=tuple(lines) or key.lines,
         copy_reply=vote_of_copy(failure, subject) if key.cause else None,
+        bare_cause=cause.bare,
     )
     summary = "; ".join(filter(None, (cause.headline or unreturned_call(failure), failure.summary)))
     return replace(

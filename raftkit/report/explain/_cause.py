@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass
 
+from raftkit.model import BareCause
 from raftkit.paper_rules import PaperRule
 from raftkit.trace import Event
 
@@ -25,6 +26,7 @@ class Cause:
         proofs: The events that prove it, the wrong step last; empty where the text does not rest on single events.
         headline: What went wrong, for the first line, where the check that failed has seen only that nothing happens.
         thread: The thread that did it, with its stack, where the trace has that.
+        bare: The server and the moment, where the text says no more than these.
     """
 
     text: str = ""
@@ -33,6 +35,7 @@ class Cause:
     proofs: tuple[Proof, ...] = ()
     headline: str = ""
     thread: str = ""
+    bare: BareCause | None = None
 
     def __bool__(self) -> bool:
         return bool(self.text)

@@ -58,11 +58,12 @@ def describe_coroutine(server: Server, task: Any) -> StuckThread:
         return StuckThread(server.number, task.get_name(), waits, "", has_ended=True)
     standing = server.loop.standing(task)
     waits = standing.text or "its turn"
-    if (
-        standing.future is not None
-        and standing.future is server.put_future
-        and server.snapshot_task is not None
-    ):
+    is_in_put = standing.future is not None and standing.future is server.put_future
+    is_in_put = is_in_put and server.snapshot_task is not None
+    if is_in_put:
         waits = "the service to take an ApplyMsg; the service is still in its call of snapshot()"
     asked_ns = server.loop.asked.get(task, -1)
-    return StuckThread(server.number, task.get_name(), waits, stack_of_frames(standing.frames), asked_ns)
+    stack, is_ready = stack_of_frames(standing.frames), not (standing.text or is_in_put)
+    return StuckThread(
+        server.number, task.get_name(), waits, stack, asked_ns, is_in_put=is_in_put, is_ready=is_ready
+    )

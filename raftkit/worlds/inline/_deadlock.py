@@ -11,7 +11,7 @@ from typing import Any
 
 from msgspec import structs
 
-from raftkit.simulator import BaseLock, Kernel, Task
+from raftkit.simulator import BaseLock, Kernel, Task, Turn
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._tracebacks import frame_text, stack_of
 from raftkit.worlds.messages import StuckThread
@@ -94,12 +94,17 @@ def _with_its_lock(ended: StuckThread, chain: list[Task]) -> StuckThread:
 def describe(kernel: Kernel, task: Task, alive: Mapping[Any, Server]) -> StuckThread:
     """Describe a thread: what it waits for, and its stack."""
     server = alive.get(task.group)
+    is_in_put = server is not None and task.waits_for is server.put_wait
     if task.done:
         waits = "nothing: it has ended without releasing the lock"
-    elif server is not None and task.waits_for is server.put_wait and server.snapshot_task is not None:
+    elif is_in_put and server is not None and server.snapshot_task is not None:
         waits = "the service to take an ApplyMsg; the service is still in its call of snapshot()"
     else:
         waits = str(task.waits_for) if task.waits_for is not None else "its turn"
     number = server.number if server is not None else -1
     asked_ns = task.began_ns if task.served else -1
-    return StuckThread(number, task.name, waits, stack_of(kernel, task), asked_ns, task.done)
+    is_ready = not task.done and (task.waits_for is None or type(task.waits_for) is Turn)
+    stack = stack_of(kernel, task)
+    return StuckThread(
+        number, task.name, waits, stack, asked_ns, task.done, is_in_put=is_in_put, is_ready=is_ready
+    )

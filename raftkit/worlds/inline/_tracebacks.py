@@ -95,6 +95,12 @@ def describe_error(error: BaseException) -> tuple[str, str]:
     return summary + _hidden_module(error), _frames_of_traceback(error) + _syntax_place(error)
 
 
+def is_missing_compact(error: BaseException) -> bool:
+    """Whether ``compact`` of an adapter's base class raised this, because the adapter has no such method."""
+    codes = [frame.f_code for frame, _ in traceback.walk_tb(error.__traceback__)]
+    return bool(codes) and codes[-1].co_name == "compact" and is_harness_frame(codes[-1].co_filename)
+
+
 def _hidden_module(error: BaseException) -> str:
     """Return a hint if the error arises because the author's file hides a standard module of that name."""
     name: object = ""

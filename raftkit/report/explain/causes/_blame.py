@@ -5,7 +5,7 @@ from itertools import takewhile
 from textwrap import indent
 
 from raftkit.failure_kinds import Trait, has_trait, rule_of
-from raftkit.model import SECOND, Failure, seconds
+from raftkit.model import SECOND, BareCause, Failure, seconds
 from raftkit.paper_rules import GO_CODE, RELEASE, STEP_DOWN
 from raftkit.report.explain._cause import UNKNOWN, Cause
 from raftkit.report.explain._subject import FailureContext
@@ -110,9 +110,7 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
             or applied_replaced_entry(events, server, failure)
         ):
             return known
-        return Cause(
-            f"S{subject.servers[0]} at t={seconds(failure.where.at_ns)}", _advice_on(failure, events)
-        )
+        return _at(server, failure.where.at_ns, _advice_on(failure, events))
     if kind == "NoLeader":
         return (
             cause_of_early_elections(events)
@@ -156,7 +154,7 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
     if findings.second_vote and isinstance(last, RpcReplied):
         who = f"S{last.target} at t={seconds(last.at_ns)}"
         if kind == "VoteNotKept":
-            return Cause(who, failure.advice)
+            return _at(last.target, last.at_ns, failure.advice)
         vote = f"it voted for S{last.source} in term {subject.term}"
         return Cause(f"{who}: {vote}, but had not saved this vote", failure.advice)
     if kind == "TermNotSaved" and subject.servers:
@@ -202,14 +200,19 @@ def broken_by(failure: Failure, events: Sequence[Event], subject: FailureContext
             who = f"S{server} at t={seconds(findings.lock_left_ns)}"
             text = f"{who}: a thread took a lock, and ended without releasing it"
             return Cause(text, failure.advice, RELEASE)
-        return Cause(f"S{server}: it has done nothing since t={seconds(last.at_ns)}")
+        text = f"S{server}: it has done nothing since t={seconds(last.at_ns)}"
+        return Cause(text, bare=BareCause(server, last.at_ns))
     return _bare(last) if has_trait(kind, Trait.OWN_STEP) else UNKNOWN
 
 
 def _bare(event: Event | None) -> Cause:
     """A server and a moment, where what was observed says the rest."""
     actor = None if event is None else server_of(event)
-    return UNKNOWN if event is None or actor is None else Cause(f"S{actor} at t={seconds(event.at_ns)}")
+    return UNKNOWN if event is None or actor is None else _at(actor, event.at_ns)
+
+
+def _at(server: int, at_ns: int, advice: str = "") -> Cause:
+    return Cause(f"S{server} at t={seconds(at_ns)}", advice, bare=BareCause(server, at_ns))
 
 
 def _applied_another(events: Sequence[Event], last: Event) -> Cause:

@@ -35,6 +35,17 @@ class _Stream:
 
 def busiest(events: Sequence[Event]) -> list[ExplanationStep]:
     """Tell the busiest senders by method and target: their pace, their load, and what triggers them."""
+    return [
+        ExplanationStep(
+            text=f"S{way[0]} → S{way[1]}  until the end: {_text(way, stream)}",
+            at_ns=stream.first_ns,
+            line=stream.line,
+        )
+        for way, stream in _busiest_streams(events)
+    ]
+
+
+def _busiest_streams(events: Sequence[Event]) -> list[tuple[Way, _Stream]]:
     streams: dict[Way, _Stream] = {}
     ended: dict[Way, int] = {}
     ends: dict[int, int] = {}  # by call, the last entry that it carries
@@ -49,21 +60,16 @@ def busiest(events: Sequence[Event]) -> list[ExplanationStep]:
             case RpcAnswered() | RpcFailed():
                 ended[event.source, event.target, event.method] = event.at_ns
     top = sorted(streams.items(), key=lambda item: (-item[1].count, item[0]))[:TOP]
-    worth = [(way, stream) for way, stream in top if WORTH * stream.count >= top[0][1].count]
-    return [
-        ExplanationStep(text=_text(way, stream), at_ns=stream.first_ns, line=stream.line)
-        for way, stream in worth
-    ]
+    return [(way, stream) for way, stream in top if WORTH * stream.count >= top[0][1].count]
 
 
 def busiest_way(events: Sequence[Event]) -> Cause:
     """Return what the busiest of them sent, as a cause."""
-    told = busiest(events)
-    if not told:
+    streams = _busiest_streams(events)
+    if not streams:
         return UNKNOWN
-    way, _, what = told[0].text.partition("  until the end: ")
-    source, _, target = way.partition(" → ")
-    return Cause(f"From t={seconds(told[0].at_ns or 0)} on, {source} sent {target} {what}")
+    way, stream = streams[0]
+    return Cause(f"From t={seconds(stream.first_ns)} on, S{way[0]} sent S{way[1]} {_text(way, stream)}")
 
 
 def _note(line: int, event: RpcSent, streams: dict[Way, _Stream], ended: dict[Way, int]) -> None:
@@ -79,10 +85,8 @@ def _note(line: int, event: RpcSent, streams: dict[Way, _Stream], ended: dict[Wa
 
 
 def _text(way: Way, stream: _Stream) -> str:
-    source, target, method = way
-    parts = [
-        f"S{source} → S{target}  until the end: {stream.count:,} {message_name(method)}, {stream.bytes:,} bytes"
-    ]
+    _, target, method = way
+    parts = [f"{stream.count:,} {message_name(method)}, {stream.bytes:,} bytes"]
     if stream.count > 1:
         parts.append(f"one every {(stream.last_ns - stream.first_ns) / (stream.count - 1) / MS:.1f} ms")
     if stream.empty:
