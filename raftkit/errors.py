@@ -38,6 +38,10 @@ class SuiteError(RaftkitError):
         return f"{text}\n  try: {self.advice}" if self.advice else text
 
 
+UNFINISHED = "loading the implementation did not finish"
+"""The refusal of code that loops when it is imported, and of any code on a machine that is too busy."""
+
+
 class ContractError(RaftkitError):
     """An implementation cannot be plugged in: it is missing, broken, or has the wrong shape.
 

@@ -4,6 +4,7 @@ from collections.abc import Callable
 
 from raftkit.runner.request import LogEvent
 from raftkit.trace import Event, Logged, Trace
+from raftkit.worlds.messages import BREAKPOINT_IGNORED
 
 PRINTED = "PRNT"
 """The topic of lines that an implementation prints, in the trace."""
@@ -31,7 +32,7 @@ class ServerOutput:
         assert isinstance(event, Logged)
         self._lines += 1
         self.printed_lines += event.topic == PRINTED
-        self._breakpoints += event.topic == "WARN" and event.text.startswith("breakpoint()")
+        self._breakpoints += event.topic == "WARN" and event.text == BREAKPOINT_IGNORED
         if self._on_log is not None and self._lines > self._forwarded:
             self._forwarded = self._lines
             fields = {key: str(value) for key, value in event.fields.items()}

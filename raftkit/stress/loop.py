@@ -12,7 +12,6 @@ from raftkit.batch.pool import Pool
 from raftkit.batch.run_folder import case_folder, remove_run_folder
 from raftkit.batch.spec import StressError
 from raftkit.batch.task import Sources
-from raftkit.errors import ContractError
 from raftkit.report.totals import RunVerdict
 from raftkit.runner.child.client import RunCancelled
 from raftkit.stress.planner import Chunk
@@ -136,11 +135,8 @@ class StressLoop:
             closing(self._pool.outcomes(tasks, self._poll)) as outcomes,
         ):
             for outcome in outcomes:
-                if outcome.refused.startswith(ContractError.__name__):
-                    raise StressError(outcome.refused)
                 if outcome.refused:
-                    self.trouble = outcome.refused
-                    return
+                    raise StressError(outcome.refused)
                 if outcome.is_lost and outcome.task.salt:
                     continue  # a neighbour only adds to a rate
                 entry = writer.write(outcome)

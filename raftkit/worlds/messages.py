@@ -308,6 +308,10 @@ class Idle(msgspec.Struct, frozen=True, gc=False):
     outputs: list[Any]
 
 
+BREAKPOINT_IGNORED = "breakpoint() is ignored: raftkit test -s stops there"
+"""The line that a world logs for a server that calls ``breakpoint()`` without a debugger."""
+
+
 class StuckThread(msgspec.Struct, frozen=True, gc=False):
     """A thread that waits for something that will not come, or the owner of what it waits for.
 

@@ -12,7 +12,7 @@ from raftkit.batch.dask import ClusterError
 from raftkit.batch.run_folder import remove_run_folder
 from raftkit.batch.spec import PlannedTest
 from raftkit.batch.task import RunTask, TaskOutcome
-from raftkit.errors import ContractError
+from raftkit.errors import UNFINISHED, ContractError
 from raftkit.grade.execution.machine_health import machine_problem, possible_machine_fault
 from raftkit.grade.gradebook import STARVED
 from raftkit.model import SCHEDULE, Failure, Result, RunMode, Verdict
@@ -38,8 +38,6 @@ GradingOutcome: TypeAlias = TaskOutcome[GradingTask]
 
 LOST = "each machine that tried this run stopped working, because of this run or for another reason"
 _PRINT_ISOLATION = "from raftkit.worlds.sandbox import isolation_here; print(isolation_here().level)"
-UNFINISHED = "loading the implementation did not finish"
-"""The refusal of code that loops when it is imported, and of any code on a machine that is too busy."""
 
 
 class GradingWorker:

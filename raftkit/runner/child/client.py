@@ -10,7 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from raftkit.errors import ContractError
+from raftkit.errors import UNFINISHED, ContractError
 from raftkit.model import Result, Verdict
 from raftkit.processes.stacks import folder_of
 from raftkit.processes.stats import Sample
@@ -114,7 +114,7 @@ class RunnerClient:
         if answer.verdict is Verdict.ERROR:
             return implementation
         raise ContractError(
-            "loading the implementation did not finish",
+            UNFINISHED,
             where=implementation,
             found=f"{answer.reason}\n{answer.failure.details if answer.failure else ''}".strip(),
             wanted="a module that only defines a class, and runs no other code when it is imported",

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass, field
 
-from raftkit.suite._yaml_nodes import SourceLocation, suggest
+from raftkit.suite._yaml_nodes import SourceLocation, close_words, suggest
 from raftkit.suite.expressions._builtins import FUNCTIONS, NAMES
 from raftkit.suite.expressions._parser import WORD_OPERATORS
 from raftkit.suite.expressions._values import ValueKind
@@ -111,7 +111,7 @@ class Scope:
         advice = suggest(name, [*self.variables, *NAMES])
         if name in FUNCTIONS:
             advice = f"`{name}` is a function: write {name}(5000)"
-        elif may_be_text and not advice.startswith("did you mean"):
+        elif may_be_text and not close_words(name, [*self.variables, *NAMES]):
             advice = f'for a text, write "{name}"'
         raise place.error(f"`{name}` is unknown here", advice=advice)
 
