@@ -4,7 +4,7 @@ Written by somebody to whom longer meant newer.
 """
 # breaks: safety | Raft §5.4.1: the more up-to-date log
 # caught: lab 1 TestRejoin2B | oracles 1 TestRejoin2B | storm 3 TestMinorityStorm | chaos 1 TestOldAcknowledgementChaos
-# expect: TestRejoin2B failed: lacks the committed entry at index 2
+# expect: TestRejoin2B failed: whose log lacks index 2
 
 from reference import Raft as Reference
 from reference import RequestVoteArgs, RequestVoteReply

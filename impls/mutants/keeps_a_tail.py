@@ -4,7 +4,7 @@ Written by somebody who writes ``log[index] = entry`` in a loop.
 """
 # breaks: safety | Raft §5.3, Figure 2: AppendEntries, rule 3: the entry and all that follow it
 # caught: lab 1 TestFigure8Unreliable2C | oracles 1 TestFigure8Unreliable2C | storm 4 TestMinorityStorm | chaos 1 TestLateAcknowledgementsChaos
-# expect: TestFigure8Unreliable2C seed 1 failed: lacks the committed entry at index
+# expect: TestFigure8Unreliable2C seed 1 failed: whose log lacks index
 
 from reference import Entry
 from reference import Raft as Reference

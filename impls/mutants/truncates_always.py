@@ -6,7 +6,7 @@ Written by somebody to whom rules 3 and 4 of AppendEntries looked like one.
 # caught: lab 1 TestUnreliableAgree2C | oracles 1 TestUnreliableAgree2C | storm 1 TestLateMessagesStorm | chaos 1 TestOvertakenEntriesChaos
 # expect: TestUnreliableAgree2C failed: which it had acknowledged
 # expect: TestReordering2N seed 1 failed: which it had acknowledged
-# expect: TestSlowServer2N seed 1 failed: which it had acknowledged
+# expect: TestSlowServer2N seed 1 failed: whose log lacks index
 
 from reference import Entry
 from reference import Raft as Reference

@@ -13,6 +13,10 @@ from raftkit.trace.causality import server_of
 from raftkit.trace.messages import number
 
 COMPARE = "compare the terms of both last entries; if they are equal, compare their indexes"
+OR_LOG_CHANGED = (
+    "If your code does that, check that AppendEntries deletes the entries from a conflict on, and no others"
+)
+"""A voter that has lost its last entry, or has kept old ones behind it, votes in the same way."""
 ONE_SAVE = (
     "save the term and the candidate of a vote in one call, and compare the logs even if the candidate "
     "already has your vote"
@@ -51,7 +55,7 @@ def cause_of_outdated_vote(events: Sequence[Event], vote: RpcReplied, index: int
     known = cause_in_voters_log(events, vote, index, last_index or 0)
     if restart is None:
         own = f"S{voter} itself had index {index} of term {term}, which is more up-to-date"
-        return known or Cause(f"{text}. {own}", COMPARE)
+        return known or Cause(f"{text}. {own}", f"{COMPARE}. {OR_LOG_CHANGED}")
     if known and known.advice != KEEP_ENTRIES:  # a log that is lost at a restart looks like a deletion
         return known
     return _interrupted_vote(before, since, vote, text) or Cause(
