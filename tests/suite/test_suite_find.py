@@ -104,7 +104,9 @@ def test_a_folder_of_suites_is_all_of_them() -> None:
     """By its name below the suites' folder, or by its path; and their tests go by their own names, too."""
     assert {"TestFigure8Chaos", "TestSlowFollowerChaos"} < set(ids("chaos"))
     assert ids(str(suites_dir() / "chaos")) == ids("chaos")
-    assert ids("chaos/figures") == [name for name in ids("chaos") if "Figure" in name]
+    assert ids("chaos/figures") == [
+        name for name in ids("chaos") if "Figure" in name and name not in ids("chaos/terms")
+    ]
     assert ids("slowfollowerchaos") == ["TestSlowFollowerChaos"]
     assert ids("figure8") == ["TestFigure82C"]
 
