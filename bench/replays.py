@@ -25,7 +25,7 @@ FAILURES = (
     ("impls/mutants/raises_in_a_handler.py", "TestFailAgree2B"),
     ("impls/mutants/forgets_its_log.py", "TestPersist12C"),
     ("impls/mutants/commits_old_terms_by_counting.py", "TestFigure8Unreliable2C"),
-    ("tests/broken/locks_in_two_orders.py", "TestBasicAgree2B"),
+    ("tests/end_to_end/broken/locks_in_two_orders.py", "TestBasicAgree2B"),
     ("impls/mutants/holds_lock_over_put.py", "TestSnapshotBasic2D"),
 )
 """Elections, replication, exceptions, crashes, an unreliable network, two deadlocks."""

@@ -136,7 +136,7 @@ def test_a_leader_with_an_entry_of_its_own_must_not_commit_by_counting(
             self._commit(index)
         super()._advance_commit_index()
     """
-    base = IMPLS.parent / "tests/sound/numbers_commands_alone.py"
+    base = IMPLS.parent / "tests/end_to_end/sound/numbers_commands_alone.py"
     failure = run("TestFigure8WithOwnEntryChaos", variant(tmp_path, base, code), tmp_path).failure
     assert (failure and failure.kind) == kind
 

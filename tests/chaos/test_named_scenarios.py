@@ -129,7 +129,10 @@ def test_a_leader_may_step_down_after_the_papers_shortest_timeout(tmp_path: Path
 
 @pytest.mark.parametrize(
     ("implementation", "verdict"),
-    [("../tests/sound/numbers_commands_alone.py", Verdict.NOT_APPLICABLE), ("reference", Verdict.FAILED)],
+    [
+        ("../tests/end_to_end/sound/numbers_commands_alone.py", Verdict.NOT_APPLICABLE),
+        ("reference", Verdict.FAILED),
+    ],
 )
 def test_a_leaders_own_entry_excuses_a_commit(tmp_path: Path, implementation, verdict) -> None:
     """As in Figure 8, where such an entry rightly commits the old one."""

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
-FAKES = Path(__file__).parent.parent / "plugin"  # the fake runner child
+FAKES = Path(__file__).parents[1] / "pytest_plugin"  # the fake runner child
 
 SUITE = """\
 part: 2A

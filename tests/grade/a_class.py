@@ -14,7 +14,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
-BROKEN, HOSTILE, IMPLS = ROOT / "tests/broken", ROOT / "tests/sandbox/hostile", ROOT / "impls"
+BROKEN, HOSTILE, IMPLS = (
+    ROOT / "tests/end_to_end/broken",
+    ROOT / "tests/worlds/sandbox/hostile",
+    ROOT / "impls",
+)
 Files = dict[str, bytes]
 
 FULL, REFUSED, NOTHING, OPEN = "full", "refused", "nothing", "open"
@@ -39,7 +43,7 @@ CONVICTED = {
     "opens_a_socket": "TestInitialElection2A", "raises_in_snapshot": "TestSnapshotBasic2D", "recurses_without_end": "TestInitialElection2A",
     "returns_nothing": "TestInitialElection2A", "start_returns_two_values": "TestBasicAgree2B",
 }  # fmt: skip
-"""Files of tests/broken, and a test that each fails."""
+"""Files of tests/end_to_end/broken, and a test that each fails."""
 REFUSED_FILES = (
     "exits_at_import",
     "misspells_a_name",

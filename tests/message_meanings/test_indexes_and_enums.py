@@ -19,7 +19,7 @@ from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import suites_dir
 
-HIDDEN_NO_OPS = Path(__file__).parents[1] / "sound/numbers_commands_alone.py"
+HIDDEN_NO_OPS = Path(__file__).parents[1] / "end_to_end/sound/numbers_commands_alone.py"
 READABLE_ENTRIES = """
 
 class Raft(Raft):

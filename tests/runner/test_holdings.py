@@ -7,7 +7,7 @@ from altered import run, wrong
 
 from raftkit.model import RunMode, Verdict
 
-SUITE = Path(__file__).parents[1] / "broken" / "2S.yaml"
+SUITE = Path(__file__).parents[1] / "end_to_end/broken" / "2S.yaml"
 TEST = "TestLongLife2S"
 CUT = "                self.log = self.log.compacted(index)\n                self._save(snapshot)\n"
 KEPT = "                self._old = (self.log, getattr(self, '_old', None))\n" + CUT

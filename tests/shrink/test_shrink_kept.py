@@ -1,6 +1,6 @@
 """Failures that were shrunk, and kept: each still fails its wrong Raft in the same way, and the reference passes it.
 
-Most were drawn by ``raftkit chaos``, some are tests of ``tests/broken/2N.yaml``. What a file's comment says is what
+Most were drawn by ``raftkit chaos``, some are tests of ``tests/end_to_end/broken/2N.yaml``. What a file's comment says is what
 ``raftkit shrink`` wrote there: the failure's kind, and the command with implementation and seed.
 """
 

@@ -64,7 +64,7 @@ def test_deadlocks_come_together_by_where_each_thread_stands_whichever_comes_fir
     ("file", "test", "kind", "place"),
     [
         pytest.param(
-            "tests/broken/raises_in_a_thread.py",
+            "tests/end_to_end/broken/raises_in_a_thread.py",
             "TestPersist12C",
             "AttributeError",
             "raises_in_a_thread.py",

@@ -1,6 +1,6 @@
 # StateMachineSafetyViolated: index 3 was applied with different commands
 #
-# So it ends with impls/mutants/believes_leader_commit.py, shrunk from TestFlapping2N of tests/broken/2N.yaml,
+# So it ends with impls/mutants/believes_leader_commit.py, shrunk from TestFlapping2N of tests/end_to_end/broken/2N.yaml,
 # seed 2: 86 steps → 23, 1 fault → 1, 5 servers → 4, 9.4 s → 1.8 s, 2,999 events → 439. The reference passes
 # it.
 # Again:

@@ -1,0 +1,120 @@
+"""Every example on a page is tested: its options exist, and it runs here or in a test that is named below."""
+
+import re
+import shlex
+import shutil
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from raftkit_command import run_raftkit
+from typer.main import get_command
+
+from raftkit.cli import app
+
+ROOT = Path(__file__).parents[3]
+GENERATED = ("bench.md", "commands.md", "events.md", "steps.md")
+PAGES = {
+    page.name: page.read_text()
+    for page in [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").glob("*.md"))]
+    if page.name not in GENERATED
+}
+RUN_HERE = ("debugging.md", "go.md", "isolation.md", "race.md", "suites.md")
+"""Pages whose commands run below."""
+READ_BY = {
+    "CONTRIBUTING.md": "end_to_end/wheel/test_wheel.py",
+    "README.md": "end_to_end/docs/test_pages.py",
+    "contract.md": "end_to_end/docs/test_pages.py",
+    "debugging.md": "end_to_end/docs/test_debugging_page.py",
+    "found.md": "worlds/go/test_go_libraries.py",
+    "grading.md": "grade/test_grading_page.py",
+    "library.md": "worlds/program/test_adapter.py",
+    "linearizability.md": "linearizability/test_linearizability_page.py",
+    "protocol.md": "worlds/program/test_program_labs.py",
+    "seeds.md": "stress/test_seeds_page.py",
+    "suites.md": "suite/test_suite_schema.py",
+}
+"""Tests that run the other examples of a page, or those that name a lab of its reader's."""
+LIGHTER = (
+    ("~/6.824/src/raft", "go/src/raft"),
+    ("stress 2C -n 1000", "stress TestBasicAgree2B -n 2"),
+    ("gotest 2C", "gotest TestBasicAgree2B"),
+    ("replay last", "replay failed"),
+    ("show TestCutLeader", "show my.yaml"),
+    ("stress 2A 2B (.*) -n 50", r"stress TestBasicAgree2B \1 -n 2"),
+    ("test 2[AB]", "test TestBasicAgree2B"),
+)
+CODE = re.compile(r"^```(\w*)\n(.*?)^```", re.DOTALL | re.MULTILINE)
+
+
+def commands(page: str) -> Iterator[str]:
+    """Yield the raftkit commands in the page's shell blocks."""
+    for language, block in CODE.findall(PAGES[page]):
+        for line in block.splitlines() if language in ("sh", "console") else ():
+            command = line.removeprefix("$ ").partition("  #")[0].strip()
+            if command.startswith("raftkit "):
+                yield command
+
+
+@pytest.mark.parametrize("page", PAGES)
+def test_options_on_the_page_exist(page: str) -> None:
+    """Each command is understood, in blocks and within the text, without being run."""
+    whole = list(commands(page))
+    in_text = re.findall(r"`(raftkit [a-z][^`|>]*)", CODE.sub("", PAGES[page]))
+    for command in [*whole, *in_text]:
+        group: Any = get_command(app)
+        context, words = group.make_context("raftkit", [], resilient_parsing=True), shlex.split(command)[1:]
+        while hasattr(group, "commands") and words:
+            _, group, words = group.resolve_command(context, words)
+        group.make_context(command, words, resilient_parsing=command not in whole)
+
+
+def test_every_page_with_code_is_tested() -> None:
+    """No example is left out without a word."""
+    assert {page for page, text in PAGES.items() if "```" in text} == {*RUN_HERE, *READ_BY}
+    assert all((ROOT / "tests" / test).exists() for test in READ_BY.values())
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A user's folder, with the files that the pages name, and a failure."""
+    folder = tmp_path_factory.mktemp("user")
+    (folder / "submission").mkdir()
+    for name in ("raft.py", "my_raft.py", "reference.py", "submission/raft.py"):
+        shutil.copy(ROOT / "impls/reference/raft.py", folder / name)
+    shutil.copy(ROOT / "impls/mutants/forgets_its_log.py", folder / "broken.py")
+    shutil.copytree(ROOT / "impls/go/2022", folder / "go")
+    (folder / "my.yaml").write_text(CODE.findall(PAGES["suites.md"])[1][1])
+    assert run(folder, "raftkit test TestPersist12C --impl broken.py --seed 1").returncode == 1
+    shutil.copytree(folder / ".raftkit/runs/last/TestPersist12C-1", folder / "failed")
+    return folder
+
+
+def run(folder: Path, command: str) -> "subprocess.CompletedProcess[str]":
+    return run_raftkit(*shlex.split(command)[1:], cwd=folder, input="c\n" * 9)
+
+
+@pytest.mark.parametrize(
+    ("page", "command"),
+    [(page, command) for page in RUN_HERE for command in commands(page) if "raftkit logs" not in command],
+)
+def test_the_command_runs(folder: Path, page: str, command: str) -> None:
+    """With less to do, and on the failure of before."""
+    for pattern, text in LIGHTER:
+        command = re.sub(pattern, text, command)
+    done = run(folder, command)
+    assert done.returncode == 0, f"{command}\n{done.stdout}{done.stderr}"
+
+
+def test_the_race_on_the_page_is_told_so(folder: Path) -> None:
+    """Every line of the example, in its order."""
+    (folder / "race").mkdir()
+    shutil.copy(ROOT / "impls/mutants/starts_without_a_lock.py", folder / "race/my_raft.py")
+    shutil.copy(folder / "reference.py", folder / "race")
+    run(folder / "race", "raftkit test TestBasicAgree2B --impl my_raft.py --seed 1 --race")
+    (example,) = re.findall(r"^\$ (raftkit why)\n(.*?)^```", PAGES["race.md"], re.DOTALL | re.MULTILINE)
+    said = iter(run(folder / "race", example[0]).stdout.splitlines())
+    for line in example[1].splitlines():
+        assert line in said, line

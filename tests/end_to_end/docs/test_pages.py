@@ -1,0 +1,121 @@
+"""What the pages show works: commands run, code has the right shape, tables are the code's own."""
+
+import ast
+import re
+import shlex
+import shutil
+from pathlib import Path
+
+import pytest
+from raftkit_command import run_raftkit
+
+from raftkit.cli.commands_page import commands_page
+from raftkit.trace._events_table import events_table
+
+ROOT = Path(__file__).parents[3]
+PAGES = sorted([
+    *ROOT.glob("*.md"), *(ROOT / "docs").glob("*.md"), *(ROOT / "impls").glob("*/*.md"), *(ROOT / "tests").glob("**/README.md")
+])  # fmt: skip
+AFTER_A_FAILURE = ("logs", "timeline", "export", "runs", "replay", "shrink", "why")
+
+
+def blocks(page: Path, language: str) -> list[str]:
+    return re.findall(rf"```{language}\n(.*?)```", page.read_text(), re.DOTALL)
+
+
+def readme_commands() -> list[str]:
+    """Every ``raftkit ...`` line in the README's shell blocks."""
+    lines = [line for block in blocks(ROOT / "README.md", "sh") for line in block.splitlines()]
+    return [line.partition("#")[0].strip() for line in lines if line.startswith("raftkit ")]
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A user's folder: an implementation, and what the README's first command makes."""
+    folder = tmp_path_factory.mktemp("user")
+    shutil.copy(ROOT / "impls/reference/raft.py", folder / "raft.py")
+    run(folder, "raftkit new mylab", 0)
+    return folder
+
+
+def run(folder: Path, command: str, expected: int) -> str:
+    arguments = shlex.split(command)[1:]
+    done = run_raftkit(*arguments, cwd=folder, input="c\n" if "--break" in command else "")
+    assert done.returncode == expected, f"{command}\n{done.stdout}{done.stderr}"
+    return done.stdout
+
+
+def lighter(command: str) -> str:
+    """The same command with less to do."""
+    command = command.replace("stress 2C -n 1000", "stress TestPersist32C -n 4")
+    command = command.replace("raftkit shrink", "raftkit shrink --for 1s")
+    return "raftkit test 2A" if command == "raftkit test" else command
+
+
+@pytest.mark.parametrize("command", [line for line in readme_commands() if " new " not in line])
+def test_the_readmes_commands_run(folder, command):
+    """All pass but those on the skeleton, which fail tests and nothing else."""
+    if command.split()[1] in AFTER_A_FAILURE:
+        run(folder, "raftkit test TestReElection2A --impl mylab", 1)
+    run(folder, lighter(command), 1 if "mylab" in command else 0)
+
+
+def test_the_readme_has_commands():
+    """The test above tests something."""
+    assert len(readme_commands()) > 6
+
+
+def test_the_implementation_on_the_page_passes_2a(tmp_path: Path) -> None:
+    """Copied and run, as the page says."""
+    code = blocks(ROOT / "docs/contract.md", "python")[0]
+    (tmp_path / "my_raft.py").write_text(code)
+    printed = run(tmp_path, "raftkit test 2A --seeds 1..3", 0)
+    assert "PASS  9 passed  my_raft.py" in printed
+    assert "could not judge" not in printed
+
+
+def test_the_page_of_commands_is_up_to_date() -> None:
+    """Made by ``python -m raftkit.cli.commands_page``."""
+    assert (ROOT / "docs/commands.md").read_text() == commands_page()
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
+def test_files_that_are_named_exist(page: Path) -> None:
+    """Files of raftkit's own, as `raftkit/simulator/_pauses.py`."""
+    for name in re.findall(r"[` ]((?:raftkit|suites|impls|tests|bench)/[\w/.]+)`", page.read_text()):
+        assert (ROOT / name).exists(), name
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
+def test_python_on_the_pages_is_python(page):
+    """Every block parses."""
+    for block in blocks(page, "python"):
+        ast.parse(block)
+
+
+def test_the_events_page_is_up_to_date():
+    """Made by ``python -m raftkit.trace._events_table``."""
+    assert events_table() in (ROOT / "docs/events.md").read_text()
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
+def test_links_lead_somewhere(page):
+    """Relative links name files that exist, and headings in them."""
+    prose = re.sub(r"^```.*?^```", "", page.read_text(), flags=re.DOTALL | re.MULTILINE)
+    for target, heading in re.findall(r"\]\(([^)#:]*)#?([^):]*)\)", prose):
+        file = page.parent / target if target else page
+        assert file.exists(), target
+        assert not heading or heading in anchors(file), f"{target}#{heading}"
+
+
+def anchors(page: Path) -> set[str]:
+    """What GitHub calls the page's headings in addresses."""
+    text = re.sub(r"^```.*?^```", "", page.read_text(), flags=re.DOTALL | re.MULTILINE)
+    headings = re.findall(r"^#+ (.+)$", text, re.MULTILINE)
+    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def test_nobody_is_told_to_install_another_project():
+    """The name on the public index belongs to somebody else."""
+    for page in PAGES:
+        assert "pip install raftkit" not in page.read_text().replace("pip install raftkit-lab", "")

@@ -1,0 +1,72 @@
+"""A scenario that assumes another design is not applicable: followers that fetch, or a Raft without snapshots."""
+
+from pathlib import Path
+from shutil import copyfile, copytree
+
+import pytest
+
+from raftkit.batch.failure_signature import FailureSignature
+from raftkit.grade.gradebook import RunGrade
+from raftkit.model import NO_SNAPSHOTS, USUAL_MODE, Limits, Result, Verdict
+from raftkit.runner import RunRequest
+from raftkit.runner.run_test import run_test
+from raftkit.suite import find_tests, suites_dir
+
+ROOT = Path(__file__).parents[3]
+FETCHES = ROOT / "impls/sound/fetches_its_entries.py"
+REFERENCE = ROOT / "impls/reference/raft.py"
+
+
+def run(file: Path, name: str) -> Result:
+    (test,) = find_tests([name], suites_dir=suites_dir())
+    return run_test(
+        RunRequest(
+            suite=test.suite, test=name, implementation=str(file), seed=1, limits=Limits(), mode=USUAL_MODE
+        )
+    )
+
+
+@pytest.mark.parametrize("test", ["TestMuteServerChaos", "TestAgreeingPartChaos", "TestLostHeartbeatChaos"])
+def test_faults_for_a_leaders_requests_do_not_apply_to_fetching_followers(test: str) -> None:
+    result = run(FETCHES, test)
+    assert result.verdict is Verdict.NOT_APPLICABLE
+    assert "followers fetch entries" in result.reason
+
+
+def test_a_leader_that_sends_entries_is_not_excused() -> None:
+    assert (
+        run(ROOT / "impls/mutants/ignores_terms_in_replies.py", "TestMuteServerChaos").verdict
+        is Verdict.FAILED
+    )
+
+
+def test_fetching_excuses_no_broken_safety_rule(tmp_path: Path) -> None:
+    copyfile(REFERENCE, tmp_path / "reference.py")
+    records = "[Entry(e.term, 0) for e in reply.records] if self.log.last_index else reply.records"
+    (tmp_path / "raft.py").write_text(FETCHES.read_text().replace("reply.records)", f"{records})"))
+    result = run(tmp_path / "raft.py", "TestMuteServerChaos")
+    assert result.failure.kind in ("UnknownCommand", "StateMachineSafetyViolated")
+
+
+@pytest.mark.parametrize(
+    ("source", "file", "method"),
+    [
+        ("impls/reference", "raft.py", "snapshot"),
+        ("tests/worlds/program/library", "raft.py", "compact"),
+        ("tests/worlds/program/library", "with_asyncio.py", "compact"),
+    ],
+)
+def test_without_snapshots_only_2d_fails(tmp_path: Path, source: str, file: str, method: str) -> None:
+    path = copytree(ROOT / source, tmp_path / "lab") / file
+    path.write_text(path.read_text().replace(f"def {method}(", "def _unused("))
+    for test in ("TestLateSnapshotsChaos", "TestOldSnapshotStorm"):
+        result = run(path, test)
+        assert (result.verdict, result.failure.kind) == (Verdict.NOT_APPLICABLE, NO_SNAPSHOTS)
+    assert not run(path, "TestSnapshotBasic2D").verdict.is_fine
+
+
+@pytest.mark.parametrize(("kind", "is_open"), [(NO_SNAPSHOTS, False), ("NotApplicable", True)])
+def test_missing_snapshots_get_no_points_and_need_no_decision(kind: str, is_open: bool) -> None:
+    broke = FailureSignature(kind=kind)
+    grade = RunGrade(seed=1, verdict=Verdict.NOT_APPLICABLE, broke=broke)
+    assert (grade.has_passed, grade.is_vacuous) == (False, is_open)

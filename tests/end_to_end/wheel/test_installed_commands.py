@@ -1,0 +1,115 @@
+"""Each command works when raftkit is installed in a venv, inside a user's folder, far from the checkout."""
+
+import os
+import shlex
+import shutil
+import subprocess
+import sys
+import sysconfig
+from pathlib import Path
+
+import pytest
+from typer.main import get_command
+
+from raftkit.cli import app
+
+ROOT = Path(__file__).parents[3]
+ELECTION = "TestInitialElection2A"
+HISTORY = """\
+{:process 0, :type :invoke, :f :write, :value 1}
+{:process 0, :type :ok, :f :write, :value 1}
+"""
+RUBRIC = "title: Elections\nseeds: 1\nparts:\n  small: {suite: class.yaml, points: 10}\n"
+FAILURE = "hunt/TestCalm-1"
+
+COMMANDS = [
+    (f"test {ELECTION} --impl reference --seed 1 -j 1 --race", 0, "PASS  1 passed"),
+    (f"test {ELECTION} --impl reference --seed 1 -j 1 --preempt", 0, "PASS  1 passed"),
+    (f"test {ELECTION} --impl reference --seed 1 -j 1 --isolate", 0, "PASS  1 passed"),
+    (f"test {ELECTION} --impl {{beside}} --seed 1 -j 1 --race", 0, "PASS  1 passed"),
+    (f"test {ELECTION} --impl skeleton --seed 1 -j 1", 1, "expected one leader, got none"),
+    (f"gotest {ELECTION} --impl {{go}} --seed 1", 0, "PASS  1 passed"),
+    ("stress --resume hunt -j 1", 1, "1 run done already"),
+    ("chaos --impl reference --seeds 1 --servers 2 --workload plain --nemesis lossy -j 1", 0, "PASS"),
+    ("chaos show 1", 0, "TestChaos:"),
+    ("explore 2A --impl reference --servers 2 --faults 0 -j 1", 0, "runs failed"),
+    ("bisect forgets_its_log.py reference weather.yaml::TestCalm --seeds 1 -j 1", 0, "fixed"),
+    ("zoo forgets_its_log --columns lab --seeds 1 -j 1", 0, "TestPersist12C"),
+    ("grade class --rubric rubric.yaml -o grades --trust -j 1", 0, "10 of 10"),
+    ("grade init-gradescope autograder", 0, "autograder"),
+    ("grade autograder class --rubric rubric.yaml --results results.json --trust", 0, "10 of 10"),
+    (f"why {FAILURE}", 0, "LeaderCompletenessViolated"),
+    (f"replay {FAILURE}", 0, "REPEATED"),
+    (f"shrink {FAILURE} --for 1s -j 1 -o small.yaml", 0, "written   small.yaml"),
+    (f"diff {FAILURE} {FAILURE}", 0, "same"),
+    (f"logs {FAILURE}", 0, "FAILED"),
+    (f"timeline {FAILURE} -o page.html", 0, "page.html"),
+    (f"export {FAILURE} --chrome-trace", 0, "traceEvents"),
+    ("linearizable history.edn", 0, "Linearizable: 1 operation"),
+    ("new mylab", 0, "mylab"),
+    ("new --adapter mine", 0, "stand_in.py"),
+    ("new --adapter --go mine_go", 0, "standin/node.go"),
+    ("doctor", 0, "/.venv/"),
+    ("runs list", 0, "FAIL"),
+    ("runs show last", 0, "verdict"),
+    ("runs prune --keep 1", 0, "removed"),
+    ("suites list", 0, ELECTION),
+    ("suites check weather.yaml", 0, "weather.yaml"),
+    (f"suites show {ELECTION}", 0, "one leader"),
+]
+"""The arguments, the exit code, and some of the output."""
+
+
+@pytest.fixture(scope="module")
+def folder(wheel: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A user's folder with a venv, a few inputs and a failure. The dependencies are those of this test's Python."""
+    folder = tmp_path_factory.mktemp("user")
+    venv = folder / ".venv"
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", venv], check=True, timeout=60)
+    pip = [sys.executable, "-m", "pip", "--python", venv / "bin/python"]
+    subprocess.run([*pip, "install", "--quiet", "--no-deps", "--no-compile", wheel], check=True, timeout=300)
+    # Python does not read the .pth files of a folder that is added in this way, so the checkout stays out of reach.
+    (site(folder) / "dependencies.pth").write_text(sysconfig.get_path("purelib"))
+    shutil.copytree(ROOT / "impls/reference", site(folder) / "raftkit_lab")
+
+    inputs = ROOT / "tests/end_to_end/stored/v2/lab"
+    (folder / "class").mkdir()
+    for name in ("weather.yaml", "class.yaml", "forgets_its_log.py", "reference.py", "class/ada.py"):
+        shutil.copy(inputs / name, folder / name)
+    (folder / "rubric.yaml").write_text(RUBRIC)
+    (folder / "history.edn").write_text(HISTORY)
+    for output in ("-o hunt", ""):
+        done = raftkit(
+            folder, f"stress weather.yaml::TestCalm --impl forgets_its_log.py --seeds 1 -j 1 {output}"
+        )
+        assert done.returncode == 1, done.stdout
+    return folder
+
+
+def site(folder: Path) -> Path:
+    (found,) = folder.glob(".venv/lib/python*/site-packages")
+    return found
+
+
+def raftkit(folder: Path, command: str) -> subprocess.CompletedProcess[str]:
+    environment = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}
+    return subprocess.run(
+        [folder / ".venv/bin/raftkit", *shlex.split(command)],
+        cwd=folder, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+        text=True, check=False, timeout=600,
+    )  # fmt: skip
+
+
+@pytest.mark.parametrize(("command", "code", "words"), COMMANDS, ids=[row[0] for row in COMMANDS])
+def test_a_command_works(folder: Path, command: str, code: int, words: str) -> None:
+    """``raftkit_lab`` lies beside the package, so its path begins like raftkit's own."""
+    go = site(folder) / "raftkit/_data/impls/go/2022"
+    done = raftkit(folder, command.format(beside=site(folder) / "raftkit_lab", go=go))
+    assert (done.returncode, words in done.stdout) == (code, True), done.stdout
+
+
+def test_no_command_is_left_out() -> None:
+    names = []
+    for name, command in get_command(app).commands.items():
+        names += [f"{name} {below}" for below in getattr(command, "commands", ())] or [name]
+    assert [name for name in names if not any(f"{row[0]} ".startswith(f"{name} ") for row in COMMANDS)] == []

@@ -1,0 +1,125 @@
+"""The wheel holds all that the command needs: suites, schema, implementations, skeleton, page."""
+
+import os
+import subprocess
+import sys
+import tomllib
+import zipfile
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).parents[3]
+
+
+@pytest.fixture(scope="module")
+def installed(wheel: Path) -> Path:
+    """The wheel's content, in a folder of its own."""
+    with zipfile.ZipFile(wheel) as archive:
+        archive.extractall(wheel.parent / "site")
+    return wheel.parent / "site"
+
+
+def raftkit(
+    installed: Path, folder: Path, *arguments: str, path: tuple[Path, ...] = ()
+) -> subprocess.CompletedProcess[str]:
+    """Run the command from the wheel's files, in another folder; packages in ``path`` go first."""
+    environment = {**os.environ, "PYTHONPATH": os.pathsep.join(map(str, (installed, *path)))}
+    return subprocess.run(
+        [sys.executable, "-m", "raftkit", *arguments],
+        cwd=folder, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False, timeout=300,
+    )  # fmt: skip
+
+
+@pytest.mark.parametrize("versions", ["lowest", "newest"])
+def test_the_reference_passes_with_the_lowest_and_the_newest_dependencies(installed, tmp_path, versions):
+    """From another folder, in which suites and implementations are found in the package."""
+    packages = tmp_path / versions
+    pip = [
+        sys.executable,
+        "-m",
+        "pip",
+        "install",
+        "--quiet",
+        "--no-deps",
+        "--no-compile",
+        "--target",
+        packages,
+    ]
+    subprocess.run([*pip, *_dependencies(versions)], check=True, capture_output=True, timeout=300)
+    done = raftkit(installed, tmp_path, "test", "2A", "--seed", "1", path=(packages,))
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "PASS  3 passed" in done.stdout
+
+
+def _dependencies(versions: str) -> list[str]:
+    """What raftkit requires: the lowest release that it allows, or whichever pip finds."""
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
+    lowest = versions == "lowest"
+    return [
+        requirement.replace(">=", "==") if lowest else requirement for requirement in project["dependencies"]
+    ]
+
+
+def test_an_autograder_can_be_made(installed, tmp_path):
+    """Its scripts are in the package, and what it holds in turn is whole: suites, templates and scripts."""
+    done = raftkit(installed, tmp_path, "grade", "init-gradescope", "new")
+    assert done.returncode == 0, done.stdout + done.stderr
+    package = tmp_path / "new/package/raftkit"
+    for file in (
+        "_data/suites/2A.yaml",
+        "grade/output/pages/page/student.html",
+        "grade/gradescope_folder/setup.sh",
+    ):
+        assert (package / file).is_file()
+
+
+def test_the_package_is_the_wheels(installed, tmp_path):
+    """The tests above test something."""
+    done = raftkit(installed, tmp_path, "doctor")
+    assert str(installed) in done.stdout
+
+
+def test_the_wheel_names_its_dependencies(installed):
+    """And offers the command and the pytest plugin."""
+    (metadata,) = installed.glob("*.dist-info")
+    text = (metadata / "METADATA").read_text()
+    for name in (
+        "typer",
+        "rich",
+        "pytest",
+        "pytest-xdist",
+        "pyyaml",
+        "structlog",
+        "msgspec",
+        "greenlet",
+        "jinja2",
+    ):
+        assert f"Requires-Dist: {name}" in text
+    entry_points = (metadata / "entry_points.txt").read_text()
+    assert "raftkit = raftkit.cli:main" in entry_points
+    assert "raftkit = raftkit.pytest_plugin" in entry_points
+
+
+@pytest.mark.parametrize("versions", ["lowest", "newest"])
+def test_the_main_job_runs_with_the_lowest_and_the_newest_dependencies(
+    wheel: Path, tmp_path: Path, versions: str
+) -> None:
+    """In an empty environment and another folder; packages come from wherever pip is told to look."""
+    python, environment = tmp_path / "environment/bin/python", {**os.environ}
+    environment.pop("PYTHONPATH", None)
+
+    def run(*command: str | Path) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(
+            command, cwd=tmp_path, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False, timeout=600,
+        )  # fmt: skip
+
+    run(sys.executable, "-m", "venv", "--without-pip", python.parents[1])
+    pip = [sys.executable, "-m", "pip", "--python", python, "install", "--quiet", "--no-compile"]
+    done = run(*pip, wheel, *_dependencies(versions))
+    assert done.returncode == 0, done.stderr
+    done = run(python.with_name("raftkit"), "test", "2A", "--seed", "1")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "PASS  3 passed" in done.stdout
+    done = run(python.with_name("raftkit"), "test", "--sed", "1")
+    assert (done.returncode, "No such option" in done.stderr) == (4, True), done.stderr

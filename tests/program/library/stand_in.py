@@ -1,1 +1,0 @@
-../../../impls/skeleton_adapter/stand_in.py

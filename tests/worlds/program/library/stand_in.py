@@ -1,0 +1,1 @@
+../../../../impls/skeleton_adapter/stand_in.py
