@@ -177,11 +177,6 @@ def startup_progress() -> int:
     return zygote_client.progress
 
 
-def start_ahead() -> None:
-    """Start the zygote before it is needed, so that both processes import at the same time."""
-    zygote_client.start()
-
-
 def close_zygote() -> None:
     """End the zygote, if it runs."""
     zygote_client.close()
