@@ -38,7 +38,7 @@ def implementations_in(folder: Path) -> list[Path]:
 
 def _python_in(folder: Path) -> list[Path]:
     own = folder / OWN_FILE
-    if os.path.isfile(own) and (defines_raft(own) or not usual_go_labs(folder)):
+    if os.path.isfile(own) and (not usual_go_labs(folder) or defines_raft(own)):
         return [own]
     return _python_files(folder)
 

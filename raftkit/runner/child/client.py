@@ -74,7 +74,7 @@ class RunnerClient:
         self._cwd = cwd
         self._process: Process | None = None
         self._inbox: deque[FromChild | InvalidBytes] = deque()
-        self._own_process: dict[tuple[str, bool], bool] = {}
+        self._only_harness = False
         self._is_ready = False
         self._is_idle = False
         """Whether the child has answered and waits: then it ends by itself as soon as its pipe is closed."""
@@ -170,7 +170,8 @@ class RunnerClient:
                 case Ready():
                     self._is_ready = True
                     process.send(frame)
-                case CommandReceived():
+                case CommandReceived(only_harness):
+                    self._only_harness = only_harness
                     return ""
                 case InternalError(text) | InvalidBytes(text):
                     return text
@@ -183,9 +184,7 @@ class RunnerClient:
     ) -> Any:
         process = self.start()
         request = ending.request
-        dog = Watchdog(
-            request.limits, time.monotonic(), process.sample(), only_harness=self._has_own_process(request)
-        )
+        dog = Watchdog(request.limits, time.monotonic(), process.sample(), only_harness=self._only_harness)
         ending.begin(process)
         while process.is_open:
             frame = self._next(process)
@@ -212,13 +211,6 @@ class RunnerClient:
             if strike := dog.look(now, sample):
                 return self._strike(strike, ending, process)
         return self._bury(ending.died(process))
-
-    def _has_own_process(self, request: RunRequest) -> bool:
-        """Cached, because finding the implementation takes longer than all else that the parent does for a run."""
-        key = request.implementation, request.mode.isolate
-        if key not in self._own_process:
-            self._own_process[key] = request.has_own_process
-        return self._own_process[key]
 
     def _next(self, process: Process) -> FromChild | InvalidBytes | None:
         """The next frame, or None when a moment has passed without one."""

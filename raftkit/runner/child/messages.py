@@ -40,7 +40,13 @@ class Ready(msgspec.Struct, frozen=True, tag="ready"):
 
 
 class CommandReceived(msgspec.Struct, frozen=True, tag="started"):
-    """The request has arrived: what happens from here on is its doing."""
+    """The request has arrived: what happens from here on is its doing.
+
+    Attributes:
+        only_harness: Whether the implementation runs in processes of its own, and nothing of it in the child.
+    """
+
+    only_harness: bool = False
 
 
 class Heartbeat(msgspec.Struct, frozen=True, tag="beat"):
