@@ -130,7 +130,6 @@ class ExplanationStep:
     """A step on the way to a failure.
 
     Attributes:
-        text: What happened.
         at_ns: When; None for what is said of a whole stretch of time.
         line: The line of the trace that shows it, from 1; 0 when no single one does.
     """
@@ -173,7 +172,6 @@ class Explanation:
         broken_by: Which server broke it at which moment, as far as the trace shows that.
         moments: How it came about: of all that could have had an influence, what decided.
         evidence: Lines of the trace by which the failure shows; what could have influenced these could have led to it.
-        look: What to look at first.
         cause_line: The line of the trace at which the wrong step was taken; 0 where that is not known.
         key_lines: Lines of the few events that tell it in short, that of the cause always among them.
         copy_reply: The wrong step, where only a copy of a server took it. Then ``cause_line`` is the event from which
@@ -201,15 +199,10 @@ class Failure:
         kind: The error's name, for example ``AgreementFailed``.
         summary: One sentence: what happened.
         where: Place and moment, or None when it happened outside a step.
-        expected: What should have been seen.
-        observed: What was seen.
-        advice: What to look at first.
         details: Stacks, thread tables, log tails: several lines, or empty.
         explanation: The rule that it is about, and what led there.
         learned: Meanings of the messages' fields that raftkit has learned, and that the failure may depend on.
         servers: The servers that it is about; the first is the one to look at.
-        term: The term that it is about.
-        index: The log index that it is about.
         evidence: What else the check saw.
     """
 
@@ -283,9 +276,6 @@ class Remark:
         kind: What it is called, in the manner of an error: ``TooManyHeartbeats``.
         summary: One sentence: what a server does.
         expected: What is asked for, and where.
-        observed: What was seen.
-        advice: What to do about it.
-        at_ns: When it was noticed.
         servers: As in :class:`Failure`, like ``term`` and ``evidence``: ``--fail-on-remarks`` makes it one.
     """
 
@@ -355,7 +345,6 @@ class RunMode:
     Attributes:
         isolate: Whether the implementation is locked in a process of its own.
         apart: Whether each server is a world of its own: with ``isolate``, in a process of its own.
-        oracles: The oracles that judge the run.
         preempt: Whether threads of a server are interrupted between any two lines.
         race: The same, and what they share is watched.
         clock: By which time passes.
@@ -400,9 +389,6 @@ class Result:
         title: The lab's title, ``Figure 8``.
         reason: One sentence; empty for a pass.
         lab_ns: Virtual time that the test took.
-        wall_seconds: Real time that it took.
-        cpu_seconds: CPU time that it took.
-        servers: Size of the cluster.
         rpcs: RPCs sent, also on cut links.
         bytes: Argument bytes sent and reply bytes delivered.
         commits: How far the highest applied index moved.

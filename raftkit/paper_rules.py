@@ -9,7 +9,6 @@ class PaperRule:
 
     Attributes:
         source: Section, figure, or the lab's page.
-        text: The rule.
         look: What to look at first.
     """
 

@@ -69,12 +69,10 @@ class Count:
 
     @property
     def mean_lab_seconds(self) -> float:
-        """Virtual seconds a run."""
         return self.lab_ns / 1e9 / self.done if self.done else 0.0
 
     @property
     def mean_cpu_seconds(self) -> float:
-        """Processor seconds a run."""
         return self.cpu_seconds / self.done if self.done else 0.0
 
 

@@ -24,15 +24,9 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     Attributes:
         test: The test's name in this stress run.
-        seed: Its seed.
-        verdict: How it ended.
         version: Which implementation, where there are several.
         salt: Which neighbour of the seed; 0 for the seed itself.
-        lab_ns: Virtual time.
-        wall_seconds: Real time.
-        cpu_seconds: Processor time.
         memory_mb: The size of the runner child after the run, in MiB.
-        broke: What broke, if something did.
         folder: The folder with its trace, below the run's; empty when none was kept.
         not_judged: What its oracles could not see.
         remarks: What they noticed that does not fail the test.
@@ -54,7 +48,6 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     @property
     def lab_seconds(self) -> float:
-        """Virtual time in seconds."""
         return self.lab_ns / SECOND
 
     @property

@@ -16,7 +16,6 @@ class Seeds(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """Which seeds each test runs with, in this order.
 
     Attributes:
-        listed: The seeds, if they were listed.
         first: The first of those that follow one another; unused when they were listed.
         count: How many of them; None for no end.
     """

@@ -35,7 +35,6 @@ class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
         suite: Absolute path; empty where each seed draws its own.
         part: ``2A`` .. ``2D``, or what the suite says.
         title: The lab's title.
-        servers: Size of the cluster.
         cost: Processor time relative to an ordinary test.
         chaos: The options for drawing a suite from each seed; None if the test has a suite.
     """
@@ -56,12 +55,8 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         versions: The implementations; a stress run has one.
-        tests: The tests.
-        seeds: The seeds of each.
-        limits: What a test may use.
         keep: ``few`` traces of each kind of failure, of all ``failing`` runs, or of ``all`` runs.
         in_turn: Whether one test runs with all its seeds before the next.
-        mode: How tests are run.
     """
 
     versions: tuple[Implementation, ...]

@@ -30,10 +30,6 @@ class RunTask(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         implementation: Absolute spec.
-        test: The test to run.
-        seed: The run's seed.
-        limits: What the run may use.
-        mode: How the test is run.
         folder: Where the trace is written. The worker removes this folder if the trace is not needed.
         keep: Which traces are needed; see :class:`~raftkit.batch.spec.BatchSpec`.
         sources: What a Dask worker needs.
@@ -58,7 +54,6 @@ class TaskOutcome(msgspec.Struct, Generic[TaskT], frozen=True, kw_only=True):
     """How a task ended.
 
     Attributes:
-        task: The task.
         result: The run's result; None if the task has no test, was refused, or is lost.
         refused: Why the implementation cannot be loaded; empty if it can.
         unjudged: Why the result says nothing about the implementation; empty if it counts.

@@ -21,7 +21,6 @@ class FaultType:
     """One type of fault.
 
     Attributes:
-        text: A description for display.
         draw: Draws its rates.
         least: The smallest cluster in which it has an effect.
     """

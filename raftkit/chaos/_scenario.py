@@ -49,8 +49,6 @@ class Scenario:
     """A cluster, its clients, and two phases: one with faults, and then one without.
 
     Attributes:
-        seed: What it was drawn from.
-        servers: The size of the cluster.
         service: One of ``SERVICES``.
         load: The clients.
         weather: The active nemeses, each with its faults.

@@ -30,7 +30,6 @@ class Edition:
     Attributes:
         year: The first year of MIT's course that has this shape.
         part_names: The edition's name for each of raftkit's parts: ``{"2A": "3A", ...}``. The names are empty in 2016.
-        has_persister: Whether ``Make`` takes a persister.
         has_snapshots: Whether the service calls ``Snapshot``, as in part 2D.
         missing: The parts that the implementation itself declares to be missing. The two above take them into account.
     """

@@ -45,7 +45,6 @@ class Bounds:
     """The bounds of a search.
 
     Attributes:
-        servers: Size of the cluster.
         commands: How many commands are offered, one in each ``pace_ms``.
         service: The service of the suite; whether it takes snapshots.
         at_once: How many commands are offered together each time.
@@ -157,7 +156,6 @@ class TestSteps(Bounds):
     times out first, but it matters which is second.
 
     Attributes:
-        test: The test's name.
         suite: The test's suite, without other tests and without the test's expectations.
     """
 

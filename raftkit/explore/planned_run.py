@@ -18,7 +18,6 @@ class Strike(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """One fault, or one timeout of another length, at a given time.
 
     Attributes:
-        at_ns: When it strikes.
         kind: Its first word is a key of ``KINDS``, or ``TIMEOUT``.
         target: What it strikes: a message, a save, or a server at that moment.
         text: A sentence that describes it, without the time.

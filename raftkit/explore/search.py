@@ -29,7 +29,6 @@ class DoneRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     Attributes:
         story: The story's key.
-        verdict: How it ended.
         strikes: The possible further strikes, if one more is allowed.
     """
 
@@ -52,8 +51,6 @@ class Exploration:
     Args:
         request: How runs are made; suite and test are each story's own.
         sound: The same for a sound implementation; None if there is none.
-        bounds: The bounds of the search.
-        jobs: How many runs at a time.
         journal: Where finished runs are written, and read when the search is resumed.
     """
 

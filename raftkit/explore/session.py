@@ -137,8 +137,6 @@ def _journal(digest: str, options: ExploreOptions, stack: ExitStack) -> Path:
 
 
 class _Progress:
-    """The live line."""
-
     def __init__(self, search: Exploration) -> None:
         self._search = search
         self._began = time.monotonic()

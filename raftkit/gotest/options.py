@@ -19,12 +19,10 @@ class GoTestOptions:
         names: Parts and tests; empty for all.
         implementation: The lab, as the user named it.
         runs: How often each test runs; None for as long as it takes to fail.
-        until_fail: Whether the first failure ends the run.
         jobs: Tests at a time; None for one a core.
         seed: Of each test's first run; the next has the next.
         fits: Which tests, of those that are named; None for all.
         way: How time passes.
-        limits: What a test may use.
         json: Where results are written, too.
         verbose: Whether what tests print is shown.
         has_processes: Whether the tests start servers as processes; in virtual time these become goroutines.

@@ -20,9 +20,6 @@ def judge(case: GoTestRun, ended: ProcessResult, limits: Limits, root: Path) -> 
     """Say how a test ended.
 
     Args:
-        case: What was run.
-        ended: How its process ended.
-        limits: What it might use.
         root: The module, whose files a stack may show.
     """
     words = read_words(ended.text, case.test)

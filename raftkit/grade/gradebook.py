@@ -48,15 +48,11 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """One run of one test.
 
     Attributes:
-        seed: By which it repeats.
-        verdict: How it ended.
         unjudged: Why this run says nothing about the submission, a sentence; empty when it does.
         broke: What broke, and its ``key``, equal for failures that belong together; None for a pass.
         repeat: The command that runs it again, in the folder that was handed in; empty for a pass.
         failure: The evidence; kept of the first failure of each test, by its seed.
         trace: That run's folder below ``DIR``: ``trace.jsonl``, ``result.json``; empty when none was kept.
-        lab_seconds: Virtual time.
-        cpu_seconds: Processor time.
         tries: How many times it was run: twice where the host may have been at fault.
         instead_of: The rubric's seed in whose place it counts, since what the test is about never happened there.
         not_judged: What checks could not see in this run, since they did not understand the messages.
@@ -77,7 +73,6 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     @property
     def has_passed(self) -> bool:
-        """Whether it counts as passed."""
         return self.verdict is Verdict.PASSED and not self.unjudged
 
     @property
@@ -106,10 +101,8 @@ class TestGrade(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         name: ``TestFigure82C``; for a student who may not see it, ``hidden test 2``.
-        part: The rubric's part.
         title: The test's title; empty where it is hidden.
         points: What it earned; None when too few of its runs could be judged.
-        max_points: What it can earn.
         points_for: How runs become points, in words.
         sees: What the student sees of it.
         passed: Runs that passed.
@@ -162,7 +155,6 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         student: The submission's name without its ending, which names the student. Untrusted.
         key: The name of the student's folders: letters, digits, ``-`` and ``_``, unlike all others.
         points: The sum of the parts; None when one of them is.
-        max_points: What can be earned.
         parts: By the rubric's order.
         tests: By the rubric's order.
         implementation: The implementation's path in what was handed in; empty when none was found.
@@ -240,7 +232,6 @@ class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         title: The rubric's.
-        max_points: What can be earned.
         parts: The rubric's parts by name, with what each can earn.
         students: By their names.
         is_complete: Whether every run has been made; a grading that was interrupted can go on.
@@ -252,7 +243,6 @@ class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
         schedule: What seeds were turned into; 1 in books that do not say it.
         checks: By which checks runs were judged; as above.
         system: The course system that delivered the class; empty for a folder or a file a person.
-        schema_version: Of this record.
     """
 
     title: str

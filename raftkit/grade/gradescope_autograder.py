@@ -86,9 +86,7 @@ def grade_one(
     Args:
         rubric: What is run, and what it is worth.
         submission: What was handed in: a folder.
-        results: The file that is written.
         folder: Where the grading leaves its own files; it holds none yet.
-        isolation: How the submission is locked in.
         is_over: Whether the time is up; then it ends, whatever is left.
 
     Raises:

@@ -35,8 +35,6 @@ class Grading:
 
     Args:
         rubric: What is run, and what it is worth.
-        submissions: Whose.
-        folder: Where everything is written.
         isolation: How submissions are locked in: a level of isolation, or ``trusted`` for not at all.
         trust_go: Whether Go labs are run, though nothing isolates them.
         fail_on_remarks: Whether a remark fails the run in which it is made.
@@ -92,7 +90,6 @@ class Grading:
         """Begin in the folder, or go on there; lay out all submissions.
 
         Args:
-            resume: Whether to go on.
             again: Whether what could not be judged is run again.
             join: Folders of other gradings, whose runs count here.
 

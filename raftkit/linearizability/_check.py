@@ -29,7 +29,6 @@ class CheckResult:
 
     Attributes:
         operations: How many were judged; those that failed are not among them.
-        steps: How many steps that took.
         counterexample: The evidence of a violation, for the first key that has one.
         unknown: Keys of which nothing is known.
     """
@@ -48,7 +47,6 @@ def check(operations: Iterable[Operation], model: Model[Any], *, budget: int = B
 
     Args:
         operations: In any order; failed ones count as if they had never been called.
-        model: What each key does.
         budget: Steps for each key.
     """
     by_key: dict[str, list[Operation]] = {}

@@ -74,7 +74,6 @@ class FreedHistory:
     Args:
         operations: By their numbers.
         blocked: The one that returned last, which is taken to be impossible.
-        model: What the key does.
     """
 
     def __init__(self, operations: Sequence[Operation], blocked: Operation, model: Model[Any]) -> None:

@@ -59,7 +59,6 @@ def search(operations: Sequence[Operation], model: Model[Any], budget: int) -> F
 
     Args:
         operations: Of one key, in any order.
-        model: What the key does.
         budget: How many times an operation may be tried in a place: about a microsecond each.
     """
     return Search(operations, model).run(budget)

@@ -14,8 +14,6 @@ class Numbering:
     The shift is -1 where the log begins at 0. It grows with each entry that the service never sees, such as a no-op.
 
     Attributes:
-        least: The smallest shift.
-        most: The largest shift.
         is_unknown: Whether no message showed a command at an index, so that the two are only bounds.
         terms: The terms of the commands that messages showed at a log index.
     """

@@ -102,7 +102,6 @@ class SavedRun:
 
     @property
     def id(self) -> str:
-        """Its name."""
         return self.path.name
 
     @property

@@ -21,7 +21,6 @@ def find_run(name: str = LAST, runs: Path = RUNS) -> SavedRun:
         name: ``last``; a run's id, or a beginning that fits one alone; ``<run>/<test>-<seed>``, or
             ``<run>/<test>`` where that is enough, or ``<test>`` for the last run;
             the path of a run's or a test's folder.
-        runs: The folder of runs.
 
     Raises:
         NoSuchRun: There is none, or the beginning fits several.

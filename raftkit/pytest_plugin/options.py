@@ -134,8 +134,6 @@ class Settings:
         limits: For each test, and for the run.
         trace_dir: Where every trace is kept, or None.
         json: Where results are written, or None.
-        live_logs: Whether log lines are shown.
-        mode: How tests are run.
         check_determinism: Whether every test is run twice.
         storms_last: Whether storms and scenarios wait until all other tests have passed. Storms then have more seeds.
     """
@@ -274,7 +272,6 @@ class SharedDecisions:
     """What the controller decides and its workers must not decide again.
 
     Attributes:
-        seeds: The seeds of this run.
         spec: The implementation, absolute; empty when none was named.
         folder: Where this run leaves its traces and results.
         signal: The beginning of the names of files by which the controller calls workers off.

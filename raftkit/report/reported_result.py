@@ -14,7 +14,6 @@ class ReportedResult:
     """One settled result, ready to be reported.
 
     Attributes:
-        result: What happened.
         repeat: The exact command that runs it again.
         trace: The trace's path as shown to people; empty when none was kept.
         folder: The name of its folder in the run's, if it is to have one.

@@ -112,7 +112,6 @@ class TimeDebugger:
     """Stops a run where it was asked to.
 
     Args:
-        breaks: Where to stop.
         stdin, stdout: The person; the terminal by default.
     """
 

@@ -57,11 +57,7 @@ class Recipe:
         python: Version.
         suite: Absolute path.
         suite_digest: SHA-256 of its text.
-        implementation: What was tested.
         implementation_digest: All its files in one SHA-256.
-        seed: Fixes everything that chance decides.
-        limits: What the test might use.
-        mode: How it was run.
     """
 
     raftkit: str

@@ -26,7 +26,6 @@ class FailureKey:
     """What all runs have in common that fail in the same way.
 
     Attributes:
-        verdict: The runs' verdict.
         kind: The failure's name: which oracle, which check, which exception.
         place: The implementation's lines, for a verdict in ``AT_A_LINE``.
     """

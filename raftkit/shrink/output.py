@@ -25,7 +25,6 @@ def page(failing: Candidate, target: ShrinkTarget, *, origin: str, sizes: str, p
         target: The implementation that fails it.
         origin: Which test it was cut from, and its seed.
         sizes: The sizes before and after shrinking.
-        path: Where the file will be written.
     """
     result = failing.result
     failure = result.failure

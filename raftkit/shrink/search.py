@@ -76,8 +76,6 @@ class Candidate:
 
     Attributes:
         tree: The suite.
-        seed: The run's seed.
-        result: The run's result.
         is_fair: Whether the sound implementation passes it. A vacuous run, in which a fault never had
             an effect, does not count as a pass.
     """

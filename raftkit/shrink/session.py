@@ -45,8 +45,6 @@ class Shrinking:
     Args:
         target: The failing implementation, and the sound one.
         tree: A suite of one test.
-        seed: Its seed.
-        jobs: How many candidates run at a time.
         seconds: How long to look for smaller ones, in real time.
 
     Raises:

@@ -149,7 +149,6 @@ class Measures:
     Attributes:
         steps: The steps taken, judging by the text; every round counts.
         faults: The background faults.
-        servers: Size of the cluster.
         lab_ns: Virtual time until it failed.
         events: Lines of its trace.
     """

@@ -18,7 +18,6 @@ class TreeRunner(LocalPool[RunnerClient]):
     """Runs suites of one test.
 
     Args:
-        jobs: How many at a time.
         should_stop: Asked ten times a second.
     """
 

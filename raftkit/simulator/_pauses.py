@@ -31,11 +31,7 @@ LONG_MS = (20.0, 80.0)
 
 
 class Pauses:
-    """Draws how long threads of one kernel are held up.
-
-    Args:
-        seed: Names the stream.
-    """
+    """Draws how long threads of one kernel are held up."""
 
     def __init__(self, seed: str) -> None:
         self._random = random_stream(f"{seed}/pauses")

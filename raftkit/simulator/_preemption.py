@@ -43,7 +43,6 @@ class Preemption:
     """Interrupts the tasks of a kernel, as one stream of chance says.
 
     Args:
-        kernel: Whose tasks.
         random: Decides where, and for how long.
     """
 

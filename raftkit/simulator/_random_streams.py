@@ -45,7 +45,6 @@ class ChosenDraws:
 
     Args:
         places: Where the numbers lie.
-        now: Tells the time.
         tell: Is called once in each moment in which numbers are chosen.
     """
 
@@ -94,7 +93,6 @@ class BoundedRandom(Random):
     """A stream of which the first draws are the seed's; every later one is 0, the first of whatever is chosen from.
 
     Args:
-        seed: Names the stream.
         most: How many draws are the seed's.
     """
 

@@ -49,7 +49,6 @@ class Group:
 
     @property
     def count(self) -> int:
-        """How many."""
         return sum(self.tests.values())
 
     def add(self, entry: Entry) -> None:

@@ -57,7 +57,6 @@ class RunProgress:
 
     @property
     def done(self) -> int:
-        """Runs that are done."""
         return sum(tally.all.done for tally in self.tallies) + self.neighbours.all.done
 
     @property

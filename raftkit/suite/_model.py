@@ -34,7 +34,6 @@ class Test:
         source: The section of the paper it is about, or empty.
         suite: The file, as it was named.
         line: The line where it begins.
-        servers: The size of the cluster.
         network: The kind of network at the beginning.
         service: Whether the service takes snapshots, and whether all servers take them at the same indexes.
         cost: CPU time relative to an ordinary test; a runner starts the longest first.
@@ -47,7 +46,6 @@ class Test:
         ruled_out_by: Facts by which a sound design rules out what it is about.
         not_judged_by: Oracles that do not judge it.
         judged_by: Whether its own checks can fail it, or only what is wrong whatever the network does.
-        steps: What it does.
     """
 
     __test__ = False  # pytest: not a test class

@@ -25,7 +25,6 @@ class TraceError(RaftkitError):
     """A trace cannot be read, or not to its end.
 
     Attributes:
-        message: What is wrong, in a line.
         file: Its name; ``standard input`` for a pipe.
         line: Where, from 1; 0 when it is the file as a whole.
     """

@@ -92,9 +92,6 @@ class Layouts:
     """How the messages of one method are laid out.
 
     Attributes:
-        kind: Which of Raft's messages it is.
-        request: Its arguments.
-        reply: What it is answered with.
         entry: Each entry that it carries.
     """
 

@@ -24,7 +24,6 @@ class Continuations:
 
     Args:
         plan: The failed run.
-        jobs: How many at a time, at most.
         most_events: How many events all of them may have together; 0 for any number. Events stand for time here,
             because their number is the same on every machine.
     """

@@ -22,9 +22,6 @@ class Column:
 
     Attributes:
         name: The column's name in headers and on the command line.
-        title: A description for display.
-        suites: The suites that it runs.
-        mode: How it runs them.
         draws: Whether each seed also draws a scenario of its own.
         follows: A column that makes the same runs and judges them more strictly: what passed there passes here.
     """

@@ -22,7 +22,6 @@ class Cell:
     Attributes:
         kill: The first run that convicts; None when none did.
         seeds: How many seeds that took, or were tried.
-        runs: How many runs.
         cpu_seconds: Processor time of all of them.
         lab_seconds: Virtual time of all of them.
         errors: Runs that ended in an error of raftkit or of the machine.

@@ -20,10 +20,7 @@ class MutantRun:
     """The runs of one mutant in one column. Their order depends only on the files, not on the worker.
 
     Attributes:
-        mutant: The implementation to test.
-        column: The way to test it.
         seeds: The highest seed; seeds begin at 1.
-        limits: What a test may use.
     """
 
     mutant: Mutant

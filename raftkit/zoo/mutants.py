@@ -60,8 +60,6 @@ class Mutant:
     """One wrong implementation.
 
     Attributes:
-        path: Its file.
-        wrong: What is wrong.
         story: The rest of its docstring: how such a bug comes to be written.
         harm: ``safety``, ``liveness``, ``performance`` or ``resources``; empty when it does not say.
         rule: The rule that it breaks; empty when it does not say.

@@ -19,18 +19,11 @@ class MutantTestRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
     """One run of one test on one mutant.
 
     Attributes:
-        mutant: Its name.
-        column: The column for which it was made.
         mutant_digest: The mutant's digest, so that runs of an edited mutant are not reused.
         judge_digest: The digest of raftkit and its suites, so that verdicts of another version are not
             reused.
-        seed: The seed.
-        test: The test.
-        verdict: How it ended.
         kind: What broke, ``VotedTwice``; empty when nothing did.
         summary: What broke, in a sentence; untrusted.
-        cpu_seconds: Processor time.
-        lab_ns: Virtual time.
     """
 
     mutant: str

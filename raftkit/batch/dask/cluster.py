@@ -33,7 +33,6 @@ class TaskAnswer(Generic[_Task]):
     """The answer to one Dask task.
 
     Attributes:
-        task: The function's argument.
         data: What the function returned; None if workers died repeatedly while they had only this task.
     """
 

@@ -67,11 +67,8 @@ class Client:
     """Asks any member that runs, even one that is cut off from its peers: a client cannot know that.
 
     Args:
-        number: Identifies the client.
-        group: The servers that it asks.
         router: Where answers come from.
         replicas: Where gets look, when they do not go through the log; None when they do.
-        rng: Its own random stream.
     """
 
     def __init__(

@@ -26,7 +26,6 @@ class Replica:
     """The service above one server.
 
     Args:
-        model: What a key does.
         requests: Every request by its command. Other commands are passed over: steps of a suite write to the log, too.
         sessions: Whether a request that comes a second time is recognised, and not carried out again.
     """

@@ -43,9 +43,7 @@ class Workload:
     """Clients of one test.
 
     Args:
-        group: The servers that they ask.
         seed: Names their random streams.
-        options: What the service does.
     """
 
     def __init__(self, group: RaftGroup, seed: str, options: WorkloadOptions | None = None) -> None:

@@ -34,7 +34,6 @@ class Fault:
         """Let it take hold, at once.
 
         Args:
-            cluster: Where.
             random: A stream of its own.
             bite: To be called at each effect.
 

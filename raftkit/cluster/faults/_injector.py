@@ -19,8 +19,6 @@ SHORTEST_NS = 1 * MS
 
 @dataclass(slots=True)
 class _ActiveFault:
-    """A fault that is on."""
-
     fault: Fault
     end: End
     bites: int = 0
@@ -30,7 +28,6 @@ class FaultInjector:
     """Injects faults into a cluster.
 
     Args:
-        cluster: The cluster that they strike.
         seed: Names the faults' random streams: each has one of its own.
     """
 

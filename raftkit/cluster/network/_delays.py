@@ -56,11 +56,7 @@ def latency_ns(random: Random, *, steady: bool) -> int:
 
 
 class Weather:
-    """Draws what becomes of messages, on top of what rules and the lab's own network do to them.
-
-    Args:
-        seed: Names the stream.
-    """
+    """Draws what becomes of messages, on top of what rules and the lab's own network do to them."""
 
     def __init__(self, seed: str) -> None:
         self._random = random_stream(f"{seed}/weather")

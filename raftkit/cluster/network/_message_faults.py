@@ -33,7 +33,6 @@ class Message:
 
     @property
     def link(self) -> Link:
-        """The way that it takes."""
         return self.sender, self.receiver
 
     def __str__(self) -> str:
@@ -142,7 +141,6 @@ class MessageRule:
     Args:
         aim: Which these are.
         effect: What happens to each; it may draw from the rule's stream.
-        random: The rule's stream.
         bite: Called for each message that is struck.
     """
 

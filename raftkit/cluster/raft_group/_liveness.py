@@ -28,7 +28,6 @@ class Liveness:
 
     Args:
         group: All its members run, connected by a network without faults.
-        command: The command to commit.
         within_ns: How long leader and commit may take, on the lab clock.
     """
 

@@ -29,7 +29,6 @@ class Majority:
         group: The whole group.
         servers: The members that run and all reach each other.
         hears: For each member, the servers that it can exchange messages with.
-        command: The command to commit.
         within_ns: How long that may take, on the lab clock, unless elections go on.
     """
 

@@ -22,13 +22,8 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
         student: The student's key.
         submission: SHA-256 of what was handed in, so that what is handed in anew is run anew.
         test: The suite's path and the test's name in it; empty for the check.
-        seed: Its seed.
-        verdict: How it ended.
         refused: Why the submission cannot be plugged in.
         unjudged: Why this says nothing about the submission.
-        broke: What broke.
-        lab_ns: Virtual time.
-        cpu_seconds: Processor time.
         tries: How often it was made.
         schedule: What its seed was turned into; 1 in journals that do not say it.
         checks: By which checks it was judged; as above.
@@ -61,7 +56,6 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
 
     @property
     def lab_seconds(self) -> float:
-        """Virtual time in seconds."""
         return self.lab_ns / SECOND
 
 

@@ -18,7 +18,6 @@ class RunConditions(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
         test_ns: Limit on the lab clock.
         cpu_seconds: Limit on processor time.
         memory_bytes: Limit on memory.
-        isolate: Whether submissions are locked in.
         apart: Whether each server is in a process of its own.
         fail_on_remarks: Whether a remark fails the run in which it is made.
     """

@@ -45,7 +45,6 @@ class GradingWorker:
 
     Args:
         should_stop: Asked ten times a second.
-        cwd: The runner child's folder.
         isolation: The level of isolation that this machine must have; empty if the caller has checked it.
     """
 

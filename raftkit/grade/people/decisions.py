@@ -53,7 +53,6 @@ class Decision:
     """What was decided about one person.
 
     Attributes:
-        place: Where it stands.
         points: By hand, whatever the tests say.
         tests: Points by hand for single tests.
         minus: Points that are taken away.
@@ -105,7 +104,6 @@ class Decisions:
         """Return the submissions with the decisions applied: the attempt that counts, and the groups.
 
         Args:
-            submissions: Those of the class.
             tests: The names of the rubric's tests.
 
         Raises:

@@ -75,7 +75,6 @@ class Roster:
     """A class as its system knows it.
 
     Args:
-        path: The exported file.
         title: The rubric's: the column of that name takes the points.
 
     Raises:

@@ -57,9 +57,6 @@ class GradedTest:
     Attributes:
         test: The test; its ``part`` is the rubric's, its ``command`` what a student types.
         points: What it can earn, exactly.
-        seeds: With which it is run.
-        points_for: How its runs become points.
-        sees: What a student sees of it.
     """
 
     test: PlannedTest
@@ -92,10 +89,8 @@ class Rubric:
         title: The assignment's.
         parts: The parts in their order, with what each can earn.
         tests: The tests, part by part.
-        limits: What a run may use.
         apart: Whether each server is a world of its own, so that servers share nothing.
         digest: SHA-256 of its text.
-        late: What late days cost.
     """
 
     title: str

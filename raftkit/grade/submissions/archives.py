@@ -46,7 +46,6 @@ class PackedFile:
 
     Attributes:
         name: Its path there, untrusted.
-        open: Opens it for reading.
         size: Its size as the archive claims it.
         is_link: Whether it is none, but a link or a device: there is nothing to read.
     """

@@ -21,7 +21,6 @@ def preview(
     """Yield the table's lines, each with a style; those that need a look come last.
 
     Args:
-        delivery: The class.
         prepared: Its submissions, laid out.
         has_points: Whether the staff has given a submission its points.
     """

@@ -27,7 +27,6 @@ def implementation_in(
     and at last the one file with a Raft in it. A lone Python file is it.
 
     Args:
-        files: The files.
         is_raft: Whether a Python file defines a Raft; asked only where names do not tell.
         go_labs: The Go labs among the files, as ``raftkit test`` finds them.
 

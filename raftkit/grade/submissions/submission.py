@@ -33,7 +33,6 @@ class Person:
         key: The same as a folder's name, unlike all others: letters, digits, ``.``, ``-`` and ``_``.
         id: The number by which the course's system knows it; empty where there is none.
         login: Its login there.
-        email: Its address.
         feedback_name: What the system calls a file that goes back to this person; empty where it takes none.
         aliases: Other texts by which a decision may mean this person: a group's name, a number of another register.
         doubt: Why it is not known who this is; empty when it is.
@@ -60,7 +59,6 @@ class Attempt:
 
     Attributes:
         name: What it is called in the delivery.
-        files: Its files.
         at: When, in a form that sorts; empty where the delivery does not tell.
         is_late: Whether the system marked it as late.
     """
@@ -76,7 +74,6 @@ class Submission:
     """The submission of one person or one group.
 
     Attributes:
-        people: Its authors.
         attempts: What they handed in, the latest last.
         problem: Why it is not clear what counts; empty when it is.
         notes: What the grader should know.
@@ -136,7 +133,6 @@ class UnpackedSubmission:
     """A submission laid out, and looked at.
 
     Attributes:
-        submission: Whose.
         folder: Where it lies now.
         implementation: The path of its implementation there; empty when there is none.
         refused: Why it cannot be run.
@@ -157,7 +153,6 @@ class UnpackedSubmission:
 
     @property
     def is_go(self) -> bool:
-        """Whether it is a Go lab."""
         return self.implementation.endswith(".go")
 
     def mode(self, usual: RunMode) -> RunMode:

@@ -56,7 +56,6 @@ class Unpacked:
     """What was laid out.
 
     Attributes:
-        folder: Where.
         files: The files' paths there, in order.
         links: Links and devices that were left out.
         left_out: Other files that were, each with the reason.

@@ -52,7 +52,6 @@ def read_edn(text: str, *, unwrap: bool = False) -> Iterator[Any]:
     """Yield the values of a text, one after the other.
 
     Args:
-        text: EDN.
         unwrap: Whether to yield the items of an outermost list or vector, so that it is never in memory as a whole.
 
     Raises:

@@ -8,11 +8,7 @@ from raftkit.trace import Event, RpcReplied, RpcSent
 
 
 class TakesByKind:
-    """A listener with a method for each kind of event.
-
-    Args:
-        takers: The methods.
-    """
+    """A listener with a method for each kind of event."""
 
     def __init__(self, takers: dict[type[Event], Callable[[Any], None]]) -> None:
         self.takers = takers

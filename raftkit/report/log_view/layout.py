@@ -58,7 +58,6 @@ class Page:
     Attributes:
         columns: The servers that have one; none for a list.
         width: Cells of a row; None for as many as it takes, in a list.
-        is_coloured: Whether escape sequences may be used.
     """
 
     columns: tuple[int, ...] = ()

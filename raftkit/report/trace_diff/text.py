@@ -28,7 +28,6 @@ class DifferenceText:
     """A parting in words; every text is safe to print.
 
     Attributes:
-        at_ns: The moment.
         sentence: ``S2 used to grant its vote for term 4 to S1; now it refuses``.
         chosen: ``seed 7, now 8``: what was chosen differently.
         common: The last things that happened in both, one a line.

@@ -42,7 +42,6 @@ def declared_names(tree: ast.AST) -> frozenset[str]:
 
 
 def _functions(table: symtable.SymbolTable) -> Iterator[symtable.Function]:
-    """All functions below."""
     for child in table.get_children():
         if isinstance(child, symtable.Function):
             yield child

@@ -18,10 +18,6 @@ class Access:
     Attributes:
         slot: The task's slot in the vector clocks.
         now: The task's own clock value.
-        site: The place in the code.
-        task: The accessing task.
-        held: The locks that the task held.
-        at_ns: The virtual time.
     """
 
     slot: int
@@ -42,7 +38,6 @@ class Race:
     """Two accesses of which neither happens before the other.
 
     Attributes:
-        obj: The object.
         attribute: Which of its attributes; empty for the contents of a container.
         earlier: The access that came first in this run.
         wrote_earlier: Whether that was a write.

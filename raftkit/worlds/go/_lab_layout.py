@@ -30,7 +30,6 @@ def read_shape(location: Location, texts: dict[Path, str], module: str) -> LabLa
     """Find the shape of a package.
 
     Args:
-        location: Where it is.
         texts: Its files, and what stands in each.
         module: The name of its module, of which all that it is given must be.
 

@@ -32,7 +32,6 @@ class RequiredModule:
     Attributes:
         path: What it is imported by.
         version: The one that is asked for.
-        folder: Where it lies.
         is_local: Whether it is a folder of the student's, which may change.
     """
 

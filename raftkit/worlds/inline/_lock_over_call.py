@@ -23,7 +23,6 @@ def report_lock_over_call(server: "Server", over: str, since_ns: int) -> None:
     """Report the locks that the running task has held during a call, once for each place in the code.
 
     Args:
-        server: The server that the task belongs to.
         over: What the task has waited for: ``the reply of S1 to append_entries``.
         since_ns: When the call began.
     """

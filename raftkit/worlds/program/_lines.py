@@ -31,7 +31,6 @@ class Nonsense(Exception):
         summary: What it did, after "server 2".
         line: What it wrote.
         wanted: What belongs there.
-        advice: What to look for.
     """
 
     def __init__(self, kind: str, summary: str, line: str, wanted: str, advice: str = "") -> None:

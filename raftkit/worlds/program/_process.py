@@ -29,11 +29,6 @@ END_SECONDS = 1.0
 class ProgramProcess(LineProcess):
     """A program that runs as the user would run it, in its own folder.
 
-    Args:
-        path: The program.
-        limits: What it may use.
-        make_watch: Makes what decides when to stop waiting.
-
     Raises:
         ContractError: The system cannot run it.
     """
@@ -82,10 +77,7 @@ class LockedProgram(LockedProcess, LineProcess):
     """A program in a locked process, which sees its own folder, its interpreter and the system's libraries.
 
     Args:
-        path: The program.
         hidden: Files and folders that it must not see.
-        limits: What it may use.
-        make_watch: Makes what decides when to stop waiting.
     """
 
     def __init__(self, path: Path, hidden: tuple[str, ...], limits: Limits, make_watch: MakeWatch) -> None:

@@ -25,7 +25,6 @@ class LockedProcess(WatchedProcess):
     Args:
         order: What is to live in it.
         limits: What it may use; the watch judges it, the reports name it.
-        make_watch: Makes what decides when to stop waiting.
     """
 
     def __init__(self, order: SpawnRequest, limits: Limits, make_watch: MakeWatch) -> None:

@@ -25,7 +25,6 @@ class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
         hidden: Files and folders that must not be seen even where they lie in one of the roots.
         memory_bytes: Address space that it may add.
         cpu_seconds: Processor time after which the kernel ends it.
-        instrument: How its code is instrumented.
         deviations: How many choices of the scheduler are the seed's; None for all.
         schedule: What the seed is turned into.
         tools: Of a program in another language, what it needs beside its folder: its interpreter's place. None for a
@@ -48,7 +47,6 @@ class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def location(self) -> Location:
-        """Where the implementation is."""
         return Location(Path(self.path), tuple(map(Path, self.roots)), self.module, self.class_name)
 
 

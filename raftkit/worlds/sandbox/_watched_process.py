@@ -40,11 +40,9 @@ class WatchedProcess(ABC):
     """One child, from the moment that it can be spoken to.
 
     Args:
-        pid: Its process.
         requests: Where it reads, a descriptor that does not block.
         answers: Where it writes, a descriptor that does not block.
         limits: What it may use; the watch judges it, the reports name it.
-        make_watch: Makes what decides when to stop waiting.
 
     Attributes:
         cpu_seconds: Of all its life; known once it has ended.

@@ -18,7 +18,6 @@ class Isolation:
     """What holds here.
 
     Attributes:
-        level: How a world's process is locked in.
         files: Whether files that it has no need of are out of its reach.
         reasons: Why it is not more, a sentence each; empty when it is all.
     """
