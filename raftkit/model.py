@@ -203,7 +203,6 @@ class Failure:
         explanation: The rule that it is about, and what led there.
         learned: Meanings of the messages' fields that raftkit has learned, and that the failure may depend on.
         servers: The servers that it is about; the first is the one to look at.
-        evidence: What else the check saw.
     """
 
     kind: str
@@ -258,7 +257,6 @@ class NotJudged:
         instead: What was seen in its place, untrusted.
         oracles: The oracles that would have needed it.
         missing: The paper's names for what was looked for in it, and not found.
-        language: That of the implementation.
     """
 
     what: str
@@ -347,7 +345,6 @@ class RunMode:
         apart: Whether each server is a world of its own: with ``isolate``, in a process of its own.
         preempt: Whether threads of a server are interrupted between any two lines.
         race: The same, and what they share is watched.
-        clock: By which time passes.
         schedule: What a seed is turned into. 1: computing takes no time, and messages have no extra
             delays or copies. 2: threads are held up now and then, clocks differ, the network of 2B-2D
             is rough, and named tuples show their fields. 3: the clients of the churn tests offer a
@@ -388,7 +385,6 @@ class Result:
         part: ``2A`` .. ``2D``, or the part a user's suite names.
         title: The lab's title, ``Figure 8``.
         reason: One sentence; empty for a pass.
-        lab_ns: Virtual time that the test took.
         rpcs: RPCs sent, also on cut links.
         bytes: Argument bytes sent and reply bytes delivered.
         commits: How far the highest applied index moved.
@@ -400,7 +396,6 @@ class Result:
         not_judged: What a pass says nothing about, since oracles could not see it.
         remarks: What oracles noticed that does not fail the test, once for each kind.
         clock: By which it ran. By the real one ``lab_ns`` is real time, and its seed does not repeat it.
-        printed_lines: How many lines the implementation printed.
     """
 
     id: str

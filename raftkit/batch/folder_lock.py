@@ -19,7 +19,6 @@ def lock_folder(folder: Path, stack: ExitStack, what: str) -> None:
     """Make a folder, and lock it until ``stack`` is closed or this process ends.
 
     Args:
-        stack: Holds the lock.
         what: The kind of work, for the error: ``grading``.
 
     Raises:

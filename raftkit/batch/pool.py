@@ -80,7 +80,6 @@ class LocalPool(Generic[W]):
     A search that chooses each run by the one before, such as shrinking, uses :meth:`each` or :meth:`submit`.
 
     Args:
-        jobs: The number of threads.
         make_worker: Creates a worker from a function that says whether to give up.
         is_cancelled: Asked by the workers ten times a second. They also give up when the pool is closed.
     """

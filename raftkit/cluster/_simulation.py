@@ -18,7 +18,6 @@ class Simulation:
     """One run: a harness kernel and a world in lockstep.
 
     Args:
-        seed: Names the harness's random streams.
         deviations: How many choices of who runs next are the seed's; None for all.
     """
 

@@ -27,7 +27,6 @@ def put_in_one_process(
 
     Args:
         seen: What the build sees.
-        root: The module's folder.
         package: The folder with the tests.
         daemons: The source files of the programs that the tester starts.
     """

@@ -22,7 +22,6 @@ class GoTestOptions:
         jobs: Tests at a time; None for one a core.
         seed: Of each test's first run; the next has the next.
         fits: Which tests, of those that are named; None for all.
-        way: How time passes.
         json: Where results are written, too.
         verbose: Whether what tests print is shown.
         has_processes: Whether the tests start servers as processes; in virtual time these become goroutines.

@@ -26,7 +26,6 @@ class GoTestReport:
     """Tells a run: what is settled, in order; a table at the end.
 
     Attributes:
-        has_failed: Whether some test has not passed.
         is_lost: Whether a report that was asked for could not be written.
     """
 

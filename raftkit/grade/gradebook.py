@@ -104,8 +104,6 @@ class TestGrade(msgspec.Struct, frozen=True, kw_only=True):
         title: The test's title; empty where it is hidden.
         points: What it earned; None when too few of its runs could be judged.
         points_for: How runs become points, in words.
-        sees: What the student sees of it.
-        passed: Runs that passed.
         judged: Runs that count, vacuous ones as not passed.
         runs: All of them, by the rubric's seeds; empty when the submission was refused, or hidden.
     """
@@ -231,7 +229,6 @@ class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
     """A class.
 
     Attributes:
-        title: The rubric's.
         parts: The rubric's parts by name, with what each can earn.
         students: By their names.
         is_complete: Whether every run has been made; a grading that was interrupted can go on.

@@ -38,8 +38,6 @@ class Grading:
         isolation: How submissions are locked in: a level of isolation, or ``trusted`` for not at all.
         trust_go: Whether Go labs are run, though nothing isolates them.
         fail_on_remarks: Whether a remark fails the run in which it is made.
-        decisions: What the staff has decided about people.
-        system: The course system that delivered the class.
     """
 
     def __init__(

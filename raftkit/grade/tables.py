@@ -31,7 +31,6 @@ class Table:
     Attributes:
         rows: All of them, those above the headings too.
         encoding: By which it is written again; with a byte order mark where it had one.
-        is_quoted: Whether every cell stands in quotes.
     """
 
     rows: list[list[str]] = field(default_factory=list)

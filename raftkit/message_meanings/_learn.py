@@ -64,8 +64,6 @@ class _Study:
     """The messages of one method, taken for one of Raft's.
 
     Args:
-        run: What raftkit knows.
-        calls: Every call of the method.
         numbering: How indexes in messages relate to those of the service.
     """
 

@@ -33,7 +33,6 @@ class ReplayPlan:
     """A failure, ready to be run again.
 
     Attributes:
-        kept: What was recorded of it.
         named: The implementation, as the user named it.
         request: The run, without a trace.
         changes: What is not as it was, one sentence each.
@@ -142,7 +141,6 @@ class Replay:
     """What came of running a failure again.
 
     Attributes:
-        kept: What was recorded.
         named: The implementation that ran now, as the user named it.
         request: The run that was made now.
         result: What happened now.

@@ -42,7 +42,6 @@ def run_names(tests: Iterable[tuple[str, str]], sizes: dict[str, int]) -> list[s
 
     Args:
         tests: Suite and test, in the run's order; a test may come once for each seed.
-        sizes: How many tests each suite has.
     """
     chosen: dict[str, dict[str, None]] = {}
     for suite, test in tests:

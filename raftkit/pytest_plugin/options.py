@@ -134,7 +134,6 @@ class Settings:
         limits: For each test, and for the run.
         trace_dir: Where every trace is kept, or None.
         json: Where results are written, or None.
-        check_determinism: Whether every test is run twice.
         storms_last: Whether storms and scenarios wait until all other tests have passed. Storms then have more seeds.
     """
 

@@ -79,7 +79,6 @@ class DebuggedServers:
     """Where the servers live that are debugged: all in one world, or each in one of its own.
 
     Args:
-        worlds: Those that there are now.
         clock_factor: How much faster time passes in them than in the test, whose time is shown.
     """
 

@@ -41,7 +41,6 @@ class OracleRunner:
         test: The test, which may turn off some oracles.
         trace: The events of the whole cluster.
         mode: Selects the oracles, and says whether a remark fails the test.
-        quorum: The members of the group.
 
     Attributes:
         record: What the oracles know about the group's calls.

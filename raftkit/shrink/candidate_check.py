@@ -102,8 +102,6 @@ class CandidateChecker:
     The result is the first failing candidate in order, however many run at a time and however fast.
 
     Args:
-        runner: Runs the candidates.
-        target: The implementations that they are run with.
         key: How a candidate must fail.
         first: The original failure; a smaller test must not run much longer.
     """

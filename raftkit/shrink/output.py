@@ -22,7 +22,6 @@ def page(failing: Candidate, target: ShrinkTarget, *, origin: str, sizes: str, p
 
     Args:
         failing: The smallest failing candidate.
-        target: The implementation that fails it.
         origin: Which test it was cut from, and its seed.
         sizes: The sizes before and after shrinking.
     """

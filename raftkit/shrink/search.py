@@ -75,7 +75,6 @@ class Candidate:
     """A suite of one test, and a run of it that failed.
 
     Attributes:
-        tree: The suite.
         is_fair: Whether the sound implementation passes it. A vacuous run, in which a fault never had
             an effect, does not count as a pass.
     """

@@ -50,7 +50,6 @@ class StepMark(msgspec.Struct, frozen=True, gc=False):
 
     Attributes:
         path: Its number, ``5`` or ``3.2``.
-        line: Its line in the suite.
         text: What it does, in a few words, without values.
         entering: True when it begins, False when it has ended.
         rounds: The round of each repetition around it, outermost first, counted from 1.

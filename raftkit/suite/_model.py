@@ -33,7 +33,6 @@ class Test:
         title: The lab's title, ``Figure 8``.
         source: The section of the paper it is about, or empty.
         suite: The file, as it was named.
-        line: The line where it begins.
         network: The kind of network at the beginning.
         service: Whether the service takes snapshots, and whether all servers take them at the same indexes.
         cost: CPU time relative to an ordinary test; a runner starts the longest first.
@@ -44,7 +43,6 @@ class Test:
         schedule: What its seeds are turned into, whatever is usual today; None for what the run says.
         must_happen: Facts without which a pass proves nothing.
         ruled_out_by: Facts by which a sound design rules out what it is about.
-        not_judged_by: Oracles that do not judge it.
         judged_by: Whether its own checks can fail it, or only what is wrong whatever the network does.
     """
 

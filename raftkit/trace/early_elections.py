@@ -38,7 +38,6 @@ class EarlyElections:
     """Tracks when each server last heard its leader, and when it becomes a candidate.
 
     Attributes:
-        found: The elections that began too soon.
         has_others: Whether servers send what is not in the paper's Figure 2, such as a PreVote, or a leader's wish
             that another server takes over: there, an early election may have its reason.
     """

@@ -57,7 +57,6 @@ class KillMatrix:
     """The results of all mutants in all columns.
 
     Attributes:
-        mutants: Its rows.
         columns: Its columns, from the left.
         control: A sound implementation that runs the same tests, or None. A test that it fails proves
             nothing.

@@ -67,7 +67,6 @@ class Client:
     """Asks any member that runs, even one that is cut off from its peers: a client cannot know that.
 
     Args:
-        router: Where answers come from.
         replicas: Where gets look, when they do not go through the log; None when they do.
     """
 

@@ -40,11 +40,7 @@ class WorkloadOptions:
 
 
 class Workload:
-    """Clients of one test.
-
-    Args:
-        seed: Names their random streams.
-    """
+    """Clients of one test."""
 
     def __init__(self, group: RaftGroup, seed: str, options: WorkloadOptions | None = None) -> None:
         self._group = group

@@ -21,7 +21,6 @@ class Fault:
         kind: A word for its sort, the step's name in a suite.
         text: What it is, in words: ``cut S2 off from all others``.
         servers: The affected servers; empty if it affects none in particular.
-        links: Those that it cuts.
     """
 
     kind: ClassVar[str] = ""

@@ -139,7 +139,6 @@ class MessageRule:
     """Does something to the messages that it is aimed at, as they are sent.
 
     Args:
-        aim: Which these are.
         effect: What happens to each; it may draw from the rule's stream.
         bite: Called for each message that is struck.
     """

@@ -26,7 +26,6 @@ class Majority:
     """Watches a majority while the other servers are cut off from it.
 
     Args:
-        group: The whole group.
         servers: The members that run and all reach each other.
         hears: For each member, the servers that it can exchange messages with.
         within_ns: How long that may take, on the lab clock, unless elections go on.

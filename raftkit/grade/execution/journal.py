@@ -24,7 +24,6 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
         test: The suite's path and the test's name in it; empty for the check.
         refused: Why the submission cannot be plugged in.
         unjudged: Why this says nothing about the submission.
-        tries: How often it was made.
         schedule: What its seed was turned into; 1 in journals that do not say it.
         checks: By which checks it was judged; as above.
         terms: Under which it was made; None in journals that do not say it.
@@ -78,7 +77,6 @@ class GradingJournal:
         """Open it.
 
         Args:
-            folder: The grading's.
             terms: Under which runs are made now.
             again: Whether what could not be judged or loaded counts as not run.
             trusted: Students whose submissions are not isolated, whatever the terms say.

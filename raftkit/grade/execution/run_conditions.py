@@ -37,10 +37,7 @@ class RunConditions(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
 
         Args:
             now: Today's terms.
-            verdict: How the run ended.
             kind: What broke in it.
-            lab_ns: Virtual time that it took.
-            cpu_seconds: Processor time that it took.
         """
         if self.python != now.python:
             return f"under Python {self.python}"

@@ -103,9 +103,6 @@ class Decisions:
     def applied(self, submissions: Sequence[Submission], tests: Collection[str] = ()) -> list[Submission]:
         """Return the submissions with the decisions applied: the attempt that counts, and the groups.
 
-        Args:
-            tests: The names of the rubric's tests.
-
         Raises:
             SuiteError: A name matches no student or several, or there is no such attempt or test.
         """

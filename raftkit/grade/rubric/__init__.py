@@ -86,7 +86,6 @@ class Rubric:
     """A rubric, read and checked.
 
     Attributes:
-        title: The assignment's.
         parts: The parts in their order, with what each can earn.
         tests: The tests, part by part.
         apart: Whether each server is a world of its own, so that servers share nothing.

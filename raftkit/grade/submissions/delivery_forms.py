@@ -41,12 +41,9 @@ class Piece:
 
     Attributes:
         who: Equal for all that one person handed in.
-        name: The person's.
         id: The person's number; of Gradescope the submission's.
-        login: The person's.
         file: The file, under the name that the person gave it; None for a receipt.
         at: When it was handed in, in a form that sorts.
-        is_late: Whether the system marked it so.
         before: What stands before the person's own name for it, the person's folder included.
         source: The file as it was delivered.
     """

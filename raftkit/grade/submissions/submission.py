@@ -60,7 +60,6 @@ class Attempt:
     Attributes:
         name: What it is called in the delivery.
         at: When, in a form that sorts; empty where the delivery does not tell.
-        is_late: Whether the system marked it as late.
     """
 
     name: str

@@ -24,7 +24,6 @@ class GivesUp(TakesByKind):
 
     Attributes:
         gave_up: What it gave up at; empty while it judges.
-        on_done: Called when it gives up.
     """
 
     def __init__(self, takers: dict[type[Event], Callable[[Any], None]]) -> None:

@@ -43,7 +43,6 @@ def write_report(trace: Path, result: Mapping[str, Any] | Path | None, out: Path
     Args:
         trace: A trace, JSON lines.
         result: The test's ``result.json`` or its content; None shows the trace alone.
-        out: The page.
 
     Raises:
         TraceError: The trace or the result cannot be shown; one line says why.

@@ -33,11 +33,7 @@ OBJECTS_PER_LOOK = 200_000
 
 
 class HarnessUse:
-    """Measures one test, from another thread than the one that runs it.
-
-    Args:
-        memory_limit_bytes: The test's limit.
-    """
+    """Measures one test, from another thread than the one that runs it."""
 
     def __init__(self, memory_limit_bytes: int) -> None:
         self._step_bytes = memory_limit_bytes // MEASURES

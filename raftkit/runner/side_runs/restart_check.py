@@ -47,12 +47,7 @@ class Success:
 
 
 class Promises(TakesByKind):
-    """Remembers the last promises of a run that can be tried.
-
-    Args:
-        group: The servers that make the promises.
-        record: What oracles know of its calls.
-    """
+    """Remembers the last promises of a run that can be tried."""
 
     def __init__(self, group: RaftGroup, record: Record) -> None:
         self._group = group

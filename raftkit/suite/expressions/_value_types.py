@@ -20,7 +20,6 @@ class ValueType:
 
     Attributes:
         doc: What messages and the reference call it, with an example.
-        kinds: What it takes.
         draws: Whether a range is drawn from; otherwise a range stays a range.
         schema: The JSON types that YAML makes of it.
     """

@@ -34,7 +34,6 @@ def harness_in(said: str, texts: Mapping[Path, str], root: Path, module: str) ->
     Args:
         said: What the compiler said.
         texts: The package's files, and what stands in each.
-        root: The folder of the module.
     """
     broken: dict[Path, str] = {}
     for place, why in _BROKEN.findall(said):

@@ -31,7 +31,6 @@ class RequiredModule:
 
     Attributes:
         path: What it is imported by.
-        version: The one that is asked for.
         is_local: Whether it is a folder of the student's, which may change.
     """
 

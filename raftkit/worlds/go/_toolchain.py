@@ -28,7 +28,6 @@ class Toolchain:
     """A Go.
 
     Attributes:
-        go: The command.
         root: Where its library lies.
         version: As ``go1.27.3``.
     """

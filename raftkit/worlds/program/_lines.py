@@ -27,9 +27,7 @@ class Nonsense(Exception):
     """What a program said has no place in the protocol.
 
     Args:
-        kind: The name of the failure.
         summary: What it did, after "server 2".
-        line: What it wrote.
         wanted: What belongs there.
     """
 

@@ -20,7 +20,6 @@ class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
         roots: Folders whose modules it may import.
         module: The name that its module gets.
         class_name: The class to construct, or empty.
-        seed: Names the world's random streams.
         cwd: The current folder that its code sees.
         hidden: Files and folders that must not be seen even where they lie in one of the roots.
         memory_bytes: Address space that it may add.

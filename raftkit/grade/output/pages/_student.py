@@ -23,8 +23,6 @@ def write_student_page(grade: StudentGrade, title: str, folder: Path) -> None:
 
     Args:
         grade: The student, with all that is known: what the rubric hides is left out here.
-        title: The rubric's.
-        folder: The grading's.
 
     Raises:
         OSError: It cannot be written.
