@@ -13,10 +13,7 @@ from raftkit.chaos._scenario import (
     SERVICES,
     WORKLOADS,
     ChaosOptions,
-    DurationRange,
-    FaultSpec,
     HarshSeeds,
-    Scenario,
 )
 from raftkit.chaos._to_yaml import TEST, suite_text
 
@@ -29,10 +26,7 @@ __all__ = [
     "TEST",
     "WORKLOADS",
     "ChaosOptions",
-    "DurationRange",
-    "FaultSpec",
     "HarshSeeds",
-    "Scenario",
     "draw_scenario",
     "draw_suite",
     "suite_text",

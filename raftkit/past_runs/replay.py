@@ -68,7 +68,7 @@ def plan_replay(run: SavedRun, *, named: str = "", spec: str = "") -> ReplayPlan
         changes = [f"this is another implementation: {named}"]
     else:
         tested = recipe.implementation
-        changes = _changes(tested, folder)
+        changes = _changes(tested)
     request = RunRequest(
         suite=str(_suite(recipe, folder, changes)),
         test=kept.id,
@@ -99,7 +99,7 @@ def _recipe_of(kept: SavedFailure, folder: Path) -> Recipe:
     return kept.recipe
 
 
-def _changes(tested: Implementation, folder: Path) -> list[str]:
+def _changes(tested: Implementation) -> list[str]:
     if not implementation(tested.named, tested.spec).files:
         raise NoSuchRun(
             f"the implementation is no longer there: {tested.spec}",

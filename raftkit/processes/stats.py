@@ -108,3 +108,9 @@ def _children(pid: int) -> list[int]:
 
 _INHERITED_SECONDS = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
 """A shell that becomes raftkit by ``exec`` leaves it the time of the shell's earlier commands."""
+
+
+def own_resident_bytes() -> int:
+    """The resident memory of this process; 0 if it cannot be measured."""
+    sample = sample_of(os.getpid())
+    return sample.resident_bytes if sample else 0

@@ -4,7 +4,6 @@ from bisect import insort
 from collections import deque
 from collections.abc import Iterable
 from dataclasses import dataclass, field
-from typing import TypeVar
 
 from raftkit.batch.counts import Count
 from raftkit.batch.failure_signature import FailureSignature
@@ -18,8 +17,6 @@ SEEDS_OF_A_GROUP = 5
 """Seeds that are remembered of a group; one is enough to repeat it."""
 RECENT = 200
 """Failures whose moments are remembered, for the rate of the last minutes."""
-
-_T = TypeVar("_T")
 
 
 @dataclass(slots=True)

@@ -7,7 +7,6 @@ code runs, and the memory by adding up the objects that the harness holds.
 
 import builtins
 import gc
-import os
 import sys
 import threading
 import time
@@ -17,7 +16,7 @@ from types import FrameType
 
 import msgspec
 
-from raftkit.processes.stats import sample_of
+from raftkit.processes.stats import own_resident_bytes
 from raftkit.runner import progress
 from raftkit.runner.child.messages import Heartbeat
 
@@ -38,7 +37,7 @@ class HarnessUse:
     def __init__(self, memory_limit_bytes: int) -> None:
         self._step_bytes = memory_limit_bytes // MEASURES
         self._cpu_at_look = time.process_time()
-        self._measured_at_bytes = _resident_bytes()
+        self._measured_at_bytes = own_resident_bytes()
         self._cpu_seconds = 0.0
         self._memory_bytes = 0
         self._sums: Iterator[int] = iter(())
@@ -57,15 +56,10 @@ class HarnessUse:
     def _measure_memory(self) -> None:
         """Keep the highest sum: the process does not give back what the harness has held once."""
         held = next(self._sums, None)
-        if held is None and (resident := _resident_bytes()) - self._measured_at_bytes > self._step_bytes:
+        if held is None and (resident := own_resident_bytes()) - self._measured_at_bytes > self._step_bytes:
             self._measured_at_bytes, self._sums = resident, held_bytes(progress.harness())
             held = next(self._sums)
         self._memory_bytes = max(self._memory_bytes, held or 0)
-
-
-def _resident_bytes() -> int:
-    sample = sample_of(os.getpid())
-    return sample.resident_bytes if sample else 0
 
 
 def _runs_the_world(frame: FrameType | None) -> bool:

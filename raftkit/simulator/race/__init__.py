@@ -5,8 +5,8 @@ the accesses to each object and finds two that nothing orders. Instrumented code
 """
 
 from raftkit.simulator.race._access import Access, Race, Variables
-from raftkit.simulator.race._clocks import HappensBefore, SyncPoint
+from raftkit.simulator.race._clocks import SyncPoint
 from raftkit.simulator.race._monitor import ThreadMonitor
 from raftkit.simulator.race._shadow import Shadow
 
-__all__ = ["Access", "HappensBefore", "Race", "Shadow", "SyncPoint", "ThreadMonitor", "Variables"]
+__all__ = ["Access", "Race", "Shadow", "SyncPoint", "ThreadMonitor", "Variables"]

@@ -4,6 +4,6 @@ It depends on the contract and the kernel, and knows nothing of links, suites or
 """
 
 from raftkit.worlds.inline._load_check import check_implementation
-from raftkit.worlds.inline._world import STEP_NS, Debugger, InlineWorld
+from raftkit.worlds.inline._world import STEP_NS, InlineWorld
 
-__all__ = ["STEP_NS", "Debugger", "InlineWorld", "check_implementation"]
+__all__ = ["STEP_NS", "InlineWorld", "check_implementation"]

@@ -103,7 +103,7 @@ class ZygoteClient:
         raise RaftkitError(f"no process for the implementation can be started: {trouble}")
 
     def start(self) -> None:
-        """Start the zygote, unless it runs: it imports while we do something else."""
+        """Start the zygote, unless it runs."""
         if self._zygote is not None and self._zygote.poll() is None:
             return
         self.close()
