@@ -57,6 +57,7 @@ class TaskOutcome(msgspec.Struct, Generic[TaskT], frozen=True, kw_only=True):
         result: The run's result; None if the task has no test, was refused, or is lost.
         refused: Why the implementation cannot be loaded; empty if it can.
         unjudged: Why the result says nothing about the implementation; empty if it counts.
+        tries: How often the worker made the run.
         memory_mb: The size of the runner child after the run, in MiB; 0 if it was not measured.
         is_lost: Whether Dask workers died repeatedly while they had only this task.
     """

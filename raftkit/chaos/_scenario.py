@@ -51,6 +51,7 @@ class Scenario:
     Attributes:
         service: One of ``SERVICES``.
         weather: The active nemeses, each with its faults.
+        weather_ms: How long the phase with faults lasts.
         calm_ms: How long clients go on after all faults are healed.
         is_harsh: Whether it has more faults at once, which begin and end faster.
     """

@@ -42,8 +42,10 @@ class AdapterBase:
         reply_seconds: The longest time that the node needs for such an answer.
         reorder_seconds: How long a message waits for an earlier one of the same sender that it has overtaken. If the
             earlier one comes later still, it is lost.
+        tick_seconds: The time between two ticks.
         me: This server's number.
         others: The numbers of all other servers.
+        persister: Where the node's state is kept.
         applied: How many commands the service has got. If a snapshot was saved, ``open`` sets this to the number of
             commands in the snapshot. A subclass may keep a value of its own here.
     """

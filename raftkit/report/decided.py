@@ -24,6 +24,7 @@ class Rate(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         line: They all have the failed run's trace up to this line, counted from 1.
+        runs: How many were made.
         failed: How many of them failed, in any way.
     """
 

@@ -22,6 +22,7 @@ class Cell:
     Attributes:
         kill: The first run that convicts; None when none did.
         seeds: How many seeds that took, or were tried.
+        runs: How many runs.
         cpu_seconds: Processor time of all of them.
         lab_seconds: Virtual time of all of them.
         errors: Runs that ended in an error of raftkit or of the machine.
@@ -57,6 +58,7 @@ class KillMatrix:
     """The results of all mutants in all columns.
 
     Attributes:
+        mutants: Its rows.
         columns: Its columns, from the left.
         control: A sound implementation that runs the same tests, or None. A test that it fails proves
             nothing.

@@ -73,6 +73,7 @@ class Submission:
     """The submission of one person or one group.
 
     Attributes:
+        people: Its authors.
         attempts: What they handed in, the latest last.
         problem: Why it is not clear what counts; empty when it is.
         notes: What the grader should know.

@@ -61,8 +61,11 @@ class Line:
         at_ns: When, in virtual time.
         topic: Four letters, such as ``VOTE``.
         text: What happened; safe to print.
+        look: How it is drawn.
         server: In whose column; None for a line across the page.
+        target: The receiver of an RPC.
         term: The term that it is about, where that is known.
+        fate: What became of an RPC.
         is_good: Whether that is what the caller hoped for.
         is_settled: Whether the fate is known.
         call: The RPC's number, or 0.

@@ -38,6 +38,7 @@ class Race:
     """Two accesses of which neither happens before the other.
 
     Attributes:
+        obj: The object.
         attribute: Which of its attributes; empty for the contents of a container.
         earlier: The access that came first in this run.
         wrote_earlier: Whether that was a write.
