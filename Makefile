@@ -1,6 +1,6 @@
 # Two commands set everything up on a machine with Python 3.11+ and make:
 #   make lab    the main job: the lab's suites 2A-2D on the reference implementation
-#   make test   raftkit's own tests
+#   make test   raftkit's own tests, in five minutes
 
 PYTHON ?= python3
 VENV   := .venv
@@ -8,11 +8,12 @@ BIN    := $(VENV)/bin
 IMPL   ?= impls/reference
 SEEDS  ?= 1..50
 
-.PHONY: help lab test test-all check bench bench-go isolation repeats stress zoo schema clean
+.PHONY: help lab test test-slow test-all check bench bench-go isolation repeats stress zoo schema clean
 
 help:
 	@sed -n 's/^# \{0,1\}//p' Makefile | head -4
-	@echo "make test-all  these and the slow ones: twice as long"
+	@echo "make test-slow  the slow tests that CI runs after these"
+	@echo "make test-all   all tests, before a release"
 	@echo "make check   style, types and architecture"
 	@echo "make bench   speed, as a table (docs/bench.md)"
 	@echo "make bench-go  the same for Go labs; takes seven minutes"
@@ -33,7 +34,10 @@ lab: $(VENV)/.ready
 	$(BIN)/raftkit test 2A 2B 2C 2D --impl $(IMPL)
 
 test: $(VENV)/.ready
-	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m "not slow"
+	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m "not slow and not release"
+
+test-slow: $(VENV)/.ready
+	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m slow
 
 test-all: $(VENV)/.ready
 	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1

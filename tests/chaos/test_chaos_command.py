@@ -15,6 +15,8 @@ from raftkit.cli.commands import run
 from raftkit.stress.chaos_suites import repeat_run
 from raftkit.stress.session import StressOptions
 
+pytestmark = pytest.mark.release
+
 ROOT = Path(__file__).parents[2]
 MUTANTS = ROOT / "impls" / "mutants"
 WRONG = "votes_twice.py"

@@ -9,6 +9,8 @@ from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import Test, find_tests, suites_dir
 
+pytestmark = pytest.mark.slow
+
 IMPLS = Path(__file__).parents[2] / "impls"
 POLLING = Path(__file__).with_name("polls_its_timers.py")
 PROMPT = RunMode()

@@ -12,6 +12,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 RAFTKIT = [sys.executable, "-m", "raftkit"]
 FAIL_SECOND = (
     "if 'Second' in request.test:",

@@ -13,6 +13,8 @@ import pytest
 
 from raftkit.cli.commands import run
 
+pytestmark = pytest.mark.slow
+
 FAIL_SECOND = (
     "if 'Second' in request.test:",
     "    failure = Failure(kind='Broken', summary='it \\x1b[31mbroke', advice='mend it')",

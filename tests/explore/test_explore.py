@@ -33,6 +33,8 @@ from raftkit.trace import (
     read_trace,
 )  # fmt: skip
 
+pytestmark = pytest.mark.slow
+
 REQUEST = RunRequest(
     suite="", test="TestExplored", implementation=locate("reference", impls=impls_dir()).spec, seed=1,
     limits=Limits(), mode=RunMode(),

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from packages import gotest, make_package, needs_go, results
 
-pytestmark = needs_go
+pytestmark = [pytest.mark.release, needs_go]
 
 
 @dataclass(frozen=True)

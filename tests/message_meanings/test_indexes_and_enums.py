@@ -19,6 +19,8 @@ from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import suites_dir
 
+pytestmark = pytest.mark.slow
+
 HIDDEN_NO_OPS = Path(__file__).parents[1] / "end_to_end/sound/numbers_commands_alone.py"
 READABLE_ENTRIES = """
 

@@ -13,6 +13,8 @@ from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import suites_dir
 from raftkit.trace.messages import REQUEST_FIELDS, MessageKind
 
+pytestmark = pytest.mark.slow
+
 IN_TURNS = """
 import time
 

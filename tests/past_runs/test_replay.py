@@ -15,6 +15,8 @@ from raftkit_command import run_raftkit
 
 from raftkit.cli.commands import run
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[2]
 BROKEN = ROOT / "tests" / "end_to_end/broken"
 MUTANTS = ROOT / "impls" / "mutants"

@@ -14,6 +14,8 @@ from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunCancelled, RunnerClient
 from raftkit.runner.request import LogEvent, RunRequest
 
+pytestmark = pytest.mark.slow
+
 ABOUT = RunInfo(part="2A", title="initial election", servers=3)
 LIMITS = Limits(idle_seconds=0.4, cpu_seconds=0.8)
 

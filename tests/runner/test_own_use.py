@@ -18,6 +18,8 @@ from raftkit.runner.child.watchdog import LimitHit, Watchdog
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
 
+pytestmark = pytest.mark.slow
+
 MIB = 2**20
 ABOUT = RunInfo(part="mini", title="mini", servers=3)
 SENDER = """

@@ -14,6 +14,8 @@ from raftkit_command import run_raftkit
 
 from raftkit.suite import load_suite
 
+pytestmark = pytest.mark.release
+
 ROOT = Path(__file__).parents[2]
 MUTANTS = ROOT / "impls" / "mutants"
 SIZES = re.compile(

@@ -18,6 +18,8 @@ from raftkit.suite import load_suite
 from raftkit.suite._model import NetworkKind, ServiceKind
 from raftkit.suite.yaml_document import parse_document, read_bytes
 
+pytestmark = pytest.mark.slow
+
 # -- as text -------------------------------------------------------------------
 
 

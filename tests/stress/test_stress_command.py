@@ -12,6 +12,8 @@ from stress_fakes import FAIL, start
 
 from raftkit.batch.journal import Entry, JournalReader
 
+pytestmark = pytest.mark.release
+
 
 def lines(folder: Path) -> list[Entry]:
     return list(JournalReader(folder / "journal.jsonl", Entry).new(to_the_end=True))

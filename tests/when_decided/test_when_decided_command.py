@@ -21,6 +21,8 @@ from raftkit.exit_codes import Exit
 from raftkit.report.terminal import PlainScreen
 from raftkit.when_decided.session import show_if_cheap
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[2]
 RARE = ("TestConcurrentStarts2B", "--impl", "tells_the_last_index_it_sees.py", "--seed", "5")
 """A short run with a sharp moment."""

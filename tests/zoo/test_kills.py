@@ -21,6 +21,8 @@ from raftkit.suite import Test
 from raftkit.trace import read_trace
 from raftkit.zoo import COLUMNS, Column, Detection, Mutant, MutantRun, read_mutants
 
+pytestmark = pytest.mark.slow
+
 MUTANTS = read_mutants(impls_dir() / "mutants")
 CONTROL = Mutant(path=impls_dir() / "reference", caught={})
 LIMITS = Limits(idle_seconds=1.0)

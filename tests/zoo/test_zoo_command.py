@@ -16,6 +16,8 @@ from raftkit.model import RunMode
 from raftkit.paths import impls_dir
 from raftkit.zoo import COLUMNS, Column
 
+pytestmark = pytest.mark.release
+
 RECORD = Path(".raftkit/zoo/zoo.jsonl")
 HEAD = '"""Nothing, really.\n\nWritten by me.\n"""\n# breaks: liveness | Raft §5.2\n'
 SOUND = "from reference import Raft as Reference\n\n\nclass Raft(Reference):\n    pass\n"

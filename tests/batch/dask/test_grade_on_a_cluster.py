@@ -24,9 +24,12 @@ CLASS = {
     "joe": "nothing = 0\n",
 }
 
-pytestmark = pytest.mark.skipif(
-    isolation_here().level not in (Level.SEALED, Level.FILTERED), reason="this machine locks nothing in"
-)
+pytestmark = [
+    pytest.mark.release,
+    pytest.mark.skipif(
+        isolation_here().level not in (Level.SEALED, Level.FILTERED), reason="this machine locks nothing in"
+    ),
+]
 
 
 def grade(folder: Path, out: str, *options: str) -> Path:

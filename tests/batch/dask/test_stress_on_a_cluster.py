@@ -20,6 +20,8 @@ from raftkit.batch.dask.version_check import engine
 from raftkit.batch.journal import Entry, JournalReader
 from raftkit.stress.worker import StressTask, StressWorker
 
+pytestmark = pytest.mark.release
+
 ROOT = Path(__file__).parents[3]
 UNSOUND = """\
 import random, threading, time

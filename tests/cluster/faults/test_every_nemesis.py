@@ -31,6 +31,8 @@ from raftkit.trace import (
     read_trace,
 )
 
+pytestmark = pytest.mark.slow
+
 BROKEN = Path(__file__).parents[2] / "end_to_end/broken"
 MUTANTS = Path(__file__).parents[3] / "impls" / "mutants"
 SUITE = BROKEN / "2N.yaml"

@@ -32,6 +32,8 @@ from raftkit.model import Limits, Verdict
 from raftkit.runner.child import abnormal_result
 from raftkit.runner.child.client import RunnerClient
 
+pytestmark = pytest.mark.slow
+
 LIMITS = Limits(idle_seconds=1.0, memory_bytes=320 * 2**20)
 """A call that never returns need not cost five seconds here, nor memory that grows a whole gibibyte.
 Thirty thousand threads take 265 MiB on Python 3.13, which is right.

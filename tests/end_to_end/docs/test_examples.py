@@ -96,6 +96,7 @@ def run(folder: Path, command: str) -> "subprocess.CompletedProcess[str]":
     return run_raftkit(*shlex.split(command)[1:], cwd=folder, input="c\n" * 9)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("page", "command"),
     [(page, command) for page in RUN_HERE for command in commands(page) if "raftkit logs" not in command],
@@ -108,6 +109,7 @@ def test_the_command_runs(folder: Path, page: str, command: str) -> None:
     assert done.returncode == 0, f"{command}\n{done.stdout}{done.stderr}"
 
 
+@pytest.mark.release
 def test_the_race_on_the_page_is_told_so(folder: Path) -> None:
     """Every line of the example, in its order."""
     (folder / "race").mkdir()

@@ -38,6 +38,7 @@ def follow(text: str, answers: Path, comment: str) -> str:
     return text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("language", "options", "file", "comment"),
     [("python", [], "raft.py", "#"), ("go", ["--go"], "src/raft1/raft.go", "//")],

@@ -22,6 +22,8 @@ from raftkit.trace import (
     TestEnded,
 )
 
+pytestmark = pytest.mark.slow
+
 MS = 1_000_000
 PHONE = {
     "viewport": {"width": 375, "height": 740},

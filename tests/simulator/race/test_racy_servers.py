@@ -11,6 +11,8 @@ import pytest
 from raftkit.model import Failure, Result, RunMode, Verdict
 from raftkit.zoo import read_mutants
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[3]
 Run = Callable[..., Result]
 MUTANTS = ROOT / "impls" / "mutants"

@@ -3,10 +3,13 @@
 import subprocess
 from pathlib import Path
 
+import pytest
 from variants import needs_go
 
 from raftkit.worlds.go import find_toolchain
 from raftkit.worlds.go._patched_stdlib import SOURCE
+
+pytestmark = pytest.mark.release
 
 TESTS = Path(__file__).parent / "adapter/service_test.go"
 

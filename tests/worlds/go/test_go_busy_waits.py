@@ -8,6 +8,8 @@ from variants import LIMITS, RAFT, Variant, make_variant, needs_go
 
 from raftkit.model import Clock, RunMode
 
+pytestmark = pytest.mark.release
+
 SLEEP = "\t\ttime.Sleep(tick)\n"
 """How our ticker waits."""
 ALARM = "\t\tvar due int32\n\t\ttime.AfterFunc(tick, func() { atomic.StoreInt32(&due, 1) })\n"

@@ -16,7 +16,7 @@ from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 
-pytestmark = needs_go
+pytestmark = [pytest.mark.release, needs_go]
 
 SEED_WITH_FREEZE = 157
 SUITE = """

@@ -13,7 +13,7 @@ from variants import LAB, NEWER_LAB, RAFT, TICKER, Variant, copy_lab, make_varia
 from raftkit.errors import ContractError
 from raftkit.model import USUAL_MODE, Verdict
 
-pytestmark = needs_go
+pytestmark = [pytest.mark.slow, needs_go]
 
 TESTS = (
     "TestManyElections2A",

@@ -14,7 +14,7 @@ from raftkit.errors import ContractError
 from raftkit.model import Clock, Result, Verdict
 from raftkit.worlds.go import _build, build
 
-pytestmark = needs_go
+pytestmark = [pytest.mark.slow, needs_go]
 
 Edit = tuple[str, str, str]
 """A file of the package, a text in it, and its replacement. An empty text appends."""

@@ -8,6 +8,8 @@ import pytest
 from raftkit_command import run_raftkit
 from variants import LAB, ROOT, VARIANTS, make_variant, needs_go
 
+pytestmark = pytest.mark.release
+
 PYTHON_LAB = str(ROOT / "impls" / "reference")
 
 

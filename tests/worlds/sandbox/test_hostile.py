@@ -31,9 +31,10 @@ USUAL_PATIENCE, SHORT_PATIENCE = 10.0, 1.0
 """Seconds of real time in which nothing moves: a slow machine may need four to fall through a stack. Whoever is said to
 hang need not cost that."""
 
-pytestmark = pytest.mark.skipif(
-    isolation_here().level is not Level.SEALED, reason="this machine seals nothing"
-)
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(isolation_here().level is not Level.SEALED, reason="this machine seals nothing"),
+]
 
 
 @pytest.fixture(scope="module")

@@ -12,6 +12,8 @@ from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.suite import suites_dir
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[3]
 TESTS = (
     "TestInitialElection2A",
