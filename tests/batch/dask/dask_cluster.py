@@ -63,7 +63,15 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalDaskClust
     name, mark = MARK.split("=")
     environment = {**os.environ, "PYTHONPATH": str(ROOT), name: mark}
     dask = [sys.executable, "-P", "-m", "dask"]
-    address = ["--host", "127.0.0.1", "--scheduler-file", str(file), "--no-dashboard"]
+    address = [
+        "--host",
+        "127.0.0.1",
+        "--scheduler-file",
+        str(file),
+        "--no-dashboard",
+        "--dashboard-address",
+        "127.0.0.1:0",
+    ]
     started = []
     with (folder / "log").open("w") as log:
         for arguments in (

@@ -113,7 +113,12 @@ def test_an_adaptive_cluster_at_rest_starts_a_worker_for_us(
     """It has none before there is work; a cluster that never gets one is refused, after a line that says what is awaited."""
     monkeypatch.setattr(dask_cluster, "CONNECT_SECONDS", 2.0)
     monkeypatch.setattr(dask_cluster, "PATIENCE_SECONDS", 1.0)
-    options = {"n_workers": 0, "threads_per_worker": 1, "processes": False, "dashboard_address": None}
+    options = {
+        "n_workers": 0,
+        "threads_per_worker": 1,
+        "processes": False,
+        "dashboard_address": "127.0.0.1:0",
+    }
     with distributed.LocalCluster(protocol="tcp", host="127.0.0.1", **options) as local:
         with pytest.raises(ClusterError, match="has no worker"):
             DaskCluster(local.scheduler_address)
