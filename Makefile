@@ -37,7 +37,7 @@ test: $(VENV)/.ready
 	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m "not slow and not release"
 
 test-slow: $(VENV)/.ready
-	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m slow
+	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m "slow and not release"
 
 test-all: $(VENV)/.ready
 	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1

@@ -11,6 +11,8 @@ from raftkit.pytest_plugin.default_scenarios import DEFAULT_SCENARIOS
 from raftkit.pytest_plugin.next_step import next_step
 from raftkit.pytest_plugin.session import Options
 
+pytestmark = pytest.mark.slow
+
 LAB = 28
 """Tests of 2A-2D."""
 STORMS = 8

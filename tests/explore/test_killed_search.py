@@ -15,6 +15,8 @@ from raftkit.cli.commands import run
 from raftkit.model import Verdict
 from raftkit.shrink.tree_runner import TreeRunner
 
+pytestmark = pytest.mark.slow
+
 SEARCH = ["explore", "2A", "--servers", "2", "--only", "lost,late", "--impl", "reference", "-j", "1"]
 
 

@@ -13,6 +13,8 @@ from raftkit.model import MS
 from raftkit.paths import impls_dir
 from raftkit.trace import RpcDelivered, RpcReplied, RpcSent, TestEnded, TimeoutDrawn
 
+pytestmark = pytest.mark.slow
+
 BOUNDS = Bounds(shortest_ms=300)
 END = TestEnded(2_000 * MS, "passed", "")
 YIELDS_AFTER_A_LEADER = """

@@ -26,9 +26,12 @@ NAMES = (
     "applies_twice", "never_elects", "aborts", "forges_leaders",
 )  # fmt: skip
 
-pytestmark = pytest.mark.skipif(
-    isolation_here().level not in (Level.SEALED, Level.FILTERED), reason="this machine locks nothing in"
-)
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(
+        isolation_here().level not in (Level.SEALED, Level.FILTERED), reason="this machine locks nothing in"
+    ),
+]
 
 
 @pytest.fixture(scope="module")

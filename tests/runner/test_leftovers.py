@@ -14,6 +14,8 @@ from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.process_state import ProcessStateCheck
 
+pytestmark = pytest.mark.slow
+
 SUITE = """\
 part: mini
 title: a mini suite

@@ -9,6 +9,8 @@ from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
 
+pytestmark = pytest.mark.slow
+
 DESIGNS = Path(__file__).parents[3] / "impls" / "sound"
 SAMPLE = [
     ("2A.yaml", "TestReElection2A"),

@@ -5,6 +5,8 @@ from example_classes import broken, hostile, whole_class
 
 from raftkit.grade.output.pages import write_class_page, write_student_page
 
+pytestmark = pytest.mark.slow
+
 PHONE = {"width": 375, "height": 740}
 READY = "footer"
 

@@ -15,6 +15,8 @@ from variants import HANDLER, ROOT, copy_lab, needs_go
 from raftkit.model import USUAL_MODE, Limits, Verdict
 from raftkit.worlds.go import find_toolchain
 
+pytestmark = pytest.mark.slow
+
 SOURCES = Path("/usr/share/gocode/src")
 LIBRARIES = {"etcd": "go.etcd.io/etcd/raft", "hashicorp": "github.com/hashicorp/raft"}
 OURS = ROOT / "impls/skeleton_adapter_go"

@@ -10,6 +10,8 @@ import pytest
 
 from raftkit.model import Result, Verdict
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[3]
 PAGE = ROOT / "docs/protocol.md"
 ELECTIONS = ROOT / "docs/examples/elections"
