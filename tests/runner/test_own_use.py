@@ -13,7 +13,7 @@ from raftkit.processes.stats import Sample, descendants_cpu_seconds
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.child.harness_use import OBJECTS_PER_LOOK, held_bytes
+from raftkit.runner.child.harness_use import OBJECTS_PER_SLICE, held_bytes
 from raftkit.runner.child.watchdog import LimitHit, Watchdog
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
@@ -118,7 +118,7 @@ def test_the_harness_holds_its_own_data_once_and_nothing_of_the_implementation()
 
 def test_much_memory_is_added_up_between_heartbeats():
     """Adding it up in one go left the parent without heartbeats, and a correct Raft was said to hang."""
-    sums = list(held_bytes([list(range(1_000, 1_000 + 2 * OBJECTS_PER_LOOK))]))
+    sums = list(held_bytes([list(range(1_000, 1_000 + 2 * OBJECTS_PER_SLICE))]))
 
     assert len(sums) == 3
     assert sums == sorted(sums)

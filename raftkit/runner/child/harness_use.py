@@ -27,8 +27,8 @@ _ALIGNMENT = 16
 """Python allocates in multiples of this many bytes."""
 MEASURES = 4
 """How often the harness's objects are added up while the process grows by its limit. Adding them up is slow."""
-OBJECTS_PER_LOOK = 200_000
-"""Adding up continues at the next look after this many objects: while it runs, no heartbeat is sent."""
+OBJECTS_PER_SLICE = 5_000
+"""Adding up can be interrupted after this many objects, so that it never delays a heartbeat."""
 
 
 class HarnessUse:
@@ -40,26 +40,36 @@ class HarnessUse:
         self._measured_at_bytes = own_resident_bytes()
         self._cpu_seconds = 0.0
         self._memory_bytes = 0
-        self._sums: Iterator[int] = iter(())
+        self._sums: Iterator[int] | None = None
 
     def look(self) -> Heartbeat:
         """Return what the harness has used since the test began."""
         frame = sys._current_frames().get(threading.main_thread().ident or 0)
         if not _runs_the_world(frame):
             self._cpu_seconds += time.process_time() - self._cpu_at_look
-        began = time.thread_time()
-        self._measure_memory()
-        self._cpu_seconds += time.thread_time() - began
         self._cpu_at_look = time.process_time()
         return Heartbeat(self._cpu_seconds, self._memory_bytes)
 
-    def _measure_memory(self) -> None:
-        """Keep the highest sum: the process does not give back what the harness has held once."""
-        held = next(self._sums, None)
-        if held is None and (resident := own_resident_bytes()) - self._measured_at_bytes > self._step_bytes:
+    def measure_memory(self, until: float) -> None:
+        """Add up the harness's objects if the process has grown, at most until ``time.monotonic()`` is ``until``.
+
+        The highest sum counts: the process does not give back what the harness has held once.
+        """
+        began = time.thread_time()
+        if (
+            self._sums is None
+            and (resident := own_resident_bytes()) - self._measured_at_bytes > self._step_bytes
+        ):
             self._measured_at_bytes, self._sums = resident, held_bytes(progress.harness())
-            held = next(self._sums)
-        self._memory_bytes = max(self._memory_bytes, held or 0)
+        for held in self._sums or ():
+            self._memory_bytes = max(self._memory_bytes, held)
+            if time.monotonic() >= until:
+                break
+        else:
+            self._sums = None
+        spent = time.thread_time() - began
+        self._cpu_seconds += spent
+        self._cpu_at_look += spent
 
 
 def _runs_the_world(frame: FrameType | None) -> bool:
@@ -79,7 +89,7 @@ def held_bytes(roots: list[object]) -> Iterator[int]:
     for looked in count(1):
         if not pending:
             break
-        if looked % OBJECTS_PER_LOOK == 0:
+        if looked % OBJECTS_PER_SLICE == 0:
             yield total
         value = pending.pop()
         kind = type(value)
