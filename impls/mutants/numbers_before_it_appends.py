@@ -4,7 +4,7 @@ Written by somebody who has learned to hold a lock as shortly as can be. Each st
 data race; two calls at the same time are given one index.
 """
 # breaks: safety | the lab (2B): an index that start() returns is that command's alone
-# caught: lab 1 TestReliableChurn2C | oracles 1 TestReliableChurn2C | storm 3 TestLateRepliesStorm | chaos 2 TestLateSnapshotsChaos | race 1 TestFigure8Unreliable2C
+# caught: lab 6 TestConcurrentStarts2B | oracles 2 TestFigure8Unreliable2C | storm 3 TestLateRepliesStorm | chaos 2 TestLateSnapshotsChaos | race 1 TestFigure8Unreliable2C
 
 from typing import Any
 
