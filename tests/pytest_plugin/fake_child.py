@@ -3,6 +3,7 @@
 ``behave`` returns the fields of the Result that it wants to differ from a pass, or misbehaves for real.
 """
 
+import builtins
 import runpy
 
 from raftkit.errors import ContractError
@@ -11,7 +12,8 @@ from raftkit.runner.child.main import main
 
 
 def run_case(request, *, on_log):
-    module = runpy.run_path(request.implementation)
+    # Like a server, it gets builtins of its own: by these, the child tells its time from the harness's.
+    module = runpy.run_path(request.implementation, {"__builtins__": dict(vars(builtins))})
     if "behave" not in module:
         raise ContractError("no class here has the lab's methods", where=request.implementation)
     if request.trace_file:
