@@ -192,6 +192,36 @@ class Explanation:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class SourceLine:
+    """A line of the implementation's source. All its texts are untrusted.
+
+    Attributes:
+        values: What the line tested or wrote at that moment, such as ``4 → 7``; may be empty.
+    """
+
+    file: str
+    line: int
+    function: str
+    text: str
+    values: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Code:
+    """The line of the implementation that took the wrong step. All its texts are untrusted.
+
+    Attributes:
+        file: The path from the implementation's folder.
+        lines: At most seven lines, this one among them. They may have gaps, and lie in several functions.
+    """
+
+    file: str
+    line: int
+    function: str
+    lines: tuple[SourceLine, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Failure:
     """What broke. The texts are for people; explanations read ``servers``, ``term``, ``index`` and ``evidence``.
 
@@ -203,6 +233,7 @@ class Failure:
         explanation: The rule that it is about, and what led there.
         learned: Meanings of the messages' fields that raftkit has learned, and that the failure may depend on.
         servers: The servers that it is about; the first is the one to look at.
+        code: The line that took the wrong step, if a watched run has found it.
     """
 
     kind: str
@@ -218,6 +249,7 @@ class Failure:
     term: int | None = None
     index: int | None = None
     evidence: Evidence | None = None
+    code: Code | None = None
 
     @property
     def findings(self) -> Evidence:

@@ -41,6 +41,7 @@ ROOMS_UPWARDS = (
         "oracles",
         "linearizability",
         "processes",
+        "watched",
         "report",
         "worlds",
     ),

@@ -1,0 +1,202 @@
+"""What a world records of its servers' code in a watched run. The records are the same for every language.
+
+A recorder knows nothing of Raft. It reports which statements ran, and how the small fields of the server's object
+changed. Everything in a recording comes from the implementation's process, and is untrusted.
+"""
+
+from enum import IntEnum
+
+import msgspec
+
+Scalar = None | bool | int | str
+"""A value that is recorded. An enumeration is its name; a long string is cut."""
+
+NO_SITE = -1
+
+
+class Kind(IntEnum):
+    """What a statement does to the flow of control."""
+
+    PLAIN = 0
+    CONDITION = 1
+    """The test of an ``if``, a loop or a ``case``."""
+    RETURN = 2
+    JUMP = 3
+    """``break`` or ``continue``."""
+
+
+class Assignment(msgspec.Struct, frozen=True, array_like=True, gc=False):
+    """A name that a statement gives a value: a variable, a field, a key, or a field of an object that it builds.
+
+    Attributes:
+        name: The last name of the target: ``match_index`` for ``self.match_index[peer] = last``.
+        reads: The variables, fields and functions in the value, each by its last name.
+        is_local: Whether the target is a variable of the function.
+    """
+
+    name: str
+    line: int
+    reads: tuple[str, ...]
+    is_local: bool
+
+
+class Site(msgspec.Struct, frozen=True, array_like=True, gc=False):
+    """A statement in the source. Records name it by its position in ``Recording.sites``.
+
+    Attributes:
+        file: A key of ``Recording.sources``.
+        last_line: Where the statement ends; for one with a body, where its head ends.
+        function: The declared function or method that it is in, without class. A nested function has its outer one's.
+        parent: The nearest condition in the same function whose body holds it, or ``NO_SITE``.
+        branch: The outcome of that condition under which it runs.
+        reads: The variables and fields that it reads, each by its last name.
+        calls: The functions that it calls or mentions, as it does to start a thread, each by its last name.
+    """
+
+    file: str
+    line: int
+    last_line: int
+    function: str
+    kind: Kind
+    parent: int
+    branch: bool
+    assigns: tuple[Assignment, ...]
+    reads: tuple[str, ...]
+    calls: tuple[str, ...]
+
+
+class _Record(msgspec.Struct, frozen=True, array_like=True, gc=False):
+    pass
+
+
+class Turn(_Record, frozen=True, tag=0, gc=False):
+    """The records up to the next turn are of this thread. Threads are numbered within an incarnation.
+
+    Attributes:
+        line: How many events the trace has at this moment. The harness fills it in.
+    """
+
+    server: int
+    incarnation: int
+    thread: int
+    at_ns: int
+    line: int = 0
+
+
+class Ran(_Record, frozen=True, tag=1, gc=False):
+    """A statement has ended, after the statements of the functions that it calls.
+
+    Between two records of other types a site appears once, where it ran last. So loops need no room.
+
+    Attributes:
+        depth: How many of the implementation's functions are under way in this thread, from 1.
+        outcome: Of a condition.
+        values: By their source text: the operands of its comparisons, and what it assigns to variables. The
+            text of what it returns is ``return``.
+    """
+
+    site: int
+    depth: int
+    outcome: bool | None = None
+    values: tuple[tuple[str, Scalar], ...] = ()
+
+
+class Changed(_Record, frozen=True, tag=2, gc=False):
+    """A field has its first value, or a new one. The record comes before the ``Ran`` of the statement that wrote it.
+
+    Attributes:
+        path: The way from the server's object, such as ``log.base_index``. ``peers[].next`` is the field ``next`` of
+            each element of ``peers``.
+        value: A scalar; or, by position or key, the numbers or flags in a short list or map.
+        stack: The statement that wrote it, then the calls that led there.
+    """
+
+    path: str
+    value: Scalar | dict[int, int | bool]
+    stack: tuple[int, ...]
+
+
+class EntriesChanged(_Record, frozen=True, tag=3, gc=False):
+    """The same for a sequence whose elements have a term: the first ``kept`` stay, and ``terms`` follow them.
+
+    Attributes:
+        first_index: The index that the first element says it has, if elements have such a field.
+    """
+
+    path: str
+    kept: int
+    terms: tuple[int, ...]
+    first_index: int | None
+    stack: tuple[int, ...]
+
+
+class Spawned(_Record, frozen=True, tag=4, gc=False):
+    """The thread has started another thread or task."""
+
+    thread: int
+
+
+class Received(_Record, frozen=True, tag=5, gc=False):
+    """The thread begins a handler or ``snapshot``, or its call has ended.
+
+    Attributes:
+        line: The line of the trace that says so, from 1: ``rpc_delivered``, ``rpc_answered``, ``rpc_failed`` or
+            ``snapshot_taken``. The world writes its own number of the call here, and the harness replaces it.
+    """
+
+    line: int
+
+
+class Emitted(_Record, frozen=True, tag=6, gc=False):
+    """The thread sends, replies, saves, applies, answers the tester, raises, or ends the constructor.
+
+    Attributes:
+        stack: The statement that does so, then the calls that led there. For a reply or an answer, it is the last
+            statement of the handler, other than deferred ones.
+        line: The line of the trace that shows it, from 1; 0 if none does. The harness fills it in.
+    """
+
+    stack: tuple[int, ...]
+    line: int = 0
+
+
+class Caught(_Record, frozen=True, tag=7, gc=False):
+    """The implementation has caught an exception. ``stack`` is where it was raised."""
+
+    type: str
+    text: str
+    stack: tuple[int, ...]
+
+
+class HeldLock(_Record, frozen=True, tag=8, gc=False):
+    """At the end of the run: the thread holds a lock for which other threads wait, or it waits for itself.
+
+    Attributes:
+        taken: The statement that took the lock, then the calls that led there.
+        now: The same for where the thread waits; empty if it has ended.
+        left: The statement by which the function that took the lock has returned; ``NO_SITE`` if it has not.
+    """
+
+    name: str
+    taken: tuple[int, ...]
+    taken_ns: int
+    now: tuple[int, ...]
+    left: int
+    waiters: int
+
+
+Record = Turn | Ran | Changed | EntriesChanged | Spawned | Received | Emitted | Caught | HeldLock
+
+
+class Recording(msgspec.Struct, frozen=True):
+    """All that was recorded in one run, in the order in which it happened. Every site in it is one of ``sites``.
+
+    Attributes:
+        sources: The lines of each file, by its path from the implementation's folder.
+        is_complete: False if it stops early, at the limit of its size.
+    """
+
+    sources: dict[str, list[str]]
+    sites: list[Site]
+    records: list[Record]
+    is_complete: bool = True
