@@ -39,6 +39,7 @@ def states_file(trace_file: str | Path) -> Path:
 
 
 def write_states(trace_file: str | Path, states: Iterable[ServerState]) -> None:
+    """Write the states beside a trace, one JSON object on each line."""
     states_file(trace_file).write_bytes(msgspec.json.Encoder().encode_lines(states))
 
 
