@@ -12,7 +12,7 @@ from raftkit.worlds.go._overlay import needed_release, write_module
 from raftkit.worlds.go._patched_stdlib import check_toolchain, patch_virtual_time
 from raftkit.worlds.go._process import GoProcess, environment
 from raftkit.worlds.go._replacements import Replacements
-from raftkit.worlds.go._sources import put_in_module
+from raftkit.worlds.go._sources import imports_of, put_in_module
 from raftkit.worlds.go._toolchain import Toolchain, find_toolchain
 from raftkit.worlds.go._unsent_fields import unsent_fields
 from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
@@ -30,6 +30,7 @@ __all__ = [
     "check_toolchain",
     "environment",
     "find_toolchain",
+    "imports_of",
     "needed_release",
     "own_goroutines",
     "patch_virtual_time",
