@@ -141,7 +141,7 @@ class Received(_Record, frozen=True, tag=5, gc=False):
 
     Attributes:
         line: The line of the trace that says so, from 1: ``rpc_delivered``, ``rpc_answered``, ``rpc_failed`` or
-            ``snapshot_taken``. The world writes its own number of the call here, and the harness replaces it.
+            ``snapshot_taken``. The world copies it from the harness's message.
     """
 
     line: int

@@ -7,6 +7,9 @@ decoded views are MessagePack, which is data and nothing else.
 
 A server has *incarnations*: each start makes a new one, and what an old one still says is ignored by
 the harness because its number is out of date.
+
+In a watched run (``CreateServer.is_watched``) a world also sends ``SourceLoaded`` and ``Recorded``. They change nothing
+else: the world stops at the same moments with the same other outputs, and they never reach the trace.
 """
 
 from typing import Any, Protocol
@@ -27,7 +30,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     """Load the implementation afresh and construct server ``server`` of ``servers``.
 
     Answered with value None when the constructor has returned. Its clocks are as by ``SetClock``. Without ``draws``,
-    chance decides the numbers that it draws.
+    chance decides the numbers that it draws. ``is_watched`` is the same for all servers of a run.
     """
 
     call: int
@@ -39,6 +42,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     ahead_ns: int = 0
     drift_ppm: int = 0
     draws: DrawPlaces | None = None
+    is_watched: bool = False
 
 
 class KillServer(_Message, frozen=True, tag="KillServer", gc=False):
@@ -98,33 +102,50 @@ class GetState(_Message, frozen=True, tag="GetState", gc=False):
 
 
 class Snapshot(_Message, frozen=True, tag="Snapshot", gc=False):
-    """The service has a snapshot up to ``index``. Answered with None."""
+    """The service has a snapshot up to ``index``. Answered with None. ``line`` is as in DeliverRequest."""
 
     call: int
     server: int
     index: int
     snapshot: bytes
+    line: int = 0
 
 
 class DeliverRequest(_Message, frozen=True, tag="DeliverRequest", gc=False):
-    """Run the handler ``method`` of server ``target``; it answers with an RpcReply of this ``call``."""
+    """Run the handler ``method`` of server ``target``; it answers with an RpcReply of this ``call``.
+
+    In a watched run, ``line`` is the line of the trace that shows this message. The world copies it into the
+    ``Received`` record of the thread that gets the message.
+    """
 
     call: int
     source: int
     target: int
     method: str
     args: bytes
+    line: int = 0
 
 
 class DeliverReply(_Message, frozen=True, tag="DeliverReply", gc=False):
-    """The reply to the RpcRequest ``call``; None when the call failed."""
+    """The reply to the RpcRequest ``call``; None when the call failed. ``line`` is as in DeliverRequest."""
 
     call: int
     reply: bytes | None
+    line: int = 0
 
 
 class TakeApply(_Message, frozen=True, tag="TakeApply", gc=False):
     """The service has taken this server's oldest pending ApplyMessage: its ``put`` may return."""
+
+    server: int
+
+
+class ReportLocks(_Message, frozen=True, tag="ReportLocks", gc=False):
+    """A watched run has ended: record each ``HeldLock`` of the server, after a ``Turn`` of the thread that holds it.
+
+    The harness sends one for each running server, and lets the world run up to the present moment. It takes the
+    ``Recorded`` of that stop, ignores all other outputs, and closes the world.
+    """
 
     server: int
 
@@ -271,6 +292,41 @@ class ServerRaised(_Message, frozen=True, tag="ServerRaised", gc=False):
     lacks_snapshots: bool = False
 
 
+class SourceLoaded(_Message, frozen=True, tag="SourceLoaded", gc=False):
+    """A file of the implementation, in a watched run. It comes before the first record that names one of its sites.
+
+    ``file`` is its path from the implementation's folder. ``sites`` is a MessagePack array of ``Site``, all of this
+    file; their numbers begin at ``first_site``, which is the number of sites in the world's earlier files. Where each
+    server has its own world, all send the same files in the same order, and the harness keeps one of each.
+    """
+
+    file: str
+    text: str
+    first_site: int
+    sites: bytes
+
+
+class Recorded(_Message, frozen=True, tag="Recorded", gc=False):
+    """What a watched world has recorded since its last ``Recorded``: a MessagePack array of ``Record``.
+
+    It never makes a world stop. The world puts one among its outputs just before another output, and as the last
+    output of every stop, unless there are no records. So a stop at the given moment may bring this output alone.
+    The first record of each stop is a ``Turn``. The lines of ``Turn`` and ``Emitted`` are 0.
+
+    An ``Emitted`` is always the last record of its array, and stands for the output that directly follows. That is
+    an RpcRequest, RpcReply, ApplyMessage, Persisted, SaveFailed, Answer or ServerRaised.
+
+    After ``MOST_RECORDED_BYTES`` the world sends one with ``is_complete`` False, and then only those that
+    ReportLocks asks for.
+    """
+
+    records: bytes
+    is_complete: bool = True
+
+
+MOST_RECORDED_BYTES = 32_000_000
+"""The limit for the records of one run, as MessagePack."""
+
 ToWorld = (
     CreateServer
     | KillServer
@@ -284,6 +340,7 @@ ToWorld = (
     | DeliverRequest
     | DeliverReply
     | TakeApply
+    | ReportLocks
 )
 ToHarness = (
     NamesGiven
@@ -298,6 +355,8 @@ ToHarness = (
     | ZeroSleeps
     | Answer
     | ServerRaised
+    | SourceLoaded
+    | Recorded
 )
 
 

@@ -25,11 +25,13 @@ from raftkit.worlds.messages import (
     NamesGiven,
     NumberDrawn,
     Persisted,
+    Recorded,
     RpcReply,
     RpcRequest,
     SaveFailed,
     ServerRaised,
     Snapshot,
+    SourceLoaded,
     Start,
     ToHarness,
     ToWorld,
@@ -68,6 +70,7 @@ class OutputValidator:
         self._delivered: dict[int, tuple[int, int]] = {}
         self._last_call = 0
         self._may_fail: set[int] = set()
+        self._is_watched = False
         self._checks: dict[type, Callable[[Any], None]] = {
             NamesGiven: self._names,
             RpcRequest: self._request,
@@ -81,6 +84,8 @@ class OutputValidator:
             ZeroSleeps: self._zero_sleeps,
             Answer: self._answer,
             ServerRaised: self._raised,
+            SourceLoaded: self._recording,
+            Recorded: self._recording,
         }
 
     def sent(self, message: ToWorld) -> None:
@@ -95,6 +100,7 @@ class OutputValidator:
             if isinstance(message, CreateServer):
                 self._incarnations[message.server] = message.incarnation
                 self._servers = message.servers
+                self._is_watched = message.is_watched
 
     def check(self, stopped: Advanced, from_ns: int, until_ns: int) -> None:
         """Let a stop of the world pass.
@@ -201,6 +207,11 @@ class OutputValidator:
             raise InvalidOutput("an error without a name")
         self._text(output.kind, output.summary, output.place, output.details, output.expected, output.advice)
         self._text(output.observed)
+
+    def _recording(self, output: SourceLoaded | Recorded) -> None:
+        """Its content is checked where the recording is put together."""
+        if not self._is_watched:
+            raise InvalidOutput("a recording of a run that is not watched")
 
     # -- what they have in common --------------------------------------------
 
