@@ -177,6 +177,9 @@ class Explanation:
         copy_reply: The wrong step, where only a copy of a server took it. Then ``cause_line`` is the event from which
             the copy was made.
         bare_cause: The server and the moment, where ``broken_by`` says no more than these.
+        cause: A short name for the kind of cause, such as ``second_vote``. Failures are grouped by it. It is empty if
+            no cause is known, and in results of older versions.
+        servers: The servers that the cause is about, the one to look at first; none if it is about the whole cluster.
     """
 
     source: str
@@ -189,6 +192,8 @@ class Explanation:
     key_lines: tuple[int, ...] = ()
     copy_reply: CopyReply | None = None
     bare_cause: BareCause | None = None
+    cause: str = ""
+    servers: tuple[int, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
