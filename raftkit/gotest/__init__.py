@@ -5,7 +5,8 @@ tester are replaced (``one_process.py``). In virtual time, Go's own library gets
 outside, as in the world of a Go lab. The verdict is that of Go's ``testing``: no oracle runs, and there is no trace.
 """
 
-from raftkit.gotest.build import ClockMode, Package, build_tests, daemons_of, find_package
+from raftkit.gotest.build import ClockMode, Package, build_tests, daemons_of
+from raftkit.gotest.labs import find_package
 from raftkit.gotest.process import GoTestRun, ProcessResult, run_cases
 from raftkit.gotest.select import list_tests, select_tests
 from raftkit.gotest.verdict import judge

@@ -25,6 +25,7 @@ class GoTestOptions:
         json: Where results are written, too.
         verbose: Whether what tests print is shown.
         has_processes: Whether the tests start servers as processes; in virtual time these become goroutines.
+        other_labs: The labs beside Raft, if Raft runs because no package was chosen.
         filter_options: The options that give ``fits``.
     """
 
@@ -40,6 +41,7 @@ class GoTestOptions:
     json: Path | None
     verbose: bool
     has_processes: bool = False
+    other_labs: tuple[str, ...] = ()
     filter_options: tuple[str, ...] = ()
 
     @property
@@ -50,6 +52,15 @@ class GoTestOptions:
         if self.way is ClockMode.VIRTUAL:
             return f"{self.way.words}; unlike with --real, the servers share one process and its variables"
         return f"{self.way.words}: they start their servers as processes"
+
+    @property
+    def labs_line(self) -> str:
+        """The line that names the other labs; empty if there is nothing to say."""
+        if not self.other_labs:
+            return ""
+        impl = [] if self.implementation == "." else ["--impl", self.implementation]
+        example = shlex.join(["raftkit", "gotest", self.other_labs[0], *impl])
+        return f"These are Raft's tests. Other labs here: {', '.join(self.other_labs)}. To run one: {example}"
 
     @property
     def seeds_text(self) -> str:

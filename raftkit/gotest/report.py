@@ -47,6 +47,8 @@ class GoTestReport:
             in_full=True,  # no folder keeps what a test printed
         )
         self._console.first_line(options.seeds_text, options.words)
+        if options.labs_line:
+            self._screen.line(sanitize_line(options.labs_line), "dim")
         self._progress = Progress(len(tests) * (options.runs or 0))
         self._screen.live(self._progress.text)
 

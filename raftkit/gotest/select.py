@@ -7,7 +7,8 @@ from pathlib import Path
 
 from raftkit.course_names import name_among
 from raftkit.errors import ContractError, SuiteError
-from raftkit.gotest.build import ClockMode
+from raftkit.gotest.build import ClockMode, Package
+from raftkit.gotest.labs import LABS, declared_tests, lab_name, labs_beside
 from raftkit.gotest.process import TestProcess, ended
 from raftkit.model import SECOND, Limits
 
@@ -15,8 +16,9 @@ LISTING = Limits(test_ns=30 * SECOND, cpu_seconds=30.0)
 LAST_WORDS = 2_000
 _NAME = re.compile(r"^Test\w*$", re.MULTILINE)
 _PART = re.compile(r"\d[A-Z]$")
-_OTHER_EDITION = {"2": "3", "3": "2"}
-"""By what number the lab goes before 2024, and since then: its parts are 2A or 3A."""
+_OTHER_EDITION = {"raft": {"2": "3", "3": "2"}, "kvraft": {"3": "4", "4": "3"}}
+"""The number of a lab before 2024, and since then. The parts of kvraft1 have other letters, too, and no second name."""
+_SERVICES = {lab_name(folder) for folder in LABS} - {"raft"}
 
 
 def list_tests(program: Path, way: ClockMode) -> list[str]:
@@ -42,28 +44,39 @@ def part_of(test: str) -> str:
     return found[0] if found else ""
 
 
-def select_tests(tests: Sequence[str], names: Sequence[str]) -> list[str]:
+def select_tests(tests: Sequence[str], names: Sequence[str], package: Package | None = None) -> list[str]:
     """Return the tests that names mean, in their own order; all when there are no names.
 
-    A name is a test's, with or without ``Test``, or a part's. The name that another edition has for a test or
-    a part will do, too.
+    A name is a test's, with or without ``Test``, or a part's. If the package has no such test or part, the name that
+    another edition has for it will do.
+
+    Args:
+        package: Whose tests they are; without it, Raft's.
 
     Raises:
         SuiteError: One means nothing.
     """
-    wanted = {test for name in names for test in _meant(tests, name)}
+    wanted = {test for name in names for test in _meant(tests, name, package)}
     return [test for test in tests if test in wanted or not names]
 
 
-def _meant(tests: Sequence[str], name: str) -> list[str]:
-    if found := [test for test in tests if test in (name, f"Test{name}")]:
-        return found
-    if (renamed := name_among(name, tests)) in tests:
-        return [renamed]
-    part = name.upper()
-    for meant in (part, _OTHER_EDITION.get(part[:1], "") + part[1:]):
-        if found := [test for test in tests if part_of(test) == meant]:
+def _meant(tests: Sequence[str], name: str, package: Package | None) -> list[str]:
+    folder = package.folder.name if package and lab_name(package.folder.name) in _SERVICES else "raft"
+    numbers = _OTHER_EDITION.get(folder, {})
+    renumbered = re.sub(r"\d(?=[A-Za-z]$)", lambda number: numbers.get(number[0], number[0]), name)
+    for meant in (name, name_among(name, tests), renumbered):
+        if found := _called(tests, meant):
             return found
+    beside = labs_beside(package) if package else {}
+    commands = [
+        f"raftkit gotest {lab} {name}" for lab in beside if _called(declared_tests(beside[lab]), name)
+    ]
     close = get_close_matches(name, tests, n=3, cutoff=0.4)
-    advice = " or ".join(close) or ", ".join(tests[:8])
+    advice = " or ".join(commands or close) or ", ".join(tests[:8])
     raise SuiteError(f"the package has no test `{name}`", file="", advice=advice)
+
+
+def _called(tests: Sequence[str], name: str) -> list[str]:
+    """The test of a name, or else the tests of the part of that name."""
+    same = [test for test in tests if test in (name, f"Test{name}")]
+    return same or [test for test in tests if part_of(test) == name.upper() != ""]
