@@ -2,10 +2,11 @@
 
 import contextlib
 import os
+import shlex
 import shutil
 from pathlib import Path
 
-from raftkit.batch.spec import PlannedTest
+from raftkit.batch.spec import BatchSpec, PlannedTest
 from raftkit.model import Limits, Result, RunMode
 from raftkit.past_runs.failure_folder import write_failure_folder
 from raftkit.past_runs.history import TRACE_FILE
@@ -30,6 +31,14 @@ def repeat_test(
     is_bundled = Path(test.suite).is_relative_to(suites_dir())
     name = test_name(test.suite, test.id) if is_bundled else test.command
     return repeat_command([name], implementation.named, seed, run_options(limits, mode))
+
+
+def repeat_run(spec: BatchSpec, test: PlannedTest, implementation: Implementation, seed: int) -> str:
+    """Return the command that makes a run again."""
+    if test.chaos is None:
+        return repeat_test(test, implementation, seed, spec.limits, spec.mode)
+    drawing = [*test.chaos.of_seed(seed).arguments(), "--impl", implementation.named, "--seeds", str(seed)]
+    return shlex.join(["raftkit", "chaos", *drawing, *run_options(spec.limits, spec.mode)])
 
 
 def write_run_folder(folder: Path, result: Result, recipe: Recipe, repeat: str) -> None:

@@ -5,7 +5,7 @@ from typing import Generic, Protocol, TypeVar
 import msgspec
 
 from raftkit.batch.spec import PlannedTest
-from raftkit.model import Limits, Result, RunMode
+from raftkit.model import Limits, Result, RunMode, Verdict
 
 KEPT_OF_A_GROUP = 3
 """Traces that are kept of each kind of failure, if only a few are wanted."""
@@ -45,6 +45,22 @@ class RunTask(msgspec.Struct, frozen=True, kw_only=True):
     keep: str = "failing"
     sources: Sources = Sources()
     chunk_size: int = 1
+
+
+class StressTask(RunTask, frozen=True, kw_only=True):
+    """One run of a stress run.
+
+    Attributes:
+        version: The place of the implementation among those of the stress run.
+        salt: Which neighbour of the seed; 0 for the seed itself.
+    """
+
+    version: int = 0
+    salt: int = 0
+
+    def keeps_trace(self, verdict: Verdict) -> bool:
+        """Return whether the run leaves a folder, at least until its group has enough. Neighbours are only counted."""
+        return not self.salt and (self.keep == "all" or not verdict.is_fine)
 
 
 TaskT = TypeVar("TaskT", bound=RunTask)

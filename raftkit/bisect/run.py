@@ -4,11 +4,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from raftkit.batch.journal import JOURNAL_FILE, Entry, JournalReader
+from raftkit.batch.loop import StressLoop
+from raftkit.batch.planner import Chunk
+from raftkit.batch.progress import RunProgress
 from raftkit.bisect.compare import Change, Comparison
 from raftkit.report.totals import RunVerdict
-from raftkit.stress.loop import StressLoop
-from raftkit.stress.planner import Chunk
-from raftkit.stress.progress import RunProgress
 
 MOST_SEEDS = 20
 """Failing seeds of a test whose neighbours are tried."""

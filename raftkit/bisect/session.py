@@ -7,10 +7,15 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from raftkit.batch.cores_and_signals import interrupt_on_signals
+from raftkit.batch.live_view import open_view
+from raftkit.batch.loop import StopCondition, StressLoop
 from raftkit.batch.pool import Pool, open_pool
 from raftkit.batch.seeds import Seeds
+from raftkit.batch.session import begin, lock_run, run_folder, say, write_report
+from raftkit.batch.source_changes import are_same
 from raftkit.batch.spec import BatchSpec
 from raftkit.batch.subjects import name_tests
+from raftkit.batch.task import StressTask
 from raftkit.bisect.json_report import bisect_report
 from raftkit.bisect.run import Bisect
 from raftkit.bisect.summary import bisect_ending
@@ -22,11 +27,9 @@ from raftkit.name_filter import NameFilter
 from raftkit.report.terminal import print_error
 from raftkit.report.totals import EXITS
 from raftkit.stress import StressError
-from raftkit.stress.live_view import open_view
-from raftkit.stress.loop import StopCondition, StressLoop
-from raftkit.stress.session import begin, first_lines, lock_run, run_folder, say, write_report
-from raftkit.stress.source_changes import are_same
-from raftkit.stress.worker import StressTask, StressWorker
+from raftkit.stress.result_writer import ResultWriter
+from raftkit.stress.session import first_lines
+from raftkit.stress.worker import StressWorker
 from raftkit.text import sanitize_lines
 
 
@@ -66,7 +69,7 @@ def _run(options: BisectOptions, pool: Pool[StressTask], stack: ExitStack) -> in
         print_error("no test matches")
         return Exit.NOTHING
     progress = compared.progress
-    loop = StressLoop(progress, open_view(), StopCondition(), pool)
+    loop = StressLoop(progress, open_view(), StopCondition(), pool, ResultWriter)
     say(first_lines(progress, pool.jobs, compared.labels))
     try:
         with closing(loop):

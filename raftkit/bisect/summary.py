@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterator
 
 from raftkit.batch.counts import Line, rate_text
 from raftkit.batch.statistics import Interval, percent
+from raftkit.batch.summary import failure_title, last_lines, repeat_command
 from raftkit.bisect.compare import (
     Change,
     Compared,
@@ -16,7 +17,6 @@ from raftkit.bisect.compare import (
 from raftkit.bisect.run import Bisect
 from raftkit.option_values import seeds_text
 from raftkit.report.totals import RunVerdict
-from raftkit.stress.summary import failure_title, last_lines, repeat_command
 from raftkit.text import format_count, pluralize, sanitize_line, shorten
 
 LONGEST_SEEDS = 80

@@ -1,16 +1,13 @@
 """Suites that seeds draw: where they are written, and how a run with one is made again."""
 
 import os
-import shlex
 from dataclasses import replace
 from pathlib import Path
 
-from raftkit.batch.run_folder import repeat_test
-from raftkit.batch.spec import BatchSpec, PlannedTest
+from raftkit.batch.spec import PlannedTest
 from raftkit.chaos import TEST, ChaosOptions, draw_suite
 from raftkit.model import CHAOS, Result
-from raftkit.run_options import run_options
-from raftkit.runner.recipe import SUITE_COPY, Implementation
+from raftkit.runner.recipe import SUITE_COPY
 
 COST = 40.0
 """A drawn scenario takes about 0.6 seconds of processor time, an ordinary test of the lab 0.015."""
@@ -50,11 +47,3 @@ def with_relative_suite(result: Result) -> Result:
     if failure is None or failure.where is None:
         return result
     return replace(result, failure=replace(failure, where=replace(failure.where, suite=SUITE_COPY)))
-
-
-def repeat_run(spec: BatchSpec, test: PlannedTest, implementation: Implementation, seed: int) -> str:
-    """Return the command that makes a run again."""
-    if test.chaos is None:
-        return repeat_test(test, implementation, seed, spec.limits, spec.mode)
-    drawing = [*test.chaos.of_seed(seed).arguments(), "--impl", implementation.named, "--seeds", str(seed)]
-    return shlex.join(["raftkit", "chaos", *drawing, *run_options(spec.limits, spec.mode)])

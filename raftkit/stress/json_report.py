@@ -3,11 +3,11 @@
 from typing import Any
 
 from raftkit.batch.counts import Count
+from raftkit.batch.failure_groups import Group
+from raftkit.batch.progress import RunProgress
 from raftkit.batch.statistics import CONFIDENCE, Interval
+from raftkit.batch.summary import repeat_command
 from raftkit.report.json_report import SCHEMA_VERSION
-from raftkit.stress.failure_groups import Group
-from raftkit.stress.progress import RunProgress
-from raftkit.stress.summary import repeat_command
 
 
 def stress_report(progress: RunProgress) -> dict[str, Any]:

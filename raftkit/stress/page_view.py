@@ -1,11 +1,11 @@
 """Shows a stress run on a page, beside what the terminal shows."""
 
+from raftkit.batch.failure_groups import Group
 from raftkit.batch.live_page import LivePage, Problem, Progress
+from raftkit.batch.loop import View
+from raftkit.batch.progress import RunProgress
+from raftkit.batch.summary import failure_title, repeat_command, tests_of
 from raftkit.contract import title_of
-from raftkit.stress.failure_groups import Group
-from raftkit.stress.loop import View
-from raftkit.stress.progress import RunProgress
-from raftkit.stress.summary import failure_title, repeat_command, tests_of
 
 
 class PageView:

@@ -5,13 +5,12 @@ from pathlib import Path
 
 from raftkit.batch.failure_signature import FailureSignature, failure_signature
 from raftkit.batch.journal import JOURNAL_FILE, Entry, Journal
-from raftkit.batch.run_folder import write_run_folder
+from raftkit.batch.run_folder import repeat_run, write_run_folder
 from raftkit.batch.spec import BatchSpec, PlannedTest
-from raftkit.batch.task import TaskOutcome
+from raftkit.batch.task import StressTask, TaskOutcome
 from raftkit.model import Result, Verdict
 from raftkit.runner.recipe import recipe
-from raftkit.stress.chaos_suites import repeat_run, suite_of
-from raftkit.stress.worker import StressTask
+from raftkit.stress.chaos_suites import suite_of
 
 LOST = "the worker process died twice while it ran this test"
 

@@ -2,120 +2,44 @@
 
 from __future__ import annotations
 
-import os
-import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Sequence
 from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any
 
 import typer
 
 from raftkit.batch.cores_and_signals import interrupt_on_signals
 from raftkit.batch.counts import Line
-from raftkit.batch.folder_lock import lock_folder
 from raftkit.batch.live_page import open_page
+from raftkit.batch.live_view import open_view
+from raftkit.batch.loop import StopCondition, StressLoop
 from raftkit.batch.pool import Pool, open_pool
+from raftkit.batch.progress import RunProgress, resume_run
 from raftkit.batch.run_folder import write_timeline
 from raftkit.batch.seeds import Seeds
-from raftkit.batch.spec import ASKED_FILE, BatchSpec, PlannedTest, StressError, load_spec
+from raftkit.batch.session import begin, find_stress_run, lock_run, run_folder, say, write_report
+from raftkit.batch.spec import BatchSpec, PlannedTest, StressError, load_spec
 from raftkit.batch.subjects import load_implementation, name_tests
+from raftkit.batch.summary import GROUPS_IN_SUMMARY, resume_command, summary_lines
+from raftkit.batch.task import StressTask
 from raftkit.chaos import NEED_A_PERSISTER, ChaosOptions
 from raftkit.contract import SAVING, default_implementation, edition_of, locate, title_of
 from raftkit.exit_codes import Exit
-from raftkit.files import AtomicFile, check_writable
+from raftkit.files import check_writable
 from raftkit.model import USUAL_MODE, Limits, RunMode
 from raftkit.name_filter import NameFilter
-from raftkit.past_runs.history import RUNS, past_runs
-from raftkit.past_runs.store import RunWriter
-from raftkit.report.failure_layout import relative_path
 from raftkit.report.terminal import open_screen, print_error, print_text
-from raftkit.report.totals import EXITS
+from raftkit.report.totals import EXITS, RunVerdict
 from raftkit.runner.recipe import Implementation
 from raftkit.stress.chaos_suites import tested_chaos
 from raftkit.stress.json_report import stress_report
-from raftkit.stress.live_view import open_view
-from raftkit.stress.loop import StopCondition, StressLoop
+from raftkit.stress.next_step import next_step
 from raftkit.stress.page_view import PageView
-from raftkit.stress.progress import RunProgress, resume_run
-from raftkit.stress.summary import GROUPS_IN_SUMMARY, resume_command, summary_lines
-from raftkit.stress.worker import StressTask, StressWorker
+from raftkit.stress.result_writer import ResultWriter
+from raftkit.stress.worker import StressWorker
 from raftkit.suite import Test, suites_dir
 from raftkit.text import pluralize, sanitize_line, sanitize_lines
-
-
-def run_folder(output: Path | None, seeds: Seeds) -> Path:
-    """The folder of a new run: the one that was asked for, or a new one below ``.raftkit/runs``."""
-    moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-    return (output or RUNS / f"{moment}-{seeds.at(0)}-{os.getpid()}").resolve()
-
-
-def begin(spec: BatchSpec, folder: Path, jobs: int) -> RunProgress:
-    """Make the run's folder and open its progress.
-
-    Raises:
-        StressError: The folder is another run's, or cannot be written.
-    """
-    if (folder / ASKED_FILE).exists():
-        earlier = load_spec(folder)
-        advice = (
-            f"to continue it: {resume_command(folder, earlier)}; or " if len(earlier.versions) == 1 else ""
-        )
-        raise StressError(
-            f"{relative_path(str(folder))} already has a stress run\n  try: {advice}use another folder"
-        )
-    try:
-        if folder.parent == RUNS.resolve():
-            RunWriter(folder).open()
-        folder.mkdir(parents=True, exist_ok=True)
-        spec.save(folder)
-    except OSError as error:
-        raise _unwritable(folder, error) from None
-    return RunProgress(folder, spec, jobs)
-
-
-def lock_run(folder: Path, stack: ExitStack) -> Path:
-    """Keep other runs out of a run's folder until ``stack`` is closed; return the folder.
-
-    Raises:
-        RaftkitError: One is under way there, or the folder cannot be written.
-    """
-    try:
-        lock_folder(folder, stack, "raftkit command")
-    except OSError as error:
-        raise _unwritable(folder, error) from None
-    return folder
-
-
-def _unwritable(folder: Path, error: OSError) -> StressError:
-    return StressError(
-        f"{relative_path(str(folder))} cannot be written: {error.strerror}\n"
-        "  try: add -o DIR with a folder for the results, in which raftkit can write"
-    )
-
-
-def find_stress_run(name: str) -> Path:
-    """Find the folder of a stress run: a path, a run's id or its beginning; the last one for no name.
-
-    Raises:
-        StressError: There is none, or more than one.
-    """
-    if name and (Path(name) / ASKED_FILE).is_file():
-        return Path(name).resolve()
-    known = [run for run in past_runs() if (run.path / ASKED_FILE).is_file()]
-    fitting = [run for run in known if run.id.startswith(name)]
-    if name and len(fitting) > 1:
-        raise StressError(f"several runs begin with {name!r}: {', '.join(run.id for run in fitting[:5])}")
-    if not fitting:
-        advice = (
-            f"to continue the last run: {resume_command(known[0].path.resolve(), load_spec(known[0].path))}"
-            if known
-            else "`raftkit stress` or `raftkit chaos` begins one"
-        )
-        raise StressError(f"there is no stress run {name!r}".replace(" ''", "") + f"\n  try: {advice}")
-    return fitting[0].path.resolve()
-
 
 USUAL_RUNS = 100
 
@@ -167,7 +91,7 @@ def _run(options: StressOptions, pool: Pool[StressTask], stack: ExitStack) -> in
     until = StopCondition(seconds=options.seconds, failure=options.until_fail)
     with open_page(options.page) as page:
         view = PageView(open_view(), page) if page else open_view()
-        loop = StressLoop(progress, view, until, pool)
+        loop = StressLoop(progress, view, until, pool, ResultWriter)
         say([*first_lines(progress, pool.jobs), *([(f"page: {page.address}", "")] if page else [])])
         try:
             with closing(loop):
@@ -314,7 +238,8 @@ def _warnings(spec: BatchSpec) -> tuple[str, ...]:
 def finish(progress: RunProgress, loop: StressLoop, json: Path | None) -> int:
     """Print the summary, write the reports, and return the exit code."""
     progress.write_run(progress.verdict)
-    say(summary_lines(progress, open_screen().width))
+    harder = next_step(progress.spec, progress.done) if progress.verdict is RunVerdict.PASSED else ""
+    say(summary_lines(progress, open_screen().width, harder))
     draw_pictures(progress)
     if loop.changed:
         say(
@@ -338,22 +263,3 @@ def draw_pictures(progress: RunProgress) -> None:
     for group in progress.tally.groups[:GROUPS_IN_SUMMARY]:
         for entry in group.kept[:1]:
             write_timeline(progress.folder / entry.folder)
-
-
-def say(lines: Iterable[Line]) -> None:
-    """Print lines, in colours where there are any."""
-    screen = open_screen()
-    for text, style in lines:
-        screen.line(text, style)
-
-
-def write_report(report: Callable[[], dict[str, Any]], path: Path | None) -> bool:
-    """Write a report if there is a path; return False if that fails."""
-    if path is None:
-        return True
-    try:
-        AtomicFile(path).write_value(report())
-    except OSError as error:
-        say([(f"warning: {path} could not be written: {error.strerror}", "yellow")])
-        return False
-    return True

@@ -6,9 +6,9 @@ from contextlib import suppress
 from pathlib import Path
 
 from raftkit.batch.run_folder import remove_run_folder
-from raftkit.batch.task import RunTask, TaskOutcome
+from raftkit.batch.task import StressTask, TaskOutcome
 from raftkit.errors import ContractError
-from raftkit.model import Result, Verdict
+from raftkit.model import Result
 from raftkit.past_runs.history import TRACE_FILE
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
@@ -17,22 +17,6 @@ from raftkit.stress.chaos_suites import suite_of, with_relative_suite
 
 MOST_MEMORY_GROWTH_MB = 256
 """A runner child that has grown by more than this is replaced between two runs."""
-
-
-class StressTask(RunTask, frozen=True, kw_only=True):
-    """One run of a stress run.
-
-    Attributes:
-        version: The place of the implementation among those of the stress run.
-        salt: Which neighbour of the seed; 0 for the seed itself.
-    """
-
-    version: int = 0
-    salt: int = 0
-
-    def keeps_trace(self, verdict: Verdict) -> bool:
-        """Return whether the run leaves a folder, at least until its group has enough. Neighbours are only counted."""
-        return not self.salt and (self.keep == "all" or not verdict.is_fine)
 
 
 class StressWorker:

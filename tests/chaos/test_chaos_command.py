@@ -9,10 +9,10 @@ import msgspec
 import pytest
 from raftkit_command import run_raftkit
 
+from raftkit.batch.run_folder import repeat_run
 from raftkit.batch.spec import load_spec
 from raftkit.chaos import ChaosOptions, HarshSeeds, draw_suite
 from raftkit.cli.commands import run
-from raftkit.stress.chaos_suites import repeat_run
 from raftkit.stress.session import StressOptions
 
 pytestmark = pytest.mark.release

@@ -5,17 +5,17 @@ import io
 import pytest
 from stress_fakes import asked, entry
 
+from raftkit.batch.failure_groups import Tally
 from raftkit.batch.journal import JOURNAL_FILE, Journal
+from raftkit.batch.live_view import PlainView, rows
+from raftkit.batch.progress import RunProgress
+from raftkit.batch.run_folder import repeat_run
 from raftkit.batch.subjects import name_tests
+from raftkit.batch.summary import summary_lines
 from raftkit.model import NotJudged, Verdict
 from raftkit.report.folding import fit
 from raftkit.report.totals import RunVerdict
-from raftkit.stress.chaos_suites import repeat_run
-from raftkit.stress.failure_groups import Tally
 from raftkit.stress.json_report import stress_report
-from raftkit.stress.live_view import PlainView, rows
-from raftkit.stress.progress import RunProgress
-from raftkit.stress.summary import summary_lines
 from raftkit.suite import find_tests, suites_dir
 from raftkit.text import format_duration
 

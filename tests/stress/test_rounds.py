@@ -11,14 +11,15 @@ from pathlib import Path
 from stress_fakes import asked
 
 from raftkit.batch.journal import JOURNAL_FILE, Entry, JournalReader
+from raftkit.batch.live_view import PlainView
+from raftkit.batch.loop import StopCondition, StressLoop
 from raftkit.batch.pool import LocalPool
 from raftkit.batch.seeds import Seeds
+from raftkit.batch.session import begin
 from raftkit.batch.task import RunTask, TaskOutcome
 from raftkit.model import Result, Verdict
 from raftkit.runner.child.client import RunCancelled
-from raftkit.stress.live_view import PlainView
-from raftkit.stress.loop import StopCondition, StressLoop
-from raftkit.stress.session import begin
+from raftkit.stress.result_writer import ResultWriter
 
 DEADLY = 104
 
@@ -40,7 +41,7 @@ class InstantWorker:
 def stress(folder: Path, worker: type[InstantWorker], runs: int, view=None) -> tuple[StressLoop, list[Entry]]:
     progress = begin(asked(tests=1, seeds=Seeds(first=100, count=runs)), folder, jobs=2)
     view = view or PlainView(io.StringIO())
-    with closing(StressLoop(progress, view, StopCondition(), LocalPool(2, worker))) as loop:
+    with closing(StressLoop(progress, view, StopCondition(), LocalPool(2, worker), ResultWriter)) as loop:
         loop.run()
     return loop, list(JournalReader(folder / JOURNAL_FILE, Entry).new(to_the_end=True))
 

@@ -18,7 +18,8 @@ from raftkit.batch.dask.pool import TaskChunk, run_chunk
 from raftkit.batch.dask.results import receive_outcomes
 from raftkit.batch.dask.version_check import engine
 from raftkit.batch.journal import Entry, JournalReader
-from raftkit.stress.worker import StressTask, StressWorker
+from raftkit.batch.task import StressTask
+from raftkit.stress.worker import StressWorker
 
 pytestmark = pytest.mark.release
 

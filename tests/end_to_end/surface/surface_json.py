@@ -11,6 +11,7 @@ from msgspec import inspect
 from msgspec.structs import replace
 
 from raftkit.batch.journal import JOURNAL_FILE, Entry, Journal
+from raftkit.batch.progress import RunProgress
 from raftkit.batch.seeds import Seeds
 from raftkit.batch.spec import BatchSpec
 from raftkit.bisect.json_report import bisect_report
@@ -25,7 +26,6 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.report.totals import RunVerdict
 from raftkit.runner.recipe import Recipe
 from raftkit.stress.json_report import stress_report
-from raftkit.stress.progress import RunProgress
 from raftkit.trace import Event
 from raftkit.zoo import COLUMNS, KillMatrix, Mutant, MutantTestRun
 from raftkit.zoo.matrix import cell

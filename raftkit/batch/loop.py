@@ -1,24 +1,24 @@
-"""The loop of ``stress``, ``chaos`` and ``bisect``: take an outcome from the pool, record it, update the view."""
+"""The loop of the commands with a journal: take an outcome from the pool, record it, update the view."""
 
 import os
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Protocol
 
 from raftkit.batch.cores_and_signals import defer_interrupt
 from raftkit.batch.dask import ClusterError
+from raftkit.batch.journal import Entry
+from raftkit.batch.planner import Chunk
 from raftkit.batch.pool import Pool
+from raftkit.batch.progress import RunProgress
 from raftkit.batch.run_folder import case_folder, remove_run_folder
-from raftkit.batch.spec import StressError
-from raftkit.batch.task import Sources
+from raftkit.batch.source_changes import changed_files
+from raftkit.batch.spec import BatchSpec, StressError
+from raftkit.batch.task import Sources, StressTask, TaskOutcome
 from raftkit.report.totals import RunVerdict
 from raftkit.runner.child.client import RunCancelled
-from raftkit.stress.planner import Chunk
-from raftkit.stress.progress import RunProgress
-from raftkit.stress.result_writer import ResultWriter
-from raftkit.stress.source_changes import changed_files
-from raftkit.stress.worker import StressTask
 
 SHOW_SECONDS = 0.25
 WRITE_SECONDS = 5.0
@@ -39,6 +39,18 @@ class View(Protocol):
 
     def close(self) -> None:
         """Remove the lines that are redrawn."""
+        ...
+
+
+class Writer(Protocol):
+    """Records outcomes in the folder of a stress run."""
+
+    def write(self, outcome: TaskOutcome[StressTask]) -> Entry:
+        """Append a run to the journal, and return its line."""
+        ...
+
+    def close(self) -> None:
+        """Close the journal."""
         ...
 
 
@@ -64,12 +76,18 @@ class StressLoop:
     """
 
     def __init__(
-        self, progress: RunProgress, view: View, until: StopCondition, pool: Pool[StressTask]
+        self,
+        progress: RunProgress,
+        view: View,
+        until: StopCondition,
+        pool: Pool[StressTask],
+        open_writer: Callable[[Path, BatchSpec], Writer],
     ) -> None:
         self._progress = progress
         self._view = view
         self._until = until
         self._pool = pool
+        self._open_writer = open_writer
         self._unrecorded: set[str] = set()
         """The folders of tasks that the pool has taken, and that are not yet in the journal."""
         self._first_result_at: float | None = None
@@ -131,7 +149,7 @@ class StressLoop:
     def _record(self, tasks: Iterable[StressTask]) -> None:
         progress = self._progress
         with (
-            closing(ResultWriter(progress.folder, progress.spec)) as writer,
+            closing(self._open_writer(progress.folder, progress.spec)) as writer,
             closing(self._pool.outcomes(tasks, self._poll)) as outcomes,
         ):
             for outcome in outcomes:

@@ -5,7 +5,10 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from raftkit.batch.counts import Count, Line, counts_table
+from raftkit.batch.failure_groups import Group
 from raftkit.batch.failure_signature import FailureSignature
+from raftkit.batch.progress import RunProgress
+from raftkit.batch.run_folder import repeat_run
 from raftkit.batch.spec import BatchSpec
 from raftkit.batch.statistics import sentence
 from raftkit.contract import title_of
@@ -14,10 +17,6 @@ from raftkit.report.console import WORDS
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.server_names import short_headline
 from raftkit.report.totals import RunVerdict
-from raftkit.stress.chaos_suites import repeat_run
-from raftkit.stress.failure_groups import Group
-from raftkit.stress.next_step import next_step
-from raftkit.stress.progress import RunProgress
 from raftkit.text import format_count, format_duration, pluralize, sanitize_line
 
 
@@ -67,8 +66,8 @@ GROUPS_IN_SUMMARY = 20
 _STYLES = {RunVerdict.PASSED: "bold green", RunVerdict.FAILED: "bold red"}
 
 
-def summary_lines(progress: RunProgress, width: int | None = None) -> Iterator[Line]:
-    """Yield the lines, for a screen of this width."""
+def summary_lines(progress: RunProgress, width: int | None = None, next_step: str = "") -> Iterator[Line]:
+    """Yield the lines, for a screen of this width. ``next_step`` is the line that follows a pass."""
     tally = progress.tally
     if progress.done:
         yield from counts_table(((test, count) for test, count in tally.tests.items() if count.done), width)
@@ -90,8 +89,8 @@ def summary_lines(progress: RunProgress, width: int | None = None) -> Iterator[L
     names = sanitize_line(title_of(progress.spec.versions[0].named))
     *lines, last = last_lines(progress, WORDS[verdict], names, _STYLES.get(verdict, "bold yellow"))
     yield from lines
-    if verdict is RunVerdict.PASSED and (harder := next_step(progress.spec, progress.done)):
-        yield harder, ""
+    if verdict is RunVerdict.PASSED and next_step:
+        yield next_step, ""
     yield last
 
 

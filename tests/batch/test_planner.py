@@ -5,8 +5,8 @@ from itertools import islice
 import pytest
 from stress_fakes import asked
 
+from raftkit.batch.planner import LARGEST_CHUNK, Planner
 from raftkit.batch.seeds import DoneSeeds, Seeds
-from raftkit.stress.planner import LARGEST_CHUNK, Planner
 
 
 def unknown(place: int) -> float:

@@ -7,16 +7,16 @@ from typing import Any
 
 import msgspec
 
+from raftkit.batch.failure_groups import Group, Tally
 from raftkit.batch.journal import JOURNAL_FILE, Entry, JournalReader
+from raftkit.batch.planner import Planner
 from raftkit.batch.run_folder import remove_run_folder
+from raftkit.batch.source_changes import changed_files
 from raftkit.batch.spec import BatchSpec, PlannedTest, StressError, load_spec
 from raftkit.files import AtomicFile
 from raftkit.past_runs.history import RUN_FILE
 from raftkit.report.json_report import SCHEMA_VERSION
 from raftkit.report.totals import RunVerdict
-from raftkit.stress.failure_groups import Group, Tally
-from raftkit.stress.planner import Planner
-from raftkit.stress.source_changes import changed_files
 
 MOST_LISTED = 100
 """Failures that ``run.json`` lists, for the commands that look at a run."""

@@ -6,13 +6,13 @@ from dataclasses import dataclass
 from typing import Any, TextIO
 
 from raftkit.batch.counts import Count
+from raftkit.batch.failure_groups import Group
 from raftkit.batch.journal import Entry
+from raftkit.batch.loop import View
+from raftkit.batch.progress import RunProgress
+from raftkit.batch.summary import failure_title, first_test, progress_text, repeat_command
 from raftkit.course_names import rename_tests, shown_part
 from raftkit.report.terminal import PlainScreen, TerminalScreen, is_terminal
-from raftkit.stress.failure_groups import Group
-from raftkit.stress.loop import View
-from raftkit.stress.progress import RunProgress
-from raftkit.stress.summary import failure_title, first_test, progress_text, repeat_command
 from raftkit.text import format_count, format_duration, shorten
 
 

@@ -1,0 +1,111 @@
+"""What the commands with a journal of runs have in common: they make or find its folder, and print their reports."""
+
+import os
+import time
+from collections.abc import Callable, Iterable
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Any
+
+from raftkit.batch.counts import Line
+from raftkit.batch.folder_lock import lock_folder
+from raftkit.batch.progress import RunProgress
+from raftkit.batch.seeds import Seeds
+from raftkit.batch.spec import ASKED_FILE, BatchSpec, StressError, load_spec
+from raftkit.batch.summary import resume_command
+from raftkit.files import AtomicFile
+from raftkit.past_runs.history import RUNS, past_runs
+from raftkit.past_runs.store import RunWriter
+from raftkit.report.failure_layout import relative_path
+from raftkit.report.terminal import open_screen
+
+
+def run_folder(output: Path | None, seeds: Seeds) -> Path:
+    """The folder of a new run: the one that was asked for, or a new one below ``.raftkit/runs``."""
+    moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    return (output or RUNS / f"{moment}-{seeds.at(0)}-{os.getpid()}").resolve()
+
+
+def begin(spec: BatchSpec, folder: Path, jobs: int) -> RunProgress:
+    """Make the run's folder and open its progress.
+
+    Raises:
+        StressError: The folder is another run's, or cannot be written.
+    """
+    if (folder / ASKED_FILE).exists():
+        earlier = load_spec(folder)
+        advice = (
+            f"to continue it: {resume_command(folder, earlier)}; or " if len(earlier.versions) == 1 else ""
+        )
+        raise StressError(
+            f"{relative_path(str(folder))} already has a stress run\n  try: {advice}use another folder"
+        )
+    try:
+        if folder.parent == RUNS.resolve():
+            RunWriter(folder).open()
+        folder.mkdir(parents=True, exist_ok=True)
+        spec.save(folder)
+    except OSError as error:
+        raise _unwritable(folder, error) from None
+    return RunProgress(folder, spec, jobs)
+
+
+def lock_run(folder: Path, stack: ExitStack) -> Path:
+    """Keep other runs out of a run's folder until ``stack`` is closed; return the folder.
+
+    Raises:
+        RaftkitError: One is under way there, or the folder cannot be written.
+    """
+    try:
+        lock_folder(folder, stack, "raftkit command")
+    except OSError as error:
+        raise _unwritable(folder, error) from None
+    return folder
+
+
+def _unwritable(folder: Path, error: OSError) -> StressError:
+    return StressError(
+        f"{relative_path(str(folder))} cannot be written: {error.strerror}\n"
+        "  try: add -o DIR with a folder for the results, in which raftkit can write"
+    )
+
+
+def find_stress_run(name: str) -> Path:
+    """Find the folder of a stress run: a path, a run's id or its beginning; the last one for no name.
+
+    Raises:
+        StressError: There is none, or more than one.
+    """
+    if name and (Path(name) / ASKED_FILE).is_file():
+        return Path(name).resolve()
+    known = [run for run in past_runs() if (run.path / ASKED_FILE).is_file()]
+    fitting = [run for run in known if run.id.startswith(name)]
+    if name and len(fitting) > 1:
+        raise StressError(f"several runs begin with {name!r}: {', '.join(run.id for run in fitting[:5])}")
+    if not fitting:
+        advice = (
+            f"to continue the last run: {resume_command(known[0].path.resolve(), load_spec(known[0].path))}"
+            if known
+            else "`raftkit stress` or `raftkit chaos` begins one"
+        )
+        raise StressError(f"there is no stress run {name!r}".replace(" ''", "") + f"\n  try: {advice}")
+    return fitting[0].path.resolve()
+
+
+def say(lines: Iterable[Line]) -> None:
+    """Print lines, in colours where there are any."""
+    screen = open_screen()
+    for text, style in lines:
+        screen.line(text, style)
+
+
+def write_report(report: Callable[[], dict[str, Any]], path: Path | None) -> bool:
+    """Write a report if there is a path; return False if that fails."""
+    if path is None:
+        return True
+    try:
+        AtomicFile(path).write_value(report())
+    except OSError as error:
+        say([(f"warning: {path} could not be written: {error.strerror}", "yellow")])
+        return False
+    return True
