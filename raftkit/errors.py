@@ -9,6 +9,7 @@ RaftkitError
 """
 
 from collections.abc import Iterable
+from enum import StrEnum
 
 from raftkit.evidence import Evidence
 from raftkit.model import Failure, Verdict
@@ -38,8 +39,12 @@ class SuiteError(RaftkitError):
         return f"{text}\n  try: {self.advice}" if self.advice else text
 
 
-UNFINISHED = "loading the implementation did not finish"
-"""The refusal of code that loops when it is imported, and of any code on a machine that is too busy."""
+class Refusal(StrEnum):
+    """Why an implementation was refused, as far as that decides whether a second try may succeed."""
+
+    UNFINISHED = "unfinished"  # its import loops, or the machine is too busy
+    MISSING_MODULE = "missing_module"
+    OTHER = "other"
 
 
 class ContractError(RaftkitError):
@@ -49,14 +54,33 @@ class ContractError(RaftkitError):
     """
 
     def __init__(
-        self, message: str, *, where: str = "", found: str = "", wanted: str = "", advice: str = ""
+        self,
+        message: str,
+        *,
+        where: str = "",
+        found: str = "",
+        wanted: str = "",
+        advice: str = "",
+        refusal: Refusal = Refusal.OTHER,
     ) -> None:
         self.message = message
         self.where = where
         self.found = found
         self.wanted = wanted
         self.advice = advice
+        self.refusal = refusal
         super().__init__(message)
+
+    @classmethod
+    def unfinished(cls, implementation: str, found: str) -> "ContractError":
+        """Return the refusal of an implementation whose import did not end in time."""
+        return cls(
+            "loading the implementation did not finish",
+            where=implementation,
+            found=found.strip(),
+            wanted="a module that only defines a class, and runs no other code when it is imported",
+            refusal=Refusal.UNFINISHED,
+        )
 
     def __str__(self) -> str:
         lines = [f"ContractError: {self.message}"]

@@ -42,6 +42,20 @@ class SecondVote:
     after_restart: bool
 
 
+@dataclass(frozen=True, slots=True)
+class RaisedException:
+    """An exception of the implementation's. Its texts are untrusted.
+
+    Attributes:
+        values: The numbers and sizes in the expression that raised: ``0 items in self.log, index = 12``.
+        numbers: The variables' values among these, unless they are negative.
+    """
+
+    message: str = ""
+    values: str = ""
+    numbers: tuple[int, ...] = ()
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Evidence:
     """The findings of one failure; most failures have only one of them.
@@ -58,6 +72,7 @@ class Evidence:
     """
 
     entry_term: int | None = None
+    exception: RaisedException | None = None
     grown_entries: GrownEntries | None = None
     late_index: LateIndex | None = None
     second_vote: SecondVote | None = None

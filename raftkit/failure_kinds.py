@@ -54,6 +54,12 @@ class Trait(Flag):
     MISPLACED = auto()
     """A command at two indexes can cause it."""
 
+    # What the short form of a failure need not add to ``observed``.
+    DATED = auto()
+    """``observed`` says when it happened."""
+    NAMES_STEP = auto()
+    """``observed`` says when it happened, and names the server that is to blame."""
+
 
 @dataclass(frozen=True, slots=True)
 class FailureKind:
@@ -74,52 +80,68 @@ KINDS = {
     "LeaderInTermZero": FailureKind(rules.ELECTION),
     "UnexpectedLeader": FailureKind(rules.ONE_LEADER, _T.BY_STEP | _T.TERM),
     "ElectionSafetyViolated": FailureKind(
-        rules.ONE_LEADER, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.TERM
+        rules.ONE_LEADER, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.TERM | _T.NAMES_STEP
     ),
     "ElectedWithoutMajority": FailureKind(
-        rules.MAJORITY_OF_VOTES, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.TERM
+        rules.MAJORITY_OF_VOTES, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.TERM | _T.NAMES_STEP
     ),
-    "VotedTwice": FailureKind(rules.ONE_LEADER, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.TERM),
-    "AskedAfterVoting": FailureKind(rules.ONE_LEADER, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.TERM),
-    "VotedForOutdatedLog": FailureKind(rules.UP_TO_DATE, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.INDEX),
-    "TermWentBack": FailureKind(rules.GROWING_TERM, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT),
-    "EarlyElection": FailureKind(rules.ELECTION, _T.AT_EVENT),
+    "VotedTwice": FailureKind(
+        rules.ONE_LEADER, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.TERM | _T.NAMES_STEP
+    ),
+    "AskedAfterVoting": FailureKind(
+        rules.ONE_LEADER, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.TERM | _T.NAMES_STEP
+    ),
+    "VotedForOutdatedLog": FailureKind(
+        rules.UP_TO_DATE, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.INDEX | _T.NAMES_STEP
+    ),
+    "TermWentBack": FailureKind(rules.GROWING_TERM, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.NAMES_STEP),
+    "EarlyElection": FailureKind(rules.ELECTION, _T.AT_EVENT | _T.NAMES_STEP),
     # Progress
     "AgreementFailed": FailureKind(rules.REPLICATION, _T.BY_STEP | _T.INDEX | _T.PROGRESS | _T.HELD_LOCK),
     "NotCommitted": FailureKind(rules.REPLICATION, _T.BY_STEP | _T.INDEX | _T.PROGRESS | _T.HELD_LOCK),
-    "NothingCommits": FailureKind(rules.REPLICATION, _T.BY_STEP | _T.INDEX | _T.PROGRESS | _T.FOLLOWERS),
+    "NothingCommits": FailureKind(
+        rules.REPLICATION, _T.BY_STEP | _T.INDEX | _T.PROGRESS | _T.FOLLOWERS | _T.DATED
+    ),
     "NotCaughtUp": FailureKind(rules.CATCH_UP, _T.BY_STEP | _T.INDEX | _T.PROGRESS | _T.FOLLOWERS),
-    "MajorityStandsStill": FailureKind(rules.STEP_DOWN, _T.BY_STEP | _T.PROGRESS),
+    "MajorityStandsStill": FailureKind(rules.STEP_DOWN, _T.BY_STEP | _T.PROGRESS | _T.DATED),
     "WrongIndex": FailureKind(rules.REPLICATION, _T.BY_STEP | _T.MISPLACED),
     "StartRefused": FailureKind(rules.REPLICATION, _T.BY_STEP),
     "StartAccepted": FailureKind(rules.CODE, _T.BY_STEP | _T.RAISED),
     "NoAttemptSucceeded": FailureKind(rules.REPLICATION, _T.BY_STEP),
     # Logs, commits and applied commands
     "LogMatchingViolated": FailureKind(
-        rules.LOG_MATCHING, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.INDEX | _T.FOREIGN_ENTRY
+        rules.LOG_MATCHING,
+        _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.INDEX | _T.FOREIGN_ENTRY | _T.NAMES_STEP,
     ),
     "ImpossibleLog": FailureKind(
-        rules.LOG_MATCHING, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX | _T.FOREIGN_ENTRY
+        rules.LOG_MATCHING,
+        _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX | _T.FOREIGN_ENTRY | _T.NAMES_STEP,
     ),
     "AcceptedOnAnotherLog": FailureKind(
-        rules.LOG_MATCHING, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX | _T.FOREIGN_ENTRY
+        rules.LOG_MATCHING, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX | _T.FOREIGN_ENTRY | _T.DATED
     ),
     "AcknowledgedEntryLost": FailureKind(
-        rules.KEPT_ENTRIES, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX
+        rules.KEPT_ENTRIES, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX | _T.NAMES_STEP
     ),
     "LeaderCompletenessViolated": FailureKind(
         rules.STATE_MACHINE_SAFETY,
-        _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.INDEX | _T.LOST_ENTRY | _T.FOREIGN_ENTRY,
+        _T.SAFETY
+        | _T.IN_MESSAGES
+        | _T.AT_EVENT
+        | _T.INDEX
+        | _T.LOST_ENTRY
+        | _T.FOREIGN_ENTRY
+        | _T.NAMES_STEP,
     ),
     "CommittedTooEarly": FailureKind(rules.COMMIT, _T.INDEX | _T.MISPLACED),
     "CommittedWithoutMajority": FailureKind(
-        rules.COMMIT, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX
+        rules.COMMIT, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX | _T.NAMES_STEP
     ),
     "CommittedOldTerm": FailureKind(
-        rules.COMMIT_OWN_TERM, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX
+        rules.COMMIT_OWN_TERM, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX | _T.NAMES_STEP
     ),
     "AppliedUncommitted": FailureKind(
-        rules.FOLLOWER_COMMIT, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX
+        rules.FOLLOWER_COMMIT, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX | _T.NAMES_STEP
     ),
     "StateMachineSafetyViolated": FailureKind(
         rules.STATE_MACHINE_SAFETY, _T.SAFETY | _T.AT_EVENT | _T.INDEX | _T.LOST_ENTRY | _T.FOREIGN_ENTRY
@@ -132,14 +154,14 @@ KINDS = {
     "UnknownCommand": FailureKind(rules.ORDER, _T.SAFETY | _T.BY_STEP | _T.OWN_STEP),
     # Persistence
     "AnsweredBeforeSaving": FailureKind(
-        rules.PERSISTENCE, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.INDEX | _T.UNSAVED
+        rules.PERSISTENCE, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.INDEX | _T.UNSAVED | _T.DATED
     ),
     "TermNotSaved": FailureKind(
-        rules.SAVED_TERM, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.TERM | _T.UNSAVED
+        rules.SAVED_TERM, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.TERM | _T.UNSAVED | _T.NAMES_STEP
     ),
-    "EntriesNotSaved": FailureKind(rules.PERSISTENCE, _T.SAFETY | _T.IN_MESSAGES | _T.INDEX),
-    "VoteNotSaved": FailureKind(rules.PERSISTENCE, _T.SAFETY | _T.IN_MESSAGES | _T.TERM),
-    "VoteNotKept": FailureKind(rules.ONE_VOTE, _T.SAFETY | _T.IN_MESSAGES | _T.TERM),
+    "EntriesNotSaved": FailureKind(rules.PERSISTENCE, _T.SAFETY | _T.IN_MESSAGES | _T.INDEX | _T.NAMES_STEP),
+    "VoteNotSaved": FailureKind(rules.PERSISTENCE, _T.SAFETY | _T.IN_MESSAGES | _T.TERM | _T.NAMES_STEP),
+    "VoteNotKept": FailureKind(rules.ONE_VOTE, _T.SAFETY | _T.IN_MESSAGES | _T.TERM | _T.NAMES_STEP),
     # Snapshots
     "SnapshotMismatch": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
     "SnapshotWentBack": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
@@ -147,8 +169,8 @@ KINDS = {
     "SnapshotDiffers": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
     "SnapshotSavedInOwnForm": _EXCEPTION,
     "SavedStateTooLarge": FailureKind(rules.SNAPSHOT, _T.BY_STEP),
-    "SavedStateGrows": FailureKind(rules.SNAPSHOT, _T.OWN_STEP | _T.SNAPSHOTS),
-    "EntriesKept": FailureKind(rules.FREED_ENTRIES, _T.SNAPSHOTS),
+    "SavedStateGrows": FailureKind(rules.SNAPSHOT, _T.OWN_STEP | _T.SNAPSHOTS | _T.DATED),
+    "EntriesKept": FailureKind(rules.FREED_ENTRIES, _T.SNAPSHOTS | _T.DATED),
     # Clients, and the checks of a suite
     "NotLinearizable": FailureKind(rules.LINEARIZABILITY),
     "NothingAnswered": FailureKind(rules.ANSWERS, _T.BY_STEP),
@@ -156,8 +178,8 @@ KINDS = {
     "CheckFailed": FailureKind(rules.SUITE_CHECK, _T.BY_STEP | _T.MISPLACED),
     "Vacuous": FailureKind(rules.MUST_HAPPEN),
     # Traffic and limits
-    "RpcFlood": FailureKind(rules.PACE, _T.OWN_STEP | _T.TRAFFIC),
-    "TooManyHeartbeats": FailureKind(rules.PACE, _T.OWN_STEP | _T.TRAFFIC),
+    "RpcFlood": FailureKind(rules.PACE, _T.OWN_STEP | _T.TRAFFIC | _T.DATED),
+    "TooManyHeartbeats": FailureKind(rules.PACE, _T.OWN_STEP | _T.TRAFFIC | _T.DATED),
     "TooManyRPCs": FailureKind(rules.PACE, _T.BY_STEP | _T.TRAFFIC),
     "TooFewRPCs": FailureKind(rules.ELECTION),
     "TooManyBytes": FailureKind(rules.PACE, _T.BY_STEP | _T.TRAFFIC),

@@ -235,6 +235,7 @@ class Failure:
         summary: One sentence: what happened.
         where: Place and moment, or None when it happened outside a step.
         details: Stacks, thread tables, log tails: several lines, or empty.
+        thread_lines: The lines of ``details``, from 0, that introduce the stack of a thread.
         explanation: The rule that it is about, and what led there.
         learned: Meanings of the messages' fields that raftkit has learned, and that the failure may depend on.
         servers: The servers that it is about; the first is the one to look at.
@@ -248,6 +249,7 @@ class Failure:
     observed: str = ""
     advice: str = ""
     details: str = ""
+    thread_lines: tuple[int, ...] = ()
     explanation: Explanation | None = None
     learned: tuple[str, ...] = ()
     servers: tuple[int, ...] = ()
@@ -281,10 +283,6 @@ class Limits:
     memory_bytes: int = 1 << 30
 
 
-UNKNOWN_METHODS = "methods named "
-"""How :attr:`NotJudged.instead` begins where it lists methods that are none of Raft's."""
-
-
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NotJudged:
     """What the oracles of a run could not see.
@@ -294,6 +292,7 @@ class NotJudged:
         instead: What was seen in its place, untrusted.
         oracles: The oracles that would have needed it.
         missing: The paper's names for what was looked for in it, and not found.
+        methods: The methods that ``instead`` lists because they are none of Raft's; untrusted.
     """
 
     what: str
@@ -301,6 +300,12 @@ class NotJudged:
     oracles: tuple[str, ...]
     missing: tuple[str, ...] = ()
     language: str = "Python"
+    methods: tuple[str, ...] = ()
+
+
+def unknown_methods_text(methods: Iterable[str]) -> str:
+    """Return :attr:`NotJudged.instead` for methods that are none of Raft's."""
+    return f"methods named {', '.join(methods)}"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -4,14 +4,11 @@ Stacks are text, because they come from tracebacks, from Go's runtime, from othe
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 
-_THREAD = re.compile(r"server \d+, thread ")
 _FRAME = re.compile(r"\s*(?P<file>\S.*?):(?P<line>\d+) in (?P<function>\S+)$")
 _GO_FRAME = re.compile(r"\s+(?P<file>\S.*\.go):(?P<line>\d+)$")
-_VALUES = re.compile(r"^ +where (.*)\Z", re.MULTILINE | re.DOTALL)
-_NUMBER = re.compile(r" = (\d+)\b")
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,11 +28,11 @@ class StackFrame:
     is_caller: bool
 
 
-def stack_frames(details: str) -> Iterator[StackFrame]:
-    """Yield the frames of all stacks, in the order of the text."""
+def stack_frames(details: str, thread_lines: Collection[int] = ()) -> Iterator[StackFrame]:
+    """Yield the frames of all stacks, in the order of the text; ``thread_lines`` are those of a ``Failure``."""
     thread, is_caller = 0, True
-    for line in details.splitlines():
-        if _THREAD.match(line):
+    for number, line in enumerate(details.splitlines()):
+        if number in thread_lines:
             thread += 1
         elif line.lstrip().startswith("created by "):
             is_caller = False
@@ -45,12 +42,6 @@ def stack_frames(details: str) -> Iterator[StackFrame]:
             yield StackFrame(thread, frame["file"], frame["line"], "", is_caller)
 
 
-def values_text(details: str) -> str:
-    """Return the end of a traceback, which has the values in the line that raised: ``i = 7``; or nothing."""
-    found = _VALUES.search(details)
-    return found[1].removesuffix("\n") if found else ""
-
-
-def numbers_in_line(details: str) -> set[int]:
-    """Return the numbers among those values."""
-    return {int(number) for number in _NUMBER.findall(values_text(details))}
+def outermost_frame(stack: str) -> StackFrame | None:
+    """Return the frame in the first line of a Python stack, if there is one."""
+    return next(stack_frames(stack.partition("\n")[0]), None)

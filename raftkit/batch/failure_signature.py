@@ -68,7 +68,7 @@ def _own_place(failure: Failure, implementation: str) -> str:
     folder = os.path.dirname(implementation.partition(":")[0])
     innermost = {
         frame.thread: f"{name}:{frame.line} in {frame.function}"
-        for frame in stack_frames(failure.details)
+        for frame in stack_frames(failure.details, failure.thread_lines)
         if frame.function and (name := _own_name(frame.file, folder))
     }
     return " + ".join(sorted(set(innermost.values())))

@@ -5,6 +5,7 @@ from typing import Generic, Protocol, TypeVar
 import msgspec
 
 from raftkit.batch.spec import PlannedTest
+from raftkit.errors import Refusal
 from raftkit.model import Limits, Result, RunMode, Verdict
 
 KEPT_OF_A_GROUP = 3
@@ -72,6 +73,7 @@ class TaskOutcome(msgspec.Struct, Generic[TaskT], frozen=True, kw_only=True):
     Attributes:
         result: The run's result; None if the task has no test, was refused, or is lost.
         refused: Why the implementation cannot be loaded; empty if it can.
+        refusal: The same for programs.
         unjudged: Why the result says nothing about the implementation; empty if it counts.
         tries: How often the worker made the run.
         memory_mb: The size of the runner child after the run, in MiB; 0 if it was not measured.
@@ -81,6 +83,7 @@ class TaskOutcome(msgspec.Struct, Generic[TaskT], frozen=True, kw_only=True):
     task: TaskT
     result: Result | None = None
     refused: str = ""
+    refusal: Refusal | None = None
     unjudged: str = ""
     tries: int = 1
     memory_mb: int = 0

@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 import msgspec
 
 from raftkit.errors import NoSuchRun
-from raftkit.model import Failure, Result, Verdict
+from raftkit.model import Result, Verdict
 from raftkit.past_runs.history import RUN_NAME, RunReport, SavedRun, TestReport
 from raftkit.past_runs.store import is_under_way
 from raftkit.report.decided import load_decided
@@ -18,6 +18,7 @@ from raftkit.report.reported_result import ReportedResult, repeat_stored
 from raftkit.report.server_names import short_headline
 from raftkit.report.short_failure import in_short
 from raftkit.runner.recipe import Recipe
+from raftkit.stored_texts import read_failure
 from raftkit.text import sanitize_line
 
 _HEADINGS = ("run", "when", "verdict", "passed", "virtual s", "seed", "first failure")
@@ -176,10 +177,6 @@ def _record(run: SavedRun, test: TestReport) -> ReportedResult:
 
 def _result(test: TestReport) -> Result:
     known = {verdict.value for verdict in Verdict}
-    try:
-        failure = msgspec.convert(test.failure, Failure) if test.failure else None
-    except msgspec.ValidationError:
-        failure = None
     return Result(
         id=test.id,
         part=test.part,
@@ -187,5 +184,5 @@ def _result(test: TestReport) -> Result:
         verdict=Verdict(test.verdict) if test.verdict in known else Verdict.ERROR,
         seed=test.seed,
         reason=test.reason,
-        failure=failure,
+        failure=read_failure(test.failure),
     )

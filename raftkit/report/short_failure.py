@@ -7,13 +7,14 @@ import re
 from collections.abc import Sequence
 from textwrap import wrap
 
+from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import Clock, Failure, Verdict, seconds
 from raftkit.paths import is_library_file
 from raftkit.report.failure_layout import assumptions, relative_path
 from raftkit.report.first_to_do import first_to_do
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.server_names import short_headline, short_server_names
-from raftkit.stack_text import stack_frames, values_text
+from raftkit.stack_text import stack_frames
 from raftkit.text import sanitize_line
 
 LONGEST_HEAD = 2
@@ -28,8 +29,6 @@ HOW_TO_READ_ON = "raftkit why shows the last failure in full, and raftkit timeli
 
 _NUMBER = re.compile(r"\d+(?:\.\d+)?")
 _SERVER = re.compile(r"\bS\d")
-_STORED_BARE = re.compile(r"S(?P<server>\d+)( at|: it has done nothing since) (?P<moment>t=[\d.]+s)")
-"""A bare cause in a result of an older version, which has neither ``bare_cause`` nor ``servers``."""
 
 
 class FailureGroup:
@@ -105,23 +104,20 @@ def cause_of(failure: Failure) -> tuple[str, str]:
 def _cause_of(failure: Failure) -> tuple[str, str]:
     explanation = failure.explanation
     if explanation is not None and (blamed := explanation.broken_by):
-        if bare := explanation.bare_cause:
-            server, moment = str(bare.server), f"t={seconds(bare.at_ns)}"
-        elif not failure.servers and (stored := _STORED_BARE.fullmatch(blamed)):
-            server, moment = stored.group("server", "moment")
-        else:
+        if (bare := explanation.bare_cause) is None:
             return "cause", blamed
-        if f"server {server} " in failure.observed and moment in failure.observed:
-            return "cause", failure.observed  # it names both itself
+        if has_trait(failure.kind, Trait.NAMES_STEP):
+            return "cause", failure.observed
         if failure.kind == "Deadlock":  # what it waits for comes first: there may be no room for the rest
-            return "cause", f"S{server}: {failure.observed}, since {moment}"
-        if (values := values_text(failure.details)) and "\n" not in values:
-            return "cause", f"{blamed}, with {values}"
+            return "cause", f"S{bare.server}: {failure.observed}, since t={seconds(bare.at_ns)}"
+        if (exception := failure.findings.exception) and exception.values:
+            return "cause", f"{blamed}, with {exception.values}"
         return "cause", f"{blamed}: {failure.observed}"
     if general := _general(failure):
         return "seen", general
     seen, where = failure.observed.strip().replace("\n", "; "), failure.where
-    if where is None or not seen or "t=" in seen:
+    is_dated = has_trait(failure.kind, Trait.DATED | Trait.NAMES_STEP) or failure.findings.unreturned_call
+    if where is None or not seen or is_dated:
         return "seen", seen
     return "seen", f"{seen} (t={seconds(where.at_ns)})"
 
@@ -139,14 +135,10 @@ def _look(failure: Failure) -> str:
 
 def _summary(failure: Failure) -> str:
     """What broke; of an exception only its message, as the line below says who raised it, and where."""
-    _, _, message = failure.summary.partition(f" raised {failure.kind}: ")
-    place = failure.observed.removeprefix(failure.kind)
-    is_told = failure.explanation is not None and failure.explanation.broken_by and place
-    return (
-        message.removesuffix(place)
-        if is_told and message.endswith(place)
-        else short_headline(failure.summary)
-    )
+    exception, explanation = failure.findings.exception, failure.explanation
+    if exception and exception.message and explanation and explanation.broken_by:
+        return exception.message
+    return short_headline(failure.summary)
 
 
 def own_line(failure: Failure) -> str:
@@ -166,7 +158,7 @@ def code_of(failure: Failure) -> str:
 def _own_lines(failure: Failure) -> list[str]:
     """The lines of the implementation's own in the first stack that the failure shows, the innermost first."""
     found: list[str] = []
-    for frame in stack_frames(failure.details):
+    for frame in stack_frames(failure.details, failure.thread_lines):
         if frame.thread > 1 or not frame.is_caller:
             break
         place = f"{relative_path(frame.file)}:{frame.line}"

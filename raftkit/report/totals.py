@@ -6,7 +6,7 @@ from enum import StrEnum
 from typing import Any
 
 from raftkit.exit_codes import Exit
-from raftkit.model import UNKNOWN_METHODS, NotJudged, Result, Verdict
+from raftkit.model import NotJudged, Result, Verdict, unknown_methods_text
 from raftkit.text import sanitize_line
 
 
@@ -90,6 +90,7 @@ class _Blind:
     wanted: dict[str, None] = field(default_factory=dict)
     oracles: dict[str, None] = field(default_factory=dict)
     missing: dict[str, None] = field(default_factory=dict)
+    methods: tuple[str, ...] = ()
     language: str = ""
     runs: int = 0
 
@@ -144,7 +145,7 @@ class UncheckedSummary:
                 blind.wanted[one.what] = None
                 blind.oracles.update(dict.fromkeys(one.oracles))
                 blind.missing.update(dict.fromkeys(one.missing))
-                blind.language = one.language
+                blind.methods, blind.language = one.methods, one.language
 
     def lines(self) -> list[str]:
         """Return which oracles did not judge, in how many runs, for want of what; often nothing."""
@@ -173,12 +174,9 @@ class UncheckedSummary:
 
     def _seen(self) -> list[str]:
         """What was seen, with all unknown methods in one line: each run meets some of them, in its own order."""
-        lists = [
-            seen.removeprefix(UNKNOWN_METHODS) for seen in self._known if seen.startswith(UNKNOWN_METHODS)
-        ]
-        methods = dict.fromkeys(method for names in lists for method in names.split(", "))
-        others = [seen for seen in self._known if not seen.startswith(UNKNOWN_METHODS)]
-        return [*([UNKNOWN_METHODS + ", ".join(methods)] if methods else []), *others]
+        methods = dict.fromkeys(method for blind in self._known.values() for method in blind.methods)
+        others = [seen for seen, blind in self._known.items() if not blind.methods]
+        return [unknown_methods_text(methods), *others] if methods else others
 
 
 EXITS = {

@@ -34,9 +34,9 @@ from raftkit.runner.failures import (
     out_of_memory,
     required_event_missing,
     ruled_out,
-    threads_text,
     with_grown_list,
     with_late_index,
+    with_threads,
 )
 from raftkit.runner.idle_threads import with_idle_threads
 from raftkit.runner.oracle_runner import OracleRunner
@@ -110,7 +110,7 @@ class Diagnosis:
         while True:
             self._cluster.sleep(DEADLOCK_LOOK_NS)
             overdue = self._cluster.now_ns - PATIENCE_NS
-            stuck_for_long = any(since_ns < overdue for _, since_ns in self._cluster.unanswered())
+            stuck_for_long = any(query.since_ns < overdue for query in self._cluster.unanswered())
             chain = self._world.deadlock(certain=self._only_safety or not stuck_for_long)
             if chain:
                 raise RunFailed(deadlock(chain), Verdict.DEADLOCKED)
@@ -140,12 +140,7 @@ class Diagnosis:
         if is_off_course and verdict is Verdict.FAILED and not is_unsafe(verdict, failure.kind):
             return Verdict.NOT_APPLICABLE, followers_fetch(failure)
         if verdict is Verdict.TIMED_OUT:
-            failure = replace(failure, observed=self._pending(), details=failure.details or self._stacks())
-            if calls := [what for what, _ in self._cluster.unanswered()]:
-                failure = replace(failure, evidence=Evidence(unreturned_call=calls[0]))
-            if silent := self._cluster.silent_servers():
-                look = f"find out what S{silent[0]} waits for: `raftkit why` shows the stacks of its threads"
-                failure = replace(failure, advice=look)
+            failure = self._with_pending(failure)
         elif is_overdue(failure.kind) and not failure.details:
             failure = self._with_threads(failure)
         elif failure.kind == "CommittedWithoutMajority":
@@ -164,26 +159,23 @@ class Diagnosis:
             at_ns=self._cluster.now_ns,
         )
 
-    def _pending(self) -> str:
-        pending = [
-            f"{what} has not returned since t={seconds(since)}" for what, since in self._cluster.unanswered()
-        ]
-        step = (
-            f"step {self.step.path} ({self.step.text}) was still running"
-            if self.step.path
-            else "the test was still running"
-        )
-        return "; ".join([step, *pending])
+    def _with_pending(self, failure: Failure) -> Failure:
+        """Add what was still running at a limit. The threads of the tester's calls come first, then their servers'."""
+        queries = self._cluster.unanswered()
+        calls = {(query.server, query.what) for query in queries}
+        silent = {query.server for query in queries}
 
-    def _stacks(self) -> str:
-        """What each thread waits for; first those in which the tester's own calls hang, then others of that server."""
-        pending = {what for what, _ in self._cluster.unanswered()}
-        silent = self._cluster.silent_servers()
+        def order(thread: StuckThread) -> tuple[bool, bool]:
+            return (thread.server, thread.name) not in calls, thread.server not in silent
 
-        def order(one: StuckThread) -> tuple[bool, bool]:
-            return f"{one.name} of server {one.server}" not in pending, one.server not in silent
-
-        return threads_text(sorted(self._world.threads(), key=order))
+        if not failure.details:
+            failure = with_threads(failure, sorted(self._world.threads(), key=order))
+        if queries:
+            advice = f"find out what S{min(silent)} waits for: `raftkit why` shows the stacks of its threads"
+            failure = replace(failure, advice=advice, evidence=Evidence(unreturned_call=str(queries[0])))
+        step = f"step {self.step.path} ({self.step.text})" if self.step.path else "the test"
+        pending = [f"{query} has not returned since t={seconds(query.since_ns)}" for query in queries]
+        return replace(failure, observed="; ".join([f"{step} was still running", *pending]))
 
     def _with_threads(self, failure: Failure) -> Failure:
         """Add the threads that have ended and the calls that do not return; or else why nothing happens any more."""
@@ -197,7 +189,7 @@ class Diagnosis:
         ]
         alive = [server for server in range(self._test.servers) if self._cluster.is_alive(server)]
         if gone or stuck:
-            return replace(failure, details=threads_text(gone + stuck))
+            return with_threads(failure, gone + stuck)
         return with_idle_threads(failure, threads, alive, now_ns)
 
 

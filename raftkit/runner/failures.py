@@ -1,7 +1,7 @@
 """Failures that the runner finds by itself, in words: deadlocks, runs that prove nothing, faults of ours."""
 
 import traceback
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
@@ -13,6 +13,7 @@ from raftkit.option_values import size_text
 from raftkit.oracles import describe_fact
 from raftkit.paths import is_raftkit_file
 from raftkit.runner.request import MEMORY_LIMIT
+from raftkit.stack_text import outermost_frame
 from raftkit.worlds import GrownList, StuckThread
 
 MOST_THREADS = 20
@@ -165,51 +166,50 @@ def deadlock(chain: Sequence[StuckThread]) -> Failure:
     first = chain[0]
     is_circle = chain[-1] in chain[:-1]
     waits = [f"{one.name!r} waits for {other.name!r}" for one, other in pairwise(chain) if is_circle]
-    return Failure(
+    failure = Failure(
         kind="Deadlock",
         summary=f"threads of server {first.server} wait for each other forever",
         expected="a thread releases each lock that it takes, and holds no lock while it waits for another lock",
         observed=", ".join(waits or [f"{thread.name!r} waits" for thread in chain]),
         advice="take locks in the same order everywhere, and release them before you wait for something else",
-        details=threads_text([*dict.fromkeys(chain)]),
         servers=(first.server,),
     )
+    return with_threads(failure, dict.fromkeys(chain))
 
 
 def _never_released(ended: StuckThread, behind: Sequence[StuckThread]) -> Failure:
     """A thread that ended with a lock, and those that wait for it."""
-    function = ended.stack.partition("\n")[0].rpartition(" in ")[2]
-    place = f" in {function}" if function else ""
+    place = f" in {frame.function}" if (frame := outermost_frame(ended.stack)) else ""
     if ended.ended_ns >= 0:
         ended = structs.replace(ended, waits_for=f"{ended.waits_for}, at t={seconds(ended.ended_ns)}")
-    return Failure(
+    failure = Failure(
         kind="Deadlock",
         summary=f"server {ended.server} took a lock{place} and never released it",
         expected="a thread releases each lock that it takes, even if a function returns early or raises an exception",
         observed=f"{ended.name!r} has ended and still holds the lock; {behind[-1].name!r} waits for this lock",
         advice="find a return or an exception before release(), or write `with lock:`, which always releases it",
-        details=threads_text([*dict.fromkeys([ended, *reversed(behind)])]),
         servers=(ended.server,),
         evidence=Evidence(lock_left_ns=ended.ended_ns) if ended.ended_ns >= 0 else None,
     )
+    return with_threads(failure, dict.fromkeys([ended, *reversed(behind)]))
 
 
 def _held_over_put(thread: StuckThread, chain: Sequence[StuckThread]) -> Failure:
     """A thread that holds a lock while it hands something to the service, which needs that lock for its next step."""
-    return Failure(
+    failure = Failure(
         kind="Deadlock",
         summary=f"server {thread.server} holds a lock while it waits in apply_ch.put()",
         expected="no lock is held during put: the service may call snapshot() before it takes the next message",
         observed="the service is in snapshot(), which waits for that lock",
         advice="collect the messages under the lock, release the lock, and then call put",
-        details=threads_text([*dict.fromkeys([thread, *chain])]),
         servers=(thread.server,),
     )
+    return with_threads(failure, dict.fromkeys([thread, *chain]))
 
 
 def _sends_during_snapshot(sender: StuckThread, chain: Sequence[StuckThread]) -> Failure:
     """A goroutine that sends to the service, whose Snapshot waits for a lock. Go does not say who holds it."""
-    return Failure(
+    failure = Failure(
         kind="Deadlock",
         summary=f"server {sender.server} waits to send on a channel while Snapshot waits for a lock",
         expected="no lock is held during applyCh <- msg: the service may call Snapshot before it takes the next "
@@ -217,24 +217,24 @@ def _sends_during_snapshot(sender: StuckThread, chain: Sequence[StuckThread]) ->
         observed=f"{sender.name!r} waits until the service takes its message, the service waits for Snapshot, and "
         "Snapshot waits for a lock",
         advice="collect the messages under the lock, release the lock, and then send them",
-        details=threads_text([*dict.fromkeys(chain)]),
         servers=(sender.server,),
     )
+    return with_threads(failure, dict.fromkeys(chain))
 
 
 def _taken_twice(thread: StuckThread, behind: Sequence[StuckThread]) -> Failure:
     """A thread that waits for what it holds itself, and those that wait for it."""
     waiting = ", ".join(dict.fromkeys(repr(other.name) for other in behind))
-    return Failure(
+    failure = Failure(
         kind="Deadlock",
         summary=f"thread {thread.name!r} of server {thread.server} waits for a lock that it already holds",
         expected="a thread that holds a threading.Lock releases it before it takes the same lock again",
         observed=f"{thread.name!r} waits for itself"
         + (f"; also waiting for {thread.name!r}: {waiting}" if waiting else ""),
         advice="do not take the lock again in a function that runs while the lock is held, or use a threading.RLock",
-        details=threads_text([*dict.fromkeys([thread, *behind])]),
         servers=(thread.server,),
     )
+    return with_threads(failure, dict.fromkeys([thread, *behind]))
 
 
 def interrupted(error: KeyboardInterrupt) -> Failure:
@@ -264,18 +264,22 @@ def internal_error(error: Exception) -> Failure:
     )
 
 
-def threads_text(threads: Sequence[StuckThread]) -> str:
-    """What each waits for, and where it stands; those that do the same are told once."""
+def with_threads(failure: Failure, threads: Iterable[StuckThread]) -> Failure:
+    """Put into the failure's details what each thread waits for, and its stack. Equal threads are listed once."""
     alike: dict[StuckThread, list[StuckThread]] = {}
     for thread in threads:
         alike.setdefault(structs.replace(thread, asked_ns=0), []).append(thread)
-    lines = []
+    lines: list[str] = []
+    thread_lines = []
     for first, *others in list(alike.values())[:MOST_THREADS]:
         more = f"; {len(others)} more threads do the same" if others else ""
         began = f" (this call began at t={seconds(first.asked_ns)}{more})" if first.asked_ns >= 0 else ""
-        lines.append(f"server {first.server}, thread {first.name!r} waits for {first.waits_for}{began}")
+        thread_lines.append(len(lines))
+        lines += (
+            f"server {first.server}, thread {first.name!r} waits for {first.waits_for}{began}".splitlines()
+        )
         lines.extend("    " + line for line in first.stack.splitlines())
     if len(alike) > MOST_THREADS:
         hidden = sum(map(len, list(alike.values())[MOST_THREADS:]))
         lines.append(f"and {hidden} more threads, not shown here")
-    return "\n".join(lines)
+    return replace(failure, details="\n".join(lines), thread_lines=tuple(thread_lines))

@@ -1,6 +1,5 @@
 """What the threads of servers tell where something did not happen in time: all of them sleep on, or some have ended."""
 
-import re
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -9,7 +8,8 @@ from msgspec import structs
 from raftkit.evidence import EndedThreads, Evidence, IdleServers
 from raftkit.model import MS, SECOND, Failure, seconds
 from raftkit.paths import is_stdlib_file
-from raftkit.runner.failures import threads_text
+from raftkit.runner.failures import with_threads
+from raftkit.stack_text import outermost_frame
 from raftkit.worlds import StuckThread
 
 LONG_NS = 2 * SECOND
@@ -18,9 +18,6 @@ LONG_NS = 2 * SECOND
 WITH_SERVER_NS = 100 * MS
 """A constructor starts its threads within this time. Others may be calls, which end."""
 
-_OUTERMOST = re.compile(r"\A(?P<file>\S.*):\d+ in (?P<function>\w+)$", re.MULTILINE)
-"""The function that a thread runs. Of one that began in raftkit's adapter, only Python's own functions are shown."""
-
 
 def with_idle_threads(
     failure: Failure, threads: Sequence[StuckThread], alive: Sequence[int], now_ns: int
@@ -28,7 +25,8 @@ def with_idle_threads(
     """Add to a failure that all threads sleep on, and that threads of one server have ended, where that is so."""
     lines, idle = [], None
     if (first := _first_to_wake(threads, alive, now_ns)) is not None:
-        lines.append(threads_text(first) or "no thread of a server sleeps or waits with a timeout")
+        failure = with_threads(failure, first)
+        lines.append(failure.details or "no thread of a server sleeps or waits with a timeout")
         idle = IdleServers(min((thread.wakes_ns for thread in first), default=None))
     ended = _ended_threads(threads, alive)
     lines += [
@@ -89,10 +87,12 @@ def _ended_threads(threads: Sequence[StuckThread], alive: Sequence[int]) -> list
         ]
         first_ns = min((thread.began_ns for thread in own), default=0)
         for thread in own:
-            if (outermost := _OUTERMOST.match(thread.stack)) and not is_stdlib_file(outermost["file"]):
-                run[server].add(outermost["function"])
+            # Of a thread that began in raftkit's adapter, the stack shows only Python's own functions.
+            frame = outermost_frame(thread.stack)
+            if frame and frame.function.isidentifier() and not is_stdlib_file(frame.file):
+                run[server].add(frame.function)
                 if thread.began_ns <= first_ns + WITH_SERVER_NS:
-                    lasting[server].add(outermost["function"])
+                    lasting[server].add(frame.function)
     ended = []
     for server, functions in run.items():
         others = [lasting[other] for other in alive if other != server]

@@ -6,7 +6,7 @@ from functools import partial
 from pathlib import Path
 
 from raftkit.contract import Location
-from raftkit.errors import UNFINISHED, ContractError, RunFailed
+from raftkit.errors import ContractError, RunFailed
 from raftkit.model import Limits, Verdict
 from raftkit.paths import impls_dir
 from raftkit.processes.stats import Sample
@@ -117,9 +117,4 @@ def check_isolated(implementation: str) -> str:
         if error.verdict is Verdict.ERROR:
             return implementation
         failure = error.failure
-        raise ContractError(
-            UNFINISHED,
-            where=implementation,
-            found=f"{failure.summary}\n{failure.details}".strip(),
-            wanted="a module that only defines a class, and runs no other code when it is imported",
-        ) from None
+        raise ContractError.unfinished(implementation, f"{failure.summary}\n{failure.details}") from None

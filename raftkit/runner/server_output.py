@@ -4,7 +4,6 @@ from collections.abc import Callable
 
 from raftkit.runner.request import LogEvent
 from raftkit.trace import Event, Logged, Trace
-from raftkit.worlds.messages import BREAKPOINT_IGNORED
 
 PRINTED = "PRNT"
 """The topic of lines that an implementation prints, in the trace."""
@@ -17,22 +16,17 @@ class ServerOutput:
 
     def __init__(self, on_log: OnLog | None) -> None:
         self._on_log = on_log
-        self._forwarded = self._lines = self.printed_lines = self._breakpoints = 0
+        self._forwarded = self._lines = self.printed_lines = 0
 
     def listen(self, trace: Trace) -> None:
         """Begin to count the lines of a new try."""
-        self._lines = self.printed_lines = self._breakpoints = 0
+        self._lines = self.printed_lines = 0
         trace.subscribe(self._on_logged, Logged)
-
-    @property
-    def warnings(self) -> tuple[str, ...]:
-        return ("breakpoint() was ignored: use `raftkit test -s` to stop there",) if self._breakpoints else ()
 
     def _on_logged(self, event: Event) -> None:
         assert isinstance(event, Logged)
         self._lines += 1
         self.printed_lines += event.topic == PRINTED
-        self._breakpoints += event.topic == "WARN" and event.text == BREAKPOINT_IGNORED
         if self._on_log is not None and self._lines > self._forwarded:
             self._forwarded = self._lines
             fields = {key: str(value) for key, value in event.fields.items()}

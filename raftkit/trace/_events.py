@@ -334,11 +334,15 @@ class RanOn(Event, frozen=True, tag="ran_on"):
 
 
 class TestEnded(Event, frozen=True, tag="test_ended"):
-    """The last event, with the verdict and its reason."""
+    """The last event, with the verdict and its reason. The reason is ``Kind: summary``, or empty after a pass."""
 
     __test__ = False
     verdict: str
     reason: str
+
+    @property
+    def failure_kind(self) -> str:
+        return self.reason.partition(":")[0]
 
 
 EVENTS: tuple[type[Event], ...] = tuple(

@@ -4,11 +4,8 @@ The world itself does not know: every moment is converted at its boundary, so th
 Raft, this is a run with a slower network and a more patient tester. No rule of Raft's safety depends on either.
 """
 
-import re
-
 from msgspec import structs
 
-from raftkit.model import SECOND, seconds
 from raftkit.simulator import NEVER
 from raftkit.worlds.messages import (
     AfterKillState,
@@ -23,9 +20,6 @@ from raftkit.worlds.messages import (
     ToWorld,
     World,
 )
-
-_ACCESS_MOMENT = re.compile(r", t=(\d+\.\d+)s, thread ")
-"""The report of a data race is the only text of a world that has moments in it."""
 
 
 class FasterClocks:
@@ -88,13 +82,9 @@ class FasterClocks:
         if isinstance(output, LockHeld):
             return structs.replace(output, waited_ns=self._outside(output.waited_ns))
         if isinstance(output, ServerRaised):
-            return structs.replace(output, details=_ACCESS_MOMENT.sub(self._access_moment, output.details))
+            accesses = (structs.replace(each, at_ns=self._outside(each.at_ns)) for each in output.accesses)
+            return structs.replace(output, accesses=tuple(accesses))
         return output
-
-    def _access_moment(self, found: re.Match[str]) -> str:
-        whole, _, fraction = found[1].partition(".")
-        at_ns = int(whole[:12]) * SECOND + int(fraction[:9].ljust(9, "0"))
-        return f", t={seconds(self._outside(at_ns))}, thread "
 
     def _threads(self, threads: list[StuckThread]) -> list[StuckThread]:
         return [

@@ -16,6 +16,8 @@ from typing import Any, Protocol
 
 import msgspec
 
+from raftkit.evidence import RaisedException
+from raftkit.model import seconds
 from raftkit.simulator import DrawPlaces
 
 
@@ -226,13 +228,14 @@ class NumberDrawn(_Message, frozen=True, tag="NumberDrawn", gc=False):
 
 
 class LogLine(_Message, frozen=True, tag="LogLine", gc=False):
-    """What a server logged or printed. ``fields`` is a MessagePack map."""
+    """What a server logged or printed, or a note that ``breakpoint()`` was ignored. ``fields`` is a MessagePack map."""
 
     server: int
     incarnation: int
     topic: str
     text: str
     fields: bytes = b"\x80"
+    is_breakpoint: bool = False
 
 
 class LockHeld(_Message, frozen=True, tag="LockHeld", gc=False):
@@ -268,6 +271,17 @@ class Answer(_Message, frozen=True, tag="Answer", gc=False):
     value: bytes
 
 
+class RaceAccess(msgspec.Struct, frozen=True, gc=False):
+    """One of the two accesses of a data race. ``text`` has its thread and locks, and below them its place."""
+
+    is_write: bool
+    at_ns: int
+    text: str
+
+    def __str__(self) -> str:
+        return f"{'write' if self.is_write else 'read'}, t={seconds(self.at_ns)}, {self.text}"
+
+
 class ServerRaised(_Message, frozen=True, tag="ServerRaised", gc=False):
     """A server broke: it raised, it spun, or it answered out of shape. Ends the test.
 
@@ -275,7 +289,7 @@ class ServerRaised(_Message, frozen=True, tag="ServerRaised", gc=False):
     handler, thread Thread-3); ``details`` holds the traceback or the threads' stacks. ``observed`` says what was
     seen where that is more than kind and place. ``by_disk``: it raised over a save that was made to fail, as a process
     may that has lost its disk.
-    ``lacks_snapshots``: it has no method that takes a snapshot.
+    ``lacks_snapshots``: it has no method that takes a snapshot. A data race has ``accesses`` instead of ``details``.
     """
 
     server: int
@@ -290,6 +304,8 @@ class ServerRaised(_Message, frozen=True, tag="ServerRaised", gc=False):
     observed: str = ""
     by_disk: bool = False
     lacks_snapshots: bool = False
+    exception: RaisedException | None = None
+    accesses: tuple[RaceAccess, ...] = ()
 
 
 class SourceLoaded(_Message, frozen=True, tag="SourceLoaded", gc=False):
@@ -365,10 +381,6 @@ class Idle(msgspec.Struct, frozen=True, gc=False):
 
     now_ns: int
     outputs: list[Any]
-
-
-BREAKPOINT_IGNORED = "breakpoint() is ignored: raftkit test -s stops there"
-"""The line that a world logs for a server that calls ``breakpoint()`` without a debugger."""
 
 
 class StuckThread(msgspec.Struct, frozen=True, gc=False):

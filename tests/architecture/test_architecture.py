@@ -24,6 +24,7 @@ ROOMS_UPWARDS = (
         "paper_rules",
         "failure_kinds",
         "stack_text",
+        "stored_texts",
         "exit_codes",
         "text",
         "paths",

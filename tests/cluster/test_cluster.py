@@ -128,7 +128,8 @@ def test_a_crashed_server_answers_none(lab):
         lab.world.servers[1].silent = True
         asking = lab.cluster.spawn(ask, name="asking")
         lab.cluster.sleep(SECOND)
-        assert lab.cluster.unanswered() == [("get_state() of server 1", lab.cluster.now_ns - SECOND)]
+        (query,) = lab.cluster.unanswered()
+        assert (str(query), query.since_ns) == ("get_state() of server 1", lab.cluster.now_ns - SECOND)
         lab.cluster.crash(1)
         asking.join()
         return lab.group.start(1, "x"), lab.cluster.unanswered()

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
 
+from raftkit.errors import Refusal
 from raftkit.grade.execution.worker import GradingOutcome, GradingTask
 from raftkit.grade.gradebook import Gradebook
 from raftkit.grade.grading import Grading
@@ -63,11 +64,11 @@ class FakePool:
     def outcome(self, task: GradingTask) -> GradingOutcome:
         if task.test is None:
             text = Path(task.implementation).read_text()
-            reason = {
-                "refused": "it is no Raft",
-                "imports": "raft.py cannot be imported: No module named 'numpy'",
-            }.get(text)
-            return GradingOutcome(task=task, refused=f"ContractError: {reason}" if reason else "")
+            reason, refusal = {
+                "refused": ("ContractError: it is no Raft", Refusal.OTHER),
+                "imports": ("ContractError: No module named 'numpy'", Refusal.MISSING_MODULE),
+            }.get(text, ("", None))
+            return GradingOutcome(task=task, refused=reason, refusal=refusal)
         self.made.append((task.student, task.test.id, task.seed))
         end = self.ends.get((task.student, task.seed), "passes")
         verdict, kind, unjudged = END[end]

@@ -104,7 +104,7 @@ def test_code_that_could_not_be_loaded_in_time_is_tried_again(
 
     def check(self: object, spec: str, *, isolate: bool) -> str:
         tries.append(spec)
-        raise ContractError(workers.UNFINISHED, where=spec)
+        raise ContractError.unfinished(spec, "")
 
     make(PASS, ailment=ailment)
     monkeypatch.setattr(FakeChild, "check", check)

@@ -70,6 +70,7 @@ def test_names_that_nobody_knows_are_not_judged(tmp_path: Path) -> None:
     assert result.verdict is Verdict.PASSED
     assert [blind.what for blind in result.not_judged] == [view.value for view in MessageView]
     assert result.not_judged[0].instead == "methods named ask, tell"
+    assert result.not_judged[0].methods == ("ask", "tell")
     assert {"elected", "one_vote"} <= set(result.not_judged[1].oracles)
 
 
@@ -196,8 +197,11 @@ def test_another_name_in_every_run_is_told_a_few_times() -> None:
 
 
 def test_messages_that_are_not_understood_get_one_paragraph() -> None:
-    seen = ["methods named ask, tell", "methods named tell, move", "Heartbeat has Id"]
-    runs = [(NotJudged(what="w", instead=each, oracles=("elected",), missing=("success",)),) for each in seen]
+    seen = {"x": ("ask", "tell"), "y": ("tell", "move"), "Heartbeat has Id": ()}
+    runs = [
+        (NotJudged(what="w", instead=text, oracles=("elected",), missing=("success",), methods=methods),)
+        for text, methods in seen.items()
+    ]
     assert UncheckedSummary([*runs, ()]).lines() == [
         "these checks could not judge everything, in 3 of 4 runs: elected",
         "  seen    methods named ask, tell, move",

@@ -4,7 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.model import BareCause, Explanation, Failure, Result, Verdict
+from raftkit.evidence import Evidence, RaisedException
+from raftkit.model import BareCause, Explanation, Failure, FailureLocation, Result, Verdict
 from raftkit.report.first_to_do import first_to_do
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.server_names import short_headline
@@ -25,46 +26,51 @@ def lines(failure: Failure, width: int = 80) -> list[str]:
 
 
 @pytest.mark.parametrize(
-    ("servers", "text", "bare", "cause"),
+    ("kind", "bare", "cause"),
     [
-        pytest.param((1,), "x", BareCause(1, 1_301_000_000), "S1: 'T' waits, since t=1.301s", id="data"),
-        pytest.param((1,), "S1 at t=1.301s", None, "S1 at t=1.301s", id="text-is-not-read"),
-        pytest.param(
-            (), "S1: it has done nothing since t=1.301s", None, "S1: 'T' waits, since t=1.301s", id="stored"
-        ),
+        ("Deadlock", BareCause(1, 1_301_000_000), "S1: x, since t=1.301s"),
+        ("Deadlock", None, "S1 at t=1.301s"),
+        ("ImpossibleLog", BareCause(1, 1_301_000_000), "x"),
+        ("SnapshotCorrupt", BareCause(1, 1_301_000_000), "S1 at t=1.301s: x"),
     ],
 )
-def test_the_text_of_a_bare_cause_is_read_only_in_results_of_older_versions(
-    servers: tuple[int, ...], text: str, bare: BareCause | None, cause: str
+def test_a_bare_cause_is_completed_by_what_was_observed(
+    kind: str, bare: BareCause | None, cause: str
 ) -> None:
-    explanation = Explanation(source="", rule="", broken_by=text, bare_cause=bare)
-    failure = Failure(
-        kind="Deadlock", summary="x", observed="'T' waits", servers=servers, explanation=explanation
+    explanation = Explanation(source="", rule="", broken_by="S1 at t=1.301s", bare_cause=bare)
+    assert (
+        lines(Failure(kind=kind, summary="x", observed="x", explanation=explanation))[1]
+        == f"  cause   {cause}"
     )
-    assert lines(failure)[1] == f"  cause   {cause}"
+
+
+@pytest.mark.parametrize(("kind", "seen"), [("TermWentBack", "x"), ("NoLeader", "x (t=1.301s)")])
+def test_what_was_seen_gets_its_moment_once(kind: str, seen: str) -> None:
+    where = FailureLocation(suite="", line=1, test="T", step="", at_ns=1_301_000_000)
+    assert lines(Failure(kind=kind, summary="x", observed="x", where=where))[1] == f"  seen    {seen}"
 
 
 @pytest.mark.parametrize(
-    ("end", "cause"),
+    ("values", "cause"),
     [
         ("", "S1 at t=1.301s: IndexError in thread T"),
-        (
-            "    where 0 items in self._entries, index = 3\n",
-            "S1 at t=1.301s, with 0 items in self._entries, index = 3",
-        ),
+        ("0 items in self._entries, index = 3", "S1 at t=1.301s, with 0 items in self._entries, index = 3"),
     ],
 )
 def test_an_exception_says_its_message_once_and_who_called_the_function_that_raised_it(
-    end: str, cause: str
+    values: str, cause: str
 ) -> None:
     told = lines(
         Failure(
             kind="IndexError",
-            summary="server 1 raised IndexError: list index out of range in thread T",
+            summary="x",
             observed="IndexError in thread T",
             advice="is that index in the log?",
-            details=STACK + end,
-            explanation=Explanation(source="", rule="", broken_by="S1 at t=1.301s"),
+            details=STACK,
+            evidence=Evidence(exception=RaisedException("list index out of range", values)),
+            explanation=Explanation(
+                source="", rule="", broken_by="S1 at t=1.301s", bare_cause=BareCause(1, 0)
+            ),
         )
     )
     assert told == [

@@ -14,7 +14,7 @@ from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import find_tests, suites_dir
 from raftkit.worlds.faster_clocks import FasterClocks
-from raftkit.worlds.messages import Idle, ServerRaised, StuckThread
+from raftkit.worlds.messages import Idle, RaceAccess, ServerRaised, StuckThread
 
 IMPLS = Path(__file__).parents[2] / "impls"
 SLOW = {"HEARTBEAT_SECONDS = 0.11": "HEARTBEAT_SECONDS = 1.1", "(0.5, 0.8)": "(11, 19)"}
@@ -106,7 +106,7 @@ class Reporting:
 
     def run_until(self, at_ns: int) -> Idle:
         race = ServerRaised(
-            0, 1, "failed", "DataRace", "", "", "write, t=20.000s, thread 'a', holding no lock"
+            0, 1, "failed", "DataRace", "", "", "", accesses=(RaceAccess(True, 20 * SECOND, ""),)
         )
         return Idle(20 * SECOND, [race])
 
@@ -118,4 +118,4 @@ def test_reports_show_the_time_of_the_test() -> None:
     world = FasterClocks(Reporting(), 10)
     idle, (thread,) = world.run_until(5 * SECOND), world.threads()
     assert (idle.now_ns, thread.wakes_ns, thread.asked_ns) == (2 * SECOND, 2 * SECOND, -1)
-    assert "t=2.000s" in idle.outputs[0].details
+    assert idle.outputs[0].accesses[0].at_ns == 2 * SECOND

@@ -12,9 +12,17 @@ from raftkit.runner.run_test import run_test
 ROOT = Path(__file__).parents[2]
 
 
-def result(kind="Broken", summary="it broke", details="", step="3.1", verdict=Verdict.FAILED, test="TestA"):
+def result(
+    kind="Broken",
+    summary="it broke",
+    details="",
+    step="3.1",
+    verdict=Verdict.FAILED,
+    test="TestA",
+    thread_lines=(),
+):
     where = FailureLocation(suite="2A.yaml", line=7, test=test, step=step, at_ns=SECOND)
-    failure = Failure(kind=kind, summary=summary, details=details, where=where)
+    failure = Failure(kind=kind, summary=summary, details=details, thread_lines=thread_lines, where=where)
     return Result(id=test, part="2A", title="a", verdict=verdict, seed=1, reason=summary, failure=failure)
 
 
@@ -55,9 +63,11 @@ def test_deadlocks_come_together_by_where_each_thread_stands_whichever_comes_fir
         "server {n}, thread 'a' waits for lock 1\n    /home/me/raft.py:5 in f\n",
         "server {n}, thread 'b' waits for lock 2\n    /home/me/raft.py:8 in g\n",
     ]
-    one = key("Deadlock", "threads of server 0 wait", "".join(threads).format(n=0))
+    one = key("Deadlock", "threads of server 0 wait", "".join(threads).format(n=0), thread_lines=(0, 2))
     assert one[1] == "raft.py:5 in f + raft.py:8 in g"
-    assert one == key("Deadlock", "threads of server 2 wait", "".join(threads[::-1]).format(n=2))
+    assert one == key(
+        "Deadlock", "threads of server 2 wait", "".join(threads[::-1]).format(n=2), thread_lines=(0, 2)
+    )
 
 
 @pytest.mark.parametrize(

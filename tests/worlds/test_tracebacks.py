@@ -26,6 +26,8 @@ def test_the_line_that_raised_is_shown_with_its_numbers_and_sizes():
     assert describe_error(caught.value)[1].splitlines()[-1] == (
         "    where 0 items in log.entries, index = 12, log.base = 9"
     )
+    exception = describe_error(caught.value)[2]
+    assert (exception.message, exception.numbers) == ("list index out of range", (12, 9))
 
 
 def test_a_line_without_numbers_is_shown_as_it_is():

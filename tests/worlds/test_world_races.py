@@ -255,7 +255,7 @@ def test_a_race_is_told_with_both_places(hand: Any) -> None:
             f"expected: {race.expected}",
             f"observed: {race.observed}",
             f"advice: {race.advice}",
-            race.details,
+            *map(str, race.accesses),
         ]
     )
     assert text == REPORT.format(file=server.world.location.path)

@@ -12,6 +12,7 @@ import msgspec
 from raftkit.batch.dask.version_check import ClusterError
 from raftkit.batch.dask.worker_folder import WorkerFolder
 from raftkit.batch.task import RunTask, TaskOutcome, TaskT
+from raftkit.errors import Refusal
 from raftkit.model import Result
 from raftkit.past_runs.history import TRACE_FILE
 
@@ -32,6 +33,7 @@ class EncodedOutcome(msgspec.Struct, frozen=True, kw_only=True):
     result: bytes | None = None
     trace: bytes | None = None
     refused: str = ""
+    refusal: Refusal | None = None
     unjudged: str = ""
     tries: int = 1
     memory_mb: int = 0
@@ -57,6 +59,7 @@ def encode_outcome(
         result=None if result is None else folder.client_json(msgspec.json.encode(result)),
         trace=None if trace is None else zlib.compress(trace, 1),
         refused=folder.client_text(outcome.refused),
+        refusal=outcome.refusal,
         unjudged=folder.client_text(outcome.unjudged),
         tries=outcome.tries,
         memory_mb=outcome.memory_mb,
@@ -82,6 +85,7 @@ def receive_outcomes(data: bytes, tasks: Sequence[TaskT]) -> Iterator[TaskOutcom
             task=task,
             result=None if encoded.result is None else _receive_run(task, encoded.result, encoded.trace),
             refused=encoded.refused,
+            refusal=encoded.refusal,
             unjudged=encoded.unjudged,
             tries=encoded.tries,
             memory_mb=encoded.memory_mb,

@@ -116,8 +116,11 @@ def own_paths(text: str, folder: Path) -> str:
 def own_failure(failure: Failure, folder: Path) -> Failure:
     """Return the failure with such paths; of the suite its file's name is left."""
     where = failure.where and replace(failure.where, suite=PurePath(failure.where.suite).name)
+    if exception := failure.findings.exception:
+        exception = replace(exception, message=own_paths(exception.message, folder))
     return replace(
         failure,
+        evidence=failure.evidence and replace(failure.evidence, exception=exception),
         where=where,
         summary=own_paths(failure.summary, folder),
         expected=own_paths(failure.expected, folder),

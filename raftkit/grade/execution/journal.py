@@ -10,9 +10,11 @@ import msgspec
 from raftkit.batch.failure_signature import FailureSignature, failure_signature
 from raftkit.batch.journal import JOURNAL_FILE, Journal, JournalReader
 from raftkit.batch.spec import PlannedTest
+from raftkit.errors import Refusal
 from raftkit.grade.execution.run_conditions import RunConditions
 from raftkit.grade.execution.worker import GradingOutcome
 from raftkit.model import CHECKS, MISSING_PARTS, SCHEDULE, SECOND, NotJudged, Result, Verdict
+from raftkit.stored_texts import lacked_module
 
 
 class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -23,6 +25,7 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
         submission: SHA-256 of what was handed in, so that what is handed in anew is run anew.
         test: The suite's path and the test's name in it; empty for the check.
         refused: Why the submission cannot be plugged in.
+        refusal: The same for programs; None in journals that do not say it.
         unjudged: Why this says nothing about the submission.
         schedule: What its seed was turned into; 1 in journals that do not say it.
         checks: By which checks it was judged; as above.
@@ -36,6 +39,7 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     seed: int = 0
     verdict: Verdict = Verdict.PASSED
     refused: str = ""
+    refusal: Refusal | None = None
     unjudged: str = ""
     broke: FailureSignature | None = None
     lab_ns: int = 0
@@ -123,6 +127,7 @@ class GradingJournal:
             seed=task.seed,
             verdict=result.verdict if result else Verdict.PASSED,
             refused=outcome.refused,
+            refusal=outcome.refusal,
             unjudged=outcome.unjudged,
             broke=_signature(result, task.implementation) if result else None,
             lab_ns=result.lab_ns if result else 0,
@@ -148,7 +153,8 @@ class GradingJournal:
 
 def _needs_package(look: JournalEntry) -> bool:
     """Whether a submission was refused for what this machine may have by now: a package that it imports."""
-    return not look.test and " cannot be imported: No module" in look.refused
+    is_missing = look.refusal is Refusal.MISSING_MODULE if look.refusal else lacked_module(look.refused)
+    return is_missing and not look.test
 
 
 def _without_isolation(terms: RunConditions) -> RunConditions:

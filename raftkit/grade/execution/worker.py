@@ -12,7 +12,7 @@ from raftkit.batch.dask import ClusterError
 from raftkit.batch.run_folder import remove_run_folder
 from raftkit.batch.spec import PlannedTest
 from raftkit.batch.task import RunTask, TaskOutcome
-from raftkit.errors import UNFINISHED, ContractError
+from raftkit.errors import ContractError, Refusal
 from raftkit.grade.execution.machine_health import machine_problem, possible_machine_fault
 from raftkit.grade.gradebook import STARVED
 from raftkit.model import SCHEDULE, Failure, Result, RunMode, Verdict
@@ -69,11 +69,14 @@ class GradingWorker:
         if self._isolation and task.mode.isolate:
             _require_isolation(self._isolation)
         outcome = self._make(task)
-        if UNFINISHED not in outcome.refused:
+        if outcome.refusal is not Refusal.UNFINISHED:
             return outcome
         outcome = self._make(task)
-        problem = machine_problem(Path(tempfile.gettempdir())) if UNFINISHED in outcome.refused else ""
-        return _starved(task, problem) if problem else outcome
+        if outcome.refusal is Refusal.UNFINISHED and (
+            problem := machine_problem(Path(tempfile.gettempdir()))
+        ):
+            return _starved(task, problem)
+        return outcome
 
     def _make(self, task: GradingTask) -> GradingOutcome:
         try:
@@ -82,7 +85,7 @@ class GradingWorker:
                 return GradingOutcome(task=task)
             return self._judged(task, task.test)
         except ContractError as error:
-            return GradingOutcome(task=task, refused=str(error))
+            return GradingOutcome(task=task, refused=str(error), refusal=error.refusal)
 
     def _judged(self, task: GradingTask, test: PlannedTest) -> GradingOutcome:
         result = self._run(task, test)
@@ -139,7 +142,7 @@ def lost_outcome(task: GradingTask) -> GradingOutcome:
 
 def _starved(task: GradingTask, problem: str) -> GradingOutcome:
     """Return the outcome of a task whose loading took too long because of the machine."""
-    why = f"{UNFINISHED}; this happened twice, and {problem}"
+    why = f"loading the implementation did not finish; this happened twice, and {problem}"
     result = None if task.test is None else _not_judged(task.test, task.seed, STARVED, why)
     return GradingOutcome(task=task, result=result, unjudged=why, tries=2)
 

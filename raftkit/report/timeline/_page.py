@@ -19,7 +19,6 @@ from typing import Any
 import msgspec
 
 from raftkit.errors import RaftkitError
-from raftkit.model import Failure
 from raftkit.paths import suites_dir
 from raftkit.report.decided import NOT_THE_BUG, finding, load_decided, steps
 from raftkit.report.failure_layout import relative_path
@@ -28,6 +27,7 @@ from raftkit.report.server_names import short_headline, short_server_names
 from raftkit.report.short_failure import cause_of, code_of
 from raftkit.report.timeline._bundle_js import one_script
 from raftkit.report.timeline._embedded_data import packed, packed_past
+from raftkit.stored_texts import read_failure
 from raftkit.text import sanitize_line
 from raftkit.trace import TraceError
 
@@ -111,9 +111,7 @@ def _suite_path(path: str) -> str:
 
 def _answer(failure: Any) -> dict[str, str]:
     """Return the cause as the console says it; nothing for a result that is not of our making."""
-    try:
-        known = msgspec.convert(failure, Failure)
-    except msgspec.ValidationError:
+    if (known := read_failure(failure)) is None:
         return {}
     label, text = cause_of(known)
     return {"label": label, "text": text, "code": code_of(known)}

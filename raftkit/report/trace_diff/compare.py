@@ -180,10 +180,9 @@ def _without_words(event: Event | None) -> Event | None:
             return msgspec.structs.replace(event, summary="")
         case RanOn():
             return msgspec.structs.replace(event, waits_for="")
-        case TestEnded(verdict=verdict, reason=reason) if verdict != "crashed" or reason.startswith(
-            "OutsideWorld:"
-        ):  # any other exception has the implementation's words
-            return msgspec.structs.replace(event, reason=event.reason.partition(":")[0])
+        case TestEnded() if event.verdict != "crashed" or event.failure_kind == "OutsideWorld":
+            # Any other crash has the implementation's words.
+            return msgspec.structs.replace(event, reason=event.failure_kind)
         case RpcSent(args=fields):
             return msgspec.structs.replace(event, args=_without_names(fields))
         case RpcReplied(reply=fields):

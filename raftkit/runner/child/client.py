@@ -10,7 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from raftkit.errors import UNFINISHED, ContractError
+from raftkit.errors import ContractError
 from raftkit.model import Result, Verdict
 from raftkit.processes.stacks import folder_of
 from raftkit.processes.stats import Sample
@@ -113,12 +113,8 @@ class RunnerClient:
             return answer.implementation
         if answer.verdict is Verdict.ERROR:
             return implementation
-        raise ContractError(
-            UNFINISHED,
-            where=implementation,
-            found=f"{answer.reason}\n{answer.failure.details if answer.failure else ''}".strip(),
-            wanted="a module that only defines a class, and runs no other code when it is imported",
-        )
+        details = answer.failure.details if answer.failure else ""
+        raise ContractError.unfinished(implementation, f"{answer.reason}\n{details}")
 
     def run(
         self,
@@ -195,8 +191,10 @@ class RunnerClient:
                 case CheckPassed():
                     self._is_idle = True
                     return frame
-                case CheckRefused(message, where, found, wanted, advice):
-                    raise ContractError(message, where=where, found=found, wanted=wanted, advice=advice)
+                case CheckRefused(message, where, found, wanted, advice, refusal):
+                    raise ContractError(
+                        message, where=where, found=found, wanted=wanted, advice=advice, refusal=refusal
+                    )
                 case InternalError(text):
                     return self._bury(ending.broken(text, process))
                 case InvalidBytes(text):

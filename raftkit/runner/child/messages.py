@@ -7,6 +7,7 @@ import signal
 
 import msgspec
 
+from raftkit.errors import Refusal
 from raftkit.model import Result
 from raftkit.runner.request import LogEvent, RunRequest
 
@@ -76,6 +77,7 @@ class CheckRefused(msgspec.Struct, frozen=True, tag="refused"):
     found: str = ""
     wanted: str = ""
     advice: str = ""
+    refusal: Refusal = Refusal.OTHER
 
 
 class Done(msgspec.Struct, frozen=True, tag="done"):

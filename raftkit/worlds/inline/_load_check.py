@@ -8,7 +8,7 @@ from importlib.util import decode_source
 from pathlib import Path
 
 from raftkit.contract import ADAPTER, Location, check_interface, find_class, locate
-from raftkit.errors import ContractError
+from raftkit.errors import ContractError, Refusal
 from raftkit.model import SECOND, Verdict, seconds
 from raftkit.simulator import Refused, Task
 from raftkit.worlds.inline._server import Server
@@ -76,22 +76,20 @@ class _Trial(InlineWorld):
         if self.error is None:
             self.error = error if isinstance(error, ContractError) else _cannot_load(self.location, error)
 
+    def _subject(self, server: Server) -> str:
+        return self.location.path.name
+
     def emit(self, output: object) -> None:
         if isinstance(output, ServerRaised) and self.error is None:
             self.kernel.stop = True
+            loops = f"{self.location.path.name} loops while it is imported, without ever waiting for anything"
             self.error = ContractError(
-                f"{self.location.path.name} {_what_broke(output)}",
+                loops if output.verdict == Verdict.BUSY else output.summary,
                 where=str(self.location.path),
                 found=output.details.rstrip(),
                 wanted=output.expected,
                 advice=f"{_FOR_MAIN}. {_OWN_NETWORK}" if output.kind == "OutsideWorld" else output.advice,
             )
-
-
-def _what_broke(output: ServerRaised) -> str:
-    if output.verdict == Verdict.BUSY:
-        return "loops while it is imported, without ever waiting for anything"
-    return output.summary.removeprefix("server 0 ")
 
 
 def _never_imported(location: Location, task: Task, stack: str) -> ContractError:
@@ -106,7 +104,7 @@ def _never_imported(location: Location, task: Task, stack: str) -> ContractError
 
 
 def _cannot_load(location: Location, error: BaseException) -> ContractError:
-    summary, details = describe_error(error)
+    summary, details, _ = describe_error(error)
     if isinstance(error, SyntaxError):
         place = f"{error.filename}:{error.lineno}"
         return ContractError(
@@ -120,6 +118,7 @@ def _cannot_load(location: Location, error: BaseException) -> ContractError:
             where=str(location.path),
             found=details.rstrip(),
             advice=_OWN_NETWORK if isinstance(error, Refused) else _how_to_import(location, error),
+            refusal=Refusal.MISSING_MODULE if type(error) is ModuleNotFoundError else Refusal.OTHER,
         )
     return ContractError(
         f"{location.path.name} raises while it is imported: {summary}",

@@ -1,13 +1,13 @@
 """The report of a data race: the shared object, and the thread, place and locks of both accesses."""
 
-import linecache
+from textwrap import indent
 from typing import TYPE_CHECKING
 
-from raftkit.model import Verdict, seconds
+from raftkit.model import Verdict
 from raftkit.simulator import BaseLock
 from raftkit.simulator.race import Access, Race, Variables
-from raftkit.worlds.inline._tracebacks import short_path, type_name
-from raftkit.worlds.messages import ServerRaised
+from raftkit.worlds.inline._tracebacks import frame_text, short_path, type_name
+from raftkit.worlds.messages import RaceAccess, ServerRaised
 
 if TYPE_CHECKING:
     from raftkit.worlds.inline._server import Server
@@ -27,7 +27,11 @@ def describe_race(server: "Server", race: Race) -> ServerRaised:
         KIND,
         f"server {server.number}: two threads use {what} at the same time, and nothing orders them",
         "",
-        _details(server, race),
+        "",
+        accesses=(
+            _race_access(server, race.earlier, race.wrote_earlier),
+            _race_access(server, race.later, race.wrote_later),
+        ),
         expected="both threads take the same lock; or, between the two uses, one thread starts, joins, wakes up or "
         "signals the other one",
         observed=f"{first}; {second}",
@@ -52,19 +56,12 @@ def _access_text(server: "Server", access: Access, is_write: bool) -> str:
     return f"thread {access.task.name!r} {did} it at {where}, {_held(server, access.held)}"
 
 
-def _details(server: "Server", race: Race) -> str:
-    """List both accesses with their source lines, in the order in which they happened in this run."""
-    lines = []
-    for access, is_write in ((race.earlier, race.wrote_earlier), (race.later, race.wrote_later)):
-        place = access.place
-        did = "write" if is_write else "read"
-        lines.append(
-            f"{did}, t={seconds(access.at_ns)}, thread {access.task.name!r}, {_held(server, access.held)}"
-        )
-        lines.append(f"    {short_path(place.filename)}:{place.line} in {place.function}")
-        if source := linecache.getline(place.filename, place.line).strip():
-            lines.append(f"        {source}")
-    return "\n".join(lines)
+def _race_access(server: "Server", access: Access, is_write: bool) -> RaceAccess:
+    place = access.place
+    frame = indent(frame_text(place.filename, place.line, place.function), "    ")
+    return RaceAccess(
+        is_write, access.at_ns, f"thread {access.task.name!r}, {_held(server, access.held)}\n{frame}"
+    )
 
 
 def _advice(server: "Server", race: Race) -> str:

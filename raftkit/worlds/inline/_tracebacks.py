@@ -12,6 +12,7 @@ from pathlib import Path
 from types import FrameType, MemberDescriptorType, ModuleType, TracebackType
 from typing import Any
 
+from raftkit.evidence import RaisedException
 from raftkit.paths import is_harness_frame, is_stdlib_file
 from raftkit.simulator import Kernel, Task
 from raftkit.text import pluralize
@@ -22,8 +23,6 @@ ROOM = 4
 """How many characters are read for each one shown: an address shrinks from at most 22 characters to 7."""
 MAX_FRAMES = 30
 MAX_VALUES = 6
-VALUES = "    where "
-"""The prefix of a traceback's last line, which lists values. No line of Python begins like this."""
 _NAMES = re.compile(r"(?<![\w.])[A-Za-z_]\w*(?:\.\w+)*")
 _LARGEST = 1 << 64
 _SIZED = (list, dict, set, tuple, deque)
@@ -87,12 +86,19 @@ def safe_repr(value: object, limit: int = 200) -> str:
         return f"<{type_name(value)} that cannot be shown>"
 
 
-def describe_error(error: BaseException) -> tuple[str, str]:
-    """One line that says what was raised, and the traceback through the implementation's own code."""
-    kind = type_name(error)
+def describe_error(error: BaseException) -> tuple[str, str, RaisedException]:
+    """One line that says what was raised, the traceback through the implementation's own code, and both as data."""
+    kind, hint = type_name(error), _hidden_module(error)
     text = safe_str(error, 400).replace("\n", " ")
-    summary = f"{kind}: {text}" if text else kind
-    return summary + _hidden_module(error), _frames_of_traceback(error) + _syntax_place(error)
+    values = _values_of_code(error.__traceback__)
+    exception = RaisedException(
+        message=text and text + hint,
+        values=", ".join(values),
+        numbers=tuple(each for each in values.values() if type(each) is int and 0 <= each < _LARGEST),
+    )
+    where = f"    where {exception.values}\n" if values else ""
+    details = _format(traceback.walk_tb(error.__traceback__)) + where + _syntax_place(error)
+    return (f"{kind}: {text}" if text else kind) + hint, details, exception
 
 
 def is_missing_compact(error: BaseException) -> bool:
@@ -116,39 +122,33 @@ def _hidden_module(error: BaseException) -> str:
     return f" ({presentable(short_path(path), 200)} hides Python's own {name}: give it another name)"
 
 
-def _frames_of_traceback(error: BaseException) -> str:
-    text = _format(traceback.walk_tb(error.__traceback__))
-    last = error.__traceback__
-    while last is not None and last.tb_next is not None:
-        last = last.tb_next
-    if last is not None and _is_own(last.tb_frame.f_code.co_filename) and (values := _values_of_code(last)):
-        text += f"{VALUES}{values}\n"
-    return text
-
-
 def _is_own(filename: str) -> bool:
     return not is_harness_frame(filename) and not is_stdlib_file(filename)
 
 
-def _values_of_code(last: TracebackType) -> str:
-    """List the numbers and sizes in the expression that raised: ``0 items in self.entries, index = 12``.
+def _values_of_code(last: TracebackType | None) -> dict[str, object]:
+    """Return the values in the expression that raised, by their texts: ``0 items in self.log``, ``index = 12``.
 
     No code of the implementation runs for this.
     """
+    while last is not None and last.tb_next is not None:
+        last = last.tb_next
+    if last is None or not _is_own(last.tb_frame.f_code.co_filename):
+        return {}
     code = last.tb_frame.f_code
     line, end_line, start, end = next(islice(code.co_positions(), last.tb_lasti // 2, None))
     if line is None or line != end_line:
-        return ""
+        return {}
     expression = linecache.getline(code.co_filename, line).encode()[start:end].decode("utf-8", "replace")
-    values = {}
+    values: dict[str, object] = {}
     for name in _NAMES.findall(expression):
         value = _value_of(last.tb_frame, name)
         kind = type(value)
         if kind is bool or value is None or (kind is int and abs(value) <= _LARGEST):
-            values[name] = f"{name} = {value}"
+            values[f"{name} = {value}"] = value
         elif kind in _SIZED:
-            values[name] = f"{pluralize(len(value), 'item')} in {name}"
-    return ", ".join([*values.values()][:MAX_VALUES])
+            values[f"{pluralize(len(value), 'item')} in {name}"] = value
+    return dict(islice(values.items(), MAX_VALUES))
 
 
 def _value_of(frame: FrameType, name: str) -> Any:

@@ -206,7 +206,11 @@ class OutputValidator:
         if len(output.kind) > LONGEST_NAME or not output.kind:
             raise InvalidOutput("an error without a name")
         self._text(output.kind, output.summary, output.place, output.details, output.expected, output.advice)
-        self._text(output.observed)
+        self._text(output.observed, "".join(access.text for access in output.accesses))
+        if len(output.accesses) > 2:
+            raise InvalidOutput("a data race with more than two accesses")
+        if exception := output.exception:
+            self._text(exception.message, exception.values, str(exception.numbers))
 
     def _recording(self, output: SourceLoaded | Recorded) -> None:
         """Its content is checked where the recording is put together."""

@@ -2,6 +2,7 @@
 
 import pytest
 
+from raftkit.evidence import Evidence, RaisedException
 from raftkit.model import MS, Failure, FailureLocation
 from raftkit.report.explain import explain
 from raftkit.trace import Event, RpcAnswered, RpcReplied, RpcSent, TestBegan
@@ -18,7 +19,7 @@ def append(ms: int, term: int, prev: int, count: int, *, answered_ms: int) -> li
     ]
 
 
-def told(values: str, *, answered_ms: int) -> str:
+def told(index: int, *, answered_ms: int) -> str:
     """S0 had 21 entries as leader of term 1, and has 8 as leader of term 3."""
     events = [
         TestBegan(0, 1, "T", "2B", 1, 3, "reliable", "plain"),
@@ -30,26 +31,24 @@ def told(values: str, *, answered_ms: int) -> str:
         servers=(0,),
         summary="server 0 raised IndexError: list index out of range in thread ticker",
         where=FailureLocation(suite="", line=1, test="T", step="", at_ns=90 * MS),
-        details=f"raft.py:9 in send\n    self.log[i].term\n    where {values}\n",
+        evidence=Evidence(exception=RaisedException(numbers=(index,))),
     )
     explanation = explain(failure, sorted(events, key=lambda event: event.at_ns)).explanation
     assert explanation is not None
     return explanation.broken_by
 
 
-@pytest.mark.parametrize("values", ["8 items in self.log, i = 21", "8 items in self.log, next_index = 22"])
-def test_an_answer_from_an_earlier_term_is_named_where_its_index_is_looked_for(values: str) -> None:
+@pytest.mark.parametrize("index", [21, 22])
+def test_an_answer_from_an_earlier_term_is_named_where_its_index_is_looked_for(index: int) -> None:
     assert (
-        told(values, answered_ms=80)
+        told(index, answered_ms=80)
         == "S0 at t=0.080s: in term 3, it used an answer from term 1. That answer acknowledged entries up to index 21"
     )
 
 
-@pytest.mark.parametrize(
-    ("values", "answered_ms"), [("8 items in self.log, i = 9", 80), ("8 items in self.log, i = 21", 20)]
-)
-def test_an_index_that_no_late_answer_has_brought_is_another_matter(values: str, answered_ms: int) -> None:
-    assert told(values, answered_ms=answered_ms) == "S0 at t=0.090s"
+@pytest.mark.parametrize(("index", "answered_ms"), [(9, 80), (21, 20)])
+def test_an_index_that_no_late_answer_has_brought_is_another_matter(index: int, answered_ms: int) -> None:
+    assert told(index, answered_ms=answered_ms) == "S0 at t=0.090s"
 
 
 @pytest.mark.parametrize(("sent_ms", "is_told"), [(12, True), (60, False)])
@@ -65,7 +64,7 @@ def test_a_leader_that_adds_the_same_entries_twice_is_told(sent_ms: int, is_told
         servers=(0,),
         summary="server 0 raised IndexError: list index out of range in thread ticker",
         where=FailureLocation(suite="", line=1, test="T", step="", at_ns=90 * MS),
-        details="raft.py:9 in send\n    self.log[i].term\n    where 6 items in self.log, i = 7\n",
+        evidence=Evidence(exception=RaisedException(numbers=(7,))),
     )
     explanation = explain(failure, sorted(events, key=lambda event: event.at_ns)).explanation
     assert explanation is not None

@@ -2,6 +2,7 @@
 
 import pytest
 
+from raftkit.evidence import Evidence, RaisedException
 from raftkit.model import MS, Failure, FailureLocation
 from raftkit.report.explain import explain
 from raftkit.trace import Applied, Event, Raised, Restored, ServerCrashed, SnapshotApplied, TestBegan
@@ -17,7 +18,9 @@ GO = "raft.(*Raft).{function}(0xc000)\n    /lab/raft.go:9"
 def told(events: list[Event], details: str, kind: str = "IndexError", summary: str = "") -> str:
     """What is told of an exception of S0."""
     raised = Raised(30 * MS, 0, kind, summary)
+    numbers = tuple(map(int, details.split(" = ")[1:]))  # the value that `python` was given
     failure = Failure(
+        evidence=Evidence(exception=RaisedException(numbers=numbers)),
         kind=kind,
         servers=(0,),
         summary=f"server 0 raised it: {summary}",

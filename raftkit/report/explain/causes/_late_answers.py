@@ -6,7 +6,6 @@ from raftkit.model import Failure, seconds
 from raftkit.paper_rules import TERMS
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
 from raftkit.report.explain.causes._append_calls import append_calls
-from raftkit.stack_text import numbers_in_line
 from raftkit.trace import Event, RpcAnswered, Started
 from raftkit.trace.messages import message_name
 
@@ -17,7 +16,8 @@ _NOT_THERE = frozenset({"IndexError", "KeyError"})
 
 def wanted_indexes(failure: Failure) -> set[int]:
     """The numbers in the line that has looked for an entry, and found none."""
-    return numbers_in_line(failure.details) if failure.kind in _NOT_THERE else set()
+    exception = failure.findings.exception
+    return set(exception.numbers) if exception and failure.kind in _NOT_THERE else set()
 
 
 def used_late_answer(events: Sequence[Event], server: int, failure: Failure) -> Cause:

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from raftkit.model import Failure, seconds
 from raftkit.paper_rules import AFTER_A_SNAPSHOT, ORDER
 from raftkit.report.explain._cause import UNKNOWN, Cause, Proof
-from raftkit.stack_text import numbers_in_line
 from raftkit.trace import Applied, Event, Raised, Restored, ServerCrashed, SnapshotApplied
 
 AFTER_A_RESTART = "after a restart, set last_applied to the snapshot's last index, or to 0"
@@ -65,4 +64,5 @@ def _is_looked_for(failure: Failure, applied: int, base: int) -> bool:
         return False
     if place := _IN_FRONT.search(failure.summary):  # a slice may begin with an empty entry
         return applied - 1 <= int(place[1]) + base <= applied + 1
-    return not {applied, applied + 1}.isdisjoint(numbers_in_line(failure.details))
+    exception = failure.findings.exception
+    return exception is not None and not {applied, applied + 1}.isdisjoint(exception.numbers)

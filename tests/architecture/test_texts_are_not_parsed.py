@@ -1,0 +1,75 @@
+"""The sentences of a failure are for people: code that needs a fact reads a field.
+
+This finds a search in such a sentence where the attribute is named in the call. It does not follow variables.
+"""
+
+import ast
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+import raftkit
+
+ROOT = Path(raftkit.__file__).parent
+SENTENCES = {
+    "summary",
+    "reason",
+    "expected",
+    "observed",
+    "advice",
+    "details",
+    "broken_by",
+    "instead",
+    "refused",
+}
+STRING_METHODS = {"startswith", "endswith", "partition", "rpartition", "removeprefix", "removesuffix", "find"}
+PATTERN_METHODS = {"search", "match", "fullmatch", "findall", "finditer", "sub"}
+ALLOWED = {
+    ("stored_texts.py", "summary"): "results of older versions have only texts",
+    ("stored_texts.py", "observed"): "the same",
+    ("stored_texts.py", "details"): "the same",
+    ("stored_texts.py", "broken_by"): "the same",
+    ("trace/_events.py", "reason"): "`Kind: summary` is part of the trace's format",
+    ("report/short_failure.py", "summary"): "a key for grouping masks the numbers, and reads none of them",
+    ("report/explain/causes/_misused_objects.py", "summary"): "it looks for Python's own message",
+    ("report/explain/causes/_blame.py", "summary"): "it looks for Python's own message",
+    ("report/explain/causes/_replaced_entry.py", "summary"): "it looks for Go's own message",
+    ("report/explain/causes/_replaced_entry.py", "details"): "it looks for the implementation's names",
+}
+
+
+def _searched_sentences(source: str) -> Iterator[str]:
+    for node in ast.walk(ast.parse(source)):
+        match node:
+            case ast.Call(func=ast.Attribute(value=text, attr=method)) if method in STRING_METHODS:
+                texts = [text]
+            case ast.Call(func=ast.Attribute(attr=method), args=texts) if method in PATTERN_METHODS:
+                pass
+            case ast.Compare(ops=[ast.In() | ast.NotIn()], comparators=texts):
+                pass
+            case _:
+                continue
+        yield from (text.attr for text in texts if isinstance(text, ast.Attribute) and text.attr in SENTENCES)
+
+
+def test_no_file_searches_a_sentence() -> None:
+    found = {
+        (path.relative_to(ROOT).as_posix(), sentence)
+        for path in ROOT.rglob("*.py")
+        for sentence in _searched_sentences(path.read_text())
+    }
+    assert found - set(ALLOWED) == set()
+
+
+@pytest.mark.parametrize(
+    ("source", "found"),
+    [
+        ("'t=' in failure.observed", ["observed"]),
+        ("failure.summary.partition(': ')", ["summary"]),
+        ("re.search('[0-9]', result.reason)", ["reason"]),
+        ("print(failure.summary, failure.kind.startswith('No'))", []),
+    ],
+)
+def test_a_search_is_found(source: str, found: list[str]) -> None:
+    assert list(_searched_sentences(source)) == found
