@@ -14,15 +14,23 @@ from raftkit.worlds.sandbox import startup_progress
 
 if TYPE_CHECKING:
     from raftkit.runner.debugger import TimeDebugger
+    from raftkit.runner.side_runs.watched_run import Watcher
 
 
 def assemble_test(
-    request: RunRequest, test: Test, seed: str, trace: Trace, debugger: "TimeDebugger | None"
+    request: RunRequest,
+    test: Test,
+    seed: str,
+    trace: Trace,
+    debugger: "TimeDebugger | None",
+    watcher: "Watcher | None" = None,
 ) -> RaftGroup:
     """Return the group for a test, with the network and the services that the test asks for."""
     simulation = _watched(
         Simulation(make_world(request, test, seed, debugger), seed, deviations=test.deviations)
     )
+    if watcher is not None:
+        watcher.attach(simulation, trace)
     cluster_options = ClusterOptions(
         servers=test.servers,
         unreliable=test.network == "unreliable",

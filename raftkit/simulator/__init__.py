@@ -12,7 +12,7 @@ from raftkit.simulator._kernel import NEVER, TIMED_OUT, Kernel, Task, TaskKilled
 from raftkit.simulator._module_space import ModuleSpace
 from raftkit.simulator._pauses import Pauses, Turn
 from raftkit.simulator._random_streams import FIRST_DRAW_NS, BoundedRandom, ChosenDraws, DrawPlaces
-from raftkit.simulator.instrument import compile_source, forget_code
+from raftkit.simulator.instrument import compile_source, forget_code, instrumented
 from raftkit.simulator.stdlib._fakes import Refused
 from raftkit.simulator.stdlib._locks import BaseLock, make_locks
 
@@ -40,6 +40,7 @@ __all__ = [
     "forget_code",
     "guard",
     "install_guard",
+    "instrumented",
     "leaked_task_count",
     "make_locks",
     "random_stream",

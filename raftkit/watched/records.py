@@ -65,7 +65,7 @@ class Site(msgspec.Struct, frozen=True, array_like=True, gc=False):
     calls: tuple[str, ...]
 
 
-class _Record(msgspec.Struct, frozen=True, array_like=True, gc=False):
+class _Record(msgspec.Struct, frozen=True, array_like=True, tag_field="record", gc=False):
     pass
 
 
@@ -107,7 +107,8 @@ class Changed(_Record, frozen=True, tag=2, gc=False):
     Attributes:
         path: The way from the server's object, such as ``log.base_index``. ``peers[].next`` is the field ``next`` of
             each element of ``peers``.
-        value: A scalar; or, by position or key, the numbers or flags in a short list or map.
+        value: A scalar; or, by position or key, the numbers or flags in a short list or map. A set maps its
+            numbers to True, an object is the name of its class, and a field that is gone or too large is None.
         stack: The statement that wrote it, then the calls that led there.
     """
 
@@ -118,6 +119,9 @@ class Changed(_Record, frozen=True, tag=2, gc=False):
 
 class EntriesChanged(_Record, frozen=True, tag=3, gc=False):
     """The same for a sequence whose elements have a term: the first ``kept`` stay, and ``terms`` follow them.
+
+    A sequence that has never had an element is a ``Changed`` to an empty map. No name says which number of a tuple is
+    its term, so each position with numbers has a path of its own: ``log[0]``, ``log[1]``.
 
     Attributes:
         first_index: The index that the first element says it has, if elements have such a field.

@@ -329,8 +329,8 @@ class Recorded(_Message, frozen=True, tag="Recorded", gc=False):
     output of every stop, unless there are no records. So a stop at the given moment may bring this output alone.
     The first record of each stop is a ``Turn``. The lines of ``Turn`` and ``Emitted`` are 0.
 
-    An ``Emitted`` is always the last record of its array, and stands for the output that directly follows. That is
-    an RpcRequest, RpcReply, ApplyMessage, Persisted, SaveFailed, Answer or ServerRaised.
+    An ``Emitted`` is always the last record of its array, and stands for the output that directly follows, which is
+    one of ``RECORDED_OUTPUTS``.
 
     After ``MOST_RECORDED_BYTES`` the world sends one with ``is_complete`` False, and then only those that
     ReportLocks asks for.
@@ -340,6 +340,7 @@ class Recorded(_Message, frozen=True, tag="Recorded", gc=False):
     is_complete: bool = True
 
 
+RECORDED_OUTPUTS = (RpcRequest, RpcReply, ApplyMessage, Persisted, SaveFailed, Answer, ServerRaised)
 MOST_RECORDED_BYTES = 32_000_000
 """The limit for the records of one run, as MessagePack."""
 

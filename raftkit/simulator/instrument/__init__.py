@@ -56,16 +56,21 @@ def compile_source(
     key = (hashlib.sha256(source).hexdigest(), filename, instrument)
     code = _cache.get(key)
     if code is None:
-        tree: ast.AST = ast.parse(source, filename)
-        if instrument is Instrumentation.RACE:
-            tree = wrap_variables(wrap_accesses(tree, source, filename), source, filename)
-        if instrument in (Instrumentation.PREEMPT, Instrumentation.RACE):
-            tree = add_points(tree, filename)
-        if instrument is not Instrumentation.OFF:
-            tree = _LoopTicks().visit(tree)
+        tree = instrumented(ast.parse(source, filename), source, filename, instrument)
         code = compile(tree, filename, "exec", dont_inherit=True)  # type: ignore[call-overload]
         _cache[key] = code
     return code
+
+
+def instrumented(tree: ast.AST, source: bytes, filename: str, instrument: Instrumentation) -> ast.AST:
+    """Add the calls to a module's tree. Its own nodes stay in it."""
+    if instrument is Instrumentation.RACE:
+        tree = wrap_variables(wrap_accesses(tree, source, filename), source, filename)
+    if instrument in (Instrumentation.PREEMPT, Instrumentation.RACE):
+        tree = add_points(tree, filename)
+    if instrument is not Instrumentation.OFF:
+        tree = _LoopTicks().visit(tree)
+    return tree
 
 
 def forget_code(filenames: Container[str]) -> None:

@@ -29,6 +29,7 @@ class SimLock(asyncio.Lock):
         # `wait_for(lock.acquire(), 1)` has a task do this and nothing else, for another that goes on with it.
         is_errand = getattr(task.get_coro(), "cr_code", None) is SimLock.acquire.__code__
         self.owner = None if is_errand else task
+        loop._space.on_async_lock(self)
         return True
 
     def release(self) -> None:

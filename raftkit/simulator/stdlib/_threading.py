@@ -103,6 +103,7 @@ def make_threading(space: "ModuleSpace") -> ModuleType:
             )
             task.owner = self
             live[task.id] = self
+            space.on_spawn(task.id, None)
 
         def _bootstrap(self) -> None:
             try:
