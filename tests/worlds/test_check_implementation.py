@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.errors import ContractError
+from raftkit.errors import ContractError, Refusal
 from raftkit.worlds.inline import check_implementation
 
 GOLDEN = Path(__file__).parent / "golden" / "contract_errors.txt"
@@ -203,6 +203,7 @@ def test_a_package_without_its_init_file(tmp_path: Path) -> None:
     with pytest.raises(ContractError, match="cannot be imported: No module named 'lab'") as raised:
         check_implementation(str(folder))
     assert raised.value.advice.startswith("add an empty file __init__.py to lab/, ")
+    assert raised.value.refusal is Refusal.MISSING_MODULE
     (folder / "__init__.py").touch()
     check_implementation(str(folder))
 

@@ -229,27 +229,32 @@ def _operation_returned(event: OperationReturned) -> Texts:
 # --- the test ---
 
 
+def _changed(event: Event, server: int, change: str, verb: str, how: str = "") -> Texts:
+    texts = _by_test(event, f"S{server} {change}", verb, f"S{server}{how}")
+    texts[0].change, texts[0].changed = change, (server,)
+    return texts
+
+
 def _server_created(event: ServerCreated) -> Texts:
-    server = f"S{event.server}"
     if event.incarnation == 1:
-        return _by_test(event, f"{server} started", "start", server)
+        return _changed(event, event.server, "started", "start")
     saved = f"state {event.state_bytes} B"
     if event.snapshot_bytes:
         saved += f", snapshot {event.snapshot_bytes} B"
-    what = f"{server} with a state of {event.state_bytes} bytes"
-    return _by_test(event, f"{server} restarted with {saved}", "restart", what)
+    how = f" with a state of {event.state_bytes} bytes"
+    return _changed(event, event.server, f"restarted with {saved}", "restart", how)
 
 
 def _server_crashed(event: ServerCrashed) -> Texts:
-    return _by_test(event, f"S{event.server} crashed", "crash", f"S{event.server}")
+    return _changed(event, event.server, "crashed", "crash")
 
 
 def _connected(event: Connected) -> Texts:
-    return _by_test(event, f"S{event.server} connected", "connect", f"S{event.server}")
+    return _changed(event, event.server, "connected", "connect")
 
 
 def _disconnected(event: Disconnected) -> Texts:
-    return _by_test(event, f"S{event.server} cut off", "cut off", f"S{event.server}")
+    return _changed(event, event.server, "cut off", "cut off")
 
 
 def _network_changed(event: NetworkChanged) -> Texts:

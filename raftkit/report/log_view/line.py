@@ -71,6 +71,7 @@ class Line:
         call: The RPC's number, or 0.
         is_timed: Whether the line itself said when it happened.
         run: Indexes and commands that were applied, one after the other.
+        change: What the test did to the servers in ``changed``, such as ``cut off``.
         life: What each server's lifeline looks like at that moment, one character a server.
     """
 
@@ -87,6 +88,8 @@ class Line:
     call: int = 0
     is_timed: bool = True
     run: list[tuple[int, str]] = field(default_factory=list)
+    change: str = ""
+    changed: tuple[int, ...] = ()
     life: str = ""
 
     @property
@@ -130,10 +133,10 @@ def join(line: Line, following: Line) -> bool:
 
 
 def _join_faults(line: Line, following: Line) -> bool:
-    who, _, what = following.text.partition(" ")
-    if not line.text.startswith("S") or not line.text.endswith(f" {what}") or f"{who}," in line.text:
+    if not line.change or line.change != following.change or following.changed[0] in line.changed:
         return False
-    line.text = f"{line.text.removesuffix(f' {what}')}, {who} {what}"
+    line.changed += following.changed
+    line.text = f"{', '.join(f'S{server}' for server in line.changed)} {line.change}"
     return True
 
 

@@ -3,6 +3,7 @@
 import msgspec
 import pytest
 
+from raftkit.evidence import RaisedException
 from raftkit.worlds.messages import (
     Answer,
     ApplyMessage,
@@ -12,6 +13,7 @@ from raftkit.worlds.messages import (
     LogLine,
     NamesGiven,
     Persisted,
+    RaceAccess,
     RpcReply,
     RpcRequest,
     ServerRaised,
@@ -35,8 +37,10 @@ def border() -> OutputValidator:
     return border
 
 
-def raised(verdict: str = "crashed", server: int = 0, kind: str = "Oops", summary: str = "") -> ServerRaised:
-    return ServerRaised(server, 1, verdict, kind, summary, "", "")
+def raised(
+    verdict: str = "crashed", server: int = 0, kind: str = "Oops", summary: str = "", **more
+) -> ServerRaised:
+    return ServerRaised(server, 1, verdict, kind, summary, "", "", **more)
 
 
 TRUE = [
@@ -52,6 +56,7 @@ TRUE = [
     NamesGiven(0, 1, {"ask": "request_vote"}),
     NamesGiven(0, 1, {}, 2),
     raised("busy"),
+    raised(exception=RaisedException("5", "i = 5", (5,)), accesses=(RaceAccess(True, 0, "a"),) * 2),
 ]
 FALSE = [
     pytest.param(NamesGiven(0, 1, {"ask": "judge"}), id="name-that-is-none-of-the-papers"),
@@ -84,6 +89,8 @@ FALSE = [
     pytest.param(raised(kind=""), id="error-without-name"),
     pytest.param(raised(summary="x" * 100_000), id="error-without-end"),
     pytest.param(raised(server=5), id="error-of-nobody"),
+    pytest.param(raised(exception=RaisedException("x" * 100_000)), id="long-message-of-an-exception"),
+    pytest.param(raised(accesses=(RaceAccess(True, 0, "a"),) * 3), id="race-with-three-accesses"),
 ]
 
 
