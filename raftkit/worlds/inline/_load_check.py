@@ -79,7 +79,7 @@ class _Trial(InlineWorld):
     def _subject(self, server: Server) -> str:
         return self.location.path.name
 
-    def emit(self, output: object) -> None:
+    def emit(self, output: object, error: BaseException | None = None) -> None:
         if isinstance(output, ServerRaised) and self.error is None:
             self.kernel.stop = True
             loops = f"{self.location.path.name} loops while it is imported, without ever waiting for anything"
