@@ -221,6 +221,7 @@ KINDS = {
     "OnlyForPython": _EXCEPTION,
     "OtherInterface": _EXCEPTION,
     "TestFailed": _EXCEPTION,
+    "UnfinishedSearch": _EXCEPTION,
     "Skipped": _EXCEPTION,
     "OutputLimitExceeded": _EXCEPTION,
     "TooManyEvents": _EXCEPTION,

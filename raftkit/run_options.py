@@ -1,5 +1,7 @@
 """The options of a run, for raftkit's commands and for pytest: their help texts, and how a command line spells them."""
 
+from dataclasses import replace
+
 from raftkit.model import SCHEDULE, SECOND, Clock, Limits, OracleSet, RunMode
 from raftkit.option_values import duration_text, size_text
 
@@ -40,6 +42,18 @@ def run_options(limits: Limits, mode: RunMode) -> list[str]:
     }
     options = [word for name, text in chosen.items() if text for word in (name, text)]
     return [*options, *mode_options(mode)]
+
+
+def one_test_limits(limits: Limits) -> Limits:
+    """The limits for a command that repeats one test: without a total limit that this test cannot reach."""
+    usual_ns = Limits().total_ns
+    return replace(limits, total_ns=usual_ns) if limits.test_ns <= min(usual_ns, limits.total_ns) else limits
+
+
+def gotest_options(limits: Limits, mode: RunMode) -> list[str]:
+    """The same for ``raftkit gotest``, which has its own options for real time."""
+    way = [] if mode.clock is Clock.VIRTUAL else ["--race" if mode.race else "--real"]
+    return [*way, *run_options(limits, replace(mode, clock=Clock.VIRTUAL, race=False))]
 
 
 def mode_options(mode: RunMode) -> list[str]:

@@ -21,6 +21,8 @@ class Count:
     vacuous: int = 0
     not_applicable: int = 0
     errors: int = 0
+    not_run: int = 0
+    """Runs behind the one in which their seed reached the total limit."""
     lab_ns: int = 0
     slowest_ns: int = 0
     slowest_seed: int = 0
@@ -31,6 +33,7 @@ class Count:
         """Count a run."""
         self.passed += entry.verdict is Verdict.PASSED
         self.failed += entry.has_failed
+        self.not_run += entry.verdict is Verdict.NOT_RUN
         self.vacuous += entry.verdict is Verdict.VACUOUS
         self.not_applicable += entry.verdict is Verdict.NOT_APPLICABLE
         self.errors += entry.verdict is Verdict.ERROR
@@ -50,6 +53,7 @@ class Count:
             total.vacuous += count.vacuous
             total.not_applicable += count.not_applicable
             total.errors += count.errors
+            total.not_run += count.not_run
             total.lab_ns += count.lab_ns
             total.wall_seconds += count.wall_seconds
             total.cpu_seconds += count.cpu_seconds
@@ -60,7 +64,7 @@ class Count:
     @property
     def done(self) -> int:
         """All runs."""
-        return self.passed + self.failed + self.vacuous + self.errors + self.not_applicable
+        return self.passed + self.failed + self.vacuous + self.errors + self.not_applicable + self.not_run
 
     @property
     def rate(self) -> Interval:

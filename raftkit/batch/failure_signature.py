@@ -54,7 +54,7 @@ def failure_signature(result: Result, implementation: str) -> FailureSignature |
         return None
     failure = result.failure or Failure(kind=result.verdict.value, summary=result.reason)
     place = _own_place(failure, implementation)
-    shape = "" if place else _shape(failure.summary)
+    shape = "" if place else shape_of(failure.summary)
     if not place and (has_trait(failure.kind, Trait.BY_STEP) or result.verdict is Verdict.VACUOUS):
         place, shape = _step(result, failure), ""
     moment_ns = failure.where.at_ns if failure.where else result.lab_ns
@@ -80,7 +80,8 @@ def _own_name(file: str, folder: str) -> str:
     return os.path.relpath(path, folder) if folder and path.startswith(folder + os.sep) else ""
 
 
-def _shape(text: str) -> str:
+def shape_of(text: str) -> str:
+    """Return a sentence without what differs from run to run."""
     text = _NUMBERED_THREAD.sub("Thread-…", text)
     text = _NAMES.sub("S…", text)
     return _NUMBER.sub("…", text)[:LONGEST_SHAPE]

@@ -53,7 +53,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     @property
     def has_failed(self) -> bool:
         """Whether the implementation broke something."""
-        return self.verdict.is_failure
+        return self.verdict.is_failure and self.verdict is not Verdict.NOT_RUN
 
 
 class Journal:

@@ -8,7 +8,6 @@ from typing import Any, TextIO
 from raftkit.batch.counts import Count
 from raftkit.batch.failure_groups import Group
 from raftkit.batch.journal import Entry
-from raftkit.batch.loop import View
 from raftkit.batch.progress import RunProgress
 from raftkit.batch.summary import failure_title, first_test, progress_text, repeat_command
 from raftkit.course_names import rename_tests, shown_part
@@ -71,7 +70,7 @@ GROUPS_SHOWN = 5
 BAR_WIDTH = 30
 
 
-def open_view(stream: TextIO | None = None) -> View:
+def open_view(stream: TextIO | None = None) -> "LiveView | PlainView":
     """Return the view that suits a stream, standard output by default."""
     stream = stream or sys.stdout
     return LiveView(stream) if is_terminal(stream) else PlainView(stream)
@@ -88,6 +87,10 @@ class PlainView:
     def is_broken(self) -> bool:
         """Whether the output has lost its reader."""
         return self._screen.is_broken
+
+    def line(self, text: str, style: str = "") -> None:
+        """Print a line."""
+        self._screen.line(text, style)
 
     def show(self, progress: RunProgress) -> None:
         """Print new failures, and occasionally the progress."""

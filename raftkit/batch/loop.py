@@ -186,5 +186,8 @@ class StressLoop:
 
     def _write(self) -> None:
         self._progress.write_run(RunVerdict.INCOMPLETE)
-        versions = self._progress.spec.versions
+        spec = self._progress.spec
+        versions = (
+            () if spec.is_gotest else spec.versions
+        )  # gotest has built its program, so the user may edit
         self.changed = self.changed or [name for version in versions for name in changed_files(version)]

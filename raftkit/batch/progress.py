@@ -41,6 +41,8 @@ class RunProgress:
         self.news: list[tuple[Group, Entry]] = []
         """New kinds of failure that have not been shown yet; with ``is_verbose``, all new failures."""
         self.is_verbose = False
+        self.is_kept = True
+        """Whether the folder stays when the command ends."""
         self._reader = JournalReader(folder / JOURNAL_FILE, Entry)
         self._listed: list[Entry] = []
         self._tests = {test.name: test for test in spec.tests}

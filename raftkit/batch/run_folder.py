@@ -7,13 +7,13 @@ import shutil
 from pathlib import Path
 
 from raftkit.batch.spec import BatchSpec, PlannedTest
-from raftkit.model import Limits, Result, RunMode
+from raftkit.model import Clock, Limits, Result, RunMode
 from raftkit.past_runs.failure_folder import write_failure_folder
 from raftkit.past_runs.history import TRACE_FILE
 from raftkit.past_runs.test_names import test_name
 from raftkit.paths import RESULT_FILE
 from raftkit.report.reported_result import ReportedResult, repeat_command
-from raftkit.run_options import run_options
+from raftkit.run_options import gotest_options, one_test_limits, run_options
 from raftkit.runner.recipe import Implementation, Recipe
 from raftkit.suite import suites_dir
 
@@ -35,6 +35,11 @@ def repeat_test(
 
 def repeat_run(spec: BatchSpec, test: PlannedTest, implementation: Implementation, seed: int) -> str:
     """Return the command that makes a run again."""
+    if spec.is_gotest:
+        # In real time nothing fixes what happens, so it takes patience.
+        chance = ["--until-fail"] if spec.mode.clock is Clock.REAL else ["--seed", str(seed)]
+        options = gotest_options(one_test_limits(spec.limits), spec.mode)
+        return shlex.join(["raftkit", "gotest", test.id, "--impl", implementation.named, *options, *chance])
     if test.chaos is None:
         return repeat_test(test, implementation, seed, spec.limits, spec.mode)
     drawing = [*test.chaos.of_seed(seed).arguments(), "--impl", implementation.named, "--seeds", str(seed)]

@@ -20,6 +20,16 @@ from raftkit.report.failure_layout import relative_path
 from raftkit.report.terminal import open_screen
 
 
+class UnwritableFolder(StressError):
+    """The folder of a run cannot be written; ``reason`` says so without the advice."""
+
+    def __init__(self, folder: Path, error: OSError) -> None:
+        self.reason = f"{relative_path(str(folder))} cannot be written: {error.strerror}"
+        super().__init__(
+            f"{self.reason}\n  try: add -o DIR with a folder for the results, in which raftkit can write"
+        )
+
+
 def run_folder(output: Path | None, seeds: Seeds) -> Path:
     """The folder of a new run: the one that was asked for, or a new one below ``.raftkit/runs``."""
     moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
@@ -46,7 +56,7 @@ def begin(spec: BatchSpec, folder: Path, jobs: int) -> RunProgress:
         folder.mkdir(parents=True, exist_ok=True)
         spec.save(folder)
     except OSError as error:
-        raise _unwritable(folder, error) from None
+        raise UnwritableFolder(folder, error) from None
     return RunProgress(folder, spec, jobs)
 
 
@@ -59,37 +69,50 @@ def lock_run(folder: Path, stack: ExitStack) -> Path:
     try:
         lock_folder(folder, stack, "raftkit command")
     except OSError as error:
-        raise _unwritable(folder, error) from None
+        raise UnwritableFolder(folder, error) from None
     return folder
 
 
-def _unwritable(folder: Path, error: OSError) -> StressError:
-    return StressError(
-        f"{relative_path(str(folder))} cannot be written: {error.strerror}\n"
-        "  try: add -o DIR with a folder for the results, in which raftkit can write"
-    )
-
-
-def find_stress_run(name: str) -> Path:
+def find_stress_run(name: str, *, is_gotest: bool = False) -> Path:
     """Find the folder of a stress run: a path, a run's id or its beginning; the last one for no name.
 
     Raises:
-        StressError: There is none, or more than one.
+        StressError: There is none, or more than one, or it belongs to another command.
     """
+    folder = _find_run(name, is_gotest)
+    if (spec := load_spec(folder)).is_gotest != is_gotest:
+        raise StressError(
+            f"{folder.name} is a run of raftkit {spec.command}\n  try: {resume_command(folder, spec)}"
+        )
+    return folder
+
+
+def _find_run(name: str, is_gotest: bool) -> Path:
     if name and (Path(name) / ASKED_FILE).is_file():
         return Path(name).resolve()
     known = [run for run in past_runs() if (run.path / ASKED_FILE).is_file()]
-    fitting = [run for run in known if run.id.startswith(name)]
+    own = [run for run in known if _is_gotest(run.path) == is_gotest]
+    fitting = [run for run in known if run.id.startswith(name)] if name else own
     if name and len(fitting) > 1:
         raise StressError(f"several runs begin with {name!r}: {', '.join(run.id for run in fitting[:5])}")
     if not fitting:
         advice = (
             f"to continue the last run: {resume_command(known[0].path.resolve(), load_spec(known[0].path))}"
             if known
+            else "`raftkit gotest` begins one"
+            if is_gotest
             else "`raftkit stress` or `raftkit chaos` begins one"
         )
-        raise StressError(f"there is no stress run {name!r}".replace(" ''", "") + f"\n  try: {advice}")
+        kind = "gotest" if is_gotest else "stress"
+        raise StressError(f"there is no {kind} run {name!r}".replace(" ''", "") + f"\n  try: {advice}")
     return fitting[0].path.resolve()
+
+
+def _is_gotest(folder: Path) -> bool:
+    try:
+        return load_spec(folder).is_gotest
+    except StressError:  # the user hears of it if this run is the one to continue
+        return False
 
 
 def say(lines: Iterable[Line]) -> None:

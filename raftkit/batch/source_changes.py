@@ -11,6 +11,8 @@ _IMPORT = re.compile(r"^\s*(?:from\s+([\w.]+)\s+import\b(.*)|import\s+(.*))$", r
 def changed_files(version: Implementation) -> list[str]:
     """Return the names of files that are not what they were; neighbours that are not imported may change."""
     changed = version.changed_files
+    if Path(version.spec).is_dir():  # a Go package with its own tests
+        return changed
     return [name for name in changed if name in _used(version)] if changed else []
 
 

@@ -14,7 +14,7 @@ from raftkit.batch.seeds import Seeds
 from raftkit.chaos import ChaosOptions
 from raftkit.errors import RaftkitError
 from raftkit.files import AtomicFile
-from raftkit.model import Limits, RunMode
+from raftkit.model import Clock, Limits, RunMode
 from raftkit.past_runs.store import STRESS_FILE
 from raftkit.runner.recipe import Implementation
 
@@ -32,7 +32,7 @@ class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
         name: Its unique name in this stress run.
         id: Its name in its suite.
         command: Its name for ``raftkit test``; empty where each seed draws its own suite.
-        suite: Absolute path; empty where each seed draws its own.
+        suite: Absolute path; empty where each seed draws its own, and for a Go package's own test.
         part: ``2A`` .. ``2D``, or what the suite says.
         title: The lab's title.
         cost: Processor time relative to an ordinary test.
@@ -57,6 +57,7 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
         versions: The implementations; a stress run has one.
         keep: ``few`` traces of each kind of failure, of all ``failing`` runs, or of ``all`` runs.
         in_turn: Whether one test runs with all its seeds before the next.
+        is_gotest: Whether the tests are a Go package's own. They have no suites, and the implementation is a folder.
     """
 
     versions: tuple[Implementation, ...]
@@ -66,6 +67,20 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
     keep: str = "few"
     in_turn: bool = False
     mode: RunMode = msgspec.field(default_factory=RunMode)
+    is_gotest: bool = False
+
+    @property
+    def command(self) -> str:
+        """The command that continues it."""
+        return "gotest" if self.is_gotest else "chaos" if self.is_chaos else "stress"
+
+    @property
+    def seeds_text(self) -> str:
+        """The runs of each test, by their seeds where these mean something."""
+        size = self.seeds.size
+        if self.mode.clock is Clock.REAL:
+            return "once" if size == 1 else f"{size or 'any number of'} times"
+        return f"seed {self.seeds}" if size == 1 and self.is_gotest else f"seeds {self.seeds}"
 
     @property
     def is_chaos(self) -> bool:

@@ -3,8 +3,9 @@
 import shlex
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
-from raftkit.batch.counts import Count, Line, counts_table
+from raftkit.batch.counts import Line, counts_table
 from raftkit.batch.failure_groups import Group
 from raftkit.batch.failure_signature import FailureSignature
 from raftkit.batch.progress import RunProgress
@@ -46,6 +47,21 @@ def repeat_command(progress: RunProgress, test: str, seed: int, version: int = 0
     return repeat_run(progress.spec, progress.test(test), progress.spec.versions[version], seed)
 
 
+def group_report(progress: RunProgress, group: Group) -> dict[str, Any]:
+    """Return a group for a JSON report."""
+    return {
+        "kind": group.broke.kind,
+        "place": group.broke.place,
+        "summary": group.broke.summary,
+        "verdict": group.verdict.value,
+        "count": group.count,
+        "tests": group.tests,
+        "seeds": [{"test": entry.test, "seed": entry.seed} for entry in group.first],
+        "repeat": repeat_command(progress, group.first[0].test, group.first[0].seed),
+        "folders": [entry.folder for entry in group.kept],
+    }
+
+
 def progress_text(progress: RunProgress) -> str:
     """How far, how fast, how long: ``1,204 of 28,000 runs, 3 failed, 38 a second, 12 min left``."""
     done, size = progress.done, progress.planner.size
@@ -83,7 +99,7 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
     if groups:
         yield "", ""
     yield sentence(tally.all.rate), "bold"
-    for text in (*_inconclusive(tally.all), *tally.unjudged.lines(), *tally.remarks.lines()):
+    for text in (*_inconclusive(progress), *tally.unjudged.lines(), *tally.remarks.lines()):
         yield text, "yellow"
     verdict = progress.verdict
     names = sanitize_line(title_of(progress.spec.versions[0].named))
@@ -96,19 +112,25 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
 
 def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iterator[Line]:
     """Yield what ends every run: how to go on if it is not complete, its folder, its size."""
+    yield from left_lines(progress)
+    if progress.is_kept:
+        yield f"results are in {relative_path(str(progress.folder))}", ""
+    cpu = sum(tally.all.cpu_seconds for tally in (*progress.tallies, progress.neighbours))
+    runs, wall = pluralize(progress.done, "run"), format_duration(progress.seconds)
+    yield (
+        f"{word}  {runs}  {names}  {progress.spec.seeds_text}  {wall} real, {format_duration(cpu)} CPU",
+        style,
+    )
+
+
+def left_lines(progress: RunProgress) -> Iterator[Line]:
+    """Yield how to go on, if a run is not complete."""
     left = 0 if progress.planner.size is None else progress.planner.size - progress.done
-    if left and len(progress.spec.versions) == 1:
+    if left and len(progress.spec.versions) == 1 and progress.is_kept:
         yield (
             f"{pluralize(left, 'run')} left; to continue: {resume_command(progress.folder, progress.spec)}",
             "",
         )
-    yield f"results are in {relative_path(str(progress.folder))}", ""
-    cpu = sum(tally.all.cpu_seconds for tally in (*progress.tallies, progress.neighbours))
-    runs, wall = pluralize(progress.done, "run"), format_duration(progress.seconds)
-    yield (
-        f"{word}  {runs}  {names}  seeds {progress.spec.seeds}  {wall} real, {format_duration(cpu)} CPU",
-        style,
-    )
 
 
 def run_name(progress: RunProgress) -> str:
@@ -118,7 +140,7 @@ def run_name(progress: RunProgress) -> str:
 
 def resume_command(folder: Path, spec: BatchSpec) -> str:
     """Return the command that continues a run."""
-    return f"raftkit {'chaos' if spec.is_chaos else 'stress'} --resume {_name_in_shell(folder)}"
+    return f"raftkit {spec.command} --resume {_name_in_shell(folder)}"
 
 
 def _name_in_shell(folder: Path) -> str:
@@ -131,13 +153,20 @@ def _group(progress: RunProgress, group: Group) -> Iterator[Line]:
     yield f"{format_count(group.count):>5} ×  {failure_title(group.broke)}", style
     yield f"         in       {tests_of(group)}", ""
     yield f"         repeat   {repeat_command(progress, group.first[0].test, group.first[0].seed)}", ""
-    if group.kept:
+    if group.kept and progress.is_kept:
         yield f"         look     raftkit logs {run_name(progress)}/{group.kept[0].folder}", ""
-        if not group.verdict.is_inconclusive:
+        if progress.spec.is_gotest:
+            yield f"         more     raftkit why {run_name(progress)}/{group.kept[0].folder}", ""
+        elif not group.verdict.is_inconclusive:
             yield f"         smaller  raftkit shrink {run_name(progress)}/{group.kept[0].folder}", ""
 
 
-def _inconclusive(count: Count) -> Iterator[str]:
+def _inconclusive(progress: RunProgress) -> Iterator[str]:
+    count = progress.tally.all
+    if progress.spec.is_gotest:
+        if tests := [name for name, each in progress.tally.tests.items() if each.not_applicable]:
+            yield f"not applicable in virtual time; run with --real: {' '.join(tests)}"
+        return
     if count.vacuous:
         runs = pluralize(count.vacuous, "run")
         yield f"{runs} vacuous: no check failed, but the situation that the test is about never happened"

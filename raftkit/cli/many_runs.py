@@ -1,4 +1,4 @@
-"""The options that ``raftkit stress`` and ``raftkit chaos`` share, declared once."""
+"""The options that ``raftkit stress`` and ``raftkit chaos`` share, declared once. ``gotest`` has some."""
 
 import functools
 import inspect
@@ -40,6 +40,22 @@ if TYPE_CHECKING:
     from raftkit.stress.session import StressOptions
 
 KEEPS = ("few", "failing", "all")
+ForOption = Annotated[
+    str, typer.Option("--for", metavar="TIME", help="Stop after this much real time, such as 10m or 8h.")
+]
+UntilFailOption = Annotated[bool, typer.Option("--until-fail", "-x", help="Stop at the first failure.")]
+LoopOption = Annotated[bool, typer.Option("--loop", "-l", help="Run until Ctrl-C.")]
+ResumeOption = Annotated[
+    bool,
+    typer.Option(
+        "--resume",
+        help="Continue the last run. To continue another run, give its id or its folder as the argument.",
+    ),
+]
+SequentialOption = Annotated[
+    bool,
+    typer.Option("--sequential", "-s", help="Run one test with all seeds before the next test begins."),
+]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -57,18 +73,10 @@ class ManyRuns:
         ),
     ] = ""
     seeds: SeedsOption = ""
-    duration: Annotated[
-        str, typer.Option("--for", metavar="TIME", help="Stop after this much real time, such as 10m or 8h.")
-    ] = ""
-    until_fail: Annotated[bool, typer.Option("--until-fail", "-x", help="Stop at the first failure.")] = False
-    loop: Annotated[bool, typer.Option("--loop", "-l", help="Run until Ctrl-C.")] = False
-    resume: Annotated[
-        bool,
-        typer.Option(
-            "--resume",
-            help="Continue the last run. To continue another run, give its id or its folder as the argument.",
-        ),
-    ] = False
+    duration: ForOption = ""
+    until_fail: UntilFailOption = False
+    loop: LoopOption = False
+    resume: ResumeOption = False
     jobs: JobsOption = ""
     dask: DaskOption = ""
     isolate: IsolateOption = False

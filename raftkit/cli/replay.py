@@ -104,7 +104,6 @@ def replay(
     from raftkit.paths import impls_dir
     from raftkit.report.terminal import open_screen
 
-    spec = locate(impl, impls=impls_dir()).spec if impl else ""
     debugger_for = None
     if break_at is not None or break_on or break_before_failure:
         if when_decided:
@@ -115,6 +114,12 @@ def replay(
     workers = parse_option("--jobs", parse_jobs, jobs)
     answer_about_run(run)
     found, plan = find_run(run), None
+    if debugger_for is None and not when_decided and found.is_gotest(found.selected_test):
+        from raftkit.gotest.replay import replay_gotest
+
+        with interrupt_on_signals():
+            return replay_gotest(found.path / found.selected_test, impl)
+    spec = locate(impl, impls=impls_dir()).spec if impl else ""
     if when_decided:
         from raftkit.when_decided.session import plan_search, show_when_decided
 

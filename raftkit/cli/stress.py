@@ -6,7 +6,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_tests
-from raftkit.cli.many_runs import ManyRuns, with_many_runs
+from raftkit.cli.many_runs import ManyRuns, SequentialOption, with_many_runs
 from raftkit.cli.naming import answer_as_asked
 from raftkit.cli.options import GoRunOption, KeywordOption, read_filter
 
@@ -25,10 +25,7 @@ def stress(
     ] = None,
     keyword: KeywordOption = "",
     go_run: GoRunOption = "",
-    sequential: Annotated[
-        bool,
-        typer.Option("--sequential", "-s", help="Run one test with all seeds before the next test begins."),
-    ] = False,
+    sequential: SequentialOption = False,
 ) -> int:
     """Run tests with many seeds on all cores, and show how often each test fails.
 

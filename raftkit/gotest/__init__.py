@@ -7,20 +7,13 @@ outside, as in the world of a Go lab. The verdict is that of Go's ``testing``: n
 
 from raftkit.gotest.build import ClockMode, Package, build_tests, daemons_of
 from raftkit.gotest.labs import find_package
-from raftkit.gotest.process import GoTestRun, ProcessResult, run_cases
-from raftkit.gotest.select import list_tests, select_tests
-from raftkit.gotest.verdict import judge
+from raftkit.gotest.select import select_tests
 
 __all__ = [
     "ClockMode",
-    "GoTestRun",
     "Package",
-    "ProcessResult",
     "build_tests",
     "daemons_of",
     "find_package",
-    "judge",
-    "list_tests",
-    "run_cases",
     "select_tests",
 ]

@@ -62,6 +62,11 @@ def lab_name(folder: str) -> str:
     return folder.rpartition("/")[2].removesuffix("1")
 
 
+def is_service(package: Package) -> bool:
+    """Whether a package is another one than Raft."""
+    return not go_labs(package.folder)
+
+
 def labs_beside(package: Package) -> dict[str, Package]:
     """Return the other labs with tests in a package's module, by their names."""
     folders = (package.root / folder for folder in LABS)

@@ -1,91 +1,107 @@
-"""The options of ``raftkit gotest``, and the command that repeats one of its runs."""
+"""The options of ``raftkit gotest``, and the lines that depend on them: the first ones, and the next step."""
 
 import shlex
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from raftkit.gotest import ClockMode
-from raftkit.model import USUAL_MODE, Limits
+from raftkit.batch.counts import Line
+from raftkit.batch.progress import RunProgress
+from raftkit.batch.spec import BatchSpec
+from raftkit.gotest.build import ClockMode, Package, daemons_of
+from raftkit.gotest.labs import is_service
+from raftkit.model import USUAL_MODE, Clock, Limits, RunMode
 from raftkit.name_filter import NameFilter
 from raftkit.report.reported_result import next_line
-from raftkit.run_options import run_options
+from raftkit.run_options import gotest_options
+from raftkit.text import pluralize, sanitize_line
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class GoTestOptions:
-    """The options, understood.
+    """The parsed options; those that were not given are None or empty.
 
     Attributes:
-        names: Parts and tests; empty for all.
-        implementation: The lab, as the user named it.
-        runs: How often each test runs; None for as long as it takes to fail.
-        jobs: Tests at a time; None for one a core.
-        seed: Of each test's first run; the next has the next.
-        fits: Which tests, of those that are named; None for all.
-        json: Where results are written, too.
-        verbose: Whether what tests print is shown.
-        has_processes: Whether the tests start servers as processes; in virtual time these become goroutines.
-        other_labs: The labs beside Raft, if Raft runs because no package was chosen.
+        names: A lab, parts and tests; with ``resume``, the run.
+        implementation: The lab's folder, as the user named it.
+        seed: Of each test's first run; the next run has the next.
+        is_endless: Whether tests run until something stops them, unless ``runs`` is given.
+        fits: Which tests, of those that are named.
         filter_options: The options that give ``fits``.
+        total_ns: The total limit, which takes the place of the one in ``limits``; by default the course's.
+        verbose: Whether what tests print is shown.
+        other_labs: The labs beside Raft, if Raft runs because no package was chosen.
     """
 
-    names: list[str]
-    implementation: str
-    runs: int | None
-    until_fail: bool
-    jobs: int | None
-    seed: int
-    fits: NameFilter | None
-    way: ClockMode
-    limits: Limits
-    json: Path | None
-    verbose: bool
-    has_processes: bool = False
-    other_labs: tuple[str, ...] = ()
+    names: list[str] = field(default_factory=list)
+    implementation: str = "."
+    seed: int | None = None
+    runs: int | None = None
+    is_endless: bool = False
+    seconds: float | None = None
+    until_fail: bool = False
+    resume: bool = False
+    in_turn: bool = False
+    jobs: int | None = None
+    fits: NameFilter | None = None
     filter_options: tuple[str, ...] = ()
+    mode: RunMode = USUAL_MODE
+    limits: Limits = field(default_factory=Limits)
+    total_ns: int | None = None
+    output: Path | None = None
+    keep: str = ""
+    json: Path | None = None
+    verbose: bool = False
+    other_labs: tuple[str, ...] = ()
 
     @property
-    def words(self) -> str:
-        """How the tests are run, for the first line."""
-        if not self.has_processes:
-            return self.way.words
-        if self.way is ClockMode.VIRTUAL:
-            return f"{self.way.words}; unlike with --real, the servers share one process and its variables"
-        return f"{self.way.words}: they start their servers as processes"
+    def chooses_runs(self) -> bool:
+        """Whether an option says which runs to make, or how: a continued run has settled that."""
+        given = (
+            self.implementation,
+            self.seed,
+            self.fits,
+            self.mode,
+            self.limits,
+            self.total_ns,
+            self.in_turn,
+        )
+        return given != (".", None, None, USUAL_MODE, Limits(), None, False)
 
-    @property
-    def labs_line(self) -> str:
-        """The line that names the other labs; empty if there is nothing to say."""
-        if not self.other_labs:
-            return ""
-        impl = [] if self.implementation == "." else ["--impl", self.implementation]
-        example = shlex.join(["raftkit", "gotest", self.other_labs[0], *impl])
-        return f"These are Raft's tests. Other labs here: {', '.join(self.other_labs)}. To run one: {example}"
 
-    @property
-    def seeds_text(self) -> str:
-        """The runs, by their seeds where these mean something."""
-        if self.way is not ClockMode.VIRTUAL:
-            return "once" if self.runs == 1 else f"{self.runs or 'any number of'} times"
-        if self.runs == 1:
-            return f"seed {self.seed}"
-        return f"seeds {self.seed}..{'' if self.runs is None else self.seed + self.runs - 1}"
+def way_of(mode: RunMode) -> ClockMode:
+    """Return how time passes in a mode."""
+    if mode.clock is Clock.VIRTUAL:
+        return ClockMode.VIRTUAL
+    return ClockMode.RACE if mode.race else ClockMode.REAL
 
-    @property
-    def next_step(self) -> str:
-        """The line that follows a pass: raftkit's own checks, after all tests; else the same tests more often."""
-        impl = ["--impl", self.implementation]
-        if not self.names and self.fits is None:
-            return next_line("more checks and faults", ["test", *impl])
-        way = [] if self.way is ClockMode.VIRTUAL else [f"--{self.way}"]
-        same = [*self.names, *self.filter_options, *impl, *way, *run_options(self.limits, USUAL_MODE)]
-        return next_line("more runs", ["gotest", *same, "-n", str(10 * (self.runs or 1))])
 
-    def repeat(self, test: str, seed: int) -> str:
-        """The command that runs a test again."""
-        words = ["raftkit", "gotest", test, "--impl", self.implementation]
-        if self.way is ClockMode.VIRTUAL:
-            words += ["--seed", str(seed)]
-        else:
-            words += [f"--{self.way}", "--until-fail"]  # nothing fixes what happens: it takes patience
-        return shlex.join([*words, *run_options(self.limits, USUAL_MODE)])
+def first_lines(options: GoTestOptions, package: Package, progress: RunProgress, jobs: int) -> list[Line]:
+    """Say what is tested, how, and which other labs there are."""
+    spec = progress.spec
+    way, runs = way_of(spec.mode), spec.seeds_text
+    if spec.seeds.size != 1:
+        runs = f"{pluralize(len(spec.tests), 'test')}, {runs}, {jobs} at a time"
+    if progress.before:
+        runs += f", {pluralize(progress.before, 'run')} done already"
+    words = way.words
+    if daemons_of(package):
+        shared = "; unlike with --real, the servers share one process and its variables"
+        words += shared if way is ClockMode.VIRTUAL else ": they start their servers as processes"
+    lines = [(sanitize_line(f"raftkit: {spec.versions[0].named}   {runs}   ({words})"), "bold")]
+    if labs := options.other_labs:
+        impl = [] if options.implementation == "." else ["--impl", options.implementation]
+        example = shlex.join(["raftkit", "gotest", labs[0], *impl])
+        lines += [(sanitize_line(f"Raft runs; the other labs are {', '.join(labs)}: {example}"), "dim")]
+    return lines
+
+
+def next_step(options: GoTestOptions, package: Package, spec: BatchSpec) -> str:
+    """Return the line that follows a pass: raftkit's own checks after all of Raft's tests; else more runs."""
+    impl, runs = ["--impl", spec.versions[0].named], str(10 * (spec.seeds.size or 10))
+    if options.resume:
+        return ""
+    if not options.names and options.fits is None and not is_service(package):
+        return next_line("more checks and faults", ["test", *impl])
+    limits = replace(options.limits, total_ns=options.total_ns or options.limits.total_ns)
+    same = [*options.names, *options.filter_options, *impl, *gotest_options(limits, spec.mode)]
+    return next_line("more runs", ["gotest", *same, "-n", runs])

@@ -1,145 +1,161 @@
-"""What is said of a run of a Go lab's own tests, on the console and in a file."""
+"""Shows the runs of a lab's own tests: one seed in the lab's lines, many in the table of ``stress``; and as JSON."""
 
 import time
+from contextlib import suppress
+from pathlib import Path
 
-from raftkit.batch.counts import Count, counts_table
-from raftkit.batch.journal import Entry
+from raftkit.batch.live_view import PlainView, open_view
+from raftkit.batch.progress import RunProgress
+from raftkit.batch.summary import group_report, left_lines, summary_lines
+from raftkit.batch.task import StressTask
 from raftkit.files import AtomicFile
-from raftkit.gotest import GoTestRun, ProcessResult
-from raftkit.gotest.options import GoTestOptions
-from raftkit.model import Result, Verdict
+from raftkit.gotest.results import GoEntry, repeat_result
+from raftkit.model import Result
+from raftkit.past_runs.text import saved_files
 from raftkit.report.console import Console, Progress
 from raftkit.report.json_report import encode_test, json_report
-from raftkit.report.lab_output import WORDS
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.terminal import open_screen
-from raftkit.report.totals import RunVerdict, totals
-from raftkit.text import sanitize_line, sanitize_lines
+from raftkit.report.terminal import Screen, open_screen
+from raftkit.report.totals import RunVerdict
+from raftkit.text import sanitize_lines
 
-MOST_TOLD = 10
-"""Failures that are shown in full when tests are repeated; the table counts all."""
 WRITE_SECONDS = 1.0
-"""How often the file is written anew."""
+"""How often the JSON file is written anew."""
+HOW_TO_READ_ON = "raftkit logs shows all output of the first failure, and raftkit replay runs it again."
 
 
-class GoTestReport:
-    """Tells a run: what is settled, in order; a table at the end.
+class OneSeedView:
+    """A :class:`~raftkit.batch.loop.View` that prints two lines for each test, as the lab's tester does."""
 
-    Attributes:
-        is_lost: Whether a report that was asked for could not be written.
-    """
-
-    def __init__(self, options: GoTestOptions, tests: list[str]) -> None:
-        self._options = options
-        self._began = self._written = time.monotonic()
-        self._printed: dict[int, str] = {}
-        self._results: list[Result] = []
-        self._encoded: list[bytes] = []
-        self._counts = {test: Count() for test in tests}
-        self._not_passed = 0
-        self.is_lost = False
+    def __init__(self, progress: RunProgress) -> None:
+        spec = progress.spec
+        self._progress = progress
         self._screen = open_screen()
         self._console = Console(
             self._screen,
-            implementation=options.implementation,
-            seeds=[options.seed],
-            quiet=self._is_repeated,
-            in_full=True,  # no folder keeps what a test printed
+            implementation=spec.versions[0].named,
+            seeds=[spec.seeds.first],
+            quiet=False,
+            in_full=True,
         )
-        self._console.first_line(options.seeds_text, options.words)
-        if options.labs_line:
-            self._screen.line(sanitize_line(options.labs_line), "dim")
-        self._progress = Progress(len(tests) * (options.runs or 0))
-        self._screen.live(self._progress.text)
+        self._results: list[Result] = []
+        self._line = Progress(len(spec.tests))
+        self._screen.live(self._line.text)
 
     @property
-    def _is_repeated(self) -> bool:
-        return self._options.runs != 1
-
-    @property
-    def is_unheard(self) -> bool:
+    def is_broken(self) -> bool:
         """Whether the output has lost its reader."""
         return self._screen.is_broken
 
-    @property
-    def has_failed(self) -> bool:
-        """Whether some test has not passed."""
-        return self._not_passed > 0
+    def begin(self, task: StressTask) -> None:
+        """Note that a test has begun."""
+        assert task.test is not None
+        self._line.start(task.test.name)
 
-    def begins(self, case: GoTestRun) -> None:
-        """A test has begun."""
-        self._progress.start(f"{case.test} {case.seed}" if self._is_repeated else case.test)
+    def add(self, entry: GoEntry, printed: str) -> None:
+        """Print a result."""
+        self._line.start(entry.test)  # one of an earlier session has not begun in this one
+        self._line.finish(entry.test, passed=entry.verdict.is_fine)
+        self._results.append(entry.result)
+        _print_output(self._screen, printed)
+        self._console.result(_record(self._progress, entry))
 
-    def ends(self, case: GoTestRun, result: Result, ended: ProcessResult) -> None:
-        """A test has ended."""
-        self._progress.finish(
-            f"{case.test} {case.seed}" if self._is_repeated else case.test,
-            passed=result.verdict is Verdict.PASSED,
-        )
-        if self._options.verbose:
-            self._printed[case.order] = ended.text
+    def show(self, progress: RunProgress) -> None:
+        """Do nothing: the screen redraws its live line itself."""
 
-    def tell(self, place: int, result: Result) -> None:
-        """A result is settled."""
-        record = ReportedResult(result=result, repeat=self._options.repeat(result.id, result.seed))
-        self._not_passed += result.verdict is not Verdict.PASSED
-        self._counts[result.id].add(
-            Entry(
-                test=result.id,
-                seed=result.seed,
-                verdict=result.verdict,
-                lab_ns=result.lab_ns,
-                wall_seconds=result.wall_seconds,
-                cpu_seconds=result.cpu_seconds,
-            )
-        )
-        for line in sanitize_lines(self._printed.pop(place, "")).split("\n"):
-            if line:
-                self._screen.line(line, "dim")
-        if self._is_repeated and result.verdict is not Verdict.PASSED and self._not_passed > MOST_TOLD:
-            self._screen.line(f"{result.id}  {WORDS[result.verdict]}: {sanitize_line(result.reason)}")
-        else:
-            self._console.result(record)
-        self._results.append(result)
-        if self._options.json is not None:
-            self._encoded.append(encode_test(record))
-            if time.monotonic() - self._written > WRITE_SECONDS:
-                self._write(RunVerdict.INCOMPLETE)
-
-    def finish(self, *, is_interrupted: bool) -> RunVerdict:
-        """Say what it came to; return that."""
-        verdict = RunVerdict.INTERRUPTED if is_interrupted else totals("all", self._results).verdict
+    def close(self) -> None:
+        """Remove the live line."""
         self._screen.close()
-        if self._is_repeated and self._results:
-            for text, style in counts_table(
-                ((test, count) for test, count in self._counts.items() if count.done), self._screen.width
-            ):
-                self._screen.line(text, style)
-        next_step = self._options.next_step if verdict is RunVerdict.PASSED else ""
-        self._console.summary(verdict, self._results, self._options.seeds_text, self._seconds, next_step)
-        self._write(verdict)
-        return verdict
+
+    def summary(self, next_step: str) -> None:
+        """Print the failures by cause, the table and the verdict."""
+        progress = self._progress
+        steps = [text for text, _ in left_lines(progress)]
+        steps += [HOW_TO_READ_ON] if any(group.kept for group in progress.tally.groups) else []
+        steps += [next_step] if progress.verdict is RunVerdict.PASSED else []
+        seeds = progress.spec.seeds_text
+        self._console.summary(progress.verdict, self._results, seeds, progress.seconds, "\n".join(steps))
+
+
+class ManySeedsView:
+    """The view of ``stress``, which can also print the tests' output."""
+
+    def __init__(self, progress: RunProgress) -> None:
+        self._progress = progress
+        self._view = open_view()
+        self.show, self.close = self._view.show, self._view.close
 
     @property
-    def _seconds(self) -> float:
-        return time.monotonic() - self._began
+    def is_broken(self) -> bool:
+        """Whether the output has lost its reader."""
+        return self._view.is_broken
 
-    def _write(self, verdict: RunVerdict) -> None:
-        """Write the file that was asked for, whole."""
-        options, path = self._options, self._options.json
-        if path is None:
-            return
+    def begin(self, task: StressTask) -> None:
+        """Do nothing: the table has only the runs that have ended."""
+
+    def add(self, entry: GoEntry, printed: str) -> None:
+        """Print a test's output; the table counts its result."""
+        if printed:
+            _print_output(self._view, printed)
+
+    def summary(self, next_step: str) -> None:
+        """Print the table, the groups of failures and the verdict."""
+        screen = open_screen()
+        for text, style in summary_lines(self._progress, screen.width, next_step):
+            screen.line(text, style)
+
+
+class JsonFile:
+    """The file of ``--json``: every run, as ``raftkit test`` reports it."""
+
+    def __init__(self, path: Path, progress: RunProgress) -> None:
+        self._file = AtomicFile(path)
+        self._progress = progress
+        self._places = {test.name: place for place, test in enumerate(progress.spec.tests)}
+        self._runs: dict[tuple[int, int], tuple[Result, bytes]] = {}
+        self._written = time.monotonic()
+
+    def add(self, entry: GoEntry) -> None:
+        """Add a run, and now and then write the file."""
+        encoded = encode_test(_record(self._progress, entry))
+        self._runs[entry.seed, self._places[entry.test]] = entry.result, encoded
+        if time.monotonic() - self._written > WRITE_SECONDS and not self._file.is_special:
+            with suppress(OSError):  # the last write reports it
+                self.write(RunVerdict.INCOMPLETE)
+
+    def write(self, verdict: RunVerdict) -> None:
+        """Write the file, whole.
+
+        Raises:
+            OSError: It cannot be written.
+        """
+        progress, runs = self._progress, [self._runs[key] for key in sorted(self._runs)]
         self._written = time.monotonic()
         report = json_report(
-            implementation=options.implementation,
-            seeds=list(dict.fromkeys(result.seed for result in self._results)) or [options.seed],
+            implementation=progress.spec.versions[0].named,
+            seeds=sorted({seed for seed, _ in self._runs}) or [progress.spec.seeds.first],
             verdict=verdict,
-            wall_seconds=self._seconds,
-            results=self._results,
-            tests=self._encoded,
+            wall_seconds=progress.seconds,
+            results=[result for result, _ in runs],
+            tests=[encoded for _, encoded in runs],
+            more={
+                "folder": str(progress.folder),
+                "groups": [group_report(progress, each) for each in progress.tally.groups],
+            },
         )
-        try:
-            AtomicFile(path).write(report)
-        except OSError as error:
-            self.is_lost = True
-            self._console.warn(f"{path} could not be written: {error.strerror}")
+        self._file.write(report)
+
+
+def _record(progress: RunProgress, entry: GoEntry) -> ReportedResult:
+    return ReportedResult(
+        result=entry.result,
+        repeat=repeat_result(progress.spec, entry.result),
+        files=saved_files(progress.folder / entry.folder) if entry.folder else (),
+        group=entry.broke.key if entry.broke else (),
+    )
+
+
+def _print_output(screen: Screen | PlainView, printed: str) -> None:
+    for line in sanitize_lines(printed).split("\n"):
+        if line:
+            screen.line(line, "dim")

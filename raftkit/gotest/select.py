@@ -2,40 +2,45 @@
 
 import re
 from collections.abc import Sequence
+from dataclasses import replace
 from difflib import get_close_matches
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 from raftkit.course_names import name_among
 from raftkit.errors import ContractError, SuiteError
-from raftkit.gotest.build import ClockMode, Package
-from raftkit.gotest.labs import LABS, declared_tests, lab_name, labs_beside
-from raftkit.gotest.process import TestProcess, ended
+from raftkit.gotest.build import Package
+from raftkit.gotest.go_test_output import readable_output
+from raftkit.gotest.labs import declared_tests, is_service, labs_beside
+from raftkit.gotest.process import GoTestProgram
 from raftkit.model import SECOND, Limits
 
 LISTING = Limits(test_ns=30 * SECOND, cpu_seconds=30.0)
+LISTED_BYTES = 1 << 21
 LAST_WORDS = 2_000
 _NAME = re.compile(r"^Test\w*$", re.MULTILINE)
 _PART = re.compile(r"\d[A-Z]$")
 _OTHER_EDITION = {"raft": {"2": "3", "3": "2"}, "kvraft": {"3": "4", "4": "3"}}
 """The number of a lab before 2024, and since then. The parts of kvraft1 have other letters, too, and no second name."""
-_SERVICES = {lab_name(folder) for folder in LABS} - {"raft"}
 
 
-def list_tests(program: Path, way: ClockMode) -> list[str]:
+def list_tests(program: GoTestProgram) -> list[str]:
     """Ask the program for its tests, in the order of its files.
 
     Raises:
         ContractError: It does not come to the point of telling.
     """
-    told = ended(TestProcess(program, ["-test.list=^Test"], "list", way, LISTING))
+    with TemporaryDirectory(dir=program.path.parent, ignore_cleanup_errors=True) as folder:
+        told = replace(program, limits=LISTING).run(["-test.list=^Test"], "list", Path(folder))
+        text = readable_output(told.output, LISTED_BYTES)
     if told.code or told.strike:
         raise ContractError(
             "`go test -list` does not list the package's tests",
             where="go test -list",
-            found=told.text[-LAST_WORDS:].strip() or "nothing",
+            found=text[-LAST_WORDS:].strip() or "nothing",
             wanted="every init function must end, and so must TestMain",
         )
-    return list(dict.fromkeys(_NAME.findall(told.text)))
+    return list(dict.fromkeys(_NAME.findall(text)))
 
 
 def part_of(test: str) -> str:
@@ -61,7 +66,7 @@ def select_tests(tests: Sequence[str], names: Sequence[str], package: Package | 
 
 
 def _meant(tests: Sequence[str], name: str, package: Package | None) -> list[str]:
-    folder = package.folder.name if package and lab_name(package.folder.name) in _SERVICES else "raft"
+    folder = package.folder.name if package and is_service(package) else "raft"
     numbers = _OTHER_EDITION.get(folder, {})
     renumbered = re.sub(r"\d(?=[A-Za-z]$)", lambda number: numbers.get(number[0], number[0]), name)
     for meant in (name, name_among(name, tests), renumbered):

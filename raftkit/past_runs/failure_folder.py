@@ -30,7 +30,9 @@ def write_failure_folder(folder: Path, record: ReportedResult, recipe: Recipe) -
     folder = Path(os.path.abspath(folder))
     folder.mkdir(parents=True, exist_ok=True)
     _write_script(folder / SCRIPT_FILE, record, _needed_files(folder, recipe))
-    if Path(recipe.suite) != folder / SUITE_COPY:  # a drawn suite is written there before it runs
+    if (
+        recipe.suite and Path(recipe.suite) != folder / SUITE_COPY
+    ):  # a drawn suite is written there before it runs
         shutil.copyfile(recipe.suite, folder / SUITE_COPY)
     head = {"schema_version": SCHEMA_VERSION}
     AtomicFile(folder / RESULT_FILE).write_value(
@@ -40,7 +42,8 @@ def write_failure_folder(folder: Path, record: ReportedResult, recipe: Recipe) -
 
 def _needed_files(folder: Path, recipe: Recipe) -> list[Path]:
     """What the command reads that comes neither with raftkit nor with the folder."""
-    files = [locate(recipe.implementation.spec).path, Path(recipe.suite)]
+    spec = recipe.implementation.spec
+    files = [locate(spec).path, Path(recipe.suite)] if recipe.suite else [Path(spec)]
     own = (folder, impls_dir(), suites_dir())
     return [file for file in files if not any(file.is_relative_to(path) for path in own)]
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import re
+import shlex
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -21,6 +22,8 @@ from raftkit.paths import RESULT_FILE
 
 RUNS = Path(".raftkit") / "runs"
 RUN_FILE, TRACE_FILE = "run.json", "trace.jsonl"
+OUTPUT_FILE = "output.txt"
+"""What a Go package's own test has printed; its folder has this file in the place of a trace."""
 RUN_NAME = re.compile(r"(?P<stamp>\d{8}T\d{6}Z)-(?P<seed>\d+)-(?P<pid>\d+)")
 _FINE = frozenset({"passed", "not_applicable", "not_run"})
 """Verdicts of tests that have nothing to show."""
@@ -152,7 +155,20 @@ class SavedRun:
         elsewhere = Path(result.trace_file) if result and result.trace_file else None
         if elsewhere is not None and elsewhere.is_file():
             return elsewhere
+        if self.is_gotest(case):
+            folder = os.path.relpath(self.path / case)
+            advice = f"`raftkit logs {shlex.quote(folder)}` shows its output"
+            if (self.path / case / "history.html").is_file():
+                advice += f", and the tester has drawn {folder}/history.html"
+            raise NoSuchRun(
+                f"{case} has no trace, because raftkit gotest runs the lab's own tester", advice=advice
+            )
         raise NoSuchRun(f"there is no trace of {case} in run {self.id}")
+
+    def is_gotest(self, case: str) -> bool:
+        """Whether a test of this run is a Go package's own."""
+        result = _decoded(self.path / case / RESULT_FILE, TestReport)
+        return result is not None and result.recipe is not None and result.recipe.get("suite") == ""
 
     def load_test(self, test: TestReport) -> TestReport:
         """Return what is known of a listed test: its own folder may say more than the list does."""

@@ -13,6 +13,7 @@ from pathlib import Path
 from raftkit.errors import NoSuchRun
 from raftkit.exit_codes import Exit
 from raftkit.model import Verdict
+from raftkit.past_runs.history import OUTPUT_FILE
 from raftkit.past_runs.log_source import STDIN, open_source, resolve
 from raftkit.report.log_view import Line, LogFilter, Page, filter_lines, fitting_columns, least_width
 from raftkit.report.pager import Write, paged
@@ -84,7 +85,9 @@ def _opens_at_failure(source: str, wanted: LogFilter) -> bool:
     if source == STDIN or wanted.from_ns or wanted.around_end_ns is not None:
         return False
     try:
-        return not Verdict(load_failure(Path(source).parent).verdict).is_fine and source.endswith(".jsonl")
+        return not Verdict(load_failure(Path(source).parent).verdict).is_fine and source.endswith(
+            (".jsonl", OUTPUT_FILE)
+        )
     except (NoSuchRun, ValueError):
         return False
 

@@ -13,6 +13,7 @@ from itertools import chain
 from pathlib import Path
 
 from raftkit.past_runs.lookup import find_trace
+from raftkit.past_runs.store import LAST
 from raftkit.report.log_view import Line, events_to_lines, plain_lines
 from raftkit.report.terminal import print_error
 from raftkit.trace import Event, TestEnded, TraceError, TraceReader, name_of, open_lines
@@ -76,7 +77,7 @@ def resolve(source: str | None) -> str:
     """
     if source == STDIN or (source is None and _is_piped()):
         return STDIN
-    return str(find_trace(source) if source is not None else find_trace())
+    return str(find_trace(LAST if source is None else source, or_output=True))
 
 
 @contextmanager

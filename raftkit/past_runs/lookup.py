@@ -7,7 +7,7 @@ from pathlib import Path
 
 from raftkit.course_names import name_among
 from raftkit.errors import NoSuchRun
-from raftkit.past_runs.history import RUN_FILE, RUNS, TRACE_FILE, SavedRun, past_runs
+from raftkit.past_runs.history import OUTPUT_FILE, RUN_FILE, RUNS, TRACE_FILE, SavedRun, past_runs
 from raftkit.past_runs.store import LAST
 from raftkit.paths import RESULT_FILE, advice_on_code, is_code
 
@@ -53,8 +53,10 @@ def find_failure(name: str = LAST, runs: Path = RUNS) -> SavedRun:
     return SavedRun(run.path, run.selected_test)
 
 
-def find_trace(name: str = LAST, runs: Path = RUNS) -> Path:
+def find_trace(name: str = LAST, runs: Path = RUNS, *, or_output: bool = False) -> Path:
     """Return the trace that people mean: a file, or what :func:`find_run` takes.
+
+    With ``or_output``, the output of a Go package's own test will do, too.
 
     Raises:
         NoSuchRun: There is none.
@@ -64,7 +66,10 @@ def find_trace(name: str = LAST, runs: Path = RUNS) -> Path:
         return path
     if path.suffix in _FILE_ENDINGS:
         raise NoSuchRun(f"{name}: there is no such file")
-    return find_run(name, runs).trace
+    run = find_run(name, runs)
+    if or_output and (output := run.path / run.selected_test / OUTPUT_FILE).is_file():
+        return output
+    return run.trace
 
 
 def _find(name: str, runs: Path) -> SavedRun:

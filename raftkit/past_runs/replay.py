@@ -1,5 +1,6 @@
 """What it takes to run a kept failure again: its suite, seed, limits and mode, and what has changed since."""
 
+import shlex
 import tempfile
 from collections.abc import Callable
 from dataclasses import dataclass, replace
@@ -9,6 +10,7 @@ from typing import TYPE_CHECKING
 from raftkit.errors import NoSuchRun
 from raftkit.model import TOTAL_LIMIT, Clock, Result, Verdict
 from raftkit.past_runs.history import TRACE_FILE, SavedRun
+from raftkit.report.failure_layout import relative_path
 from raftkit.report.trace_diff import FirstDifference, compare
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
@@ -62,13 +64,18 @@ def plan_replay(run: SavedRun, *, named: str = "", spec: str = "") -> ReplayPlan
     """
     folder = run.path / run.selected_test
     kept = load_failure(folder)
-    recipe = _recipe_of(kept, folder)
+    if kept.recipe is not None and not kept.recipe.suite:
+        raise NoSuchRun(
+            f"{kept.id} is one of the lab's own tests, and raftkit cannot change or stop their steps",
+            advice=f"`raftkit replay {shlex.quote(relative_path(str(folder)))}` runs it again as it is",
+        )
+    recipe = replayable_recipe(kept, folder)
     if spec:
         tested = Implementation(named=named, spec=spec)
         changes = [f"this is another implementation: {named}"]
     else:
         tested = recipe.implementation
-        changes = _changes(tested)
+        changes = changes_since(tested)
     request = RunRequest(
         suite=str(_suite(recipe, folder, changes)),
         test=kept.id,
@@ -80,7 +87,12 @@ def plan_replay(run: SavedRun, *, named: str = "", spec: str = "") -> ReplayPlan
     return ReplayPlan(kept=kept, named=tested.named, request=request, changes=changes)
 
 
-def _recipe_of(kept: SavedFailure, folder: Path) -> Recipe:
+def replayable_recipe(kept: SavedFailure, folder: Path) -> Recipe:
+    """Return what a failure follows from.
+
+    Raises:
+        NoSuchRun: That is not known, or does not repeat the failure.
+    """
     if kept.recipe is None:
         raise NoSuchRun(
             f"{folder.name} was saved by an older raftkit, and some data that a replay needs is missing",
@@ -99,7 +111,12 @@ def _recipe_of(kept: SavedFailure, folder: Path) -> Recipe:
     return kept.recipe
 
 
-def _changes(tested: Implementation) -> list[str]:
+def changes_since(tested: Implementation) -> list[str]:
+    """Say which files have changed since a failure.
+
+    Raises:
+        NoSuchRun: The implementation is gone.
+    """
     if not implementation(tested.named, tested.spec).files:
         raise NoSuchRun(
             f"the implementation is no longer there: {tested.spec}",

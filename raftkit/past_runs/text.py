@@ -5,12 +5,13 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
+from pathlib import Path
 
 import msgspec
 
 from raftkit.errors import NoSuchRun
 from raftkit.model import Result, Verdict
-from raftkit.past_runs.history import RUN_NAME, RunReport, SavedRun, TestReport
+from raftkit.past_runs.history import OUTPUT_FILE, RUN_NAME, RunReport, SavedRun, TestReport
 from raftkit.past_runs.store import is_under_way
 from raftkit.report.decided import load_decided
 from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text, relative_path
@@ -110,7 +111,7 @@ def run_text(run: SavedRun) -> Iterator[str]:
     yield f"time     {report.lab_seconds:.1f} s virtual, {report.wall_seconds:.1f} s real"
     yield f"folder   {relative_path(str(run.path))}"
     if report.count > len(report.tests):
-        yield f"listed   {len(report.tests)} of these runs: those with a trace"
+        yield f"listed   {len(report.tests)} of these runs: those with a folder"
     yield ""
     for test in report.tests:
         if run.case in ("", test.name):
@@ -172,7 +173,21 @@ def _record(run: SavedRun, test: TestReport) -> ReportedResult:
         trace = relative_path(str(path))
         if not path.with_name("report.html").exists():
             trace += f"   picture: raftkit timeline {run.id}/{test.name}"
-    return ReportedResult(result=_result(test), repeat=repeat_stored(test.repeat, test.recipe), trace=trace)
+    return ReportedResult(
+        result=_result(test),
+        repeat=repeat_stored(test.repeat, test.recipe),
+        trace=trace,
+        files=saved_files(run.path / test.name),
+    )
+
+
+def saved_files(folder: Path) -> tuple[tuple[str, str], ...]:
+    """Return the output and the histories in the folder of a Go package's own test, each with its label."""
+    files = [
+        ("output", folder / OUTPUT_FILE),
+        *(("history", page) for page in sorted(folder.glob("history*.html"))),
+    ]
+    return tuple((label, relative_path(str(file))) for label, file in files if file.is_file())
 
 
 def _result(test: TestReport) -> Result:

@@ -179,7 +179,7 @@ class Console:
 
     def _group(self, record: ReportedResult) -> bool:
         """Put a failure to others of its cause; return whether it is the first."""
-        key = cause_key(record)
+        key = record.group or cause_key(record)
         is_new = key not in self._groups
         self._groups.setdefault(key, FailureGroup(record)).add(record)
         return is_new
@@ -217,8 +217,8 @@ class Console:
                 self._screen.line(line, "yellow")
             if (printed := sum(result.printed_lines for result in results)) and not self._in_full:
                 self._screen.line(f"the implementation printed {printed:,} lines; -v shows them")
-        if next_step:
-            self._screen.line(next_step)
+        for line in next_step.splitlines():
+            self._screen.line(line)
         line = last_line(
             verdict, results, self._implementation, seeds, wall_seconds, cpu_seconds, self._missing
         )
@@ -263,7 +263,7 @@ class Progress:
         """What to show now."""
         now = time.monotonic()
         running = ", ".join(
-            f"{sanitize_line(test)} {now - since:.0f}s" for test, since in self._running.items()
+            f"{sanitize_line(test)} {now - since:.0f}s" for test, since in self._running.copy().items()
         )
         failed = f", {self._failed} failed" if self._failed else ""
         waiting = "finishing" if self._done else "starting"

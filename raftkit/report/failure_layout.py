@@ -52,6 +52,7 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
         ("again" if result.clock is Clock.REAL else "repeat", record.repeat),
         ("smaller", _shrinking(record)),
         ("trace", _places(_with_picture(record.trace), width)),
+        *record.files,
         ("try", _prose(failure.advice, room)),
     )
     head = f"{sanitize_line(failure.kind)}: {sanitize_line(short_headline(failure.summary))}"

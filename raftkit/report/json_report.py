@@ -24,8 +24,12 @@ def json_report(
     wall_seconds: float,
     results: Iterable[Result],
     tests: Iterable[bytes],
+    more: dict[str, Any] | None = None,
 ) -> bytes:
-    """Return the report. ``seed`` is the first of ``seeds``; ``tests`` come from :func:`encode_test`."""
+    """Return the report. ``seed`` is the first of ``seeds``; ``tests`` come from :func:`encode_test`.
+
+    ``more`` has the fields that only one command writes.
+    """
     whole = totals("all", results)
     head = {
         "schema_version": SCHEMA_VERSION,
@@ -42,7 +46,7 @@ def json_report(
         "cpu_seconds": round(whole.cpu_seconds, 6),
     }
     body = b",\n".join(tests)
-    return encode_json(head)[:-2] + b',\n  "tests": [\n' + body + b"\n  ]\n}\n"
+    return encode_json(head | (more or {}))[:-2] + b',\n  "tests": [\n' + body + b"\n  ]\n}\n"
 
 
 def encode_test(record: ReportedResult) -> bytes:

@@ -17,12 +17,16 @@ class ReportedResult:
         repeat: The exact command that runs it again.
         trace: The trace's path as shown to people; empty when none was kept.
         folder: The name of its folder in the run's, if it is to have one.
+        files: Other files to look at, each as a label and a path.
+        group: Equal for failures of one cause, if the command knows that better than the failure's fields do.
     """
 
     result: Result
     repeat: str
     trace: str = ""
     folder: str = ""
+    files: tuple[tuple[str, str], ...] = ()
+    group: tuple[str, ...] = ()
 
 
 def repeat_command(names: Sequence[str], implementation: str, seed: int, options: Sequence[str]) -> str:

@@ -10,7 +10,7 @@ from typing import Any
 import msgspec
 
 import raftkit
-from raftkit.contract import Location, go_files, locate, program_files
+from raftkit.contract import Location, go_files, go_module, locate, program_files
 from raftkit.errors import ContractError, NoSuchRun
 from raftkit.model import Limits, RunMode
 from raftkit.paths import RESULT_FILE
@@ -55,7 +55,7 @@ class Recipe:
     Attributes:
         raftkit: Version.
         python: Version.
-        suite: Absolute path.
+        suite: Absolute path; empty for a Go package's own test.
         suite_digest: SHA-256 of its text.
         implementation_digest: All its files in one SHA-256.
     """
@@ -92,13 +92,14 @@ class SavedFailure(msgspec.Struct, kw_only=True):
 
 def implementation(named: str, spec: str) -> Implementation:
     """Look at the files of an implementation."""
+    tests = sorted(Path(spec).glob("*_test.go"))  # for gotest, the spec is a package's folder
     try:
-        location = locate(spec)
+        location = Location(tests[0], (go_module(tests[0])[0],), "") if tests else locate(spec)
     except ContractError:
         return Implementation(named=named, spec=spec)
     files = {}
     folder = location.roots[0] if location.is_go else location.path.parent
-    for file in _files(location):
+    for file in [*_files(location), *tests]:
         try:
             files[str(file.relative_to(folder))] = hashlib.sha256(file.read_bytes()).hexdigest()
         except OSError:

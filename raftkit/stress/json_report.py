@@ -3,10 +3,9 @@
 from typing import Any
 
 from raftkit.batch.counts import Count
-from raftkit.batch.failure_groups import Group
 from raftkit.batch.progress import RunProgress
 from raftkit.batch.statistics import CONFIDENCE, Interval
-from raftkit.batch.summary import repeat_command
+from raftkit.batch.summary import group_report
 from raftkit.report.json_report import SCHEMA_VERSION
 
 
@@ -22,7 +21,7 @@ def stress_report(progress: RunProgress) -> dict[str, Any]:
         "folder": str(progress.folder),
         "all": _count(progress.tally.all),
         "tests": [{"test": name} | _count(count) for name, count in progress.tally.tests.items()],
-        "groups": [_group(progress, group) for group in progress.tally.groups],
+        "groups": [group_report(progress, group) for group in progress.tally.groups],
         "not_judged": progress.tally.unjudged.as_json(),
         "remarks": progress.tally.remarks.as_json(),
     }
@@ -47,17 +46,3 @@ def _count(count: Count) -> dict[str, Any]:
 def rate(found: Interval) -> dict[str, Any]:
     """A rate and its interval."""
     return {"rate": found.rate, "low": found.low, "high": found.high, "failed": found.failed, "of": found.of}
-
-
-def _group(progress: RunProgress, group: Group) -> dict[str, Any]:
-    return {
-        "kind": group.broke.kind,
-        "place": group.broke.place,
-        "summary": group.broke.summary,
-        "verdict": group.verdict.value,
-        "count": group.count,
-        "tests": group.tests,
-        "seeds": [{"test": entry.test, "seed": entry.seed} for entry in group.first],
-        "repeat": repeat_command(progress, group.first[0].test, group.first[0].seed),
-        "folders": [entry.folder for entry in group.kept],
-    }

@@ -2,6 +2,7 @@
 
 import shlex
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -14,11 +15,13 @@ from raftkit.chaos import ChaosOptions
 from raftkit.cli import app
 from raftkit.cli.commands import run
 from raftkit.explore.session import ExploreOptions
-from raftkit.gotest import ClockMode
+from raftkit.gotest import Package
 from raftkit.gotest.options import GoTestOptions
+from raftkit.gotest.options import next_step as after_gotest
 from raftkit.model import SECOND, USUAL_MODE, Clock, Limits, RunMode
 from raftkit.pytest_plugin.next_step import next_step as after_test
 from raftkit.pytest_plugin.session import Options
+from raftkit.runner.recipe import Implementation
 from raftkit.stress.chaos_suites import tested_chaos as chaos_test
 from raftkit.stress.next_step import next_step as after_stress
 from raftkit.suite import find_tests, suites_dir
@@ -77,14 +80,22 @@ def test_after_stress_and_chaos(tested: list[str] | ChaosOptions, mode: RunMode,
 
 
 @pytest.mark.parametrize(
-    ("names", "command"), [([], "test --impl lab"), (["3A"], "gotest 3A --impl lab -n 10")]
+    ("names", "folder", "command"),
+    [
+        ([], "raft", "test --impl lab"),
+        (["3A"], "raft", "gotest 3A --impl lab -n 10"),
+        ([], "labrpc", "gotest --impl lab -n 10"),
+    ],
 )
-def test_after_gotest(names: list[str], command: str) -> None:
-    options = GoTestOptions(
-        names=names, implementation="lab", runs=1, until_fail=False, jobs=1, seed=1, fits=None,
-        way=ClockMode.VIRTUAL, limits=Limits(), json=None, verbose=False,
-    )  # fmt: skip
-    assert command_of(options.next_step) == command
+def test_after_gotest(names: list[str], folder: str, command: str) -> None:
+    """raftkit's own tests are only for Raft."""
+    root = Path(__file__).parents[2] / "impls" / "go" / "2022" / "src"
+    versions, seeds = (Implementation(named="lab", spec=""),), Seeds(count=1)
+    spec = BatchSpec(
+        versions=versions, tests=(), seeds=seeds, limits=Limits(), mode=USUAL_MODE, is_gotest=True
+    )
+    line = after_gotest(GoTestOptions(names=names), Package(root / folder, root, folder), spec)
+    assert command_of(line) == command
 
 
 @pytest.mark.parametrize(("faults", "wider"), [("1", "2A --only lost --faults 2"), ("4", "")])

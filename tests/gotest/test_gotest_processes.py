@@ -11,8 +11,9 @@ from pathlib import Path
 import pytest
 from packages import LAB, gotest, make_package, needs_go
 
-from raftkit.gotest import ClockMode, GoTestRun, build_tests, find_package, judge, process, run_cases
-from raftkit.gotest.go_test_output import Numbers, read_words
+from raftkit.gotest import ClockMode, build_tests, find_package, process
+from raftkit.gotest.go_test_output import Numbers, read_output, readable_output
+from raftkit.gotest.verdict import judge
 from raftkit.model import Limits, Verdict
 
 SPEAKER = """
@@ -25,19 +26,27 @@ func TestSpeaks2A(t *testing.T) {
 """
 
 
-def test_of_a_long_output_the_two_ends_are_kept() -> None:
+def written(folder: Path, text: str) -> Path:
+    (folder / "output").write_text(text)
+    return folder / "output"
+
+
+def test_of_a_long_output_the_two_ends_are_kept(tmp_path: Path) -> None:
     """Where a test begins, and where it says what was wrong."""
-    kept = process.Output()
-    kept.feed(b"begin ")
-    for _ in range(400):
-        kept.feed(b"0123456789" * 1000)
-    kept.feed(b" end")
-    assert kept.bytes == 4_000_010
-    text = kept.text
+    text = readable_output(written(tmp_path, f"begin {'0123456789' * 400_000} end"), 1 << 20)
     assert text.startswith("begin 0123")
     assert text.endswith("6789 end")
-    assert len(text) < 3 * process.LAST_BYTES
-    assert "bytes left out" in text
+    assert "\n... 2,951,434 bytes left out ...\n" in text
+
+
+def test_notices_and_the_panic_are_found_in_a_long_output(tmp_path: Path) -> None:
+    """Neither is near an end: much is logged after a notice, and thousands of goroutines follow a panic."""
+    logged, stacks = "a line\n" * 400_000, "goroutine 9 [sleep]:\n" * 200_000
+    text = f"{logged}raftkit: unfinished search: too long\n{logged}last\npanic: test timed out\n{stacks}"
+    output = read_output(written(tmp_path, text), "TestX")
+    assert output.notices == {"unfinished search": "too long"}
+    assert output.lines.endswith("a line\nlast")
+    assert output.dump.startswith("panic: test timed out")
 
 
 @needs_go
@@ -45,21 +54,24 @@ def test_an_output_without_end_has_an_end(tmp_path: Path, monkeypatch: pytest.Mo
     """It is read all the time, and what comes then is refused."""
     monkeypatch.setattr(process, "LONGEST_OUTPUT", 1 << 24)
     package = find_package(str(make_package(tmp_path, SPEAKER, "fmt strings testing time")), impls=tmp_path)
-    program, limits = build_tests(package, ClockMode.VIRTUAL, tmp_path), Limits()
-    ((case, _), (_, ended)) = run_cases(
-        program, [GoTestRun(0, "TestSpeaks2A", 1)], 1, ClockMode.VIRTUAL, limits
+    program = process.GoTestProgram(
+        build_tests(package, ClockMode.VIRTUAL, tmp_path), ClockMode.VIRTUAL, Limits()
     )
-    assert ended is not None
-    result = judge(case, ended, limits, package.root)
-    assert result.failure is not None
-    assert (result.verdict, result.failure.kind) == (Verdict.FAILED, "OutputLimitExceeded")
-    assert "all work and no play" in result.failure.details
+    (scratch := tmp_path / "run").mkdir()
+    ended = program.run_test("TestSpeaks2A", 1, scratch)
+    ending = judge("TestSpeaks2A", ended, read_output(ended.output, "TestSpeaks2A"), Limits(), package.root)
+    assert ending is not None
+    assert (ending.verdict, ending.failure.kind) == (Verdict.FAILED, "OutputLimitExceeded")
+    assert "all work and no play" in ending.failure.details
 
 
-def test_stacks_may_begin_in_the_middle_of_a_line() -> None:
+def test_stacks_may_begin_in_the_middle_of_a_line(tmp_path: Path) -> None:
     """A process is asked for them at any moment; what it had said before is told, and nothing of them."""
-    words = read_words(
-        "first\nall work and noSIGQUIT: quit\nPC=0x47 m=0\n\ngoroutine 7 [running]:\nrax 0x1\n", "TestX"
+    words = read_output(
+        written(
+            tmp_path, "first\nall work and noSIGQUIT: quit\nPC=0x47 m=0\n\ngoroutine 7 [running]:\nrax 0x1\n"
+        ),
+        "TestX",
     )
     assert words.lines == "first\nall work and no"
 
@@ -72,16 +84,17 @@ def test_stacks_may_begin_in_the_middle_of_a_line() -> None:
         pytest.param("  time  3.1s #peers 3 #RPCs    58 #Ops    2", Numbers(3, 58), id="2025"),
     ],
 )
-def test_the_numbers_of_each_edition_are_read(line: str, numbers: Numbers) -> None:
-    assert read_words(f"  ... Passed --{line}\n", "TestX").numbers == numbers
+def test_the_numbers_of_each_edition_are_read(tmp_path: Path, line: str, numbers: Numbers) -> None:
+    assert read_output(written(tmp_path, f"  ... Passed --{line}\n"), "TestX").numbers == numbers
 
 
-def test_a_complaint_that_the_tester_prints_itself_is_read() -> None:
+def test_a_complaint_that_the_tester_prints_itself_is_read(tmp_path: Path) -> None:
     """Since 2025, most complaints do not go through t.Fatal."""
     text = (
         "Fatal: one(10) failed\n        /lab/src/raft1/test.go:290\n        /lab/src/raft1/raft_test.go:80\n"
     )
-    assert read_words(text, "TestX").complaint == "one(10) failed (test.go:290)"
+    output = read_output(written(tmp_path, text), "TestX")
+    assert (output.complaint, output.place) == ("one(10) failed", "test.go:290")
 
 
 LITTERS = """
@@ -111,7 +124,7 @@ def test_nothing_is_written_beside_the_package(tmp_path: Path, monkeypatch: pyte
     assert "VERBOSE is 2 \n" in done.stdout
     assert "\nt=61s late\n" in done.stdout, "the virtual time stands in the place of the date"
     assert sorted(lab.rglob("*")) == before
-    assert list(tmp_path.iterdir()) == [lab]
+    assert sorted(tmp_path.iterdir()) == [tmp_path / ".raftkit", lab]
 
 
 SLEEPER = (
@@ -136,7 +149,11 @@ def test_a_test_ends_with_whoever_runs_it(how: signal.Signals, tmp_path: Path) -
     )
     try:
         _wait_for(told.exists)
-        children = Path(f"/proc/{running.pid}/task/{running.pid}/children").read_text().split()
+        children = [
+            child
+            for file in Path(f"/proc/{running.pid}/task").glob("*/children")
+            for child in file.read_text().split()
+        ]
         running.send_signal(how)
         said, _ = running.communicate(timeout=60)
         _wait_for(lambda: all(not Path(f"/proc/{child}").exists() or _is_zombie(child) for child in children))

@@ -29,11 +29,13 @@ class Goroutine:
         state: As Go says it: ``running``, ``sync.Mutex.Lock``, ``chan receive, 2 minutes``.
         place: File and line of the innermost function.
         stack: The functions, innermost first, each with its place below it.
+        frames: The same as pairs of function and place, however many they are.
     """
 
     state: str
     place: str
     stack: str
+    frames: tuple[tuple[str, str], ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +89,7 @@ def own_goroutines(text: str, root: Path) -> Iterator[Goroutine]:
         own = [(f["function"], f["place"]) for f in _FRAME.finditer(block) if _is_own(f, root)]
         if own:
             lines = [line for function, where in own for line in (function, f"    {where}")][:MOST_LINES]
-            yield Goroutine(state, own[0][1], "\n".join(lines))
+            yield Goroutine(state, own[0][1], "\n".join(lines), tuple(own))
 
 
 def _goroutines(text: str) -> list[tuple[str, str]]:
