@@ -14,9 +14,11 @@ from raftkit.batch.spec import BatchSpec
 from raftkit.batch.statistics import sentence
 from raftkit.contract import title_of
 from raftkit.past_runs.history import RUNS
+from raftkit.past_runs.text import watched_lines
 from raftkit.report.console import WORDS
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.server_names import short_headline
+from raftkit.report.source_listing import line_style
 from raftkit.report.totals import RunVerdict
 from raftkit.text import format_count, format_duration, pluralize, sanitize_line
 
@@ -90,7 +92,7 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
         yield "", ""
     groups = tally.groups
     for group in groups[:GROUPS_IN_SUMMARY]:
-        yield from _group(progress, group)
+        yield from _group(progress, group, width)
     if len(groups) > GROUPS_IN_SUMMARY:
         yield (
             f"and {pluralize(len(groups) - GROUPS_IN_SUMMARY, 'other kind')} of failure; --json lists all",
@@ -148,17 +150,23 @@ def _name_in_shell(folder: Path) -> str:
     return shlex.quote(folder.name if is_usual else relative_path(str(folder)))
 
 
-def _group(progress: RunProgress, group: Group) -> Iterator[Line]:
+def _group(progress: RunProgress, group: Group, width: int | None) -> Iterator[Line]:
     style = "yellow" if group.verdict.is_inconclusive else "red"
     yield f"{format_count(group.count):>5} ×  {failure_title(group.broke)}", style
+    first, kept = group.first[0], group.kept[0] if group.kept else None
+    for entry in group.kept:
+        if lines := watched_lines(progress.folder / entry.folder, 9, width):
+            yield from ((line, line_style(line)) for line in lines)
+            first = kept = entry
+            break
     yield f"         in       {tests_of(group)}", ""
-    yield f"         repeat   {repeat_command(progress, group.first[0].test, group.first[0].seed)}", ""
-    if group.kept and progress.is_kept:
-        yield f"         look     raftkit logs {run_name(progress)}/{group.kept[0].folder}", ""
+    yield f"         repeat   {repeat_command(progress, first.test, first.seed)}", ""
+    if kept and progress.is_kept:
+        yield f"         look     raftkit logs {run_name(progress)}/{kept.folder}", ""
         if progress.spec.is_gotest:
-            yield f"         more     raftkit why {run_name(progress)}/{group.kept[0].folder}", ""
+            yield f"         more     raftkit why {run_name(progress)}/{kept.folder}", ""
         elif not group.verdict.is_inconclusive:
-            yield f"         smaller  raftkit shrink {run_name(progress)}/{group.kept[0].folder}", ""
+            yield f"         smaller  raftkit shrink {run_name(progress)}/{kept.folder}", ""
 
 
 def _inconclusive(progress: RunProgress) -> Iterator[str]:

@@ -90,5 +90,6 @@ def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: 
             if result.failure is not None:
                 failed += 1
                 repeat = repeat_command([test.id], named, seed, mode_options(mode))
-                print_text(rename_tests(failure_text(ReportedResult(result=result, repeat=repeat))))
+                record = ReportedResult(result=result, repeat=repeat, implementation=named)
+                print_text(rename_tests(failure_text(record)))
     return Exit.FAILED if failed else Exit.PASSED

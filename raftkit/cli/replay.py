@@ -210,6 +210,18 @@ def _replay_lines(done: Replay, *, is_brief: bool) -> list[str]:
     return [*lines, *(_repeated(done) if done.is_repeated else _not_repeated(done, is_brief))]
 
 
+def _code_lines(done: Replay) -> list[str]:
+    """The wrong step of the new run. The first run's is the same if neither the files nor the trace have changed."""
+    from raftkit.past_runs.text import watched_lines
+    from raftkit.report.short_failure import cause_and_code
+    from raftkit.report.terminal import open_screen
+
+    width = open_screen().width
+    lines = cause_and_code(done.result.failure, done.request.implementation, 4, width)
+    is_same = done.is_repeated and not done.changes
+    return lines or (watched_lines(done.trace.parent, 4, width) if is_same else [])
+
+
 def _repeated(done: Replay) -> list[str]:
     from raftkit.report.failure_layout import relative_path
     from raftkit.report.server_names import short_headline
@@ -219,6 +231,7 @@ def _repeated(done: Replay) -> list[str]:
     what = "the same trace" if result.trace_digest else "all events that can be compared are the same"
     return [
         f"    {sanitize_line(short_headline(result.reason))}",
+        *_code_lines(done),
         "",
         f"REPEATED  {what}: {shlex.join(['raftkit', 'logs', relative_path(str(done.trace))])}",
         f"smaller: {shlex.join(['raftkit', 'shrink', relative_path(str(done.trace.parent))])}",
@@ -235,6 +248,7 @@ def _not_repeated(done: Replay, is_brief: bool) -> list[str]:
     lines = [
         f"    was: {sanitize_line(short_headline(kept.reason)) or kept.verdict}",
         f"    now: {sanitize_line(short_headline(result.reason)) or 'passed'}",
+        *_code_lines(done),
         "",
     ]
     if done.parting is None:

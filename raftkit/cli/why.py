@@ -25,14 +25,15 @@ def why(
     from raftkit.past_runs.lookup import find_failure
     from raftkit.past_runs.text import failure_in_short, failure_lines
     from raftkit.report.folding import fit
+    from raftkit.report.source_listing import line_style
     from raftkit.report.terminal import open_screen, terminal_size
 
     answer_about_run(run)
     screen, size, failure = open_screen(), terminal_size(sys.stdout), find_failure(run)
     rows = fit("\n".join(failure_lines(failure, screen.width)), screen.width).split("\n")
     for row in rows:
-        screen.line(row)
+        screen.line(row, line_style(row))
     if size and len(rows) >= size.lines:  # the beginning has left the screen
         screen.line("\nIn short:", "bold")
         for row in failure_in_short(failure, screen.width):
-            screen.line(row)
+            screen.line(row, line_style(row))

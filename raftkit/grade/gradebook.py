@@ -76,6 +76,11 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         return self.verdict is Verdict.PASSED and not self.unjudged
 
     @property
+    def detail(self) -> int:
+        """How much is known of its failure: 2 with the line of code, 1 with other evidence, else 0."""
+        return 0 if self.failure is None else 1 if self.failure.code is None else 2
+
+    @property
     def is_vacuous(self) -> bool:
         """Whether nothing broke, and what the test is about never happened, or cannot happen."""
         if self.broke is not None and self.broke.kind in MISSING_PARTS:
@@ -133,9 +138,9 @@ class TestGrade(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def first_failure(self) -> RunGrade | None:
-        """The failing run to show: the one whose evidence was kept, else the first."""
+        """The failing run to show: one whose line of code is known, else one with evidence, else the first."""
         failed = [run for run in self.runs if not run.has_passed and not run.unjudged]
-        return next((run for run in failed if run.failure), failed[0] if failed else None)
+        return max(failed, key=lambda run: run.detail, default=None)
 
 
 class PartGrade(msgspec.Struct, frozen=True, kw_only=True):

@@ -158,7 +158,7 @@ class Grader:
             unjudged=line.unjudged,
             broke=line.broke and localize_signature(line.broke, prepared.folder),
             repeat="" if line.verdict is Verdict.PASSED else self._repeat(prepared, test, line.seed),
-            failure=failure and own_failure(failure, prepared.folder),
+            failure=failure and own_failure(failure, prepared.folder, prepared.implementation),
             trace=str(folder.relative_to(self._folder)) if failure else "",
             lab_seconds=line.lab_seconds,
             cpu_seconds=line.cpu_seconds,

@@ -16,8 +16,9 @@ from raftkit.past_runs.store import is_under_way
 from raftkit.report.decided import load_decided
 from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text, relative_path
 from raftkit.report.reported_result import ReportedResult, repeat_stored
+from raftkit.report.server_logs import server_logs
 from raftkit.report.server_names import short_headline
-from raftkit.report.short_failure import in_short
+from raftkit.report.short_failure import cause_and_code, in_short
 from raftkit.runner.recipe import Recipe
 from raftkit.stored_texts import read_failure
 from raftkit.text import sanitize_line
@@ -128,7 +129,10 @@ def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
     if not test.has_failed or test.id == "?":
         raise NoSuchRun(f"{run.case} of run {run.id} has no failure to show", advice="raftkit runs show")
     yield f"{sanitize_line(test.id)}  seed {test.seed}  {sanitize_line(test.title)}"
-    yield from failure_text(_record(run, test), width).split("\n")
+    record = _record(run, test)
+    yield from failure_text(record, width).split("\n")
+    if record.result.failure and record.trace:
+        yield from server_logs(run.trace_of(test.name), record.result.failure, width)
     if decided := load_decided(run.path / run.case):
         yield from decided_lines(decided, width)
     elif _is_worth_a_search(test):
@@ -142,15 +146,20 @@ def failure_in_short(run: SavedRun, width: int | None = None) -> list[str]:
     return in_short(record, run.report.implementation if run.report else "", width)
 
 
+def watched_lines(folder: Path, margin: int, width: int | None) -> list[str]:
+    """Return the cause and the code of the failure in a folder; nothing if its line of code is not known."""
+    test = SavedRun(folder.parent).load_test(TestReport(folder=folder.name))
+    recipe = _recipe(test)
+    return cause_and_code(_result(test).failure, recipe.implementation.spec if recipe else "", margin, width)
+
+
 def _is_worth_a_search(test: TestReport) -> bool:
     """Whether no cause is known, and ``--when-decided`` can work."""
     result = _result(test)
     explanation = result.failure.explanation if result.failure else None
     if result.verdict.is_inconclusive or explanation is None or explanation.broken_by:
         return False
-    try:
-        recipe = msgspec.convert(test.recipe, Recipe)
-    except msgspec.ValidationError:
+    if (recipe := _recipe(test)) is None:
         return False
     return not recipe.mode.isolate and recipe.implementation.spec.partition(":")[0].endswith(".py")
 
@@ -173,12 +182,21 @@ def _record(run: SavedRun, test: TestReport) -> ReportedResult:
         trace = relative_path(str(path))
         if not path.with_name("report.html").exists():
             trace += f"   picture: raftkit timeline {run.id}/{test.name}"
+    recipe = _recipe(test)
     return ReportedResult(
         result=_result(test),
         repeat=repeat_stored(test.repeat, test.recipe),
         trace=trace,
         files=saved_files(run.path / test.name),
+        implementation=recipe.implementation.spec if recipe else "",
     )
+
+
+def _recipe(test: TestReport) -> Recipe | None:
+    try:
+        return msgspec.convert(test.recipe, Recipe)
+    except msgspec.ValidationError:
+        return None
 
 
 def saved_files(folder: Path) -> tuple[tuple[str, str], ...]:

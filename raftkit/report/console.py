@@ -11,6 +11,7 @@ from raftkit.report.lab_output import ending, heading
 from raftkit.report.remarks import RemarksTold
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import FailureGroup, cause_key, paragraphs
+from raftkit.report.source_listing import line_style
 from raftkit.report.terminal import Screen
 from raftkit.report.totals import RunVerdict, Totals, UncheckedSummary, by_part, totals
 from raftkit.text import sanitize_line
@@ -175,7 +176,7 @@ class Console:
             width = self._screen.width
             text = failure_text(record, width and width - len(INDENT))
             for line in text.split("\n"):
-                self._screen.line(f"{INDENT}{line}".rstrip())
+                self._screen.line(f"{INDENT}{line}".rstrip(), line_style(line))
 
     def _group(self, record: ReportedResult) -> bool:
         """Put a failure to others of its cause; return whether it is the first."""
@@ -229,7 +230,7 @@ class Console:
         if self._groups:
             self._screen.line("")
         for line in paragraphs([*self._groups.values()], self._implementation, self._screen.width):
-            self._screen.line(line, "bold" if line and not line.startswith(" ") else "")
+            self._screen.line(line, "bold" if line and not line.startswith(" ") else line_style(line))
         if self._groups and self.is_quiet:
             self._screen.line("")
 

@@ -6,10 +6,11 @@ import shlex
 from collections.abc import Sequence
 from textwrap import fill, wrap
 
-from raftkit.model import Clock, ExplanationStep, Failure, FailureLocation, seconds
+from raftkit.model import Clock, Code, ExplanationStep, Failure, FailureLocation, seconds
 from raftkit.report.decided import NOT_THE_BUG, Decided, finding, steps
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.server_names import short_headline, short_server_names
+from raftkit.report.source_listing import code_place, listing_lines, with_paths
 from raftkit.text import sanitize_line, sanitize_lines
 
 LABEL_WIDTH = 10
@@ -44,7 +45,6 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
     failure = result.failure or Failure(kind=result.verdict.value, summary=result.reason)
     blamed = failure.explanation.broken_by if failure.explanation is not None else ""
     rows = (
-        ("cause", _prose(blamed, room)),
         ("where", _places(where_text(failure.where), width)),
         ("expected", _prose(short_server_names(failure.expected), room)),
         ("observed", _prose(short_server_names(failure.observed), room)),
@@ -57,12 +57,22 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
     )
     head = f"{sanitize_line(failure.kind)}: {sanitize_line(short_headline(failure.summary))}"
     lines = _hanging(head, width, "    ")
+    lines += [_row("cause", _prose(blamed, room))] if blamed else []
+    lines += code_lines(failure.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width)
     lines += [_row(label, value) for label, value in rows if value]
     if failure.details:
         details = short_server_names(sanitize_lines(failure.details))
         lines += [f"    {line}".rstrip() for line in details.rstrip().split("\n")]
     lines += _story(failure, room, width)
     return "\n".join(lines)
+
+
+def code_lines(code: Code | None, implementation: str, label: str, width: int | None) -> list[str]:
+    """Return the place of the wrong step after a label, with a path that opens from here, and the source below it."""
+    if code is None:
+        return []
+    code = with_paths(code, implementation, relative_path)
+    return [label + code_place(code), *listing_lines(code, len(label), width)]
 
 
 def assumptions(failure: Failure) -> str:

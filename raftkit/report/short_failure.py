@@ -10,7 +10,7 @@ from textwrap import wrap
 from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import Clock, Failure, Verdict, seconds
 from raftkit.paths import is_library_file
-from raftkit.report.failure_layout import assumptions, relative_path
+from raftkit.report.failure_layout import assumptions, code_lines, relative_path
 from raftkit.report.first_to_do import first_to_do
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.server_names import short_headline, short_server_names
@@ -35,7 +35,7 @@ class FailureGroup:
     """Failures of one cause.
 
     Attributes:
-        first: The first of them.
+        first: The one that is shown: the first whose line of code is known, else the first.
         tests: How many seeds of each test failed so.
     """
 
@@ -45,6 +45,8 @@ class FailureGroup:
 
     def add(self, record: ReportedResult) -> None:
         """Count one more."""
+        if _failure(record).code and not _failure(self.first).code:
+            self.first = record
         self.tests[record.result.id] = self.tests.get(record.result.id, 0) + 1
 
     def lines(self, implementation: str, width: int | None) -> list[str]:
@@ -66,15 +68,28 @@ def in_short(record: ReportedResult, implementation: str, width: int | None) -> 
     """Return what broke, its cause, the place in the code, and what to try."""
     room, failure = _room(width), _failure(record)
     head = _cut("", sanitize_line(f"{failure.kind}: {_summary(failure)}"), room, LONGEST_HEAD)
-    to_do = "" if own_line(failure) else first_to_do(implementation, record.result.part)
+    has_line = failure.code or own_line(failure)
+    to_do = "" if has_line else first_to_do(implementation, record.result.part)
     place = _row("to do", to_do, room) if to_do else []
-    if code := code_of(failure):
-        place = [_whole("code", code)]
+    if failure.code:
+        spec = record.implementation or implementation
+        place = code_lines(failure.code, spec, f"  {'code':<{LABEL_WIDTH}} ", width)
+    elif raised_at := code_of(failure):
+        place = [_whole("code", raised_at)]
     label, text = cause_of(failure)
     cause = _row(label, text, room, LONGEST_TEXT) if text else []
-    to_try = failure.advice or ("" if code else _look(failure))
+    to_try = failure.advice or ("" if has_line else _look(failure))
     advice = [] if to_do or not to_try else _row("try", to_try, room, LONGEST_TEXT)
     return [*head, *cause, *place, *advice]
+
+
+def cause_and_code(failure: Failure | None, implementation: str, margin: int, width: int | None) -> list[str]:
+    """Return these two rows after ``margin`` spaces; nothing if no watched run has found the line."""
+    if failure is None or failure.code is None:
+        return []
+    label, text = cause_of(failure)
+    cause = _cut(f"{'':{margin}}{label:<9}", sanitize_line(text), _room(width), LONGEST_TEXT)
+    return [*cause, *code_lines(failure.code, implementation, f"{'':{margin}}{'code':<9}", width)]
 
 
 def _room(width: int | None) -> int:

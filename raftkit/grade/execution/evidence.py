@@ -14,6 +14,7 @@ from raftkit.grade.rubric import GradedTest
 from raftkit.grade.submissions.submission import UnpackedSubmission
 from raftkit.model import Failure, Limits, Result, RunMode, Verdict
 from raftkit.paths import RESULT_FILE
+from raftkit.report.source_listing import with_paths
 from raftkit.runner.recipe import implementation, recipe
 
 EVIDENCE, TRACES = "evidence", "traces"
@@ -113,15 +114,19 @@ def own_paths(text: str, folder: Path) -> str:
     return re.sub(rf"[^\s'\"]*{place}/", "", text)
 
 
-def own_failure(failure: Failure, folder: Path) -> Failure:
-    """Return the failure with such paths; of the suite its file's name is left."""
+def own_failure(failure: Failure, folder: Path, spec: str) -> Failure:
+    """Return the failure with such paths; of the suite its file's name is left. ``spec`` is relative to the folder."""
     where = failure.where and replace(failure.where, suite=PurePath(failure.where.suite).name)
     if exception := failure.findings.exception:
         exception = replace(exception, message=own_paths(exception.message, folder))
+    code = failure.code and with_paths(
+        failure.code, str(folder / spec), lambda path: own_paths(path, folder.resolve())
+    )
     return replace(
         failure,
         evidence=failure.evidence and replace(failure.evidence, exception=exception),
         where=where,
+        code=code,
         summary=own_paths(failure.summary, folder),
         expected=own_paths(failure.expected, folder),
         observed=own_paths(failure.observed, folder),

@@ -30,8 +30,8 @@ class Problem:
 
     @property
     def told(self) -> Case:
-        """The one to show: the first whose evidence was kept, or the first."""
-        return next((case for case in self.cases if case.run.failure), self.cases[0])
+        """The one to show: the first of those of which most is known."""
+        return max(self.cases, key=lambda case: case.run.detail)
 
     @property
     def headline(self) -> str:

@@ -51,8 +51,8 @@ def _is_told_before(before: list[Problem], problem: Problem) -> bool:
 
 
 def _draw(found: list[Problem], folder: Path, out: Path) -> Problem | None:
-    """Draw the first failure whose trace can be shown; return what broke in it."""
-    for problem in found:
+    """Draw the first failure whose trace can be shown, if possible one with its line; return what broke in it."""
+    for problem in sorted(found, key=lambda problem: -problem.told.run.detail):
         case = problem.told
         if case.run.trace:
             try:

@@ -14,6 +14,7 @@ from raftkit.files import AtomicFile
 from raftkit.grade.gradebook import StudentGrade, TestGrade
 from raftkit.model import Failure, seconds
 from raftkit.report.server_names import short_server_names
+from raftkit.report.source_listing import code_place, listing
 from raftkit.report.timeline import palette, policy_hash
 from raftkit.text import format_duration, pluralize, sanitize_lines
 
@@ -30,6 +31,7 @@ def rows(failure: Failure) -> Sequence[tuple[str, str]]:
     told = failure.explanation
     labelled = (
         ("cause", told.broken_by if told else ""),
+        ("code", code_place(failure.code) if failure.code else ""),
         ("where", str(failure.where) if failure.where else ""),
         ("expected", short_server_names(failure.expected)),
         ("observed", short_server_names(failure.observed)),
@@ -99,6 +101,7 @@ def _environment() -> Environment:
         "counted": pluralize,
         "doubtful_tests": doubtful_tests,
         "failed_tests": failed_tests,
+        "listing": listing,
         "moments": moments,
         "points": points,
         "rows": rows,

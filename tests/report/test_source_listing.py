@@ -1,0 +1,128 @@
+"""The line that took the wrong step, as the terminal and the JSON report show it."""
+
+from dataclasses import replace
+from pathlib import Path
+from random import Random
+
+import pytest
+
+from raftkit.model import Code, Explanation, Failure, Result, SourceLine, Verdict
+from raftkit.report import ReportedResult
+from raftkit.report.failure_layout import failure_text
+from raftkit.report.folding import fit
+from raftkit.report.json_report import json_test
+from raftkit.report.log_view import cells
+from raftkit.report.short_failure import FailureGroup
+from raftkit.report.source_listing import line_style, listing_lines
+
+
+def line(
+    number: int, text: str, values: str = "", function: str = "on_reply", file: str = "raft.py"
+) -> SourceLine:
+    return SourceLine(file=file, line=number, function=function, text=text, values=values)
+
+
+def code(*lines: SourceLine) -> Code:
+    return Code(file="raft.py", line=212, function="on_reply", lines=lines)
+
+
+CODE = code(
+    line(211, "\t\tif reply.success:", "True"), line(212, "\t\t\tself.match_index[peer] = last", "4 → 7")
+)
+
+
+def record(found: Code | None, implementation: str = "", seed: int = 1) -> ReportedResult:
+    explanation = Explanation(source="Raft", rule="r", broken_by="S0 set it", look="look at S0")
+    failure = Failure(kind="Wrong", summary="x", explanation=explanation, code=found)
+    result = Result(id="T", part="2B", title="t", verdict=Verdict.FAILED, seed=seed, failure=failure)
+    return ReportedResult(result=result, repeat=f"raftkit test --seed {seed}", implementation=implementation)
+
+
+def test_the_code_follows_the_cause_and_replaces_general_advice() -> None:
+    lines = FailureGroup(record(CODE)).lines("", 80)
+    assert lines == [
+        "Wrong: x",
+        "  cause   S0 set it",
+        "  code    raft.py:212 in on_reply",
+        "            211  if reply.success:                  │ True",
+        "          > 212      self.match_index[peer] = last  │ 4 → 7",
+        "  repeat  raftkit test --seed 1",
+    ]
+    assert [bool(line_style(text)) for text in lines] == [False] * 4 + [True, False]
+    assert "> 212      self.match_index[peer] = last  │ 4 → 7\n  repeat" in failure_text(record(CODE))
+
+
+def test_gaps_and_other_functions_and_files_are_visible() -> None:
+    found = code(
+        line(9, "        return self.last", function="last_index", file="sub/log.py"),
+        line(98, "    last = 7", function="send"),
+        line(205, "        if ok:"),
+        line(212, "            done()"),
+    )
+    assert listing_lines(found, 0, None) == [
+        "log.py, in last_index:",
+        "    9  return self.last",
+        "in send:",
+        "   98  last = 7",
+        "in on_reply:",
+        "  205  if ok:",
+        "    ⋮",
+        "> 212      done()",
+    ]
+
+
+def test_a_long_line_continues_in_its_column() -> None:
+    found = code(line(212, "if reply.success and reply.term == self.current_term and self.leads:", "True"))
+    assert listing_lines(found, 10, 60) == [
+        "    > 212  if reply.success and reply.term ==         │ True",
+        "             self.current_term and self.leads:        │",
+    ]
+
+
+@pytest.mark.parametrize("width", [40, 60, 80, 120])
+def test_any_source_fits_the_terminal_and_cannot_control_it(width: int) -> None:
+    pieces = [
+        "a",
+        "word ",
+        "\t",
+        "    ",
+        "任期",
+        "\x1b[2J",
+        "\x1b]0;x\x07",
+        "\n",
+        "\r",
+        "\u202e",
+        "x" * 90,
+        "\x0c",
+    ]
+    for seed in range(100):
+        random = Random(seed)
+        texts = ["".join(random.choices(pieces, k=random.randrange(12))) for _ in range(27)]
+        found = code(*(line(208 + n, *texts[3 * n : 3 * n + 3]) for n in range(9)))
+        lines = listing_lines(found, 10, width)
+        assert all(text.isprintable() and cells.width(text) <= width for text in lines), seed
+        assert fit("\n".join(lines), width) == "\n".join(lines), seed
+        assert sum(bool(line_style(f"{text}  ")) for text in lines) == 1, seed
+        assert not any(" 215 " in text for text in lines), seed
+
+
+def test_the_path_opens_from_the_current_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "lab").mkdir()
+    (tmp_path / "lab/raft.py").write_text("class Raft: ...\n")
+    monkeypatch.chdir(tmp_path)
+    assert " lab/raft.py:212 in on_reply\n" in failure_text(record(CODE, "lab"))
+    assert " raft.py:212 in on_reply\n" in failure_text(record(CODE, "gone"))
+    assert " a b:212 in on_reply\n" in failure_text(record(replace(CODE, file="a\0\nb"), "lab"))
+
+
+def test_a_group_shows_the_failure_that_was_watched() -> None:
+    group = FailureGroup(record(None))
+    for each in (record(None), record(CODE, seed=2), record(CODE, seed=3)):
+        group.add(each)
+    assert "  repeat  raftkit test --seed 2" in group.lines("", None)
+
+
+def test_json_has_the_place_and_the_lines() -> None:
+    found = json_test(record(CODE))["failure"]["code"]
+    assert (found["file"], found["line"], found["function"]) == ("raft.py", 212, "on_reply")
+    assert found["lines"][1]["values"] == "4 → 7"
