@@ -19,7 +19,7 @@ class ReportedResult:
         folder: The name of its folder in the run's, if it is to have one.
         files: Other files to look at, each as a label and a path.
         group: Equal for failures of one cause, if the command knows that better than the failure's fields do.
-        implementation: The spec by which the files of ``failure.code`` are found; empty leaves their paths as they are.
+        implementation: Its absolute spec, by which the files of ``failure.code`` are found; may be empty.
     """
 
     result: Result

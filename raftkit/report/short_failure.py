@@ -72,8 +72,7 @@ def in_short(record: ReportedResult, implementation: str, width: int | None) -> 
     to_do = "" if has_line else first_to_do(implementation, record.result.part)
     place = _row("to do", to_do, room) if to_do else []
     if failure.code:
-        spec = record.implementation or implementation
-        place = code_lines(failure.code, spec, f"  {'code':<{LABEL_WIDTH}} ", width)
+        place = code_lines(failure.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width)
     elif raised_at := code_of(failure):
         place = [_whole("code", raised_at)]
     label, text = cause_of(failure)

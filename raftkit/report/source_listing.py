@@ -1,5 +1,6 @@
 """The source around the line that took the wrong step, with the values that a watched run has seen there."""
 
+import os
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
@@ -8,7 +9,6 @@ from pathlib import Path
 from textwrap import dedent
 
 from raftkit.model import Code, SourceLine
-from raftkit.paths import impls_dir
 from raftkit.report.log_view import cells
 from raftkit.text import sanitize_line, sanitize_lines, shorten
 
@@ -41,29 +41,18 @@ def code_place(code: Code) -> str:
     return sanitize_line(f"{code.file}:{code.line}{function}")
 
 
-def with_paths(code: Code, implementation: str, shown: Callable[[str], str]) -> Code:
-    """Return the code with the paths that ``shown`` makes of its files' absolute paths.
+def with_paths(code: Code, spec: str, shown: Callable[[str], str] = str, root: Path = Path()) -> Code:
+    """Return the code with the paths of its files, which are looked for in the folders above an implementation's spec.
 
-    A file keeps its name if the implementation, which is given as a spec, does not have it any more.
+    A relative spec gives paths relative to ``root``. A file that is not found keeps its name.
     """
-    from raftkit.contract import locate
-    from raftkit.errors import ContractError
 
     def path(file: str) -> str:
-        try:
-            location = locate(implementation, impls=impls_dir())
-            paths = [folder / file for folder in (location.path.parent, *location.roots)]
-            return next((shown(str(each.resolve())) for each in paths if each.is_file()), file)
-        except (ContractError, OSError, ValueError):
-            return file
+        paths = [folder / file for folder in Path(spec).parents]
+        return next((shown(str(each)) for each in paths if os.path.isfile(root / each)), file)
 
-    if not implementation:
-        return code
-    lines = code.lines[:MOST_LINES]
-    paths = {file: path(file) for file in {code.file, *(line.file for line in lines)}}
-    return replace(
-        code, file=paths[code.file], lines=tuple(replace(line, file=paths[line.file]) for line in lines)
-    )
+    lines = tuple(replace(line, file=path(line.file)) for line in code.lines[:MOST_LINES])
+    return replace(code, file=path(code.file), lines=lines)
 
 
 def listing(code: Code) -> list[ListingRow]:

@@ -110,9 +110,10 @@ def test_the_path_opens_from_the_current_folder(tmp_path: Path, monkeypatch: pyt
     (tmp_path / "lab").mkdir()
     (tmp_path / "lab/raft.py").write_text("class Raft: ...\n")
     monkeypatch.chdir(tmp_path)
-    assert " lab/raft.py:212 in on_reply\n" in failure_text(record(CODE, "lab"))
-    assert " raft.py:212 in on_reply\n" in failure_text(record(CODE, "gone"))
-    assert " a b:212 in on_reply\n" in failure_text(record(replace(CODE, file="a\0\nb"), "lab"))
+    assert " lab/raft.py:212 in on_reply\n" in failure_text(record(CODE, f"{tmp_path}/lab/raft.py:Raft"))
+    assert " lab/raft.py:212 in on_reply\n" in failure_text(record(CODE, f"{tmp_path}/lab/package/node.py"))
+    assert " raft.py:212 in on_reply\n" in failure_text(record(CODE, f"{tmp_path}/gone/raft.py"))
+    assert " a b:212 in on_reply\n" in failure_text(record(replace(CODE, file="a\0\nb"), "lab/raft.py"))
 
 
 def test_a_group_shows_the_failure_that_was_watched() -> None:

@@ -119,14 +119,11 @@ def own_failure(failure: Failure, folder: Path, spec: str) -> Failure:
     where = failure.where and replace(failure.where, suite=PurePath(failure.where.suite).name)
     if exception := failure.findings.exception:
         exception = replace(exception, message=own_paths(exception.message, folder))
-    code = failure.code and with_paths(
-        failure.code, str(folder / spec), lambda path: own_paths(path, folder.resolve())
-    )
     return replace(
         failure,
         evidence=failure.evidence and replace(failure.evidence, exception=exception),
         where=where,
-        code=code,
+        code=failure.code and with_paths(failure.code, spec, root=folder),
         summary=own_paths(failure.summary, folder),
         expected=own_paths(failure.expected, folder),
         observed=own_paths(failure.observed, folder),

@@ -5,6 +5,7 @@ messages. The tester's track shows the steps. Times are virtual.
 """
 
 from collections.abc import Iterable, Iterator
+from itertools import count
 from typing import Any
 
 import msgspec
@@ -15,6 +16,7 @@ from raftkit.trace import (
     Event,
     RpcAnswered,
     RpcDelivered,
+    RpcDuplicated,
     RpcReplied,
     RpcSent,
     ServerCrashed,
@@ -27,6 +29,8 @@ from raftkit.trace.causality import TESTER, InFlight, server_of
 
 _PROCESS = 1
 _TESTER_TRACK = 0
+_FIRST_DUPLICATE = 1 << 30
+"""The arrows of duplicates are numbered from here, above those of calls."""
 LONGEST_SLICE_NS = 20_000
 """An event takes no time; a viewer needs some to draw it, but no more than until the next."""
 
@@ -77,6 +81,8 @@ class _Tracks:
         if not label:
             return
         yield from self._release(track)
+        if type(event) is RpcDuplicated and (request := self._waiting.get(event.source + 1)):
+            request.append(self._arrows.duplicate(event))
         if track == _TESTER_TRACK:
             scope = "g" if type(event) in (TestBegan, TestEnded) else "t"
             yield {"ph": "i", "s": scope, "tid": track, "ts": event.at_ns / 1000, "name": label}
@@ -155,13 +161,22 @@ class _Arrows:
 
     def __init__(self) -> None:
         self._messages: InFlight[int] = InFlight()
+        self._duplicates: dict[tuple[int, int], int] = {}  # the arrows, by call and time of arrival
+        self._numbers = count(_FIRST_DUPLICATE, 2)
+
+    def duplicate(self, event: RpcDuplicated) -> Slice:
+        """Return the beginning of a duplicate's arrow, which is where its original was sent."""
+        self._duplicates[event.call, event.until_ns] = number = next(self._numbers)
+        return _end("s", number, event.source + 1, event)
 
     def arrow(self, track: int, event: Event) -> Iterator[Slice]:
         """Yield the end of an arrow that an event is, if it is one."""
         arrived = self._messages.receive(event)
+        if type(event) is RpcDelivered and event.copy:
+            arrived = self._duplicates.pop((event.call, event.at_ns), None)
         if arrived is not None:
             yield {**_end("f", arrived, track, event), "bp": "e"}
-        elif isinstance(event, RpcSent | RpcReplied):
+        elif type(event) is RpcSent or (type(event) is RpcReplied and not event.copy):
             number = 2 * event.call + (
                 type(event) is RpcReplied
             )  # Perfetto drops arrows whose id is not a number

@@ -2,7 +2,13 @@
 
 from raftkit.report.log_view.event_texts import event_texts
 from raftkit.report.log_view.line import safe
-from raftkit.report.log_view.rpc_texts import plain_fields, plain_name, reply_text, request_text
+from raftkit.report.log_view.rpc_texts import (
+    duplicate_text,
+    plain_fields,
+    plain_name,
+    reply_text,
+    request_text,
+)
 from raftkit.trace import (
     Event,
     RpcAnswered,
@@ -23,6 +29,7 @@ class Labels:
 
     def __init__(self) -> None:
         self._calls: dict[int, str] = {}
+        self._duplicates: dict[int, str] = {}
 
     def label(self, event: Event) -> str:
         """Return the words for an event; empty for one that says nothing by itself."""
@@ -42,6 +49,7 @@ class Labels:
                     f"{event.lost} lost, S{event.source} → S{event.target} {self._name(event)}: {event.why}"
                 )
             case RpcDuplicated():
+                remember(self._duplicates, event.call, duplicate_text(self._name(event), event.at_ns))
                 return f"duplicated, S{event.source} → S{event.target} {self._name(event)}"
             case RpcAnswered():
                 return f"✓ S{event.target} {self._take(event)}"
@@ -51,10 +59,13 @@ class Labels:
                 return ""
             case TestBegan():
                 self._calls.clear()
+                self._duplicates.clear()
         texts = event_texts(event)
         return "" if texts is None else texts[0].text
 
     def _name(self, event: RpcDelivered | RpcReplied | RpcDropped | RpcDuplicated) -> str:
+        if isinstance(event, RpcDelivered | RpcReplied) and event.copy:
+            return self._duplicates.get(event.call) or f"duplicate of {safe(event.method)}"
         return self._calls.get(event.call) or safe(event.method)
 
     def _take(self, event: RpcAnswered | RpcFailed) -> str:

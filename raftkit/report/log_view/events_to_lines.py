@@ -6,7 +6,7 @@ some seconds of virtual time, after which it is shown as unanswered and its fate
 
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from raftkit.model import SECOND
@@ -16,6 +16,7 @@ from raftkit.report.log_view.line import Line, LineStyle, join, may_grow, safe
 from raftkit.report.log_view.roles import CANDIDATE, FOLLOWER, LEADER, UNKNOWN, Roles, State
 from raftkit.report.log_view.rpc_texts import (
     HEARTBEAT_TOPIC,
+    duplicate_text,
     duration,
     number,
     plain_fields,
@@ -28,12 +29,14 @@ from raftkit.trace import (
     RpcAnswered,
     RpcDelivered,
     RpcDropped,
+    RpcDuplicated,
     RpcFailed,
     RpcReplied,
     RpcSent,
     TestBegan,
     TraceError,
 )
+from raftkit.trace.causality import remember
 
 HELD_NS = 8 * SECOND
 """The network gives up on a call within 7 s."""
@@ -77,6 +80,8 @@ class _Story:
     def __init__(self) -> None:
         self._held: deque[Line] = deque()
         self._calls: dict[int, _Call] = {}
+        self._originals: dict[int, _Call] = {}
+        self._duplicates: dict[int, _Call] = {}  # those whose handlers run
         self._roles = Roles()
         self._leaders: dict[int, int] = {}
         self._lives = Lifelines()
@@ -133,12 +138,27 @@ class _Story:
         self._calls[event.call] = _Call(line, kind, stage)
         self._hold(line)
 
+    def _duplicated(self, event: RpcDuplicated) -> None:
+        if call := self._calls.get(event.call):
+            remember(self._originals, event.call, call)
+
     def _delivered(self, event: RpcDelivered) -> None:
-        if (call := self._calls.get(event.call)) and not event.copy:
-            call.stage = "handler runs"
+        if not event.copy:
+            if call := self._calls.get(event.call):
+                call.stage = "handler runs"
+        elif original := self._originals.get(event.call):  # a duplicate has a line where it arrives
+            text = duplicate_text(original.line.text, original.line.at_ns)
+            line = replace(original.line, at_ns=event.at_ns, text=text, is_settled=False)
+            remember(self._duplicates, event.call, _Call(line, original.kind, "handler runs"))
+            self._hold(line)
 
     def _replied(self, event: RpcReplied) -> None:
-        if (call := self._calls.get(event.call)) and not event.copy:
+        if event.copy:
+            if call := self._duplicates.pop(event.call, None):
+                answer, is_good = reply_text(call.kind, event.reply, call.line.term)
+                fate = f"{'✓' if is_good else '✗'} {answer or 'handled'}, reply not sent"
+                self._settle(call, event.at_ns, fate, is_good)
+        elif call := self._calls.get(event.call):
             call.answer, call.is_good = reply_text(call.kind, event.reply, call.line.term)
             if call.is_good and call.line.topic == HEARTBEAT_TOPIC:
                 call.answer = ""  # as expected
@@ -191,14 +211,15 @@ class _Story:
             return
         line.is_settled = True
         line.fate, line.is_good = "… on its way", False
-        call = self._calls.get(line.call)
-        if call is not None and call.line is line:
-            line.fate = f"… {call.stage}"
-            call.was_shown = True
+        for call in (self._calls.get(line.call), self._duplicates.get(line.call)):
+            if call is not None and call.line is line:
+                line.fate = f"… {call.stage}"
+                call.was_shown = True
 
 
 _RPC_EVENTS: dict[type[Event], Callable[[_Story, Any], None]] = {
     RpcSent: _Story._sent,
+    RpcDuplicated: _Story._duplicated,
     RpcDelivered: _Story._delivered,
     RpcReplied: _Story._replied,
     RpcDropped: _Story._dropped,

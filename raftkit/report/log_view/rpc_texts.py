@@ -7,7 +7,7 @@ Implementations name methods and fields in their own ways: ``AppendEntries`` and
 import re
 from typing import Any
 
-from raftkit.model import MS, SECOND
+from raftkit.model import MS, SECOND, seconds
 from raftkit.report.log_view.line import safe
 from raftkit.trace.messages import REPLY_FIELDS, REQUEST_FIELDS, key_of, kind_of, normalize_name
 
@@ -67,6 +67,11 @@ def request_text(kind: str, method: str, args: Any, fields: Fields) -> tuple[str
         return HEARTBEAT_TOPIC, f"heartbeat T{term}{prev}{tail}"
     what = "" if count is None else f" +{count} {'entry' if count == 1 else 'entries'}"
     return "LOG1", head + prev + what + tail
+
+
+def duplicate_text(request: str, sent_ns: int) -> str:
+    """Return the text of a request that the network delivers once more."""
+    return f"duplicate of {request} (sent at t={seconds(sent_ns)})"
 
 
 def reply_text(kind: str, reply: Any, term: int | None) -> tuple[str, bool]:

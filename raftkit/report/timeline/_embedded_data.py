@@ -1,4 +1,4 @@
-"""The failure's past as a page carries it: a byte for each event, compressed, in characters that HTML leaves alone."""
+"""What a page carries, compressed and in characters that HTML leaves alone: trace, failure's past, servers' states."""
 
 import base64
 import json
@@ -8,8 +8,12 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
+import msgspec
+
+from raftkit.report.server_logs import with_crashes
 from raftkit.trace import TestBegan, TraceError, TraceReader, open_lines, read_trace
 from raftkit.trace.causality import past
+from raftkit.watched.states import read_states
 
 # -- The embedded trace
 # It is checked line by line, compressed, and encoded in characters that are safe in HTML.
@@ -80,9 +84,21 @@ def packed_past(trace: Path, shown: Mapping[str, Any]) -> str:
     if not evidence:
         return ""
     events = list(read_trace(trace))
-    gzip = zlib.compressobj(6, zlib.DEFLATED, GZIP)
-    marks = past(events, [line - 1 for line in evidence if line <= len(events)])
-    return base64.b64encode(gzip.compress(marks) + gzip.flush()).decode()
+    return _pack(past(events, [line - 1 for line in evidence if line <= len(events)]))
+
+
+def packed_states(trace: Path) -> str:
+    """Return the servers' states as base64 of gzip of a JSON list; empty if the run was not watched.
+
+    Raises:
+        TraceError: The trace is missing or damaged.
+    """
+    states = read_states(trace)
+    return _pack(msgspec.json.encode(with_crashes(states, read_trace(trace)))) if states else ""
+
+
+def _pack(data: bytes | bytearray) -> str:
+    return base64.b64encode(zlib.compress(data, 6, GZIP)).decode()
 
 
 def _evidence(shown: Mapping[str, Any]) -> list[int]:

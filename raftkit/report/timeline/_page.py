@@ -25,8 +25,9 @@ from raftkit.report.failure_layout import relative_path
 from raftkit.report.reported_result import repeat_stored
 from raftkit.report.server_names import short_headline, short_server_names
 from raftkit.report.short_failure import cause_of, code_of
+from raftkit.report.source_listing import code_place, listing
 from raftkit.report.timeline._bundle_js import one_script
-from raftkit.report.timeline._embedded_data import packed, packed_past
+from raftkit.report.timeline._embedded_data import packed, packed_past, packed_states
 from raftkit.stored_texts import read_failure
 from raftkit.text import sanitize_line
 from raftkit.trace import TraceError
@@ -41,7 +42,7 @@ def write_report(trace: Path, result: Mapping[str, Any] | Path | None, out: Path
     """Write a page that shows a trace; it replaces ``out`` whole, or not at all.
 
     Args:
-        trace: A trace, JSON lines.
+        trace: A trace, JSON lines. The states of a watched run are taken from beside it.
         result: The test's ``result.json`` or its content; None shows the trace alone.
 
     Raises:
@@ -56,7 +57,7 @@ def write_report(trace: Path, result: Mapping[str, Any] | Path | None, out: Path
             "steps": msgspec.to_builtins(steps(decided)),
             "note": note,
         }
-    head, tail = _around_the_trace(shown, packed_past(trace, shown))
+    head, tail = _around_the_trace(shown, packed_past(trace, shown), packed_states(trace))
     temporary = out.with_name(f".{out.name}.{os.getpid()}.tmp")
     try:
         with temporary.open("wb") as file:
@@ -109,15 +110,18 @@ def _suite_path(path: str) -> str:
     return relative_path(path)
 
 
-def _answer(failure: Any) -> dict[str, str]:
+def _answer(failure: Any) -> dict[str, Any]:
     """Return the cause as the console says it; nothing for a result that is not of our making."""
     if (known := read_failure(failure)) is None:
         return {}
     label, text = cause_of(known)
-    return {"label": label, "text": text, "code": code_of(known)}
+    if known.code is None:
+        return {"label": label, "text": text, "code": code_of(known)}
+    source = msgspec.to_builtins(listing(known.code))
+    return {"label": label, "text": text, "code": code_place(known.code), "source": source}
 
 
-def _around_the_trace(shown: Mapping[str, Any], past: str) -> tuple[str, str]:
+def _around_the_trace(shown: Mapping[str, Any], past: str, states: str) -> tuple[str, str]:
     """Return the page before the trace and behind it."""
     template, style, script = _sources()
     page = template.replace("{{style_hash}}", policy_hash(style)).replace(
@@ -128,9 +132,10 @@ def _around_the_trace(shown: Mapping[str, Any], past: str) -> tuple[str, str]:
     head, rest = page.split("{{title}}")
     middle, rest = rest.split("{{result}}")
     before, rest = rest.split("{{past}}")
+    between, rest = rest.split("{{states}}")
     behind, tail = rest.split("{{trace}}")
     title = html.escape(sanitize_line(f"{shown.get('id', 'trace')} {shown.get('verdict', '')}"))
-    return f"{head}{title}{middle}{_in_script(shown)}{before}{past}{behind}", tail
+    return f"{head}{title}{middle}{_in_script(shown)}{before}{past}{between}{states}{behind}", tail
 
 
 def _in_script(value: Any) -> str:

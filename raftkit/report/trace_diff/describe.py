@@ -13,6 +13,7 @@ from raftkit.report.log_view.rpc_texts import (
     APPEND,
     SNAPSHOT,
     VOTE,
+    duplicate_text,
     format_value,
     number,
     plain_fields,
@@ -31,6 +32,7 @@ from raftkit.trace import (
     RpcSent,
     ServerCrashed,
 )
+from raftkit.trace.causality import remember
 from raftkit.trace.messages import entry_range
 
 NETWORK = "the network"
@@ -44,6 +46,7 @@ class TraceContext:
     def __init__(self) -> None:
         self.states: dict[int, State] = {}
         self.calls: dict[int, RpcSent] = {}
+        self.duplicated: dict[int, RpcDuplicated] = {}
         self._roles = Roles()
         self._done: deque[int] = deque()
 
@@ -55,6 +58,8 @@ class TraceContext:
             self.states.pop(event.server, None)
         elif type(event) is RpcSent:
             self.calls[event.call] = event
+        elif type(event) is RpcDuplicated:
+            remember(self.duplicated, event.call, event)
         elif isinstance(event, RpcAnswered | RpcFailed):
             self._done.append(event.call)
             if len(self._done) > CALLS_KEPT:
@@ -66,6 +71,13 @@ def describe_event(event: Event, known: TraceContext) -> Sentence:
     match event:
         case RpcSent():
             return _sent(event, known)
+        case RpcDelivered(copy=True) | RpcReplied(copy=True):
+            original = known.duplicated.get(event.call)
+            what = _call_text(event)
+            what = f"a {duplicate_text(what, original.at_ns)}" if original else f"a duplicate of {what}"
+            if type(event) is RpcReplied:
+                return Sentence(f"S{event.target}", "answer", f"{what} with {format_value(event.reply)}")
+            return Sentence(NETWORK, "deliver", what)
         case RpcReplied():
             return _replied(event, known)
         case RpcDelivered():

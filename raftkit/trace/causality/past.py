@@ -61,6 +61,7 @@ class Causes:
         if type(event) is TestEnded:
             return tuple(self._shown.values())
         if isinstance(event, _ASIDE):
+            self._messages.send(event, number)
             return self._about(event)
         server = server_of(event)
         if server is None:

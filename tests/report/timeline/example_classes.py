@@ -6,7 +6,7 @@ from pathlib import Path
 from raftkit.batch.failure_signature import FailureSignature, failure_signature
 from raftkit.grade import Gradebook, PartGrade, RunGrade, StudentGrade, TestGrade, Visibility
 from raftkit.grade.execution.evidence import own_failure
-from raftkit.model import Failure, Limits, Result, Verdict
+from raftkit.model import Code, Failure, Limits, Result, SourceLine, Verdict
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
@@ -88,7 +88,10 @@ def broken(folder: Path) -> StudentGrade:
     assert broke is not None
     assert result.failure is not None
     told = failed(
-        1, broke, failure=own_failure(result.failure, trace), trace="evidence/ben/traces/TestPersist12C-1"
+        1,
+        broke,
+        failure=own_failure(result.failure, trace, "raft.py"),
+        trace="evidence/ben/traces/TestPersist12C-1",
     )
     hidden = failed(9, FailureSignature(kind="WrongCommand", place="TestSecret step 3", summary=SECRET))
     return student(
@@ -107,7 +110,11 @@ def hostile() -> StudentGrade:
         observed=HOSTILE,
         advice=HOSTILE,
         details=f"{HOSTILE}\n{HOSTILE}",
-    )
+        code=Code(
+            file=HOSTILE, line=1, function=HOSTILE,
+            lines=(SourceLine(file=HOSTILE, line=1, function=HOSTILE, text=HOSTILE, values=HOSTILE),),
+        ),
+    )  # fmt: skip
     run = failed(1, FailureSignature(kind=HOSTILE, place=HOSTILE, summary=HOSTILE), failure=failure)
     return student(
         HOSTILE, "x", ELECTION, graded("TestPersist12C", "2C", 0.0, 30.0, (run,)), BONUS,

@@ -22,8 +22,11 @@ from example_classes import (
 )
 
 from raftkit.batch.failure_signature import FailureSignature
-from raftkit.grade import StudentGrade
+from raftkit.grade import StudentGrade, Visibility
+from raftkit.grade.execution.evidence import own_failure
+from raftkit.grade.output._gradescope import gradescope_results
 from raftkit.grade.output.pages import write_class_page, write_student_page
+from raftkit.model import Code, Failure, SourceLine
 
 TITLE = "Lab 2"
 
@@ -246,3 +249,21 @@ def test_who_has_points_by_hand_needs_no_decision(tmp_path):
     assert "1 submission that could not be run" in read(tmp_path / "index.html").text
     for grade, shown in ((waiting, "–"), (decided, "5")):
         assert f"Dan {shown} of 60 points Your submission could not be run" in page_of(grade, tmp_path).text
+
+
+@pytest.mark.parametrize("sees", list(Visibility))
+def test_a_student_gets_the_line_only_where_the_rubric_shows_all(tmp_path, sees):
+    """Of the runs that failed in one way, the watched one is shown. Its path starts at the submission."""
+    (tmp_path / "lab").mkdir()
+    (tmp_path / "lab/raft.py").touch()
+    line = SourceLine(
+        file="raft.py", line=7, function="vote", text="self.voted_for = None", values="2 → None"
+    )
+    code = Code(file="raft.py", line=7, function="vote", lines=(line,))
+    watched = own_failure(Failure(kind="K", summary="s", code=code), tmp_path, "lab/raft.py")
+    broke = FailureSignature(kind="K")
+    runs = (failed(1, broke, failure=Failure(kind="K", summary="s")), failed(2, broke, failure=watched))
+    grade = student("Ben", "ben", graded("TestPersist12C", "2C", 0.0, 30.0, runs, sees))
+    for text in (page_of(grade, tmp_path).text, str(gradescope_results(grade))):
+        for part in ("lab/raft.py:7 in vote", line.text, line.values):
+            assert (part in text) == (sees is Visibility.ALL)

@@ -4,9 +4,8 @@
  */
 
 import { byId, el } from "./dom.js";
-import { sentence } from "./events.js";
 import { copyable, copyText } from "./panel_failure.js";
-import { duration, micros, visible } from "./text.js";
+import { duration, micros, moment, visible } from "./text.js";
 
 /** @typedef {import("./app.js").App} App */
 /** @typedef {import("./messages.js").Arrow} Arrow */
@@ -27,6 +26,7 @@ export function setUpAnswer(app) {
   const rows = keyEvents(app);
   byId("answer-head").replaceChildren(el("b", {}, visible(failure.kind)), " ", visible(failure.summary));
   byId("answer-body").replaceChildren(reason(app), ...(rows.length ? [diagram(app, rows)] : []));
+  byId("answer").classList.toggle("has-source", Boolean(app.result.answer?.source?.length));
   byId("answer").hidden = false;
 }
 
@@ -38,8 +38,17 @@ function reason({ result }) {
     ...part(answer?.label === "seen" ? "what was seen" : "cause", cause && el("p", { class: "cause" }, visible(cause))),
     ...part("when it was decided", result.decided && el("p", {}, visible(`${result.decided.finding} ${result.decided.note}`))),
     ...part("in your code", answer?.code && el("p", { class: "code" }, visible(answer.code))),
+    source(answer?.source),
     ...part("try", failure?.advice && el("p", {}, visible(failure.advice))),
     repeat ? copyable(visible(repeat)) : null);
+}
+
+/** The lines around the wrong step, with their values. @param {import("./load.js").SourceRow[]} [rows] */
+function source(rows) {
+  if (!rows?.length) return null;
+  return el("table", { class: "source" }, ...rows.map(({ number, text, values, is_blamed: isBlamed }) => (number === null
+    ? el("tr", { class: "between" }, el("td", { colspan: 3 }, text))
+    : el("tr", isBlamed ? { "aria-current": "true" } : {}, el("th", { scope: "row" }, String(number)), el("td", {}, text), el("td", {}, values)))));
 }
 
 /** @param {string} title @param {HTMLElement | string | undefined} content */
@@ -83,8 +92,9 @@ function step(app, servers, event, message) {
     drawn,
     el("span", { class: "time" }, micros(model.at[event])),
     el("span", { class: "text" },
-      told ? visible(told) : sentence(model.record(event)),
-      arrow ? way(arrow) : null,
+      told ? visible(told) : model.sentence(event),
+      arrow && !arrow.isDuplicate ? way(arrow) : null,
+      told && message?.isDuplicate && !told.includes("duplicate") ? el("em", {}, ` (a duplicate of the request sent at ${moment(message.leaves)})`) : null,
       ...(isCause ? [" ", wrongHere()] : [])));
 }
 
@@ -94,7 +104,7 @@ function copyStep({ result }, servers) {
   if (!reply) return null;
   const { server: from, peer: to } = reply;
   const drawn = lanes(servers, () => "");
-  drawn.append(line(servers, { from, to, isReply: true, isLost: false }));
+  drawn.append(line(servers, { from, to, isReply: true, isLost: false, isDuplicate: false }));
   return el("li", {}, el("div", { class: "row wrong" },
     drawn,
     el("span", { class: "time" }, "after the run"),
@@ -105,16 +115,17 @@ function wrongHere() {
   return el("strong", {}, "← it went wrong here");
 }
 
-/** Goes to an event in the timeline, which stands below the answer. @param {App} app @param {number} event @param {Arrow | undefined} arrow */
+/** Goes to an event in the logs and the timeline, which stand below the answer. @param {App} app @param {number} event @param {Arrow | undefined} arrow */
 function show(app, event, arrow) {
   app.look(event, AROUND_NS + (arrow ? arrow.arrives - arrow.leaves : 0));
-  app.canvas.scrollIntoView({ block: "nearest" });
+  (app.logs ? byId("logs") : app.canvas).scrollIntoView({ block: "nearest" });
 }
 
 /** The request or the reply that an event is about. @param {App} app @param {number} event @returns {Arrow | undefined} */
 function arrowOf({ model }, event) {
   const message = model.messages.list[model.message[event]];
   if (!message) return undefined;
+  if (message.duplicated >= 0) return model.messages.arrows.find((arrow) => arrow.event === message.duplicated);
   const leaves = event === message.delivered ? message.sent : event === message.answered ? message.replied : event;
   return model.messages.arrows.find((arrow) => arrow.event === leaves);
 }
@@ -135,10 +146,10 @@ function lanes(servers, text) {
   return element;
 }
 
-/** @param {number[]} servers @param {Pick<Arrow, "from" | "to" | "isReply" | "isLost">} arrow */
-function line(servers, { from, to, isReply, isLost }) {
+/** @param {number[]} servers @param {Pick<Arrow, "from" | "to" | "isReply" | "isLost" | "isDuplicate">} arrow */
+function line(servers, { from, to, isReply, isLost, isDuplicate }) {
   const [start, end] = [servers.indexOf(from), servers.indexOf(to)];
-  const names = ["arrow", end < start ? "back" : "on", isReply ? "reply" : "", isLost ? "lost" : ""];
+  const names = ["arrow", end < start ? "back" : "on", isReply ? "reply" : "", isLost ? "lost" : "", isDuplicate ? "duplicate" : ""];
   return placed(el("b", { class: names.filter(Boolean).join(" ") }), Math.min(start, end), Math.abs(end - start));
 }
 

@@ -4,7 +4,6 @@
  */
 
 import { draw } from "./draw.js";
-import { sentence } from "./events.js";
 import { Filter } from "./filter.js";
 import { flagsOf, verdictOf } from "./flags.js";
 import { Layout } from "./layout.js";
@@ -45,6 +44,8 @@ export class App {
     this.selected = -1;
     /** @type {import("./states.js").ServerState[]} At the selected event. */
     this.states = [];
+    /** @type {import("./logs.js").Logs | null} Only a watched run has them. */
+    this.logs = null;
     this.scroll = 0;
     this.canvas = /** @type {HTMLCanvasElement} */ (byId("plot"));
     /** @private */
@@ -87,7 +88,7 @@ export class App {
     this.states = event < 0 ? [] : this.model.statesAt(event);
     if (event >= 0) {
       if (reveal) this.reveal(event);
-      byId("live").textContent = `${moment(this.model.at[event])}: ${sentence(this.model.record(event))}`;
+      byId("live").textContent = `${moment(this.model.at[event])}: ${this.model.sentence(event)}`;
     }
     for (const listener of this.onSelect) listener(this);
     this.changed();

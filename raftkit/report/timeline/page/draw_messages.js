@@ -1,6 +1,6 @@
 /**
  * Messages between lanes. A request is a line, its reply a lighter, dashed one; a lost one ends in a cross, a reply
- * that is held back bends. Colour tells the method, and so does a label where there is room.
+ * that is held back bends, a duplicate is dotted. Colour tells the method, and so does a label where there is room.
  *
  * With more in view than can be told apart, density takes the place of arrows (see draw_marks.js).
  */
@@ -91,7 +91,7 @@ function grouped({ layout, past }, arrows) {
     const place = `${Math.round(layout.x(arrow.leaves))} ${Math.round(layout.x(arrow.arrives))} ${arrow.from} ${arrow.to} ${arrow.isReply} ${arrow.method} ${past.dimsArrow(arrow)}`;
     if (seen.has(place)) continue;
     seen.add(place);
-    const style = `${arrow.method} ${arrow.isReply} ${arrow.isLost} ${arrow.isPending} ${past.dimsArrow(arrow)}`;
+    const style = `${arrow.method} ${arrow.isReply} ${arrow.isLost} ${arrow.isPending} ${arrow.isDuplicate} ${past.dimsArrow(arrow)}`;
     const group = groups.get(style);
     if (group) group.push(arrow);
     else groups.set(style, [arrow]);
@@ -103,12 +103,13 @@ function grouped({ layout, past }, arrows) {
 function drawGroup(scene, group, full) {
   const { ink } = scene;
   const strength = scene.past.dimsArrow(group[0]) ? full * DIM : full;
-  const { isReply, isLost, isPending } = group[0];
+  const { isReply, isLost, isPending, isDuplicate } = group[0];
   const colour = methodColour(scene, group[0].method);
   ink.strokeStyle = ink.fillStyle = colour;
   ink.lineWidth = isReply ? 1 : 1.4;
   ink.globalAlpha = (isReply ? 0.5 : 0.9) * strength;
   if (isReply && group.length <= MOST_DASHED) ink.setLineDash([4, 3]); // dashes are dear
+  if (isDuplicate && group.length <= MOST_DASHED) ink.setLineDash([1.5, 3]);
   ink.beginPath();
   for (const arrow of group) trace(ink, pathOf(scene, arrow));
   ink.stroke();

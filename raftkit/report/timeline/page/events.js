@@ -49,7 +49,7 @@ export const KINDS = {
   rpc_replied: { family: "Messages", lane: "target", sentence: (e) => `S${e.target} → S${e.source}  reply to ${method(e)}${inWords(e.reply)}` },
   rpc_delayed: { family: "Messages", lane: "call", sentence: (e) => `the ${visible(e.held ?? "reply")} is held back until ${moment(e.until_ns)}` },
   rpc_dropped: { family: "Messages", lane: "dropped", sentence: (e) => `${route(e)}  ${method(e)}: ${visible(e.lost)} lost (${visible(e.why)})` },
-  rpc_duplicated: { family: "Messages", lane: "source", sentence: (e) => `${route(e)}  ${method(e)}: a copy arrives at ${moment(e.until_ns)}` },
+  rpc_duplicated: { family: "Messages", lane: "source", sentence: (e) => `${route(e)}  ${method(e)}: a duplicate will arrive at ${moment(e.until_ns)}` },
   rpc_answered: { family: "Messages", lane: "source", sentence: (e) => `S${e.source} gets S${e.target}’s reply to ${method(e)}` },
   rpc_failed: { family: "Messages", lane: "source", sentence: (e) => `S${e.source} learns that ${method(e)} to S${e.target} failed (${visible(e.why)})` },
   persisted: { family: "Saves", lane: "server", sentence: (e) => `S${e.server} saves ${e.state_bytes} bytes${e.snapshot_bytes === null ? "" : ` and a snapshot of ${e.snapshot_bytes} bytes`}` },
@@ -83,10 +83,14 @@ export function kindOf(name) {
 /**
  * An event as one line for people.
  * @param {Event} event
+ * @param {Event} [original]  The sending of the request, if the event is about its duplicate.
  * @returns {string}
  */
-export function sentence(event) {
-  return kindOf(event.event).sentence(event);
+export function sentence(event, original) {
+  if (!event.copy) return kindOf(event.event).sentence(event);
+  const duplicate = `a duplicate of the ${method(event)}${original ? ` sent at ${moment(original.at_ns)}` : ""}`;
+  if (event.event === "rpc_delivered") return `${route(event)}  ${duplicate} arrives${inWords(original?.args)}`;
+  return `S${event.target} handles ${duplicate}${inWords(event.reply)}`;
 }
 
 /**

@@ -1,11 +1,11 @@
 /**
- * What is under the pointer: the nearest mark, else the nearest arrow.
+ * What is under the pointer: the nearest mark, else the nearest arrow; on the time axis, the last event before it.
  */
 
-import { lowerBoundBy } from "./columns.js";
+import { lowerBound, lowerBoundBy } from "./columns.js";
 import { arrowsInView, pathOf } from "./draw_messages.js";
 import { placeOf } from "./draw_selection.js";
-import { STEP } from "./layout.js";
+import { AXIS, STEP } from "./layout.js";
 
 /** @typedef {import("./draw.js").Scene} Scene */
 
@@ -19,6 +19,7 @@ import { STEP } from "./layout.js";
 export function eventAt(scene, x, y, reach) {
   const { layout } = scene;
   if (x < layout.left) return -1;
+  if (y < AXIS) return lowerBound(scene.model.at, layout.ns(x)) - 1;
   if (y < layout.lanesY) return flagAt(scene, x, y) ?? stepAt(scene, x, y);
   const mark = markAt(scene, x, y, reach);
   return mark >= 0 ? mark : arrowUnder(scene, x, y, reach);

@@ -15,6 +15,8 @@ const KEYS = [
   { keys: ["n", "j"], label: "n", help: "next event", act: (app) => app.step(1) },
   { keys: ["p", "k"], label: "p", help: "previous event", act: (app) => app.step(-1) },
   { keys: ["m"], label: "m", help: "follow the message: sent, delivered, replied, answered", act: (app) => app.follow() },
+  { keys: ["]", "."], label: "]", help: "next change of a server’s log or fields, if the run was watched", act: (app) => app.logs?.step(1) },
+  { keys: ["[", ","], label: "[", help: "previous change", act: (app) => app.logs?.step(-1) },
   { keys: ["f"], label: "f", help: "jump to the failure", act: (app) => byId("to-failure").click() },
   { keys: ["c"], label: "c", help: "show only events that could have influenced the failure, or all events again", act: (app) => app.showPastOnly(!app.past.isOn) },
   { keys: ["ArrowLeft"], label: "←", help: "move to earlier events", act: (app) => pan(app, -PAN) },
@@ -33,7 +35,7 @@ const KEYS = [
 const GESTURES = [
   ["wheel, pinch", "zoom"],
   ["drag", "move"],
-  ["click, tap", "select an event or a message"],
+  ["click, tap", "select an event, a message, or a moment on the time axis"],
 ];
 const ESCAPE = ["Esc", "back to the timeline"];
 
@@ -47,7 +49,7 @@ export function listenToKeys(app) {
       app.canvas.focus();
       return;
     }
-    if (target.matches("input:not([type=checkbox]), select, textarea")) return;
+    if (target.matches("input:not([type=checkbox], [type=range]), select, textarea")) return;
     // In a list of tabs or of text that scrolls, arrows and Home belong to it.
     if (event.key.length > 1 && target !== app.canvas && target !== document.body) return;
     const key = KEYS.find(({ keys }) => keys.includes(event.key));

@@ -37,6 +37,11 @@
  */
 
 /**
+ * A line of source; without a number, a gap or the name of a function.
+ * @typedef {{number: number | null, text: string, values: string, is_blamed: boolean}} SourceRow
+ */
+
+/**
  * What is shown of a result; all of it may be missing.
  * @typedef {object} Result
  * @property {string} [id]
@@ -48,7 +53,7 @@
  * @property {string} [repeat]
  * @property {string[]} [warnings]
  * @property {Failure} [failure]
- * @property {{label: string, text: string, code: string}} [answer]  As the console says it.
+ * @property {{label: string, text: string, code: string, source?: SourceRow[]}} [answer]  As the console says it.
  * @property {{finding: string, steps: {text: string, at_ns: number | null, line: number}[], note: string}} [decided]  When chance decided it.
  */
 
@@ -66,6 +71,11 @@ export async function readTrace() {
 export async function readPast() {
   if (!content("past").trim()) return new Uint8Array(0);
   return new Uint8Array(await (await unpacked("past")).arrayBuffer());
+}
+
+/** The servers’ own fields, if the run was watched. @returns {Promise<import("./logs.js").WatchedState[]>} */
+export async function readStates() {
+  return content("states").trim() ? (await unpacked("states")).json() : [];
 }
 
 /** @param {string} id @returns {Promise<Response>} */

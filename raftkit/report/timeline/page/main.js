@@ -8,7 +8,8 @@ import { byId, el } from "./dom.js";
 import { setUpFilter } from "./filter_box.js";
 import { keysHelp, listenToKeys, showAll, zoom } from "./keys.js";
 import { setUpLegend } from "./legend.js";
-import { readPast, readResult, readTrace } from "./load.js";
+import { readPast, readResult, readStates, readTrace } from "./load.js";
+import { Logs } from "./logs.js";
 import { Model } from "./model.js";
 import { Panel } from "./panel.js";
 import { listenToPointer } from "./pointer.js";
@@ -22,6 +23,8 @@ async function start() {
   const result = readResult();
   const app = new App(new Model(await readTrace()), result, await readPast());
   head(app);
+  const states = await readStates();
+  if (states.length) app.logs = new Logs(app, states);
   const panel = new Panel(app);
   setUpFilter(app);
   setUpSearch(app);

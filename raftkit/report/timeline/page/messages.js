@@ -5,9 +5,10 @@
 /** @typedef {import("./events.js").Event} Event */
 
 /**
- * One call: the number of each of its events, or -1.
+ * One call: the number of each of its events, or -1. A duplicate is a message of its own, which shares only ``sent``.
  * @typedef {object} Message
  * @property {number} sent
+ * @property {number} duplicated
  * @property {number} delivered
  * @property {number} replied
  * @property {number} delayed
@@ -29,10 +30,12 @@
  * @property {boolean} isReply
  * @property {boolean} isLost
  * @property {boolean} isDelayed
+ * @property {boolean} isDuplicate
  * @property {boolean} isPending  It was under way when the trace ended.
  * @property {number} method
  */
 
+const NO_EVENTS = { sent: -1, duplicated: -1, delivered: -1, replied: -1, delayed: -1, dropped: -1, answered: -1, failed: -1 };
 const STAGES = /** @type {const} */ ({
   rpc_sent: "sent", rpc_delivered: "delivered", rpc_replied: "replied", rpc_delayed: "delayed",
   rpc_dropped: "dropped", rpc_answered: "answered", rpc_failed: "failed",
@@ -51,6 +54,8 @@ export class Messages {
     this.numbers = new Map();
     /** @private @type {Map<number, {request?: Arrow, reply?: Arrow}>} By message, while it is under way. */
     this.open = new Map();
+    /** @private @type {Map<number, Arrow[]>} By call. */
+    this.duplicates = new Map();
   }
 
   /**
@@ -61,19 +66,46 @@ export class Messages {
    * @returns {number}  The message that the event belongs to, or -1.
    */
   take(e, number, method, isCut) {
-    if (!Object.hasOwn(STAGES, e.event) || e.copy) return -1;
+    if (e.event === "rpc_duplicated") return this.duplicate(e, number, method);
+    if (!Object.hasOwn(STAGES, e.event)) return -1;
+    if (e.copy) return this.moveDuplicate(e, number);
     const stage = STAGES[/** @type {keyof typeof STAGES} */ (e.event)];
     let index = this.numbers.get(e.call);
     if (stage === "sent") {
       index = this.list.length;
       this.numbers.set(e.call, index);
-      this.list.push({ sent: number, delivered: -1, replied: -1, delayed: -1, dropped: -1, answered: -1, failed: -1, method });
+      this.list.push({ ...NO_EVENTS, sent: number, method });
     }
     if (index === undefined) return -1;
     const message = this.list[index];
     message[stage] = number;
     this.move(index, stage, e, number, message.method, isCut);
     return index;
+  }
+
+  /** The trace has no event for the loss of a duplicate: it is lost unless it arrives. @private @param {Event} e @param {number} number @param {number} method */
+  duplicate(e, number, method) {
+    const original = this.list[this.numbers.get(e.call) ?? -1];
+    if (!original) return -1;
+    const message = this.list.push({ ...NO_EVENTS, sent: original.sent, duplicated: number, method }) - 1;
+    const arrow = {
+      message, event: number, from: e.source, to: e.target, leaves: e.at_ns, arrives: e.until_ns,
+      isReply: false, isLost: true, isDelayed: true, isDuplicate: true, isPending: false, method,
+    };
+    this.arrows.push(arrow);
+    this.duplicates.set(e.call, [...(this.duplicates.get(e.call) ?? []), arrow]);
+    return message;
+  }
+
+  /** @private @param {Event} e  A duplicate has arrived, or its handler has returned. @param {number} number */
+  moveDuplicate(e, number) {
+    const arrives = e.event === "rpc_delivered";
+    const arrow = this.duplicates.get(e.call)?.find((each) =>
+      (arrives ? each.isLost && each.arrives === e.at_ns : !each.isLost && this.list[each.message].replied < 0));
+    if (!arrow) return -1;
+    arrow.isLost = false;
+    this.list[arrow.message][arrives ? "delivered" : "replied"] = number;
+    return arrow.message;
   }
 
   /** @private @param {number} index @param {string} stage @param {Event} e @param {number} number @param {number} method @param {boolean} isCut */
@@ -84,7 +116,7 @@ export class Messages {
       const isReply = stage === "replied";
       const arrow = {
         message: index, event: number, from: isReply ? e.target : e.source, to: isReply ? e.source : e.target,
-        leaves: at, arrives: isCut ? at : Infinity, isReply, isLost: isCut, isDelayed: false, isPending: false, method,
+        leaves: at, arrives: isCut ? at : Infinity, isReply, isLost: isCut, isDelayed: false, isDuplicate: false, isPending: false, method,
       };
       this.arrows.push(arrow);
       this.open.set(index, isReply ? { request, reply: arrow } : { request: arrow });
@@ -114,6 +146,7 @@ export class Messages {
    */
   finish(end) {
     for (const arrow of this.arrows) {
+      if (arrow.isDuplicate && arrow.arrives > end) Object.assign(arrow, { arrives: end, isLost: false, isPending: true });
       if (arrow.arrives !== Infinity) continue;
       const isUnderWay = arrow.isDelayed || end - arrow.leaves < LONGEST_WAY_NS;
       Object.assign(arrow, isUnderWay ? { arrives: end, isPending: true } : { arrives: arrow.leaves, isLost: true });
@@ -128,6 +161,6 @@ export class Messages {
  * @returns {number[]}
  */
 export function eventsOf(message) {
-  const { sent, delivered, replied, delayed, dropped, answered, failed } = message;
-  return [sent, delivered, replied, delayed, dropped, answered, failed].filter((e) => e >= 0).sort((a, b) => a - b);
+  const { sent, duplicated, delivered, replied, delayed, dropped, answered, failed } = message;
+  return [sent, duplicated, delivered, replied, delayed, dropped, answered, failed].filter((e) => e >= 0).sort((a, b) => a - b);
 }

@@ -4,7 +4,7 @@
  */
 
 import { Names } from "./columns.js";
-import { kindOf } from "./events.js";
+import { kindOf, sentence } from "./events.js";
 import { eventsOf, Messages } from "./messages.js";
 import { Spans } from "./spans.js";
 import { reduce, unborn } from "./states.js";
@@ -64,6 +64,17 @@ export class Model {
     return JSON.parse(this.line(number));
   }
 
+  /** An event as one line for people. @param {number} number @returns {string} */
+  sentence(number) {
+    return sentence(this.record(number), this.original(number));
+  }
+
+  /** For an event of a duplicate, the sending of its original. @param {number} number @returns {Event | undefined} */
+  original(number) {
+    const message = this.messages.list[this.message[number]];
+    return message?.duplicated >= 0 ? this.record(message.sent) : undefined;
+  }
+
   /** @param {number} number @returns {string} */
   line(number) {
     return this.text.slice(this.starts[number], this.starts[number + 1] - 1);
@@ -96,7 +107,7 @@ export class Model {
   /** @private @param {number} number @param {number} call @returns {Call | undefined} */
   callOf(number, call) {
     const message = this.messages.list[this.message[number]];
-    if (!message || call === undefined) return undefined;
+    if (!message || message.duplicated >= 0 || call === undefined) return undefined;
     return {
       args: this.record(message.sent).args,
       reply: message.replied >= 0 ? this.record(message.replied).reply : undefined,

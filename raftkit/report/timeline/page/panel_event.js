@@ -5,7 +5,6 @@
 
 import { lowerBound } from "./columns.js";
 import { el } from "./dom.js";
-import { sentence } from "./events.js";
 import { changes, roleName } from "./states.js";
 import { brief, duration, micros, moment, visible, visibleLines } from "./text.js";
 
@@ -15,7 +14,7 @@ import { brief, duration, micros, moment, visible, visibleLines } from "./text.j
 const AROUND = 5;
 const HINT = "You see the whole run. Click an event, or press n for the first one. The wheel zooms, / searches, ? shows all keys.";
 const STAGES = /** @type {Record<string, string>} */ ({
-  rpc_sent: "sent", rpc_delivered: "arrives", rpc_replied: "reply leaves", rpc_delayed: "held back",
+  rpc_sent: "sent", rpc_delivered: "arrives", rpc_replied: "reply leaves", rpc_delayed: "held back", rpc_duplicated: "duplicated",
   rpc_dropped: "lost", rpc_answered: "answered", rpc_failed: "failed",
 });
 
@@ -29,10 +28,10 @@ export function eventContent(app) {
   const record = model.record(selected);
   const parts = [
     el("p", { class: "when" }, `${moment(model.at[selected])}  ·  ${visible(record.event)}  ·  line ${selected + 1} of the trace`),
-    el("h2", {}, sentence(record)),
-    changed(app),
+    el("h2", {}, model.sentence(selected)),
+    app.logs ? null : changed(app), // both are inferred from messages, and the logs show the true fields
     journey(app),
-    servers(app),
+    app.logs ? null : servers(app),
     around(app),
     el("h3", {}, "record"),
     el("pre", { tabindex: 0, class: "record" }, visibleLines(JSON.stringify(record, null, 2))),
@@ -58,9 +57,10 @@ function journey(app) {
   const steps = events.map((event) => {
     const name = model.kinds.list[model.kind[event]];
     const after = event === events[0] ? moment(start) : `+${duration(model.at[event] - start)}`;
-    return el("li", {}, link(app, event, STAGES[name] ?? name, after));
+    const stage = name === "rpc_replied" && model.record(event).copy ? "handled; the reply is not sent" : STAGES[name] ?? name;
+    return el("li", {}, link(app, event, stage, after));
   });
-  return section("message", el("ol", { class: "journey" }, ...steps));
+  return section(model.original(selected) ? "duplicated message" : "message", el("ol", { class: "journey" }, ...steps));
 }
 
 /** @param {App} app */
@@ -108,7 +108,7 @@ function around(app) {
   const middle = lowerBound(filter.events, selected);
   const near = [...filter.events.slice(Math.max(middle - AROUND, 0), middle + AROUND + 1)];
   const items = near.map((event) => {
-    const name = sentence(model.record(event));
+    const name = model.sentence(event);
     const item = link(app, event, name, micros(model.at[event]));
     if (event === selected) item.setAttribute("aria-current", "true");
     return el("li", {}, item);

@@ -21,6 +21,7 @@ export function failureContent(app) {
   const explanation = failure?.explanation;
   const seen = [
     row("cause", result.answer?.text === failure?.observed ? "" : explanation?.broken_by),
+    row("code", result.answer?.source && result.answer.code),
     row("expected", failure?.expected),
     row("observed", failure?.observed),
     where ? row("seen in the test", `${where.test}${where.step ? `, step ${where.step}` : ""}, t = ${moment(where.at_ns)}\n${where.suite}:${where.line}`) : null,

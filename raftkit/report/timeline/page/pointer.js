@@ -2,7 +2,6 @@
  * Mouse and touch: wheel zooms, drag pans, a click selects, two fingers pinch.
  */
 
-import { sentence } from "./events.js";
 import { eventAt } from "./hit.js";
 import { moment } from "./text.js";
 
@@ -99,7 +98,7 @@ function hover(app, tip, event) {
     hide(tip);
     return;
   }
-  tip.textContent = `${moment(app.model.at[found])}   ${sentence(app.model.record(found))}`;
+  tip.textContent = `${moment(app.model.at[found])}   ${app.model.sentence(found)}`;
   tip.hidden = false;
   const left = Math.min(event.offsetX + 14, app.canvas.clientWidth - tip.offsetWidth - 8);
   const top = event.offsetY + 20 + tip.offsetHeight > app.canvas.clientHeight ? event.offsetY - tip.offsetHeight - 10 : event.offsetY + 18;

@@ -1,0 +1,59 @@
+"""A request that the network delivers twice is visible in every view, with the time of its original."""
+
+import json
+
+from logs_data import began
+
+from raftkit.report.export import chrome_trace, shiviz_log
+from raftkit.report.log_view import events_to_lines
+from raftkit.report.trace_diff.describe import TraceContext, describe_event
+from raftkit.trace import Event, RpcAnswered, RpcDelivered, RpcDuplicated, RpcReplied, RpcSent
+from raftkit.trace.causality import Causes
+
+MS = 1_000_000
+CALL = (1, 0, 1, "append_entries")
+OK = {"term": 4, "success": True}
+EVENTS: list[Event] = [
+    began(),
+    RpcSent(MS, *CALL, 10, {"term": 4, "entries": [1]}),
+    RpcDuplicated(MS, *CALL, 90 * MS),
+    RpcDelivered(2 * MS, *CALL),
+    RpcReplied(2 * MS, *CALL, 5, OK),
+    RpcDelivered(90 * MS, *CALL, copy=True),
+    RpcReplied(90 * MS, *CALL, 5, OK, copy=True),
+    RpcAnswered(95 * MS, *CALL),
+]
+DUPLICATE = "duplicate of AppendEntries T4 +1 entry (sent at t=0.001s)"
+
+
+def test_logs_give_a_duplicate_its_own_line_where_it_arrives() -> None:
+    assert [(line.at_ns, line.words) for line in events_to_lines(EVENTS)][1:] == [
+        (MS, "S0 → S1 AppendEntries T4 +1 entry  ✓ success 94 ms"),
+        (90 * MS, f"S0 → S1 {DUPLICATE}  ✓ success, reply not sent"),
+    ]
+    assert list(events_to_lines(EVENTS[:6]))[-1].fate == "… handler runs"
+
+
+def test_exports_name_a_duplicate_and_draw_its_request_but_no_reply() -> None:
+    assert f"0.090s  from S0 {DUPLICATE}" in shiviz_log(EVENTS)
+    arrows: dict[int, list[tuple[int, float]]] = {}
+    for part in json.loads("".join(chrome_trace(EVENTS, "x")))["traceEvents"]:
+        if part["ph"] in "sf":
+            arrows.setdefault(part["id"], []).append((part["tid"] - 1, part["ts"] / 1000))
+    assert sorted(arrows.values()) == [[(0, 1), (1, 2)], [(0, 1), (1, 90)], [(1, 2), (0, 95)]]
+
+
+def test_a_duplicate_follows_from_its_sending_and_no_answer_follows_from_it() -> None:
+    causes = Causes()
+    direct = [causes.note(number, event) for number, event in enumerate(EVENTS)]
+    assert set(direct[5]) == {1, 4}
+    assert set(direct[7]) == {1, 4}
+
+
+def test_a_difference_between_runs_names_a_duplicate() -> None:
+    known = TraceContext()
+    for event in EVENTS[:5]:
+        known.note(event)
+    assert "a duplicate of append_entries from S0 to S1 (sent at t=0.001s)" in repr(
+        describe_event(EVENTS[5], known)
+    )

@@ -1,0 +1,103 @@
+"""What a watched run adds to the page, the source and the logs; and duplicated messages."""
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+from example_traces import FAILED, HOSTILE, MS, write, write_example
+
+from raftkit.report.timeline import write_report
+from raftkit.trace import RpcDelivered, RpcDuplicated, RpcReplied, RpcSent, TestBegan, TestEnded
+from raftkit.watched.states import ServerState, write_states
+
+pytestmark = pytest.mark.slow
+
+PLACE = {"file": "raft.py", "line": 12, "function": "vote"}
+CODE = PLACE | {"lines": [PLACE | {"text": "    self.log = []", "values": HOSTILE}]}
+STATES = [
+    ServerState(0, 2, 0, term=1, role="leader", log=((1, 2), (2, 1)), match_index={1: 2, 2: 0}),
+    ServerState(1, 3, 0, term=0, role="follower", log=((1, 2),)),
+    ServerState(2, 4, 0, term=0, role=HOSTILE, snapshot_index=1, log=((1, 1),)),
+    ServerState(1, 12, 201 * MS, term=1, role="follower", log=((1, 1),)),
+    ServerState(1, 30, 600 * MS, term=1, role="follower", log=()),
+]
+
+
+def watched(folder: Path, states: list[ServerState]) -> Path:
+    """The page of the example, whose wrong step is at line 14, and in which S1 is down from line 29 to 31."""
+    write_example(trace := folder / "trace.jsonl")
+    write_states(trace, states)
+    write_report(trace, FAILED | {"failure": FAILED["failure"] | {"code": CODE}}, folder / "page.html")
+    return folder / "page.html"
+
+
+def row(page: Any, number: int) -> str:
+    return " ".join(page.locator("#logs tr").nth(number).inner_text().split())
+
+
+def test_it_opens_with_the_source_and_the_logs_at_the_wrong_step(open_page, tmp_path):
+    page = open_page(watched(tmp_path, STATES))
+    assert "raft.py:12 in vote" in page.inner_text("#answer")
+    assert page.inner_text(".source [aria-current]").startswith("12\tself.log = []\t</script><img")
+    assert "after the wrong step" in page.inner_text("#logs-time")
+    assert row(page, 0) == "term match index 1 2 3"
+    assert row(page, 1) == "S0 leader 1 1 1 2"
+    assert row(page, 2) == "S1 follower 0 → 1 2 1 1"
+    assert page.get_attribute("#logs td .deleted", "title") == "index 2, term 1, deleted"
+    assert page.locator("#logs td .snapshot").count() == page.locator("#logs td .match").count() == 1
+    assert page.locator("img").count() == 0
+
+
+def test_the_reader_picks_the_moment(open_page, tmp_path):
+    page = open_page(watched(tmp_path, STATES))
+    page.keyboard.press("[")
+    assert row(page, 2).endswith(" 0 2 1 1")
+    assert "after the wrong step" not in page.inner_text("#logs-time")
+    page.click("#zoom-all")
+    page.click("#plot", position={"x": page.evaluate("timeline.scene().layout.x(520e6)"), "y": 10})
+    assert row(page, 2) == "S1 crashed 2"
+    page.click("#logs-next")
+    assert row(page, 2) == "S1 follower 1 2"
+    page.click("#logs-cause")
+    assert "after the wrong step" in page.inner_text("#logs-time")
+
+
+def test_long_logs_are_folded_to_fit(open_page, tmp_path):
+    shared = tuple((term, 100) for term in range(1, 91))
+    logs = [(*shared, (92, 5000)), (*shared, (91, 1)), shared[:40]]
+    page = open_page(watched(tmp_path, [ServerState(n, 2, 0, log=log) for n, log in enumerate(logs)]))
+    assert " 9000 9001 9002 " in row(page, 0)
+    assert row(page, 2).endswith(" 90 91")
+    assert page.evaluate("(box => box.scrollWidth <= box.clientWidth)(document.getElementById('logs-table'))")
+
+
+def test_a_run_that_was_not_watched_has_no_logs(open_page, report):
+    page = open_page(report)
+    page.keyboard.press("]")
+    assert not page.is_visible("#logs")
+    assert page.locator(".source").count() == 0
+
+
+def test_a_duplicate_has_an_arrow_and_names_its_original(open_page, tmp_path):
+    call = (1, 0, 1, "append_entries")
+    events = [
+        TestBegan(0, 1, "T", "2B", 7, 2, "reliable", "plain"),
+        RpcSent(MS, *call, 10, {"term": 4, "entries": []}),
+        *(RpcDuplicated(MS, *call, until * MS) for until in (5, 9, 500)),
+        RpcDelivered(2 * MS, *call),
+        RpcDelivered(9 * MS, *call, copy=True),
+        RpcReplied(9 * MS, *call, 5, {"term": 4, "success": True}, copy=True),
+        TestEnded(20 * MS, "passed", ""),
+    ]
+    write(trace := tmp_path / "trace.jsonl", events)
+    write_report(trace, None, tmp_path / "page.html")
+    page = open_page(tmp_path / "page.html", "#line=8")
+    assert "S1 handles a duplicate of the AppendEntries sent at 0.001000 s" in page.inner_text(
+        "#page-event h2"
+    )
+    arrows = (
+        "timeline.model.messages.arrows.map((a) => [a.arrives / 1e6, a.isDuplicate, a.isLost, a.isPending])"
+    )
+    assert page.evaluate(arrows) == [
+        [2, False, False, False], [5, True, True, False], [9, True, False, False], [20, True, False, True],
+    ]  # fmt: skip
