@@ -27,7 +27,7 @@ DUPLICATE = "duplicate of AppendEntries T4 +1 entry (sent at t=0.001s)"
 
 
 def test_logs_give_a_duplicate_its_own_line_where_it_arrives() -> None:
-    assert [(line.at_ns, line.words) for line in events_to_lines(EVENTS)][1:] == [
+    assert [(line.at_ns, line.words) for line in events_to_lines(EVENTS) if line.call] == [
         (MS, "S0 → S1 AppendEntries T4 +1 entry  ✓ success 94 ms"),
         (90 * MS, f"S0 → S1 {DUPLICATE}  ✓ success, reply not sent"),
     ]
