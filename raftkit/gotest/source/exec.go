@@ -53,7 +53,9 @@ func Command(name string, args ...string) *Cmd { return &Cmd{Args: append([]stri
 func (c *Cmd) Start() error {
 	main := Programs[filepath.Base(c.Args[0])]
 	if main == nil {
-		return errors.New("in virtual time, raftkit cannot start " + c.Args[0] + ": use --real")
+		reason := "in virtual time, raftkit cannot start " + filepath.Base(c.Args[0])
+		os.Stdout.WriteString("\nraftkit: needs --real: " + reason + "\n")
+		return errors.New(reason)
 	}
 	runtime.RaftkitAllowKills()
 	c.Process = &Process{server: -1, Killed: make(chan struct{})}

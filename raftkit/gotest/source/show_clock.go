@@ -13,6 +13,16 @@ import (
 
 const raftkitClock = "RAFTKIT_CLOCK"
 
+// RaftkitOnFailure is called when the test first fails.
+var RaftkitOnFailure func()
+
+func raftkitFail() {
+	if f := RaftkitOnFailure; f != nil {
+		RaftkitOnFailure = nil
+		f()
+	}
+}
+
 func init() {
 	if clock, err := strconv.Atoi(os.Getenv(raftkitClock)); err == nil {
 		runtime.RaftkitShowTime(int32(clock))

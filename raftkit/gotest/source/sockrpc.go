@@ -4,6 +4,7 @@
 package sockrpc
 
 import (
+	"runtime"
 	"time"
 
 	"RAFTKIT_MODULE/labrpc"
@@ -79,10 +80,18 @@ type answer struct {
 	ok    bool
 }
 
+// RPC passes on a request from the simulated network, whose handler may begin late.
 func (c *RPCClnt) RPC(method string, args []byte) ([]byte, bool) {
+	return c.call(method, args, true)
+}
+
+func (c *RPCClnt) call(method string, args []byte, mayBeLate bool) ([]byte, bool) {
 	if !isClosed(c.closed) {
 		answered := make(chan answer, 1)
 		c.server.owner.Go(func() {
+			if mayBeLate {
+				runtime.RaftkitHandle()
+			}
 			reply, ok := c.server.services.Dispatch(c.server.name, method, c.name, args)
 			answered <- answer{reply, ok}
 		})
@@ -98,7 +107,7 @@ func (c *RPCClnt) RPC(method string, args []byte) ([]byte, bool) {
 }
 
 func (c *RPCClnt) RPCMarshall(method string, args, reply any) bool {
-	encoded, ok := c.RPC(method, labrpc.Marshall(args))
+	encoded, ok := c.call(method, labrpc.Marshall(args), false)
 	if ok {
 		labrpc.Unmarshall(encoded, reply)
 	}

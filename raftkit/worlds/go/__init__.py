@@ -8,6 +8,7 @@ watched and checked like any world in a process.
 from raftkit.worlds.go._build import build, build_notes, build_progress, refusal, run_go
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times
+from raftkit.worlds.go._modules import required_modules
 from raftkit.worlds.go._overlay import needed_release, write_module
 from raftkit.worlds.go._patched_stdlib import check_toolchain, patch_virtual_time
 from raftkit.worlds.go._process import GoProcess, environment
@@ -36,6 +37,7 @@ __all__ = [
     "patch_virtual_time",
     "put_in_module",
     "refusal",
+    "required_modules",
     "run_go",
     "unsent_fields",
     "unusable_for_snapshots",

@@ -1,0 +1,97 @@
+"""Finds the loops of a Go file that may run for ever. It matches brackets, and needs no parser."""
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+_STRING_OR_COMMENT = re.compile(
+    r"""("(?:\\.|[^"\\\n])*"?|`[^`]*`?|'(?:\\.|[^'\\\n])*'?)|//[^\n]*|/\*[\s\S]*?(?:\*/|\Z)"""
+)
+_BRACKET = re.compile(r"[(\[{}\])]")
+_COMPARISON = re.compile(r"<(?!-)|>")
+_ASSIGNMENT = re.compile(r"(?<![=!<>])=(?!=)")
+_AFTER_BLOCK = re.compile(r"[ \t\r]*([\n};]|\Z)")
+_LABEL = re.compile(r"(?:^|[{};])[ \t]*(?P<name>\w+)[ \t]*:(?!=)\s*", re.MULTILINE)
+
+
+@dataclass(frozen=True, slots=True)
+class OpenLoop:
+    """A ``for`` statement that has no ``range``, and does not count to a bound. Positions are offsets in the text.
+
+    Attributes:
+        start: Where the statement begins, with its label if ``break`` or ``continue`` names that.
+        body: Just after its ``{``.
+        end: Just after its ``}``.
+        compares: Whether its condition has ``<`` or ``>``.
+        is_goto_target: Whether a ``goto`` names the label at ``start``.
+    """
+
+    start: int
+    body: int
+    end: int
+    compares: bool
+    is_goto_target: bool
+
+
+def bare_code(text: str) -> str:
+    """Return Go text with blanks for comments and ``_`` for strings, so that each offset stays valid."""
+    return _STRING_OR_COMMENT.sub(
+        lambda found: "_" * len(found[0]) if found[1] else re.sub(r"[^\n]", " ", found[0]), text
+    )
+
+
+def open_loops(code: str) -> Iterator[OpenLoop]:
+    """Find the open loops in bare code; none if its brackets do not match."""
+    closers = _closers(code)
+    labels = {found.end(): found for found in _LABEL.finditer(code)}
+    jumps = set(re.findall(r"\b(goto|break|continue)[ \t]+(\w+)", code))
+    for keyword in re.finditer(r"\bfor\b", code):
+        header, brace = _header(code, keyword.end(), closers)
+        if brace is None or _is_bounded(header):
+            continue
+        start, is_goto_target = keyword.start(), False
+        if (label := labels.get(start)) and jumps & {("break", label["name"]), ("continue", label["name"])}:
+            start, is_goto_target = label.start("name"), ("goto", label["name"]) in jumps
+        yield OpenLoop(start, brace + 1, closers[brace] + 1, bool(_COMPARISON.search(header)), is_goto_target)
+
+
+def backward_gotos(code: str) -> Iterator[int]:
+    """Find where each ``goto`` begins whose label stands above it, in bare code."""
+    first = {found["name"]: found.start() for found in reversed(list(_LABEL.finditer(code)))}
+    for found in re.finditer(r"\bgoto[ \t]+(\w+)", code):
+        if first.get(found[1], len(code)) < found.start():
+            yield found.start()
+
+
+def _closers(code: str) -> dict[int, int]:
+    """The offset of each closing bracket, by that of its opening one."""
+    opened, closers = list[int](), dict[int, int]()
+    for found in _BRACKET.finditer(code):
+        if found[0] in "([{":
+            opened.append(found.start())
+        elif opened:
+            closers[opened.pop()] = found.start()
+        else:
+            return {}
+    return {} if opened else closers
+
+
+def _header(code: str, position: int, closers: dict[int, int]) -> tuple[str, int | None]:
+    """The header of a ``for`` without what it has in brackets, and the offset of the brace that begins the body."""
+    header = ""
+    while (found := _BRACKET.search(code, position)) and found.start() in closers:
+        header += code[position : found.start()]
+        position = closers[found.start()] + 1
+        # Other braces belong to a literal: the header goes on after it.
+        if found[0] == "{" and (after := _AFTER_BLOCK.match(code, position)):
+            ends_clause = after[1] == ";" and ";" not in header and _ASSIGNMENT.search(header)
+            if not ends_clause:
+                return header, found.start()
+    return header, None
+
+
+def _is_bounded(header: str) -> bool:
+    clauses = header.split(";")
+    if len(clauses) == 3:
+        return bool(_COMPARISON.search(clauses[1]) and re.search(r"\+\+|--|\+=|-=", clauses[2]))
+    return re.search(r"\brange\b", header) is not None

@@ -1,0 +1,102 @@
+// Package raftkit_timing decides what takes time in a lab's own tests, from schedule 3 on. The build adds calls of it
+// to the lab's files; see timing.py. Only one goroutine runs at a time, so nothing here needs a lock.
+package raftkit_timing
+
+import (
+	"math/rand"
+	"os"
+	"regexp"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+)
+
+// The schedule's own random numbers. The global source has the run's seed.
+var chance = rand.New(rand.NewSource(rand.Int63()))
+
+// The test measures speed, memory or traffic. Then no goroutine is late, and messages are as fast as in real time.
+var isMeasuring = regexp.MustCompile(`-test\.run=\S*(Speed|Mem|Count|Bytes)`).MatchString(strings.Join(os.Args, " "))
+
+func init() {
+	runtime.RaftkitSetOwnFiles(ownFiles)
+	if !isMeasuring {
+		runtime.RaftkitTakeTime(chance.Uint64(), "")
+	}
+	runtime.GC() // starts the collector's goroutines now, so that the numbers of later goroutines are fixed
+	go func() {
+		for {
+			time.Sleep(10*time.Millisecond + 1) // seldom the moment of another timer
+			runtime.RaftkitCollect()
+		}
+	}()
+}
+
+// now reads the clock without counting as one of the program's own readings.
+func now() time.Duration { return time.Duration(runtime.RaftkitNow()) }
+
+func between(low, high time.Duration) time.Duration {
+	return low + time.Duration(chance.Int63n(int64(high-low)))
+}
+
+// report prints a line for raftkit; build.py lists them.
+func report(kind, text string) { os.Stdout.WriteString("\nraftkit: " + kind + ": " + text + "\n") }
+
+// -- Messages
+
+// Travel takes the time of one request or reply. Without it, a client that asks again at once would stop the clock.
+func Travel() {
+	if isMeasuring {
+		time.Sleep(between(30*time.Microsecond, 70*time.Microsecond))
+	} else {
+		time.Sleep(between(50*time.Microsecond, 500*time.Microsecond))
+	}
+}
+
+// Serve is called before the handler of a request, which may begin late.
+func Serve() { runtime.RaftkitServe() }
+
+// -- The check for linearizability
+
+// About as many steps as a fast core makes, so a search gets as far within its time limit as in real time.
+const searchStepsPerMillisecond = 2000
+
+var search struct {
+	steps     int
+	busyUntil time.Duration
+}
+
+// SearchStep lets the search take time, so that it reaches its time limit. The searches of all keys share one core.
+func SearchStep() {
+	if search.steps++; search.steps%searchStepsPerMillisecond == 0 {
+		search.busyUntil = max(search.busyUntil, now()) + time.Millisecond
+		time.Sleep(search.busyUntil - now())
+	}
+}
+
+// SearchGaveUp is called when a search has reached its time limit.
+func SearchGaveUp() { report("unfinished search", "the search for linearizability reached the tester's time limit") }
+
+var lastReading time.Duration
+
+// Since wraps time.Since in the tester. No two readings are equal: the search would take a reply and a later call
+// with the same time for concurrent.
+func Since(since func(time.Time) time.Duration) func(time.Time) time.Duration {
+	return func(start time.Time) time.Duration {
+		passed := since(start)
+		lastReading = max(lastReading+1, now())
+		return passed + lastReading - now()
+	}
+}
+
+// -- Memory
+
+// ReadMemStats wraps runtime.ReadMemStats in the tester.
+func ReadMemStats(read func(*runtime.MemStats)) func(*runtime.MemStats) {
+	if hasDaemons && runtime.RaftkitLabel() != nil {
+		testing.RaftkitOnFailure = func() {
+			report("needs --real", "the test measures one server's memory, but in virtual time all share one heap")
+		}
+	}
+	return read
+}
