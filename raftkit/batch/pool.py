@@ -8,12 +8,14 @@ import queue
 import threading
 from collections.abc import Callable, Generator, Iterable
 from concurrent.futures import Future, ThreadPoolExecutor, wait
+from contextlib import ExitStack
 from itertools import islice
 from typing import Any, Generic, ParamSpec, Protocol, TypeVar
 
 from raftkit.batch.cores_and_signals import allow_open_files, cores
 from raftkit.batch.task import TaskOutcome, TaskT, TaskWorker
-from raftkit.runner.child.client import never_cancel
+from raftkit.runner.child.client import never_cancel, prestarted
+from raftkit.runner.child.process import can_copy
 
 AHEAD = 2
 """Items that are given out for each worker: enough that none is idle, few enough that the caller decides late."""
@@ -51,14 +53,22 @@ class Pool(Protocol[TaskT]):
         ...
 
 
-def open_pool(make_worker: Callable[..., TaskWorker[TaskT]], jobs: int | None, dask: str) -> Pool[TaskT]:
+def open_pool(
+    make_worker: Callable[..., TaskWorker[TaskT]], jobs: int | None, dask: str, *, forks: bool = False
+) -> Pool[TaskT]:
     """Return a pool on the Dask cluster with this address, or else on this machine, by default with all cores.
+
+    Args:
+        forks: Whether runner children may be copies of this process. They then have all that is in its memory.
 
     Raises:
         ClusterError: There is no such cluster, or it cannot be used.
     """
     if not dask:
-        return LocalPool(jobs or cores(), make_worker)
+        pool = LocalPool(jobs or cores(), make_worker)
+        if forks:
+            pool.fork_children()
+        return pool
     from raftkit.batch.dask.pool import DaskPool
 
     return DaskPool(dask, make_worker)
@@ -99,6 +109,12 @@ class LocalPool(Generic[W]):
         self._workers: list[W] = []
         self._futures: set[Future[Any]] = set()
         self._threads = ThreadPoolExecutor(jobs, "runs")
+        self._spare_children = ExitStack()
+
+    def fork_children(self) -> None:
+        """Fork the runner children now, if that is possible: once threads run, each must start a new Python."""
+        if can_copy():
+            self._spare_children.enter_context(prestarted(min(self.jobs, cores())))
 
     def should_stop(self) -> bool:
         """Return whether the workers must give up."""
@@ -162,4 +178,5 @@ class LocalPool(Generic[W]):
         wait([future for future in self._futures.copy() if not future.cancel()])
         while self._workers:
             self._workers.pop().close()
+        self._spare_children.close()
         self._threads.shutdown()  # last, because Linux kills a runner child when the thread that started it ends

@@ -7,7 +7,7 @@ from typing import Any
 from typer.main import get_command
 
 from raftkit.chaos import NEMESES
-from raftkit.cli.commands import app
+from raftkit.cli.commands import make_app
 from raftkit.cli.help_text import arguments, grouped, meaning, options, usage
 from raftkit.cli.help_text import name as name_of
 
@@ -39,7 +39,9 @@ _BELOW = {
 
 def commands_page() -> str:
     """Return the page."""
-    return _HEAD + "".join(_section(name, command) for name, command in _commands(get_command(app), ""))
+    return _HEAD + "".join(
+        _section(name, command) for name, command in _commands(get_command(make_app()), "")
+    )
 
 
 def _commands(group: Any, before: str) -> Iterator[tuple[str, Any]]:

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import os
 import re
-import sys
 from typing import TYPE_CHECKING
 
+from raftkit.cli import restart_like_runner_child
 from raftkit.course_names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.model import MS, SECOND, Limits, RunMode
@@ -44,19 +43,6 @@ def _moment(text: str) -> int:
     return round(float(found.group(1)) * (SECOND if found.group(2) == "s" else MS))
 
 
-def restart_with_fixed_hash_seed() -> None:
-    """Start this command again with the hash seed that runner children have, unless it has it already.
-
-    A debugged test runs in this process, and the order of sets of texts must be that of the recorded run.
-    """
-    if os.environ.get("PYTHONHASHSEED") != "0":
-        os.execve(
-            sys.executable,
-            [sys.executable, "-m", "raftkit", *sys.argv[1:]],
-            {**os.environ, "PYTHONHASHSEED": "0"},
-        )
-
-
 def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: Limits, mode: RunMode) -> int:
     """Run tests one by one in this process, stopping where the implementation calls ``breakpoint()``."""
 
@@ -73,7 +59,7 @@ def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: 
     from raftkit.suite import find_tests, suites_dir
     from raftkit.worlds.inline import check_implementation
 
-    restart_with_fixed_hash_seed()
+    restart_like_runner_child()  # the test runs in this process
     named = impl or default_implementation()
     spec = check_implementation(named, impls=impls_dir())
     if not impl:

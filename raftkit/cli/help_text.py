@@ -13,6 +13,8 @@ import typer
 from typer.core import TyperCommand, TyperGroup
 from typer.models import CommandFunctionType
 
+from raftkit.cli.plain_values import PassesPlainValues
+
 STUDENTS_COMMANDS = {
     "Start": ("new", "test", "gotest", "doctor"),
     "Understand a failure": ("why", "logs", "timeline", "replay", "shrink"),
@@ -46,7 +48,7 @@ MOST_UNGROUPED = 9
 """A list of so many options, with ``--help``, is short enough without headings."""
 
 
-class HelpGroup(TyperGroup):
+class HelpGroup(PassesPlainValues, TyperGroup):
     """``raftkit`` itself: its help lists the commands under headings."""
 
     def format_options(self, ctx: Any, formatter: Any) -> None:
@@ -77,7 +79,7 @@ class HelpGroup(TyperGroup):
         return [(each.ljust(width), self.commands[each].short_help or "") for each in names]
 
 
-class HelpCommand(TyperCommand):
+class HelpCommand(PassesPlainValues, TyperCommand):
     """A command whose help is laid out here."""
 
     def collect_usage_pieces(self, ctx: Any) -> list[str]:

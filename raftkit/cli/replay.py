@@ -149,10 +149,11 @@ def replay(
 def _debugger_maker(
     at: str | None, on: list[str], before_failure: bool, server: int | None
 ) -> Callable[[SavedFailure], TimeDebugger]:
-    from raftkit.cli.debug import breaks, restart_with_fixed_hash_seed
+    from raftkit.cli import restart_like_runner_child
+    from raftkit.cli.debug import breaks
     from raftkit.runner.debugger import TimeDebugger
 
-    restart_with_fixed_hash_seed()
+    restart_like_runner_child()  # the test runs in this process
     return lambda kept: TimeDebugger(breaks(at, on, before_failure, server, kept))
 
 

@@ -4,11 +4,12 @@ import linecache
 import os
 import re
 from collections.abc import Iterator
-from itertools import groupby
+from itertools import groupby, takewhile
 from pathlib import Path
 
 import raftkit
 from raftkit.paths import is_harness_frame, is_implementation_file
+from raftkit.processes import fork
 
 _FRAME = re.compile(r'^  File "(?P<file>.*)", line (?P<line>\d+) in (?P<function>.*)$')
 _THREAD = re.compile(r"^(?:Current t|T)hread .*$", re.MULTILINE)
@@ -45,7 +46,8 @@ def _told(stack: list[_Frame]) -> Iterator[str]:
 
 def _stack(block: str) -> list[_Frame]:
     matches = (_FRAME.match(line) for line in block.splitlines())
-    return [(m["file"], int(m["line"]), m["function"]) for m in matches if m][::-1]
+    frames = ((m["file"], int(m["line"]), m["function"]) for m in matches if m)
+    return list(takewhile(lambda frame: frame[0] != fork.__file__, frames))[::-1]  # the rest is the parent's
 
 
 def _is_pulse(stack: list[_Frame]) -> bool:

@@ -78,7 +78,7 @@ def run_stress(options: StressOptions) -> int:
     """
     check_writable("--json", options.json)
     with interrupt_on_signals(), ExitStack() as stack:
-        with closing(open_pool(StressWorker, options.jobs, options.dask)) as pool:
+        with closing(open_pool(StressWorker, options.jobs, options.dask, forks=True)) as pool:
             return _run(options, pool, stack)
 
 

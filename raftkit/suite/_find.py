@@ -64,6 +64,10 @@ class _Library:
             raise SuiteError(f"`{name}` is not a test or suite", file="", advice=advice_on_code(name))
         if Path(name).suffix.lower() in (".yaml", ".yml") or "/" in name:
             return self.load(Path(name)).tests
+        if (part := name[-2:]) in PARTS and (
+            exact := [test for test in self.part(part).tests if test.id == name]
+        ):
+            return exact  # without reading the other parts
         lab = [test for part in PARTS for test in self.part(part).tests]
         tests = lab if _is_among(name, lab, _NAMES[:-1]) else self.all_tests(self.folder)
         if not _is_among(name, tests, _NAMES[:-1]):  # a user's own test goes before another edition's name

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable
+from functools import lru_cache
 from pathlib import Path
 from typing import Any, get_args
 
@@ -33,6 +34,7 @@ MAX_TESTS = 500
 MAX_SHARED = 50
 MAX_COST = 1_000.0
 MAX_NAME = 80
+SUITES_KEPT = 16
 FIXED_TIME = ExpressionSpec(doc="A time since the beginning of the test.", want=DURATION)
 _TEST_NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]*", re.ASCII)
 _PART = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,19}", re.ASCII)
@@ -49,7 +51,15 @@ def load_suite(path: str | Path, *, text: bytes | None = None) -> Suite:
         SuiteError: The file is not a well-formed suite; the error points at the first thing that is wrong.
     """
     data = read_bytes(Path(path)) if text is None else text
-    return _SuiteReader(str(path)).suite(parse_document(data, str(path)))
+    return _read_file(str(path), data) if text is None else _read(str(path), data)
+
+
+def _read(file: str, data: bytes) -> Suite:
+    return _SuiteReader(file).suite(parse_document(data, file))
+
+
+_read_file = lru_cache(maxsize=SUITES_KEPT)(_read)
+"""The command, pytest and the runner child all read a suite, and a fork inherits what was read."""
 
 
 class _SuiteReader:

@@ -6,7 +6,8 @@ the parent turns that into a verdict, and starts another one.
 
 import time
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -29,7 +30,7 @@ from raftkit.runner.child.messages import (
     Ready,
     RunCommand,
 )
-from raftkit.runner.child.process import GOODBYE_SECONDS, Process
+from raftkit.runner.child.process import GOODBYE_SECONDS, Process, can_copy
 from raftkit.runner.child.watchdog import LimitHit, Watchdog
 from raftkit.runner.request import LogEvent, RunRequest
 from raftkit.text import describe_exit_code
@@ -44,9 +45,18 @@ USUAL_HASHES = "0"
 _ahead: list[Process] = []
 
 
-def prestart() -> None:
-    """Start a child early, so that it imports while the parent does. The next RunnerClient takes it."""
-    _ahead.append(Process(USUAL_HASHES))
+@contextmanager
+def prestarted(count: int) -> Iterator[None]:
+    """Start children for the next RunnerClients. Call it before any thread starts, so that they can be forked.
+
+    A fork has everything imported. A child that replaces a spent one is a new Python.
+    """
+    try:
+        _ahead.extend(Process(USUAL_HASHES, as_copy=can_copy()) for _ in range(count))
+        yield
+    finally:
+        while _ahead:
+            _ahead.pop().end()
 
 
 class RunCancelled(Exception):
@@ -82,8 +92,10 @@ class RunnerClient:
     def start(self) -> Process:
         """Start a child, unless there is one; it imports while we do something else."""
         if self._process is None:
-            is_usual = self._hash_seed == USUAL_HASHES and self._cwd is None
-            self._process = _ahead.pop() if _ahead and is_usual else Process(self._hash_seed, self._cwd)
+            if self._hash_seed == USUAL_HASHES and self._cwd is None:
+                with suppress(IndexError):
+                    self._process = _ahead.pop()
+            self._process = self._process or Process(self._hash_seed, self._cwd)
             self._inbox.clear()
             self._is_ready = False
         return self._process

@@ -1,0 +1,85 @@
+"""A command imports little, and forks the processes that run its tests. They must behave like new Pythons."""
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from raftkit.paths import impls_dir
+
+REPORTS_ITSELF = """
+import os as _os, sys as _sys
+
+def _room():
+    try:
+        return _room() + 1
+    except RecursionError:
+        return 0
+
+print(
+    "state:", hash("raft"), _room(), _sys.path[1:], _os.getsid(0) == _os.getpid(),
+    [name for name in _os.environ if name.startswith("PYTEST_")],
+)
+"""
+NEW_PYTHONS = ("-c", "from raftkit.cli import main; main()")
+"""A program that calls ``main`` is not started again, so it has another hash seed and cannot fork runner children."""
+
+
+def run(*arguments: str, cwd: Path, **environment: str) -> subprocess.CompletedProcess[str]:
+    kept = {name: value for name, value in os.environ.items() if name != "PYTHONHASHSEED"}
+    command = [sys.executable, *arguments]
+    return subprocess.run(
+        command, cwd=cwd, env=kept | environment, capture_output=True, text=True, timeout=120
+    )
+
+
+def imports(*arguments: str, cwd: Path) -> list[str]:
+    """The modules that a command's process and its forks import, once for each time."""
+    done = run("-m", "raftkit", *arguments, cwd=cwd, PYTHONPROFILEIMPORTTIME="1")
+    assert done.returncode == 0, done.stdout
+    return [line.rpartition("|")[2].strip() for line in done.stderr.splitlines()]
+
+
+def test_one_test_imports_nothing_of_other_commands(tmp_path):
+    unused = {"pydantic", "rich.console", "jinja2", "xdist", "watchfiles", "distributed"}
+    unused |= {
+        f"raftkit.{name}" for name in ("grade", "chaos", "stress", "gotest", "cli.doctor", "report.timeline")
+    }
+    found = imports("test", "TestBasicAgree2B", "--seed", "1", cwd=tmp_path)
+    assert "raftkit.runner.run_test" in found  # here, and not in a new Python
+    assert unused.intersection(found) == set()
+
+
+@pytest.mark.slow
+def test_workers_import_neither_pytest_nor_the_harness_again(tmp_path):
+    found = imports("test", "2A", "-j", "2", cwd=tmp_path)
+    assert [found.count(name) for name in ("pytest", "raftkit.suite", "execnet")] == [1, 1, 1]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("jobs", ["1", "2"])
+def test_a_forked_child_writes_the_trace_of_a_new_python(tmp_path, jobs):
+    (tmp_path / "raft.py").write_text((impls_dir() / "reference" / "raft.py").read_text() + REPORTS_ITSELF)
+    traces = []
+    for name, start in (("forked", ("-m", "raftkit")), ("new", NEW_PYTHONS)):
+        done = run(*start, "test", "2A", "--seed", "1", "-j", jobs, "--trace", name, cwd=tmp_path)
+        assert done.returncode == 0, done.stdout + done.stderr
+        traces.append({file.name: file.read_text() for file in (tmp_path / name).iterdir()})
+    assert len(traces[0]) == 3
+    assert all("state:" in text for text in traces[0].values())
+    assert traces[0] == traces[1]
+
+
+@pytest.mark.slow
+def test_a_forked_child_that_dies_is_replaced(tmp_path):
+    source = (impls_dir() / "reference" / "raft.py").read_text()
+    dies = "\n_start = Raft.start\nRaft.start = lambda *arguments: __import__('faulthandler')._sigsegv()\n"
+    (tmp_path / "raft.py").write_text(source + dies)
+    names = ("TestBasicAgree2B", "TestInitialElection2A", "--seeds", "1,2")
+    run("-m", "raftkit", "test", *names, "-j", "1", "--json", "out.json", cwd=tmp_path)
+    tests = json.loads((tmp_path / "out.json").read_text())["tests"]
+    assert [test["verdict"] for test in tests] == ["passed", "crashed"] * 2
+    assert "typer" not in json.dumps(tests)  # the parent's frames are no part of the child's stack
