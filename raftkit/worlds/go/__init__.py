@@ -5,7 +5,7 @@ run; through an overlay, so that nothing is written beside it. It speaks the bou
 watched and checked like any world in a process.
 """
 
-from raftkit.worlds.go._build import build, build_notes, build_progress, refusal, run_go
+from raftkit.worlds.go._build import build, build_notes, build_progress, build_watched, refusal, run_go
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times
 from raftkit.worlds.go._modules import required_modules
@@ -17,7 +17,7 @@ from raftkit.worlds.go._sources import imports_of, put_in_module
 from raftkit.worlds.go._toolchain import Toolchain, find_toolchain
 from raftkit.worlds.go._unsent_fields import unsent_fields
 from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
-from raftkit.worlds.go._world import GoWorld
+from raftkit.worlds.go._world import GoWorld, WatchedGoWorld
 
 __all__ = [
     "GoProcess",
@@ -25,9 +25,11 @@ __all__ = [
     "Goroutine",
     "Replacements",
     "Toolchain",
+    "WatchedGoWorld",
     "build",
     "build_notes",
     "build_progress",
+    "build_watched",
     "check_toolchain",
     "environment",
     "find_toolchain",

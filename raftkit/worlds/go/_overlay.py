@@ -17,6 +17,8 @@ from raftkit.worlds.go._toolchain import Toolchain
 
 DRIVER = "raftkit_world"
 """The package that is added to the student's module."""
+RECORDER = f"{DRIVER}/recorder"
+"""Another, in the build of a watched world."""
 OLDEST_GO = (1, 21)
 """Our driver's Go. From 1.22 on loop variables mean something else: a student's line is never raised that far."""
 _PACKAGE = re.compile(r"^package\s+(\w+)", re.MULTILINE)
@@ -44,7 +46,7 @@ def write_overlay(
     put_in_module(seen, root, module, toolchain)
     texts = {file: seen.read(file) for file in built_files(package)}
     shape = read_shape(location, texts, module)
-    _put_driver(seen, root, shape, location.module)
+    _put_driver(seen, root, shape, location.module, module)
     _put_package(seen, root / shape.peers.removeprefix(f"{module}/"), "labrpc.go")
     for file, text in texts.items():
         if file in left_out or is_harness(text):
@@ -59,8 +61,9 @@ def write_overlay(
     return seen, write_module(seen, root, module, folder)
 
 
-def _put_driver(seen: Replacements, root: Path, shape: LabLayout, package: str) -> None:
+def _put_driver(seen: Replacements, root: Path, shape: LabLayout, package: str, module: str) -> None:
     names = {"LABRPC": shape.peers, "MESSAGES": shape.messages, "PERSISTER": shape.persister, "RAFT": package}
+    names["RECORDER"] = f"{module}/{RECORDER}"
     for file in sorted((SOURCE / "world").glob("*.go")):
         text = file.read_text(encoding="utf-8")
         if not shape.persister:

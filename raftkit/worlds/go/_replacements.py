@@ -38,6 +38,13 @@ class Replacements:
         file = self._seen.get(str(path), path)
         return Path(file).read_text(encoding="utf-8", errors="replace") if file else ""
 
+    def added_to(self, folder: Path) -> list[Path]:
+        """Return the Go files that the build sees in a folder, and that are not on the disk."""
+        paths = (Path(path) for path, file in self._seen.items() if file)
+        return [
+            path for path in paths if path.parent == folder and path.suffix == ".go" and not path.exists()
+        ]
+
     def with_original_paths(self, said: str, root: Path) -> str:
         """Return the compiler's output with the user's files, relative to ``root``, in the place of their copies."""
 

@@ -15,6 +15,7 @@ func (s *server) serve(applyCh chan messages.ApplyMsg) {
 		if s.cut.Load() {
 			return
 		}
+		s.watchApply()
 		s.apply(reflect.ValueOf(message))
 		<-s.taken
 		for s.snapshots.Load() > 0 {
@@ -62,9 +63,10 @@ func commandIndex(message reflect.Value) (index int64, isCommand bool) {
 	return numberOf(message, "Index"), !flagOf(message, "UseSnapshot") && !flagOf(message, "SnapshotValid")
 }
 
-func (s *server) snapshot(call int64, index int, data []byte) {
+func (s *server) snapshot(call int64, line int64, index int, data []byte) {
 	s.snapshots.Add(1)
 	s.ask("Snapshot", call, func() raw {
+		watchReceived(line)
 		if take := s.snapshotter(index, data); take != nil {
 			take()
 		} else {

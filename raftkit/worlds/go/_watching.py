@@ -1,0 +1,89 @@
+"""The build of a watched world: the lab's package as ``source/rewriter`` rewrites it, with ``source/recorder``."""
+
+import subprocess
+from pathlib import Path
+
+import msgspec
+
+from raftkit.contract import Location, built_files
+from raftkit.errors import ContractError
+from raftkit.model import Clock, Limits
+from raftkit.worlds.go._overlay import DRIVER, RECORDER, module_of
+from raftkit.worlds.go._patched_stdlib import SOURCE
+from raftkit.worlds.go._process import environment
+from raftkit.worlds.go._replacements import Replacements
+from raftkit.worlds.messages import SourceLoaded
+
+WATCHED_TAG = "raftkit_watched"
+REWRITER = f"{DRIVER}/rewriter"
+REWRITE_SECONDS = 60
+
+
+def put_rewriter(seen: Replacements, root: Path) -> None:
+    """Add the rewriter to a lab's module. Built like a world, it reuses the library that Go has compiled."""
+    _put_package(seen, root / REWRITER, "rewriter", "main")
+
+
+def put_watched_package(
+    seen: Replacements, location: Location, rewriter: Path, folder: Path
+) -> list[SourceLoaded]:
+    """Replace the lab's package by its rewritten copy, and add the recorder. Return the files and their sites.
+
+    Raises:
+        ContractError: The rewriter cannot read the package.
+    """
+    root, package, module = location.roots[0], location.path.parent, module_of(location)
+    own = [file for file in built_files(package) if seen.read(file)]
+    ours = seen.added_to(package)
+    request = {
+        "module": module,
+        "recorder": f"{module}/{RECORDER}",
+        "files": [(file.relative_to(root).as_posix(), seen.read(file), file in own) for file in own + ours],
+    }
+    rewritten, tables = _rewrite(rewriter, request, folder)
+    _put_package(seen, root / RECORDER, "recorder", "recorder")
+    seen.put(root / RECORDER / "tables.go", tables)
+    sources: list[SourceLoaded] = []
+    first_site = 0
+    for file, (text, sites) in zip(own, rewritten, strict=False):
+        seen.put(file, text)
+        original = file.read_text(encoding="utf-8", errors="replace")
+        sources.append(
+            SourceLoaded(
+                file.relative_to(root).as_posix(), original, first_site, msgspec.msgpack.encode(sites)
+            )
+        )
+        first_site += len(sites)
+    return sources
+
+
+_Result = tuple[list[tuple[str, list[msgspec.Raw]]], str]
+"""The text and the sites of each file, and the text of the recorder's tables."""
+
+
+def _rewrite(rewriter: Path, request: object, folder: Path) -> _Result:
+    given, result = folder / "request", folder / "result"
+    given.write_bytes(msgspec.msgpack.encode(request))
+    try:
+        subprocess.run(
+            [rewriter, given, result],
+            input=bytes(32),  # in virtual time a program begins by reading its seed
+            env=environment(Clock.VIRTUAL, Limits()),
+            capture_output=True,
+            timeout=REWRITE_SECONDS,
+            check=True,
+        )
+    except (subprocess.CalledProcessError, subprocess.TimeoutExpired) as error:
+        raise ContractError(
+            "raftkit cannot rewrite this package for a watched run",
+            found=(error.stderr or b"").decode("utf-8", "replace")[:2_000],
+            wanted="Go files that can be parsed",
+        ) from None
+    return msgspec.msgpack.decode(result.read_bytes(), type=_Result)
+
+
+def _put_package(seen: Replacements, folder: Path, source: str, name: str) -> None:
+    for file in sorted((SOURCE / source).glob("*.go")):
+        seen.put(folder / file.name, file.read_text(encoding="utf-8"))
+    packer = (SOURCE / "world" / "msgpack.go").read_text(encoding="utf-8")
+    seen.put(folder / "msgpack.go", packer.replace("package main", f"package {name}", 1))

@@ -1,0 +1,109 @@
+package recorder
+
+// What the world's driver calls.
+
+import (
+	"reflect"
+	"slices"
+	"sync"
+	"syscall"
+	"unsafe"
+)
+
+// Start begins to record, into a file that is open.
+func Start(fd int) {
+	const size = 2 * mostBytes // the record that passes the limit is still written
+	err := syscall.Ftruncate(fd, size)
+	if err == nil {
+		shared, err = syscall.Mmap(fd, 0, size, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
+	}
+	if err != nil {
+		panic(err)
+	}
+	records = shared[headBytes:headBytes]
+	sync.RaftkitOnLock = onLock
+}
+
+// Create adds a server, whose goroutines have this label.
+func Create(label unsafe.Pointer, number int64, incarnation int64, applyCh interface{}) {
+	channel := reflect.ValueOf(applyCh).UnsafePointer()
+	servers = append(servers, &server{label: label, number: number, incarnation: incarnation, applyCh: channel})
+}
+
+// Made is called with the result of Make. If the lab's code has not shown the server's struct, this does.
+func Made(object interface{}) {
+	if t := current(); t.server != nil {
+		if reflect.ValueOf(object).Kind() == reflect.Ptr && !t.server.object.IsValid() {
+			t.Built(object)
+		}
+		t.server.isMade = true
+	}
+}
+
+// Cut ends the records of a server that has crashed. Its goroutines may run on.
+func Cut(label unsafe.Pointer) {
+	if s := labelled(label); s != nil {
+		s.isCut = true
+		servers = slices.DeleteFunc(servers, func(each *server) bool { return each == s })
+		holds = slices.DeleteFunc(holds, func(each hold) bool { return each.server == s })
+	}
+}
+
+// Keep lets this goroutine remember its last statement after the lab's function has returned, or no longer.
+func Keep(isKept bool) {
+	t := current()
+	t.isKept = isKept
+	t.release()
+}
+
+// Received says which line of the trace shows the message that this goroutine has got.
+func Received(line int64) {
+	t := current()
+	if t.isRecorded() {
+		t.server.begin(t.id, receivedTag, 1).integer(line)
+	}
+	t.release()
+}
+
+// Emits says that this goroutine causes the next output.
+func Emits() {
+	t := current()
+	if t.isRecorded() {
+		t.server.begin(t.id, emittedTag, 1).stack(t)
+	}
+	t.release()
+}
+
+// Takes says that the service has taken a message from a server's applyCh.
+func Takes(label unsafe.Pointer) {
+	if s := labelled(label); s != nil {
+		s.applying = send{}
+		if len(s.sends) > 0 {
+			s.applying = s.sends[0]
+			s.sends = slices.Delete(s.sends, 0, 1)
+		}
+	}
+}
+
+// Applies says that this message is the next output.
+func Applies(label unsafe.Pointer) {
+	if s := labelled(label); s != nil && s.applying.stack != nil && !isFull {
+		s.emitted(s.applying.thread, s.applying.stack)
+	}
+}
+
+// Take returns the records since the last call. They are valid until the next Stop.
+func Take() (data []byte, number int, isComplete bool) {
+	writeRuns()
+	publish()
+	data, number = records[taken.bytes:], count-taken.count
+	taken.bytes, taken.count = len(records), count
+	return data, number, !isFull
+}
+
+// Stop says that the world has sent all records.
+func Stop() {
+	earlier += len(records)
+	records, count, taken.bytes, taken.count, currentTurn = shared[headBytes:headBytes], 0, 0, 0, turn{}
+	publish()
+}

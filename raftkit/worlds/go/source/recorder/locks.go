@@ -1,0 +1,101 @@
+package recorder
+
+import (
+	"runtime"
+	"slices"
+	"unsafe"
+)
+
+// A hold is a lock of package sync that a thread has taken. Go's locks do not know their owners.
+type hold struct {
+	lock   uintptr
+	server *server
+	thread uint64
+	at     int64
+	taken  [8]int // the innermost sites of the stack
+	sites  int
+	depth  int // of the function that must release it; 0 once that has returned
+	left   int
+}
+
+var holds []hold
+
+// onLock is called by package sync when a goroutine asks for a lock, and when it releases one.
+func onLock(lock uintptr, isWanted bool) {
+	t := find(runtime.RaftkitGoid())
+	if t != nil && !(isWanted && t.wantedLock == lock) { // an RWMutex begins with a Mutex, at the same address
+		t.hasLock()
+	}
+	if isWanted {
+		if t != nil && t.server != nil && !t.server.isCut && len(t.frames) > 0 {
+			t.wantedLock = lock
+		}
+		return
+	}
+	i := slices.IndexFunc(holds, func(each hold) bool { return each.lock == lock && t != nil && each.thread == t.id })
+	if i < 0 { // a goroutine may release what another has taken
+		i = slices.IndexFunc(holds, func(each hold) bool { return each.lock == lock })
+	}
+	if i >= 0 {
+		holds = slices.Delete(holds, i, i+1)
+	}
+}
+
+// hasLock is called whenever the thread runs again. So it has got the lock that it wanted.
+func (t *Thread) hasLock() {
+	if t.wantedLock != 0 {
+		t.addHold()
+	}
+}
+
+func (t *Thread) addHold() {
+	h := hold{lock: t.wantedLock, server: t.server, thread: t.id, at: runtime.RaftkitNow() - epoch, depth: len(t.frames), left: noSite}
+	stackBuffer = t.stack(stackBuffer[:0])
+	h.sites = copy(h.taken[:], stackBuffer)
+	holds, t.wantedLock = append(holds, h), 0
+}
+
+// leaveLocks notes the statement by which a function returns with a lock.
+func (t *Thread) leaveLocks() {
+	for i := range holds {
+		if h, last := &holds[i], t.top().last; h.thread == t.id && h.depth == len(t.frames) {
+			if last == noSite || sites[last].isWrapper {
+				h.depth--
+			} else {
+				h.depth, h.left = 0, last
+			}
+		}
+	}
+}
+
+// ReportLocks records the locks of a server for which threads wait.
+func ReportLocks(label unsafe.Pointer) {
+	for _, h := range holds {
+		waiters := countWaiters(h.lock)
+		if h.server.label != label || waiters == 0 || h.sites == 0 {
+			continue
+		}
+		p := h.server.begin(h.thread, heldLockTag, 6)
+		p.text(printable(sites[h.taken[0]].lock, longestName))
+		p.sites(h.taken[:h.sites])
+		p.integer(h.at)
+		if holder := find(h.thread); holder != nil && len(holder.frames) > 0 {
+			p.stack(holder)
+		} else {
+			p.array(0)
+		}
+		p.integer(int64(h.left))
+		p.integer(waiters)
+	}
+}
+
+func countWaiters(lock uintptr) (waiters int64) {
+	for _, t := range buckets {
+		for ; t != nil; t = t.next {
+			if t.wantedLock == lock {
+				waiters++
+			}
+		}
+	}
+	return waiters
+}

@@ -1,0 +1,29 @@
+// Beside the runtime's own files, in virtual time: what the recorder of a watched run asks of it. Every world has this
+// file, because a second runtime would mean a second build of Go's whole library.
+
+package runtime
+
+import "unsafe"
+
+// RaftkitLastGoid returns the number of the goroutine that was started last.
+func RaftkitLastGoid() uint64 { return getg().m.p.ptr().goidcache - 1 }
+
+// RaftkitIsPanicking tells whether a panic runs this goroutine's deferred calls.
+func RaftkitIsPanicking() bool {
+	for p := getg()._panic; p != nil; p = p.link {
+		if p.arg != nil { // a return and Goexit run deferred calls without one
+			return !p.recovered
+		}
+	}
+	return false
+}
+
+// RaftkitKeepChance calls f, and puts back the random numbers that f has drawn.
+func RaftkitKeepChance(f func()) {
+	state := m0.chacha8
+	f()
+	m0.chacha8 = state
+}
+
+// RaftkitNew returns a new variable of a type.
+func RaftkitNew(typ unsafe.Pointer) unsafe.Pointer { return newobject((*_type)(typ)) }
