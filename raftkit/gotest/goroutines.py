@@ -14,9 +14,13 @@ _COURSE_FILE = re.compile(
     r"|[a-z]+/(?:config|persister)\.go|(?:raft1|kvraft1/rsm)/(?:server|proxy)\.go"
 )
 """The files that the course supplies, from the module's root."""
+_CLIENT_FILE = re.compile(r"kvtest1/.*|.*[_/]test\.go:\d+")
+"""Where the tester calls a clerk, or a controller."""
 _FUNCTION = re.compile(r"(?:[^(]*/)?[^.]*\.(?P<name>.*?)(?:\([^()]*\))?")
 _LOCKS = ("sync.Mutex", "sync.RWMutex", "semacquire")
-_SUSPECTS = ("running", "runnable", *_LOCKS, "chan send", "chan receive", "select", "sync.")
+IN_RPC = "in an RPC"
+_RUNNING = ("running", "runnable")
+_SUSPECTS = (*_RUNNING, *_LOCKS, "chan send", "chan receive", "select", IN_RPC, "sync.")
 """How the states begin, the likeliest cause of a hang first. Goroutines that sleep come last."""
 
 
@@ -34,6 +38,11 @@ class Frame:
     def __str__(self) -> str:
         return f"{self.function} at {self.place}"
 
+    @property
+    def line(self) -> str:
+        """Its line in a stack."""
+        return f"    {self.place}  {self.function}"
+
 
 @dataclass(frozen=True, slots=True)
 class Stack:
@@ -46,6 +55,11 @@ class Stack:
     def students(self) -> tuple[Frame, ...]:
         """Its calls in the student's code."""
         return tuple(frame for frame in self.frames if frame.is_students)
+
+    @property
+    def is_client(self) -> bool:
+        """Whether the tester has called the student's code, and waits for it to return."""
+        return bool(self.students and _CLIENT_FILE.fullmatch(self.frames[-1].place))
 
     @property
     def testers_place(self) -> str:
@@ -63,7 +77,9 @@ def read_stacks(dump: str, root: Path) -> list[Stack]:
             for function, place in each.frames
             if not function.startswith("created by ")
         )
-        stacks += [Stack(each.state.partition(",")[0], frames)] if frames else []
+        state = each.state.partition(",")[0]
+        state = IN_RPC if each.is_in_rpc and state not in _RUNNING else state
+        stacks += [Stack(state, frames)] if frames else []
     return stacks
 
 
@@ -74,7 +90,7 @@ def stack_of_test(stacks: list[Stack], test: str) -> Stack | None:
 
 def stack_text(heading: str, stack: Stack) -> str:
     """Return one goroutine, with all its calls."""
-    return "\n".join([f"{heading} [{stack.state}]", *(f"    {frame}" for frame in stack.frames[:20])])
+    return "\n".join([f"{heading} [{stack.state}]", *(frame.line for frame in stack.frames[:20])])
 
 
 def waiting_text(stacks: list[Stack]) -> str:
@@ -83,10 +99,16 @@ def waiting_text(stacks: list[Stack]) -> str:
     lines = []
     for first, *others in groups[:MOST_GROUPS]:
         lines.append(f"{pluralize(1 + len(others), 'goroutine')} [{first.state}]")
-        lines += [f"    {frame}" for frame in first.students[:MOST_FRAMES]]
+        lines += [frame.line for frame in first.students[:MOST_FRAMES]]
     if len(groups) > MOST_GROUPS:
         lines.append(f"and {pluralize(len(groups) - MOST_GROUPS, 'other group')} of goroutines")
     return "\n".join(lines)
+
+
+def waiting_client(stacks: list[Stack]) -> str:
+    """Return a sentence about a call of the tester that has not returned; empty if there is none."""
+    clients = [group[0] for group in _groups(stacks) if group[0].is_client]
+    return f"a call of the tester is still in {clients[0].students[0]}" if clients else ""
 
 
 def waiting_for_locks(stacks: list[Stack]) -> str:
@@ -100,11 +122,15 @@ def waiting_for_locks(stacks: list[Stack]) -> str:
 
 
 def _groups(stacks: list[Stack]) -> list[list[Stack]]:
-    groups: dict[tuple[str, str], list[Stack]] = {}
+    """The tester's calls come first, because the test waits for them."""
+    groups: dict[tuple[bool, str, str], list[Stack]] = {}
     for stack in stacks:
         if students := stack.students:
-            groups.setdefault((stack.state, students[0].place), []).append(stack)
-    return [groups[key] for key in sorted(groups, key=lambda key: (_rank(key[0]), -len(groups[key]), key))]
+            groups.setdefault((stack.is_client, stack.state, students[0].place), []).append(stack)
+    return [
+        groups[key]
+        for key in sorted(groups, key=lambda key: (not key[0], _rank(key[1]), -len(groups[key]), key))
+    ]
 
 
 def _rank(state: str) -> int:

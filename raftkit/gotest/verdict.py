@@ -6,7 +6,14 @@ from pathlib import Path
 
 from raftkit.batch.failure_signature import FailureSignature, shape_of
 from raftkit.gotest.go_test_output import LONGEST_LINE, NEEDS_REAL, SPINNING, UNFINISHED_SEARCH, GoTestOutput
-from raftkit.gotest.goroutines import read_stacks, stack_of_test, stack_text, waiting_for_locks, waiting_text
+from raftkit.gotest.goroutines import (
+    read_stacks,
+    stack_of_test,
+    stack_text,
+    waiting_client,
+    waiting_for_locks,
+    waiting_text,
+)
 from raftkit.gotest.process import LONGEST_OUTPUT, ProcessResult
 from raftkit.model import SECOND, Failure, Limits, Remark, Verdict
 from raftkit.text import describe_exit_code
@@ -119,6 +126,7 @@ def _stopped(test: str, strike: str, output: GoTestOutput, limits: Limits, root:
     seen = [
         f"the test waits at {own.testers_place}{call}" if own else "",
         f"a loop at {spinning} ran for a long time without waiting" if spinning else "",
+        "" if call else waiting_client(others),
         waiting_for_locks(others),
     ]
     headline = f"the test took longer than {limits.test_ns / SECOND:g} s"
@@ -127,7 +135,7 @@ def _stopped(test: str, strike: str, output: GoTestOutput, limits: Limits, root:
         summary=headline + (", and did not end by itself" if strike else " (--test-limit changes the limit)"),
         observed="; ".join(filter(None, seen)),
         details=details,
-        advice="find out what each goroutine in your code waits for, beginning with the test's own",
+        advice="find out what these goroutines wait for; the output has the stacks of all",
     )
     return Ending(Verdict.TIMED_OUT, failure, own.testers_place if own else "", headline)
 

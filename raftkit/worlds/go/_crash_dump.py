@@ -17,7 +17,9 @@ MOST_LINES = 40
 LONGEST_TEXT = 4_000
 _SERVER = re.compile(r"^server (\d{1,2})$", re.MULTILINE)
 _WHAT = re.compile(r"^(?:panic|fatal error): .*(?:\n\t.*)*", re.MULTILINE)
-_GOROUTINE = re.compile(r"^goroutine \d+ (?:gp=\S+ m=\S+ (?:mp=\S+ )?)?\[(?P<state>[^\]]*)\]:$", re.MULTILINE)
+_GOROUTINE = re.compile(
+    r"^(?P<killed>killed )?goroutine \d+ (?:gp=\S+ m=\S+ (?:mp=\S+ )?)?\[(?P<state>[^\]]*)\]:$", re.MULTILINE
+)
 _FRAME = re.compile(r"^(?P<function>\S.*)\n\t(?P<place>\S.*?:\d+)(?: \+0x\S+)?(?: fp=.*)?$", re.MULTILINE)
 
 
@@ -30,12 +32,14 @@ class Goroutine:
         place: File and line of the innermost function.
         stack: The functions, innermost first, each with its place below it.
         frames: The same as pairs of function and place, however many they are.
+        is_in_rpc: Whether it waits for the reply to an RPC.
     """
 
     state: str
     place: str
     stack: str
     frames: tuple[tuple[str, str], ...]
+    is_in_rpc: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,13 +93,17 @@ def own_goroutines(text: str, root: Path) -> Iterator[Goroutine]:
         own = [(f["function"], f["place"]) for f in _FRAME.finditer(block) if _is_own(f, root)]
         if own:
             lines = [line for function, where in own for line in (function, f"    {where}")][:MOST_LINES]
-            yield Goroutine(state, own[0][1], "\n".join(lines), tuple(own))
+            yield Goroutine(state, own[0][1], "\n".join(lines), tuple(own), ".(*ClientEnd).Call(" in block)
 
 
 def _goroutines(text: str) -> list[tuple[str, str]]:
     marks = list(_GOROUTINE.finditer(text))
     ends = [*(mark.start() for mark in marks[1:]), len(text)]
-    blocks = [(mark["state"], text[mark.end() : end]) for mark, end in zip(marks, ends, strict=False)]
+    blocks = [
+        (mark["state"], text[mark.end() : end])
+        for mark, end in zip(marks, ends, strict=False)
+        if not mark["killed"]
+    ]
     return sorted(
         blocks, key=lambda each: (not each[0].startswith("running"), not each[0].startswith("runnable"))
     )
