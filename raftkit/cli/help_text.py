@@ -33,7 +33,7 @@ OPTION_GROUPS = {
     "Cluster and faults": "--servers --workload --service --nemesis --without --harsh --commands --faults --only "
     "--all-timeouts --later-timeouts",
     "Which lines to show": "--just --ignore --server --term --from --to --around-failure --grep",
-    "When to stop": "--fail-fast --until-fail --for --loop",
+    "When to stop": "--fail-fast --watch --until-fail --for --loop",
     "What to check": "--oracles --preempt --race --fail-on-remarks --check-determinism",
     "How to run": "--jobs --dask --sequential --isolate --apart --trust --trust-go --clock --real --clock-factor "
     "--schedule -s",

@@ -3,7 +3,7 @@
 import sys
 from contextlib import suppress
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
@@ -38,6 +38,9 @@ from raftkit.model import SCHEDULE, Clock, Limits, OracleSet, Profile, RunMode
 from raftkit.name_filter import NO_LAB_DEMANDS
 from raftkit.option_values import draw_seed, nanoseconds, parse_duration, parse_seed, parse_seeds, parse_size
 from raftkit.run_options import RUN_OPTIONS
+
+if TYPE_CHECKING:
+    from raftkit.pytest_plugin.session import Options
 
 
 def run_tests(
@@ -89,6 +92,13 @@ def run_tests(
         ),
     ] = Profile.LAB,
     fail_fast: Annotated[bool, typer.Option("--fail-fast", "-x", help="Stop at the first failure.")] = False,
+    watch: Annotated[
+        bool,
+        typer.Option(
+            "--watch",
+            help="Run again, with the same seed, whenever you save a source file. The failed tests run first.",
+        ),
+    ] = False,
     no_storm: Annotated[
         bool,
         typer.Option(
@@ -172,6 +182,8 @@ def run_tests(
         raise typer.BadParameter(
             "this option does not work with -s: pdb cannot stop isolated code", param_hint="--isolate"
         )
+    if stop and watch:
+        raise typer.BadParameter("this option does not work with -s", param_hint="--watch")
     answer_as_asked(impl, *names, keyword, go_run)
     if stop:
         from raftkit.cli.debug import debug_session
@@ -185,7 +197,7 @@ def run_tests(
         check_writable(option, path)
     _check_folder("--trace", trace)
     workers = 1 if verbose else parse_option("--jobs", parse_jobs, jobs or "")
-    return run_session(
+    return (_watch if watch else run_session)(
         Options(
             names=names,
             storms_last=not (names or keyword or go_run or no_storm),
@@ -206,6 +218,12 @@ def run_tests(
             on_single_failure=None if quiet else lambda folder: _say_when_decided(folder, workers),
         )
     )
+
+
+def _watch(options: "Options") -> int:
+    from raftkit.pytest_plugin.watch import watch
+
+    return watch(options)
 
 
 def _say_when_decided(folder: Path, jobs: int | None) -> None:

@@ -85,7 +85,8 @@ def descendants_cpu_seconds() -> float:
 
 def command_cpu_seconds() -> float:
     """Return the processor time of this process and of all that it has started."""
-    return time.process_time() + descendants_cpu_seconds() - _INHERITED_SECONDS
+    inherited = _INHERITED_SECONDS if os.getpid() == _FIRST_PID else 0.0  # a fork begins at zero
+    return time.process_time() + descendants_cpu_seconds() - inherited
 
 
 def _stat(pid: int) -> list[bytes]:
@@ -106,6 +107,7 @@ def _children(pid: int) -> list[int]:
     return found
 
 
+_FIRST_PID = os.getpid()
 _INHERITED_SECONDS = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
 """A shell that becomes raftkit by ``exec`` leaves it the time of the shell's earlier commands."""
 

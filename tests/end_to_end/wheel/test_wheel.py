@@ -96,6 +96,7 @@ def test_the_wheel_names_its_dependencies(installed):
         "msgspec",
         "greenlet",
         "jinja2",
+        "watchfiles",
     ):
         assert f"Requires-Dist: {name}" in text
     entry_points = (metadata / "entry_points.txt").read_text()

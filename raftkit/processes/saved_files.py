@@ -1,0 +1,153 @@
+"""Reports which source files were saved. The watcher is a process of its own, because its threads would forbid a fork.
+
+Events of the file system only wake the watcher. It then compares the files with what they were, so every way of
+saving counts once, and other files never count. It prints one line of JSON for each change, and an empty list first.
+"""
+
+import contextlib
+import json
+import os
+import select
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from dataclasses import asdict, dataclass
+
+from raftkit.errors import RaftkitError
+
+MOST_FOLDERS = 500
+"""A Raft may lie in a home folder. The nearest folders are watched."""
+QUIET_MS = 50
+"""Changes that are closer together count as one save."""
+LOOK_MS = 200
+"""How often the watcher checks that its parent is alive."""
+_NO_SOURCES = ("__pycache__", "node_modules")
+
+
+@dataclass(frozen=True, slots=True)
+class Sources:
+    """Single ``files``, and the files below ``roots`` that have one of the ``suffixes``. Paths are absolute."""
+
+    roots: tuple[str, ...] = ()
+    suffixes: tuple[str, ...] = ()
+    files: tuple[str, ...] = ()
+
+    def includes(self, path: str) -> bool:
+        """Whether a file in a watched folder is a source. Editors keep hidden copies; a build ignores Go's tests."""
+        name = os.path.basename(path)
+        is_other = name.startswith(".") or name.endswith("_test.go")
+        return path in self.files or (name.endswith(self.suffixes) and not is_other)
+
+    def scan(self) -> tuple[set[str], dict[str, tuple[int, ...]]]:
+        """Return the folders to watch, and a stamp of each source. Hidden folders and venvs are left out."""
+        folders, files = list(self.roots), list(self.files)
+        for folder in folders:  # it grows: breadth first
+            with contextlib.suppress(OSError), os.scandir(folder) as entries:
+                for entry in sorted(entries, key=lambda entry: entry.name):
+                    if self.includes(entry.path):
+                        files.append(entry.path)
+                    elif len(folders) < MOST_FOLDERS and _may_have_sources(entry):
+                        folders.append(entry.path)
+        stamps: dict[str, tuple[int, ...]] = {}
+        for file in files:
+            with contextlib.suppress(OSError):
+                status = os.stat(file)
+                stamps[file] = status.st_ino, status.st_size, status.st_mtime_ns, status.st_mode
+        folders += [os.path.dirname(os.path.realpath(file)) for file in files]  # also behind symbolic links
+        return set(filter(os.path.isdir, folders)), stamps
+
+
+def _may_have_sources(entry: os.DirEntry[str]) -> bool:
+    if entry.name.startswith(".") or entry.name in _NO_SOURCES or not entry.is_dir(follow_symlinks=False):
+        return False
+    return not os.path.exists(os.path.join(entry.path, "pyvenv.cfg"))
+
+
+class SavedFiles:
+    """The parent's side of a watcher. ``select`` finds it readable when a file was saved."""
+
+    def __init__(self, sources: Sources) -> None:
+        self._watcher = subprocess.Popen(
+            [sys.executable, "-P", "-m", __name__, str(os.getpid()), json.dumps(asdict(sources))],
+            bufsize=0,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            start_new_session=True,  # Ctrl-C is for the parent
+        )
+        assert self._watcher.stdout is not None
+        self._lines = self._watcher.stdout
+
+    def fileno(self) -> int:
+        """Return the descriptor for ``select``."""
+        return self._lines.fileno()
+
+    def wait(self) -> list[str]:
+        """Wait for saves, and return their files. The first call returns as soon as the watcher is ready.
+
+        Raises:
+            RaftkitError: The watcher has ended.
+        """
+        files: set[str] = set()
+        while line := self._lines.readline():
+            files.update(json.loads(line))
+            if not select.select([self], [], [], 0)[0]:
+                return sorted(files)
+        raise RaftkitError("--watch: the process that watches the files has ended")
+
+    def close(self) -> None:
+        """End the watcher."""
+        self._watcher.kill()
+        self._watcher.wait()
+        self._lines.close()
+
+
+def _wake_ups(sources: Sources, folders: set[str]) -> Iterator[bool]:
+    """Yield whether sources may have changed, at least every LOOK_MS. They may have before the first time."""
+    import watchfiles
+
+    def matters(change: watchfiles.Change, path: str) -> bool:
+        return sources.includes(path) or path in folders or os.path.isdir(path)
+
+    is_whole = folders >= {
+        *sources.roots,
+        *map(os.path.dirname, sources.files),
+    }  # else look until they are back
+    for polls in (None, True):  # polling needs none of the system's watches, which may be used up
+        with contextlib.suppress(OSError, RuntimeError):
+            events = watchfiles.watch(
+                *folders,
+                watch_filter=matters,
+                step=QUIET_MS,
+                rust_timeout=LOOK_MS,
+                yield_on_timeout=True,
+                recursive=False,
+                force_polling=polls,
+            )
+            for number, changes in enumerate(events):
+                if any(change.name == "deleted" and path in folders for change, path in changes):
+                    return  # a new folder of the same name needs a new watch
+                yield bool(changes) or number == 0 or not is_whole
+    time.sleep(LOOK_MS / 1000)
+    yield True
+
+
+def _watch(parent: int, sources: Sources) -> None:
+    folders, stamps = sources.scan()
+    print("[]", flush=True)
+    while True:
+        watched = folders
+        for has_changed in _wake_ups(sources, watched):
+            if os.getppid() != parent:
+                return
+            if has_changed:
+                before, (folders, stamps) = stamps, sources.scan()
+                if saved := {file for file, _ in before.items() ^ stamps.items()}:
+                    print(json.dumps(list(saved)), flush=True)
+            if folders != watched:
+                break
+
+
+if __name__ == "__main__":
+    with contextlib.suppress(BrokenPipeError):
+        _watch(int(sys.argv[1]), Sources(*map(tuple, json.loads(sys.argv[2]).values())))

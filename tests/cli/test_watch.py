@@ -1,0 +1,158 @@
+"""``raftkit test --watch``, as a user runs it: with a real watcher and real saves."""
+
+import json
+import os
+import signal
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import closing
+from pathlib import Path
+
+import psutil
+import pytest
+
+from raftkit.cli.commands import run
+from raftkit.paths import impls_dir
+from raftkit.processes.saved_files import SavedFiles, Sources
+
+SOUND = (impls_dir() / "reference" / "raft.py").read_text()
+NEVER_COMMITS = SOUND + "\nRaft._commit = lambda self, index: None\n"
+HANGS = SOUND + "\nRaft.start = lambda self, command: sum(range(10**12))\n"
+TESTS = ("TestInitialElection2A", "TestBasicAgree2B")
+
+
+class Watching:
+    def __init__(self, folder: Path, *arguments: str) -> None:
+        self.process = subprocess.Popen(
+            [sys.executable, "-m", "raftkit", "test", "--watch", *arguments],
+            cwd=folder,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            start_new_session=True,
+        )
+        self.timer = threading.Timer(120, self.process.kill)
+        self.timer.start()
+
+    def until(self, beginning: str = "watching:") -> str:
+        lines = []
+        for line in self.process.stdout:
+            lines.append(line)
+            if line.startswith(beginning):
+                return "".join(lines)
+        pytest.fail("".join(lines))
+
+    def close(self) -> None:
+        self.timer.cancel()
+        self.process.kill()
+        self.process.communicate()
+
+
+def results(file: Path) -> list[tuple[object, ...]]:
+    tests = json.loads(file.read_text())["tests"]
+    return [(test["id"], test["seed"], test["verdict"], test["trace_digest"]) for test in tests]
+
+
+@pytest.mark.slow
+def test_the_failure_goes_first_and_results_are_those_of_a_fresh_start(tmp_path):
+    raft = tmp_path / "raft.py"
+    raft.write_text(NEVER_COMMITS)
+    with closing(Watching(tmp_path, *TESTS, "--json", "watched.json")) as watching:
+        assert "1 passed, 1 failed" in watching.until()
+        first = results(tmp_path / "watched.json")
+
+        raft.write_text("def (")
+        assert "does not compile" in watching.until()
+
+        raft.write_text(NEVER_COMMITS)
+        assert "0 passed, 1 failed" in watching.until()
+        assert results(tmp_path / "watched.json") == first[1:]
+
+        raft.write_text(SOUND)
+        retry, everything = watching.until().split("--- now all tests")
+        assert "PASS  1 passed" in retry
+        assert "PASS  2 passed" in everything
+    fresh = [
+        sys.executable,
+        "-m",
+        "raftkit",
+        "test",
+        *TESTS,
+        "--seed",
+        str(first[0][1]),
+        "--json",
+        "fresh.json",
+    ]
+    subprocess.run(fresh, cwd=tmp_path, check=True, capture_output=True)
+    assert results(tmp_path / "watched.json") == results(tmp_path / "fresh.json")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("end", "code"), [(signal.SIGINT, 2), (signal.SIGKILL, -9)])
+def test_a_save_restarts_a_run_and_no_process_is_left(tmp_path, end, code):
+    raft = tmp_path / "raft.py"
+    raft.write_text(HANGS)
+    with closing(Watching(tmp_path, *TESTS, "-j", "2")) as watching:
+        watching.until("  ... Passed")
+        raft.write_text(HANGS + "# again\n")
+        assert "INTERRUPTED" in watching.until("  ... Passed")
+        others = psutil.Process(watching.process.pid).children(recursive=True)
+        assert len(others) >= 4  # the watcher, the session, a worker and its child
+        os.kill(watching.process.pid, end)
+        assert watching.process.wait() == code
+        deadline = time.monotonic() + 20
+        while any(map(is_alive, others)):
+            assert time.monotonic() < deadline, others
+            time.sleep(0.05)
+
+
+def is_alive(process: psutil.Process) -> bool:
+    try:
+        return process.status() != psutil.STATUS_ZOMBIE
+    except psutil.NoSuchProcess:
+        return False
+
+
+@pytest.fixture
+def saves(tmp_path: Path) -> Iterator[SavedFiles]:
+    (tmp_path / "raft.py").write_text("1")
+    with closing(SavedFiles(Sources((str(tmp_path),), (".py",)))) as saves:
+        assert saves.wait() == []
+        yield saves
+
+
+@pytest.mark.slow
+def test_every_way_to_save_counts_and_other_files_do_not(tmp_path, saves):
+    raft = tmp_path / "raft.py"
+    for other in ("raft.log", ".#raft.py", "raft.py~", ".raftkit/runs/x.py"):
+        (tmp_path / other).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / other).write_text("2")
+    (tmp_path / "raft.py~").replace(raft)
+    assert saves.wait() == [str(raft)]
+    for _ in range(2):  # the second time, it is a new folder with the old name
+        (tmp_path / "parts").mkdir()
+        (tmp_path / "parts/log.py").touch()
+        assert saves.wait() == [str(tmp_path / "parts/log.py")]
+        (tmp_path / "parts/log.py").unlink()
+        (tmp_path / "parts").rmdir()
+        assert saves.wait() == [str(tmp_path / "parts/log.py")]
+
+
+def test_a_scan_leaves_out_venvs_hidden_folders_and_tests_in_go(tmp_path):
+    for name in ("go.mod", "raft/raft.go", "raft/raft_test.go", ".git/a.go", "env/pyvenv.cfg", "env/a.go"):
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).touch()
+    folders, stamps = Sources((str(tmp_path),), (".go", "go.mod")).scan()
+    assert folders == {str(tmp_path), str(tmp_path / "raft")}
+    assert set(stamps) == {str(tmp_path / "go.mod"), str(tmp_path / "raft/raft.go")}
+
+
+@pytest.mark.parametrize(
+    ("arguments", "said"), [(["-s"], "does not work with -s"), (["2Z"], "no test or suite")]
+)
+def test_a_wrong_command_ends_at_once(capsys, arguments, said):
+    assert run(["test", "--watch", *arguments]) == 4
+    assert said in capsys.readouterr().err
