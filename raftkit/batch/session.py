@@ -15,7 +15,7 @@ from raftkit.batch.spec import ASKED_FILE, BatchSpec, StressError, load_spec
 from raftkit.batch.summary import resume_command
 from raftkit.files import AtomicFile
 from raftkit.past_runs.history import RUNS, past_runs
-from raftkit.past_runs.store import RunWriter
+from raftkit.past_runs.store import LAST, RunWriter
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.terminal import open_screen
 
@@ -79,7 +79,7 @@ def find_stress_run(name: str, *, is_gotest: bool = False) -> Path:
     Raises:
         StressError: There is none, or more than one, or it belongs to another command.
     """
-    folder = _find_run(name, is_gotest)
+    folder = _find_run("" if name == LAST else name, is_gotest)
     if (spec := load_spec(folder)).is_gotest != is_gotest:
         raise StressError(
             f"{folder.name} is a run of raftkit {spec.command}\n  try: {resume_command(folder, spec)}"

@@ -108,7 +108,7 @@ def waiting_text(stacks: list[Stack]) -> str:
 def waiting_client(stacks: list[Stack]) -> str:
     """Return a sentence about a call of the tester that has not returned; empty if there is none."""
     clients = [group[0] for group in _groups(stacks) if group[0].is_client]
-    return f"a call of the tester is still in {clients[0].students[0]}" if clients else ""
+    return f"a call of the tester is still in {clients[0].students[-1]}" if clients else ""
 
 
 def waiting_for_locks(stacks: list[Stack]) -> str:

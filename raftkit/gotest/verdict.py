@@ -122,8 +122,9 @@ def _stopped(test: str, strike: str, output: GoTestOutput, limits: Limits, root:
         return Ending(error.verdict, error.failure, shape=error.failure.kind)
 
     spinning = output.notices.get(SPINNING, "").removeprefix(f"{root}/")
-    call = f", in {own.students[0]}" if own and own.students else ""
+    call = f", in {own.students[-1]}" if own and own.students else ""
     seen = [
+        f"the test had printed: {output.complaint} ({output.place})" if output.place else "",
         f"the test waits at {own.testers_place}{call}" if own else "",
         f"a loop at {spinning} ran for a long time without waiting" if spinning else "",
         "" if call else waiting_client(others),

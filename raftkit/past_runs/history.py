@@ -156,10 +156,10 @@ class SavedRun:
         if elsewhere is not None and elsewhere.is_file():
             return elsewhere
         if self.is_gotest(case):
-            folder = os.path.relpath(self.path / case)
-            advice = f"`raftkit logs {shlex.quote(folder)}` shows its output"
-            if (self.path / case / "history.html").is_file():
-                advice += f", and the tester has drawn {folder}/history.html"
+            folder = shlex.quote(os.path.relpath(self.path / case))
+            advice = (
+                f"`raftkit why {folder}` shows the failure, and names its output and the tester's history"
+            )
             raise NoSuchRun(
                 f"{case} has no trace, because raftkit gotest runs the lab's own tester", advice=advice
             )

@@ -60,7 +60,7 @@ def show_logs(options: LogsOptions) -> int:
 
 
 def _show(options: LogsOptions) -> int:
-    source = resolve(options.source)
+    source = resolve(options.source, or_output=True)
     shown = None  # stays so if the reader leaves before the end
     topics: set[str] = set()
     with (

@@ -69,15 +69,17 @@ PATIENCE_SECONDS = 1.0
 Bytes = Iterator[bytes | None]
 
 
-def resolve(source: str | None) -> str:
+def resolve(source: str | None, *, or_output: bool = False) -> str:
     """Return the file that is meant, or ``-``: without a name, a pipe if there is one, else the last failure.
+
+    With ``or_output``, the output of a Go package's own test will do in the place of a trace.
 
     Raises:
         NoSuchRun: There is none.
     """
     if source == STDIN or (source is None and _is_piped()):
         return STDIN
-    return str(find_trace(LAST if source is None else source, or_output=True))
+    return str(find_trace(LAST if source is None else source, or_output=or_output))
 
 
 @contextmanager

@@ -7,6 +7,7 @@ import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
+from random import Random
 
 import pytest
 from packages import LAB, gotest, make_package, needs_go
@@ -39,12 +40,13 @@ def test_of_a_long_output_the_two_ends_are_kept(tmp_path: Path) -> None:
     assert "\n... 2,951,434 bytes left out ...\n" in text
 
 
-def test_notices_and_the_panic_are_found_in_a_long_output(tmp_path: Path) -> None:
+def test_notices_the_complaint_and_the_panic_are_found_in_a_long_output(tmp_path: Path) -> None:
     """Neither is near an end: much is logged after a notice, and thousands of goroutines follow a panic."""
     logged, stacks = "a line\n" * 400_000, "goroutine 9 [sleep]:\n" * 200_000
-    text = f"{logged}raftkit: unfinished search: too long\n{logged}last\npanic: test timed out\n{stacks}"
+    text = f"{logged}raftkit: unfinished search: too long\n    x_test.go:7: wrong value\n{logged}last\npanic: test timed out\n{stacks}"
     output = read_output(written(tmp_path, text), "TestX")
     assert output.notices == {"unfinished search": "too long"}
+    assert (output.complaint, output.place) == ("wrong value", "x_test.go:7")
     assert output.lines.endswith("a line\nlast")
     assert output.dump.startswith("panic: test timed out")
 
@@ -95,6 +97,76 @@ def test_a_complaint_that_the_tester_prints_itself_is_read(tmp_path: Path) -> No
     )
     output = read_output(written(tmp_path, text), "TestX")
     assert (output.complaint, output.place) == ("one(10) failed", "test.go:290")
+
+
+@pytest.mark.parametrize(
+    ("headings", "title"),
+    [
+        pytest.param(["Test (2A): initial election ..."], "initial election", id="raft"),
+        pytest.param(["Test: one client (3A) ..."], "one client", id="part-behind"),
+        pytest.param(["Test: Basic leave/join ...", "Test: Historical queries ..."], "", id="stages"),
+    ],
+)
+def test_the_title_is_the_heading_of_the_whole_test(tmp_path: Path, headings: list[str], title: str) -> None:
+    assert read_output(written(tmp_path, "\n".join(headings)), "TestX").title == title
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_any_output_gets_a_verdict_with_short_texts(tmp_path: Path, seed: int) -> None:
+    """The pieces are those that the reader looks for, in any order."""
+    pieces = (
+        *(
+            "\n",
+            "\n",
+            "\x16",
+            "\x0f",
+            "\0",
+            "    ",
+            "x" * 3000,
+            "9" * 5000,
+            "Fatal: ",
+            "a.go:1",
+            ": ",
+            "\npanic: ",
+        ),
+        *(
+            "test timed out after",
+            "SIGQUIT: quit\n",
+            "\ngoroutine 1 [running]:\n",
+            "WARNING: DATA RACE",
+            "Test: ",
+        ),
+        *(
+            f"p.TestX(0x1)\n\t{tmp_path}/output:1\n",
+            "\n\x16--- FAIL: TestX (",
+            "\n  ... Passed -- 1.0 3 ",
+            " ...",
+        ),
+        *("\nraftkit: spinning: ", "Read at 1\n x\n"),
+    )
+    chance = Random(seed)
+    for _ in range(100):
+        file = written(tmp_path, "".join(chance.choices(pieces, k=chance.randrange(30))))
+        strike = chance.choice(["", "", "idle", "time", "cpu"])
+        ended = process.ProcessResult(
+            code=1, strike=strike, output=file, lab_ns=0, wall_seconds=0, cpu_seconds=0
+        )
+        ending = judge("TestX", ended, read_output(file, "TestX"), Limits(), tmp_path)
+        assert ending is not None
+        assert ending.verdict.is_failure
+        assert len(str(ending.signature(0))) < 2000
+
+
+def test_a_test_that_needs_real_time_is_not_applicable(tmp_path: Path) -> None:
+    file = written(tmp_path, "\nraftkit: needs --real: one heap\n\x16--- FAIL: TestX (1.00s)\n")
+    ended = process.ProcessResult(code=1, strike="", output=file, lab_ns=0, wall_seconds=0, cpu_seconds=0)
+    ending = judge("TestX", ended, read_output(file, "TestX"), Limits(), tmp_path)
+    assert ending is not None
+    assert (ending.verdict, ending.failure.summary) == (
+        Verdict.NOT_APPLICABLE,
+        "this test needs --real: one heap",
+    )
+    assert ending.signature(0) is None
 
 
 LITTERS = """
