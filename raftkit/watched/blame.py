@@ -1,0 +1,167 @@
+"""Chooses the finding that explains a failure, and puts it into the failure."""
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import islice
+
+from msgspec import structs
+
+from raftkit import paper_rules as paper
+from raftkit.failure_kinds import Trait, has_trait, rule_of
+from raftkit.model import Explanation, Failure
+from raftkit.trace import Event, Raised, RpcSent, StepBegan
+from raftkit.trace.causality import past, server_of
+from raftkit.watched.breaches import SAFETY, Breach, Harm
+from raftkit.watched.fields import LEADER, OTHER_ROLE, State
+from raftkit.watched.finding import STALL_NS, Finding, Taken
+from raftkit.watched.history import History
+from raftkit.watched.life import Message
+from raftkit.watched.lines import code_of
+from raftkit.watched.records import Recording
+from raftkit.watched.rules import RULES
+from raftkit.watched.states import ServerState
+
+MOST_FINDINGS = 2000
+"""How many findings of one rule are read."""
+
+_OF_KINDS = {
+    "TermNotSaved": Harm.SAVED_TERM,
+    "VoteNotSaved": Harm.SAVED_VOTE | Harm.SAVED_TERM,
+    "VoteNotKept": Harm.SAVED_VOTE,
+    "EntriesNotSaved": Harm.SAVED_ENTRIES,
+    "AnsweredBeforeSaving": Harm.SAVED_VOTE | Harm.SAVED_TERM | Harm.SAVED_ENTRIES,
+    "Deadlock": Harm.THREADS,
+    "EarlyElection": Harm.PROGRESS,
+    "DataRace": Harm(0),
+}
+
+
+def blame(
+    failure: Failure, events: Sequence[Event], recording: Recording
+) -> tuple[Failure, list[ServerState]]:
+    """Return the failure with the cause and the line that a watched run shows, and the servers' states."""
+    history = History(recording, events)
+    states = _states(history)
+    if finding := first_finding(history, failure):
+        known = failure.explanation or Explanation(source="", rule="")
+        line = max(finding.at.line, 1)
+        explanation = replace(
+            known,
+            source=finding.breach.rule.source,
+            rule=finding.breach.rule.text,
+            broken_by=finding.text,
+            cause=finding.breach.name.lower(),
+            servers=(finding.at.server,),
+            look="",
+            cause_line=line,
+            key_lines=tuple(sorted({line, *known.evidence[-1:]})),
+            bare_cause=None,
+        )
+        code = code_of(history, finding.step, finding.breach.about or finding.step.value)
+        return replace(failure, explanation=explanation, advice=finding.breach.advice, code=code), states
+    last = _own_step(history, failure)
+    return replace(failure, code=code_of(history, Taken(last), "") if last else None), states
+
+
+def _own_step(history: History, failure: Failure) -> Message | None:
+    """The step that is the failure itself: an exception, or a request too many."""
+    is_flood = has_trait(failure.kind, Trait.TRAFFIC) and has_trait(failure.kind, Trait.OWN_STEP)
+    wanted = (
+        each for each in reversed(history.emitted) if type(each.event) is (RpcSent if is_flood else Raised)
+    )
+    return next((each for each in wanted if each.server in failure.servers[:1] or not failure.servers), None)
+
+
+def _harm_of(failure: Failure) -> Harm:
+    """Which wrong steps can have led to a failure."""
+    kind, rule = failure.kind, rule_of(failure.kind)
+    if kind in _OF_KINDS:
+        return _OF_KINDS[kind]
+    if has_trait(kind, Trait.TRAFFIC):
+        return Harm.TRAFFIC | Harm.LOGS
+    if rule in (paper.ONE_LEADER, paper.MAJORITY_OF_VOTES, paper.GROWING_TERM):
+        return Harm.VOTES
+    if rule in (paper.ORDER, paper.SNAPSHOT) or has_trait(kind, Trait.RAISED):
+        return Harm.LOGS | Harm.APPLYING
+    return Harm.LOGS if has_trait(kind, Trait.SAFETY) else SAFETY | Harm.PROGRESS
+
+
+def first_finding(history: History, failure: Failure) -> Finding | None:
+    """Return the first forbidden step in the causal past of a failure; or else the step whose delays explain it."""
+    harm, events = _harm_of(failure), history.events
+    by_rule = [[each for each in islice(rule(history), MOST_FINDINGS) if each.harm & harm] for rule in RULES]
+    lines = _last_lines(events, failure)
+    forbidden = [
+        each
+        for findings in by_rule
+        for each in findings
+        if (each.delay_ns is None or each.harm & harm & Harm.THREADS)
+        and each.at.line <= lines.get(each.at.server, -1)
+    ]
+    if forbidden:
+        return min(forbidden, key=lambda each: each.at.position)
+    since_ns = next((each.at_ns for each in reversed(events) if type(each) is StepBegan), 0)
+    for begin_ns in (since_ns, 0):
+        for findings in by_rule:
+            if finding := next(_lasting(findings, begin_ns), None):
+                return finding
+    return None
+
+
+def _last_lines(events: Sequence[Event], failure: Failure) -> dict[int, int]:
+    """By server: the last line of the trace that can have influenced the failure."""
+    if not has_trait(failure.kind, Trait.AT_EVENT | Trait.OWN_STEP) or len(events) < 2:
+        servers = failure.servers if failure.kind in _OF_KINDS and failure.servers else map(server_of, events)
+        return {server: len(events) for server in servers if server is not None}
+    evidence = failure.explanation.evidence if failure.explanation else ()
+    marks = past(events, {len(events) - 2, *(line - 1 for line in evidence if 0 < line <= len(events))})
+    return {
+        server: line
+        for line, event in enumerate(events, 1)
+        if marks[line - 1] and (server := server_of(event)) is not None
+    }
+
+
+def _lasting(findings: list[Finding], since_ns: int) -> Iterator[Finding]:
+    """Yield the delays since a moment, if those of their kind add up to a standstill."""
+    recent = [each for each in findings if each.delay_ns and each.at.at_ns + each.delay_ns >= since_ns]
+    total = Counter[Breach]()
+    for each in recent:
+        total[each.breach] += each.delay_ns or 0
+    return (
+        each for each in sorted(recent, key=lambda each: each.at.position) if total[each.breach] >= STALL_NS
+    )
+
+
+def _states(history: History) -> list[ServerState]:
+    """The last state of each server before each line of the trace."""
+    states: dict[tuple[int, int], ServerState] = {}
+    for life in history.lives if history.layout.paths else ():
+        if born := life.born:
+            for place, state in [
+                (born, life.first),
+                *((each.writes[-1], each.after) for each in life.changes),
+            ]:
+                line = max(place.line, born.line)
+                states[line, life.server] = _shown(ServerState(life.server, line, place.at_ns), state)
+    return [states[key] for key in sorted(states)]
+
+
+def _shown(moment: ServerState, state: State) -> ServerState:
+    leads = state.role == LEADER
+    shown = structs.replace(
+        moment,
+        term=state.term,
+        vote=state.vote,
+        role=None if state.role == OTHER_ROLE else state.role,
+        commit_index=state.commit,
+        last_applied=state.applied,
+        next_index=state.next if leads else None,
+        match_index=state.match if leads else None,
+    )
+    if (log := state.log) is None:
+        return shown
+    starts = [log.base, *(last for last, _ in log.runs)]
+    counts = tuple((term, last - start) for start, (last, term) in zip(starts, log.runs, strict=False))
+    return structs.replace(shown, snapshot_index=log.base, snapshot_term=log.term_at(log.base), log=counts)

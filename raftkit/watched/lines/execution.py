@@ -1,0 +1,86 @@
+"""The statements that a server's threads ran before and after a place."""
+
+from bisect import bisect_right
+from collections.abc import Iterator
+from dataclasses import dataclass
+from itertools import islice
+
+from raftkit.watched.life import Life, Place
+from raftkit.watched.records import Ran, Recording, Site, Turn
+
+LONGEST = 3000
+"""How many statements are read in one direction."""
+
+
+@dataclass(frozen=True, slots=True)
+class Statement:
+    """One execution of a site. ``ran`` is None if the run ended before the statement did."""
+
+    number: int
+    site: Site
+    thread: int
+    position: int
+    at_ns: int
+    ran: Ran | None = None
+
+
+class Execution:
+    """The statements of one life."""
+
+    def __init__(self, recording: Recording, life: Life) -> None:
+        self._records, self._sites, self.life = recording.records, recording.sites, life
+
+    def _of_turn(self, start: int, turn: Turn) -> Iterator[Statement]:
+        for position in range(start + 1, len(self._records)):
+            record = self._records[position]
+            if type(record) is Turn:
+                return
+            if type(record) is Ran:
+                yield Statement(
+                    record.site, self._sites[record.site], turn.thread, position, turn.at_ns, record
+                )
+
+    def _turn_at(self, position: int) -> int:
+        return bisect_right(self.life.turns, position, key=lambda each: each[0]) - 1
+
+    def after(self, position: int, thread: int | None, until_ns: int) -> Iterator[Statement]:
+        """Yield the statements of one thread, or of all, that end after a position and by a time."""
+        for start, turn in islice(self.life.turns, max(self._turn_at(position), 0), None):
+            if turn.at_ns > until_ns:
+                return
+            if thread in (None, turn.thread):
+                yield from (each for each in self._of_turn(start, turn) if each.position > position)
+
+    def under_way(self, position: int, thread: int) -> list[Statement]:
+        """Return the statements that had begun at a position, from the inside, as far as they ever ended."""
+        found: list[Statement] = []
+        for each in islice(self.after(position, thread, self.life.end_ns), LONGEST):
+            if each.ran and (not found or (found[-1].ran and each.ran.depth < found[-1].ran.depth)):
+                found.append(each)
+                if each.ran.depth <= 1:
+                    break
+        return found
+
+    def stack(self, place: Place) -> list[Statement]:
+        """Return the statements of a place's stack, with their values where they have ended."""
+        near = [*islice(self.before(place.position, place.thread), 8)][::-1] if place.stack else []
+        later = self.under_way(place.position, place.thread) if place.stack else []
+        ended = {each.number: each for each in (*near, *reversed(later))}
+        return [
+            ended.get(number)
+            or Statement(number, self._sites[number], place.thread, place.position, place.at_ns)
+            for number in place.stack
+        ]
+
+    def before(self, position: int, thread: int) -> Iterator[Statement]:
+        """Yield a thread's statements backwards, and then those of the threads that started it."""
+        for at in range(self._turn_at(position), -1, -1):
+            start, turn = self.life.turns[at]
+            if turn.thread != thread:
+                parent, spawned = self.life.parents.get(thread, (thread, -1))
+                if spawned < start:
+                    continue
+                thread, position = parent, spawned
+                yield from self.under_way(spawned, thread)
+            if turn.thread == thread:
+                yield from reversed([each for each in self._of_turn(start, turn) if each.position < position])

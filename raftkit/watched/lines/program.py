@@ -1,0 +1,78 @@
+"""What the source says about its statements, whether they ran or not."""
+
+import re
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+
+from raftkit.trace.messages import normalize_name
+from raftkit.watched.records import NO_SITE, Kind, Recording, Site
+
+DEEPEST = 50
+"""How many conditions around a statement are followed."""
+FARTHEST = 3
+"""How many calls away a statement may be, to count as one that a function leads to."""
+_PRINTS = re.compile(r"""\s*[\w.]+\(\s*([\w.]+,\s*){0,2}(fmt\.Sprintf\()?f?["'`]""")
+
+
+def mentions(pattern: str, names: Iterable[str]) -> bool:
+    """Whether a regular expression matches one of the names, whatever its case and underscores."""
+    return bool(pattern) and any(re.search(pattern, normalize_name(name)) for name in names)
+
+
+class Program:
+    """The sites of a recording.
+
+    Attributes:
+        guards: The conditions under which a function returns early, or leaves a loop or its round.
+    """
+
+    def __init__(self, recording: Recording) -> None:
+        self.sites, self.sources = recording.sites, recording.sources
+        self.functions: dict[str, list[int]] = defaultdict(list)
+        self.guards: set[int] = set()
+        for number, site in enumerate(self.sites):
+            self.functions[site.function].append(number)
+            if site.kind in (Kind.RETURN, Kind.JUMP):
+                self.guards.update(condition for condition, _ in self.conditions_of(number))
+
+    def text(self, site: Site) -> str:
+        """Return the source of a statement, without its comments."""
+        lines = self.sources.get(site.file, [])[site.line - 1 : site.last_line]
+        return " ".join(re.split(" # |//", line)[0] for line in lines[:20])
+
+    def is_about(self, site: Site, pattern: str) -> bool:
+        """Whether a regular expression matches a word of a statement."""
+        return mentions(pattern, re.findall(r"\w+|\+", self.text(site)))
+
+    def only_prints(self, site: Site) -> bool:
+        """Whether a statement is a call with a text among its first arguments, as those of loggers are."""
+        return site.kind is Kind.PLAIN and bool(_PRINTS.match(self.text(site)))
+
+    def conditions_of(self, number: int) -> Iterator[tuple[int, bool]]:
+        """Yield the conditions around a statement from the inside, each with the outcome that it needs."""
+        site = self.sites[number]
+        for _ in range(DEEPEST):
+            if site.parent == NO_SITE:
+                return
+            yield site.parent, site.branch
+            site = self.sites[site.parent]
+
+    def leading_to(self, targets: set[int]) -> dict[int, int]:
+        """Return the targets and the statements that call towards them, each with its number of calls."""
+        distances = dict.fromkeys(targets, 0)
+        for distance in range(1, FARTHEST + 1):
+            callees = {self.sites[number].function for number in distances}
+            for number, site in enumerate(self.sites):
+                if number not in distances and callees.intersection(site.calls):
+                    distances[number] = distance
+        return distances
+
+    def definition(self, name: str, file: str) -> tuple[str, int] | None:
+        """Return file and line that give a constant its value, outside all functions."""
+        defines = re.compile(rf"\s*(const |var )?{re.escape(name)}\b[\w.: ]*=[^=]")
+        inside = {(site.file, line) for site in self.sites for line in (site.line, site.last_line)}
+        for each in sorted(self.sources, key=lambda other: other != file):
+            for line, text in enumerate(self.sources[each], 1):
+                if name in text and defines.match(text) and (each, line) not in inside:
+                    return each, line
+        return None

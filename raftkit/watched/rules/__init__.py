@@ -1,0 +1,52 @@
+"""The rules of Figures 2 and 13, checked against the servers' true state."""
+
+from collections.abc import Callable, Iterator
+
+from raftkit.watched.finding import Finding
+from raftkit.watched.history import History
+from raftkit.watched.rules import (
+    answers,
+    applying,
+    commits,
+    elections,
+    logs,
+    repairs,
+    requests,
+    saving,
+    tester,
+    threads,
+    timers,
+    votes,
+)
+
+RULES: tuple[Callable[[History], Iterator[Finding]], ...] = (
+    threads.held_locks,
+    threads.swallowed_errors,
+    saving.lost_at_restart,
+    saving.promised_unsaved,
+    logs.snapshots,
+    logs.entries,
+    requests.contradictions,
+    elections.lowered_terms,
+    elections.unelected_leaders,
+    votes.votes,
+    tester.answers,
+    answers.to_entries,
+    elections.terms_in_requests,
+    elections.due_leaders,
+    timers.silent_senders,
+    timers.early_elections,
+    answers.to_snapshots,
+    requests.withheld,
+    repairs.refusals,
+    commits.matches,
+    commits.commits,
+    commits.due_on_leaders,
+    commits.due_on_followers,
+    applying.order,
+    applying.due,
+    elections.terms_in_replies,
+    timers.due_elections,
+    repairs.successes,
+)
+"""Among steps that only delay, those of an earlier rule are blamed first: they can cause those of a later rule."""

@@ -1,0 +1,92 @@
+"""A log changes only as the paper says: by a command, by a leader's entries, or by a snapshot (§5.3, §7)."""
+
+from collections.abc import Iterator
+
+from raftkit.trace import RpcDelivered, SnapshotTaken
+from raftkit.watched.breaches import Breach
+from raftkit.watched.calls import APPEND
+from raftkit.watched.fields import OF_THE_LOG, Field
+from raftkit.watched.finding import Finding, Omitted, Taken
+from raftkit.watched.history import MOST_ENTRIES, History
+from raftkit.watched.life import Change, Write
+from raftkit.watched.log import Entries, Log
+
+
+def _changes(history: History) -> Iterator[tuple[Change, Log, Log]]:
+    for change in history.changes:
+        old, new = change.before.log, change.after.log
+        if old and new and old != new and max(abs(old.last), abs(new.last)) < MOST_ENTRIES:
+            yield change, old, new
+
+
+def snapshots(history: History) -> Iterator[Finding]:
+    """A snapshot replaces the entries up to its index, and keeps the term of that entry."""
+    indexes = {each.index for each in history.events if type(each) is SnapshotTaken}
+    for change, old, new in _changes(history):
+        if (old.base, old.base_term) == (new.base, new.base_term) or max(old.base, new.base) <= 0:
+            continue
+        write = change.write_of(Field.BASE, Field.LOG)
+        did = f"{write.who} moved the start of its log from index {old.base} to {new.base} {write.when}"
+        term = history.committed_term(new.base, change.position)
+        if new.base < old.base:
+            yield Finding(Breach.WRONG_COMPACTION, f"{did}, backwards", Taken(write))
+        elif new.base not in indexes:
+            yield Finding(Breach.WRONG_COMPACTION, f"{did}, but no snapshot ends there", Taken(write))
+        elif new.last > max(old.last, new.base):
+            text = f"{did}, and its entries moved, too: its last index grew from {old.last} to {new.last}"
+            yield Finding(Breach.WRONG_COMPACTION, text, _step(change, Field.LOG))
+        elif term is not None and new.base_term not in (None, term):
+            text = f"{did}, and has {new.base_term} as the term of that entry. Its term is {term}"
+            source = Field.BASE_TERM if Field.BASE_TERM in history.layout.paths else Field.LOG
+            yield Finding(Breach.WRONG_SNAPSHOT_TERM, text, _step(change, source, "term$"))
+
+
+def _step(change: Change, variable: Field, value: str = "") -> Taken | Omitted:
+    write = change.write_of(variable)
+    return Taken(write, value) if write.variable is variable else Omitted(change.writes[0], (variable,))
+
+
+def entries(history: History) -> Iterator[Finding]:
+    """A leader only appends entries of its term. A follower takes a leader's entries, and drops only what conflicts."""
+    for change, old, new in _changes(history):
+        write = change.write_of(Field.LOG)
+        leads = history.leads(write, change.before) and change.before.term == change.after.term
+        if needed := _needed(history, change, old, new, leads):
+            cut = _shortest(change)
+            text = f"{cut.who} deleted index {needed[0]} from its log {cut.when}{_occasion(cut)}. {needed[1]}"
+            yield Finding(Breach.ENTRY_DELETED, text, Taken(cut))
+        for index, term in new.lacking_in(old):
+            did = f"{write.who} put an entry of term {term} at index {index} {write.when}"
+            if leads and term != change.after.term:
+                text = f"{did}, but it leads term {change.after.term}"
+                yield Finding(Breach.WRONG_ENTRY, text, Taken(write, "term$"))
+                break
+            if not history.leads(write) and history.holders(index, term, change.position) <= {write.server}:
+                text = f"{did}{_occasion(write)}. It does not lead, and no other server has had such an entry"
+                yield Finding(Breach.WRONG_ENTRY, text, Taken(write))
+                break
+
+
+def _needed(history: History, change: Change, old: Log, new: Log, leads: bool) -> tuple[int, str] | None:
+    """The first deleted entry that had to stay, and why."""
+    for index, term in old.lacking_in(new):
+        if history.committed_term(index, change.position) == term:
+            return index, "That entry is committed"
+        if leads:
+            return index, "A leader never deletes its own entries"
+        if term == change.after.term and new.term_at(index) is None:
+            return index, f"That entry is from the present leader, of term {term}"
+    return None
+
+
+def _shortest(change: Change) -> Write:
+    """The write after which the log was shortest."""
+    writes = [each for each in change.writes if isinstance(each.new, Entries)]
+    return min(writes, key=lambda each: each.new.runs[-1:], default=change.write_of(*OF_THE_LOG))
+
+
+def _occasion(write: Write) -> str:
+    got = write.life.last_received(write)
+    if got is None or (call := got.call) is None or type(got.event) is not RpcDelivered:
+        return ""
+    return f", for {got.named}" + (f", which ends at index {call.last}" if call.kind is APPEND else "")

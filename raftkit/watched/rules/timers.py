@@ -1,0 +1,142 @@
+"""Heartbeats and election timeouts (§5.2): who must send, who must wait, and who must begin an election."""
+
+from collections.abc import Iterator
+from itertools import pairwise
+
+from raftkit.model import MS, SECOND, seconds
+from raftkit.trace import FaultBegan, RpcAnswered, RpcDelivered, RpcFailed, RpcReplied, RpcSent
+from raftkit.watched.breaches import TIMER, Breach
+from raftkit.watched.calls import VOTE
+from raftkit.watched.fields import CANDIDATE, LEADER, Field
+from raftkit.watched.finding import STALL_NS, Finding, Omitted
+from raftkit.watched.history import History
+from raftkit.watched.life import END, Life, Message, Place, Write
+
+SHORTEST_TIMEOUT_NS = 140 * MS
+"""The paper's election timeouts begin at 150 ms."""
+RACE_NS = 10 * MS
+"""A timer that has just run out may begin an election although a request has arrived since."""
+LONGEST_TIMEOUT_NS = 3 * SECOND
+"""The lab allows five seconds for a new leader."""
+
+
+def _lives(history: History) -> list[Life]:
+    """All lives; none if a fault stops a server or changes its clock."""
+    is_disturbed = any(
+        type(each) is FaultBegan and each.kind in ("freeze", "clock") for each in history.events
+    )
+    return [] if is_disturbed else history.lives
+
+
+def _roles(life: Life) -> Iterator[tuple[Write, int]]:
+    """Yield the writes that begin a role or a term, each with the time at which that ends."""
+    changes = (
+        each
+        for each in life.changes
+        if (each.before.role, each.before.term) != (each.after.role, each.after.term)
+    )
+    for write, following in pairwise([*(each.write_of(Field.ROLE, Field.TERM) for each in changes), None]):
+        if write:
+            yield write, following.at_ns if following else life.end_ns
+
+
+def silent_senders(history: History) -> Iterator[Finding]:
+    """A candidate asks every server for its vote, and a leader sends to every server again and again."""
+    for life in _lives(history):
+        ends = {
+            each.event.call: each.at_ns
+            for each in life.received
+            if isinstance(each.event, RpcAnswered | RpcFailed)
+        }
+        for began, end_ns in _roles(life):
+            role = began.state.role
+            if role not in (CANDIDATE, LEADER):
+                continue
+            marks: dict[int, list[tuple[Place, int]]] = {
+                peer: [(began, began.at_ns)] for peer in history.quorum.members
+            }
+            for each in life.emitted_between(began.at_ns, end_ns):
+                if type(each.event) is RpcSent and each.event.target in marks:
+                    marks[each.event.target].append((each, ends.get(each.event.call, end_ns)))
+            del marks[life.server]
+            for peer, sent in marks.items():
+                if role == CANDIDATE and len(sent) > 1:
+                    continue
+                longest_ns = STALL_NS if len(sent) > 1 else SHORTEST_TIMEOUT_NS
+                untils = [*(place.at_ns for place, _ in sent[1:]), end_ns]
+                for (place, free_ns), until_ns in zip(sent, untils, strict=True):
+                    if until_ns - free_ns > longest_ns:
+                        yield _silence(place, peer, until_ns)
+                        break
+
+
+def _silence(place: Place, peer: int, until_ns: int) -> Finding:
+    state, delay = place.state, until_ns - place.at_ns
+    text = (
+        f"{place.who} is the {state.role} of term {state.term}, but sent S{peer} nothing "
+        f"between t={seconds(place.at_ns)} and t={seconds(until_ns)}"
+    )
+    return Finding(
+        Breach.SILENCE, text, Omitted(place, "^call$", event=RpcSent, within_ns=delay - RACE_NS), delay
+    )
+
+
+def _is_from_leader(reply: Message, term: int | None) -> bool:
+    call = reply.call
+    return (
+        type(reply.event) is RpcReplied and call is not None and call.kind is not VOTE and call.term == term
+    )
+
+
+def early_elections(history: History) -> Iterator[Finding]:
+    """A request from the leader restarts the election timer."""
+    for life in _lives(history):
+        for change in life.changes:
+            stood, term = change.write_of(Field.TERM), change.before.term
+            if change.after.role != CANDIDATE or change.after.term == term:
+                continue
+            since_ns = stood.at_ns - SHORTEST_TIMEOUT_NS
+            heard = [
+                each
+                for each in life.emitted_between(since_ns, stood.at_ns - RACE_NS)
+                if _is_from_leader(each, term)
+            ]
+            others = (each for each in life.received_between(since_ns, stood.at_ns) if each.call is None)
+            is_told = any(
+                type(each.event) is RpcDelivered for each in others
+            )  # a leader may hand over its office
+            if heard and (request := heard[-1].request) and not is_told:
+                text = (
+                    f"{stood.who} began an election {stood.when}, only {(stood.at_ns - request.at_ns) // MS} ms "
+                    "after a request of its leader"
+                )
+                yield Finding(Breach.EARLY_ELECTION, text, Omitted(request, TIMER), STALL_NS)
+
+
+def due_elections(history: History) -> Iterator[Finding]:
+    """A server that hears no leader and grants no vote begins an election."""
+    for life in _lives(history):
+        state = life.state_at(END)
+        news = (each for each in reversed(life.emitted) if _postpones(each, state.term))
+        last = life.last_write(Field.TERM, END) if state.role == CANDIDATE else next(news, life.born)
+        if last is None or state.role in (None, LEADER):
+            continue
+        delay, since = life.end_ns - last.at_ns, life.emitted_between(last.at_ns, life.end_ns)
+        has_asked = any(type(each.event) is RpcSent and not each.call for each in since)  # for a PreVote
+        if delay > LONGEST_TIMEOUT_NS and not has_asked:
+            text = (
+                f"{last.who} has heard no leader since t={seconds(last.at_ns)}, "
+                f"and began no election for {seconds(delay)}"
+            )
+            step = Omitted(last, (Field.TERM,), r"\+", within_ns=LONGEST_TIMEOUT_NS)
+            yield Finding(Breach.NO_ELECTION, text, step, delay)
+
+
+def _postpones(place: Message, term: int | None) -> bool:
+    """Whether a message shows a reason to wait. One that is not the paper's may be any reason."""
+    event, call = place.event, place.call
+    if type(event) is RpcReplied and call and call.kind is VOTE:
+        return bool(call.verdict(event.reply))
+    return (
+        type(event) is RpcSent or _is_from_leader(place, term) or (type(event) is RpcReplied and call is None)
+    )
