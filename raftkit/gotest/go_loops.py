@@ -22,15 +22,20 @@ class OpenLoop:
         start: Where the statement begins, with its label if ``break`` or ``continue`` names that.
         body: Just after its ``{``.
         end: Just after its ``}``.
-        compares: Whether its condition has ``<`` or ``>``.
+        header: What stands between ``for`` and ``{``, without what is in brackets.
         is_goto_target: Whether a ``goto`` names the label at ``start``.
     """
 
     start: int
     body: int
     end: int
-    compares: bool
+    header: str
     is_goto_target: bool
+
+    @property
+    def compares(self) -> bool:
+        """Whether its header has ``<`` or ``>``."""
+        return _COMPARISON.search(self.header) is not None
 
 
 def bare_code(text: str) -> str:
@@ -52,7 +57,7 @@ def open_loops(code: str) -> Iterator[OpenLoop]:
         start, is_goto_target = keyword.start(), False
         if (label := labels.get(start)) and jumps & {("break", label["name"]), ("continue", label["name"])}:
             start, is_goto_target = label.start("name"), ("goto", label["name"]) in jumps
-        yield OpenLoop(start, brace + 1, closers[brace] + 1, bool(_COMPARISON.search(header)), is_goto_target)
+        yield OpenLoop(start, brace + 1, closers[brace] + 1, header, is_goto_target)
 
 
 def backward_gotos(code: str) -> Iterator[int]:

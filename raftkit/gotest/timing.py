@@ -75,8 +75,9 @@ def _in_own_file(text: str, code: str, file: Path) -> Iterator[_Insertion]:
 
 def _in_tester(text: str, code: str, file: Path) -> Iterator[_Insertion]:
     for loop in open_loops(code):
-        # A client works until it is told to stop. Other loops of the tester count, or wait by the clock.
-        is_client = not loop.compares and not _WAITS.search(code, loop.body, loop.end)
+        # A client works until a flag or a channel tells it to stop. Other loops of the tester count, or wait by the clock.
+        waits = _WAITS.search(code, loop.body, loop.end)
+        is_client = not loop.compares and ("atomic." in loop.header or not waits)
         yield from _each_turn(
             loop, "ClientTurn" if is_client else "TesterTurn", _place(text, loop.body, file)
         )

@@ -30,7 +30,7 @@ var load = struct {
 	resume     chan struct{} // closed to end a rest early
 }{rate: 20 * math.Pow(16, chance.Float64()*chance.Float64()), resume: make(chan struct{})}
 
-// ClientTurn begins each turn of a loop in the tester that neither counts nor sleeps.
+// ClientTurn begins each turn of a loop in the tester that may be a client's.
 func (l *Loop) ClientTurn(place string) {
 	if took := l.turn(place); shortTurn <= took && took < slowOperation && now() >= load.freeUntil {
 		payForOperation()

@@ -14,6 +14,8 @@ const (
 	fastTurns = 16
 	// After so many, it spins. A loop over a Raft's log ends before that.
 	spinningTurns = 50_000
+	// A loop that takes locks probably waits for another goroutine, and its turns cost more.
+	spinningTurnsWithLocks = 2_000
 	// A loop that has spun for so long is reported.
 	longSpin = time.Second
 
@@ -34,6 +36,7 @@ type Loop struct {
 	spinBegan  time.Duration // when the first of these began
 	interrupt  int           // the value of shortTurns at the next interruption
 	pause      time.Duration // what the turn before was asked to sleep
+	takesLocks bool
 }
 
 // Turn begins each turn of a loop in the student's code.
@@ -65,7 +68,7 @@ func (l *Loop) turn(place string) time.Duration {
 			l.planPause(place)
 		}
 		// A loop may begin its turns with a lock held. If it slept here, the others would hardly ever get that lock.
-		runtime.RaftkitLoopsFast(int64(l.pause))
+		l.takesLocks = runtime.RaftkitLoopsFast(int64(l.pause)) || l.takesLocks
 	}
 	return took
 }
@@ -73,7 +76,7 @@ func (l *Loop) turn(place string) time.Duration {
 // planPause draws the pause of this turn, and the turn of the next pause.
 func (l *Loop) planPause(place string) {
 	isReported, spins := spinners[place]
-	if !spins && l.shortTurns < spinningTurns {
+	if !spins && l.shortTurns < spinningTurns && !(l.takesLocks && l.shortTurns >= spinningTurnsWithLocks) {
 		// It may be a computation, which must stay fast. A tiny pause lets other goroutines run.
 		if l.shortTurns > fastTurns {
 			l.pause = 100 * time.Nanosecond
@@ -84,7 +87,7 @@ func (l *Loop) planPause(place string) {
 	// The longer it has spun, the longer it sleeps: it sees a quick answer early, and a long wait costs little.
 	spun := now() - l.spinBegan
 	longest := min(max(spun, 2*shortTurn), 2*time.Millisecond)
-	l.pause, l.interrupt = between(longest/2, longest), l.shortTurns+4+chance.Intn(16)
+	l.pause, l.interrupt = between(longest/2, longest), l.shortTurns+2+chance.Intn(8)
 	if spun >= longSpin && !isReported {
 		report("spinning", place)
 	}

@@ -22,6 +22,7 @@ func init() {
 	runtime.RaftkitSetOwnFiles(ownFiles)
 	if !isMeasuring {
 		runtime.RaftkitTakeTime(chance.Uint64(), "")
+		runtime.RaftkitStartWithLargeStacks() // a test of memory may have 100,000 goroutines
 	}
 	runtime.GC() // starts the collector's goroutines now, so that the numbers of later goroutines are fixed
 	go func() {
