@@ -240,6 +240,7 @@ class Failure:
         learned: Meanings of the messages' fields that raftkit has learned, and that the failure may depend on.
         servers: The servers that it is about; the first is the one to look at.
         code: The line that took the wrong step, if a watched run has found it.
+        is_watch_deferred: Whether a watched run would have taken too long; ``raftkit why`` makes it.
     """
 
     kind: str
@@ -257,6 +258,7 @@ class Failure:
     index: int | None = None
     evidence: Evidence | None = None
     code: Code | None = None
+    is_watch_deferred: bool = False
 
     @property
     def findings(self) -> Evidence:

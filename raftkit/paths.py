@@ -17,6 +17,11 @@ RESULT_FILE = "result.json"
 """What became of a test, in its folder."""
 
 
+def states_file(trace_file: str | Path) -> Path:
+    """Return where the servers' states of a run are kept. The file exists only if the run was watched."""
+    return Path(trace_file).with_suffix(".states")
+
+
 def is_code(name: str) -> bool:
     """Whether a name is that of code, or of its folder: people write their Raft where the names of tests belong."""
     files = [Path(name), *(Path(name).glob("*.*") if name and Path(name).is_dir() else ())]

@@ -21,15 +21,27 @@ def why(
         ),
     ] = "last",
 ) -> None:
-    """Explain a failure in full: its cause, the events before it, the rule that was broken, and where to look."""
+    """Explain a failure in full: its cause, the events before it, the rule that was broken, and where to look.
+
+    If the failure's line is not known yet, raftkit first runs the test again to find it.
+    """
+    from raftkit.batch.cores_and_signals import interrupt_on_signals
     from raftkit.past_runs.lookup import find_failure
     from raftkit.past_runs.text import failure_in_short, failure_lines
+    from raftkit.past_runs.watch_saved import find_unwatched
     from raftkit.report.folding import fit
     from raftkit.report.source_listing import line_style
     from raftkit.report.terminal import open_screen, terminal_size
 
     answer_about_run(run)
     screen, size, failure = open_screen(), terminal_size(sys.stdout), find_failure(run)
+    if watch := find_unwatched(failure):
+        screen.live(lambda: f"running {watch.result.id} again, to find the line")
+        try:
+            with interrupt_on_signals():
+                watch.make_with_picture()
+        finally:
+            screen.close()
     rows = fit("\n".join(failure_lines(failure, screen.width)), screen.width).split("\n")
     for row in rows:
         screen.line(row, line_style(row))

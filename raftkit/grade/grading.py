@@ -1,6 +1,7 @@
 """A grading: every submission's runs that are not known yet are made, and the gradebook follows from all of them."""
 
 import platform
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -16,6 +17,7 @@ from raftkit.grade.execution.fingerprint import resume_fingerprint
 from raftkit.grade.execution.joined_gradings import join_gradings
 from raftkit.grade.execution.journal import GradingJournal, key_of
 from raftkit.grade.execution.run_conditions import run_conditions
+from raftkit.grade.execution.watched_failures import SCRATCH, keep_watched, runs_to_watch
 from raftkit.grade.execution.worker import GradingOutcome, GradingTask, lost_outcome
 from raftkit.grade.gradebook import Gradebook, StudentGrade
 from raftkit.grade.people.decisions import Decisions
@@ -152,6 +154,31 @@ class Grading:
                 before = self.done
                 for outcome in pool.outcomes(self._runs()):
                     self._settle(outcome, on_student)
+
+    def watch(self, pool: Pool[GradingTask], on_student: Callable[[StudentGrade], None]) -> None:
+        """Watch one failure of each group of each student; ``on_student`` is called when a report has changed.
+
+        Raises:
+            OSError: Results cannot be written.
+        """
+        left = Counter[str]()
+        tasks = []
+        for key, prepared in self._prepared.items():
+            for position, run in runs_to_watch(self._marks.students(prepared)[0], self.folder):
+                test, folder = self.rubric.tests[position].test, str(self.folder / run.trace / SCRATCH)
+                task = self._task(prepared)
+                tasks.append(
+                    msgspec.structs.replace(task, test=test, seed=run.seed, folder=folder, is_watched=True)
+                )
+                left[key] += 1
+        changed = set()
+        for outcome in pool.outcomes(tasks):
+            key = outcome.task.student
+            left[key] -= 1
+            if keep_watched(Path(outcome.task.folder), outcome.result):
+                changed.add(key)
+            if key in changed and not left[key]:
+                self._tell(key, on_student)
 
     # --- what is missing ---
 

@@ -267,6 +267,7 @@ class _Session:
         self._screen.live(self._progress)
         try:
             self._grading.run(pool, self._student)
+            self._grading.watch(pool, self._write_student)
         except KeyboardInterrupt:
             code = Exit.INTERRUPTED
         except ClusterError as error:
@@ -286,8 +287,11 @@ class _Session:
             self._write(book)
         return self._end(book, code)
 
-    def _student(self, grade: StudentGrade) -> None:
+    def _write_student(self, grade: StudentGrade) -> None:
         write_student(grade, self._grading.rubric.title, self._grading.folder)
+
+    def _student(self, grade: StudentGrade) -> None:
+        self._write_student(grade)
         if not self._quiet:
             text, style = student_line(grade)
             self._screen.line(text, style)
@@ -306,6 +310,8 @@ class _Session:
         self._next_write = ended + max(WRITE_SECONDS, (ended - began) / MOST_WRITING)
 
     def _progress(self) -> str:
+        if self._grading.done == self._grading.total:
+            return "running failures again, to find their lines"
         seconds = self._seconds_left
         left = "" if seconds is None else f", {seconds / 60:.0f} min left"
         return f"{self._grading.done:,} of {self._grading.total:,} runs{left}"

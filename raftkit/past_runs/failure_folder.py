@@ -12,6 +12,7 @@ import msgspec
 from raftkit.contract import locate
 from raftkit.exit_codes import Exit
 from raftkit.files import AtomicFile
+from raftkit.model import Failure
 from raftkit.paths import RESULT_FILE, impls_dir, suites_dir
 from raftkit.report.json_report import SCHEMA_VERSION, json_test
 from raftkit.report.reported_result import ReportedResult
@@ -38,6 +39,16 @@ def write_failure_folder(folder: Path, record: ReportedResult, recipe: Recipe) -
     AtomicFile(folder / RESULT_FILE).write_value(
         head | json_test(record) | {"recipe": msgspec.to_builtins(recipe)}
     )
+
+
+def replace_failure(folder: Path, failure: Failure) -> None:
+    """Put another failure into a folder's ``result.json``.
+
+    Raises:
+        OSError: It cannot be read or written.
+    """
+    stored = msgspec.json.decode((folder / RESULT_FILE).read_bytes())
+    AtomicFile(folder / RESULT_FILE).write_value(stored | {"failure": msgspec.to_builtins(failure)})
 
 
 def _needed_files(folder: Path, recipe: Recipe) -> list[Path]:

@@ -246,7 +246,8 @@ def _run(request: RunRequest, about: RunInfo, debugger: "TimeDebugger | None") -
     try:
         child.start()
         spec = child.check(request.implementation, isolate=request.mode.isolate)
-        return child.run(replace(request, implementation=spec), about)
+        request = replace(request, implementation=spec)
+        return child.watch(request, child.run(request, about))
     finally:
         child.close()
 

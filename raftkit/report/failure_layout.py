@@ -45,6 +45,7 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
     failure = result.failure or Failure(kind=result.verdict.value, summary=result.reason)
     blamed = failure.explanation.broken_by if failure.explanation is not None else ""
     rows = (
+        ("code", deferred_watch(record) if failure.is_watch_deferred else ""),
         ("where", _places(where_text(failure.where), width)),
         ("expected", _prose(short_server_names(failure.expected), room)),
         ("observed", _prose(short_server_names(failure.observed), room)),
@@ -73,6 +74,11 @@ def code_lines(code: Code | None, implementation: str, label: str, width: int | 
         return []
     code = with_paths(code, implementation, relative_path)
     return [label + code_place(code), *listing_lines(code, len(label), width)]
+
+
+def deferred_watch(record: ReportedResult) -> str:
+    """Say how the line is found, if the failure has not been watched to save time."""
+    return f"`raftkit why {record.result.id}` runs the test again, and looks for the line"
 
 
 def assumptions(failure: Failure) -> str:

@@ -10,7 +10,7 @@ from textwrap import wrap
 from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import Clock, Failure, Verdict, seconds
 from raftkit.paths import is_library_file
-from raftkit.report.failure_layout import assumptions, code_lines, relative_path
+from raftkit.report.failure_layout import assumptions, code_lines, deferred_watch, relative_path
 from raftkit.report.first_to_do import first_to_do
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.server_names import short_headline, short_server_names
@@ -75,6 +75,8 @@ def in_short(record: ReportedResult, implementation: str, width: int | None) -> 
         place = code_lines(failure.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width)
     elif raised_at := code_of(failure):
         place = [_whole("code", raised_at)]
+    elif failure.is_watch_deferred and not to_do:
+        place = _row("code", deferred_watch(record), room, LONGEST_HEAD)
     label, text = cause_of(failure)
     cause = _row(label, text, room, LONGEST_TEXT) if text else []
     to_try = failure.advice or ("" if has_line else _look(failure))

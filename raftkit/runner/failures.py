@@ -1,5 +1,6 @@
 """Failures that the runner finds by itself, in words: deadlocks, runs that prove nothing, faults of ours."""
 
+import re
 import traceback
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
@@ -222,6 +223,10 @@ def _sends_during_snapshot(sender: StuckThread, chain: Sequence[StuckThread]) ->
     return with_threads(failure, dict.fromkeys(chain))
 
 
+_CALLED_TARGET = re.compile(r"\btarget\s*=\s*((?:\w+\.)*(\w+))\(.*\n.* in \2$", re.MULTILINE)
+"""A line of source in a stack with ``target=f(``, and the frame of ``f`` directly below it."""
+
+
 def _taken_twice(thread: StuckThread, behind: Sequence[StuckThread]) -> Failure:
     """A thread that waits for what it holds itself, and those that wait for it."""
     waiting = ", ".join(dict.fromkeys(repr(other.name) for other in behind))
@@ -231,7 +236,9 @@ def _taken_twice(thread: StuckThread, behind: Sequence[StuckThread]) -> Failure:
         expected="a thread that holds a threading.Lock releases it before it takes the same lock again",
         observed=f"{thread.name!r} waits for itself"
         + (f"; also waiting for {thread.name!r}: {waiting}" if waiting else ""),
-        advice="do not take the lock again in a function that runs while the lock is held, or use a threading.RLock",
+        advice=f"{called[1]}(...) is called, and not passed to the thread: write target={called[1]}, args=(...)"
+        if (called := _CALLED_TARGET.search(thread.stack))
+        else "do not take the lock again in a function that runs while the lock is held, or use a threading.RLock",
         servers=(thread.server,),
     )
     return with_threads(failure, dict.fromkeys([thread, *behind]))

@@ -57,7 +57,8 @@ def isolated_worlds(
 
 def hidden_from(request: RunRequest) -> tuple[str, ...]:
     """What an implementation must not see: suites, traces, and other implementations."""
-    traces = str(Path(request.trace_file).resolve().parent) if request.trace_file else ""
+    trace_file = request.trace_file or request.first_trace_file
+    traces = str(Path(trace_file).resolve().parent) if trace_file else ""
     return request.suite, traces, str(suites_dir()), str(impls_dir())
 
 

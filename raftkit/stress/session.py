@@ -9,7 +9,7 @@ from pathlib import Path
 
 import typer
 
-from raftkit.batch.cores_and_signals import interrupt_on_signals
+from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
 from raftkit.batch.counts import Line
 from raftkit.batch.live_page import open_page
 from raftkit.batch.live_view import open_view
@@ -37,6 +37,7 @@ from raftkit.stress.json_report import stress_report
 from raftkit.stress.next_step import next_step
 from raftkit.stress.page_view import PageView
 from raftkit.stress.result_writer import ResultWriter
+from raftkit.stress.watch_groups import watch_groups
 from raftkit.stress.worker import StressWorker
 from raftkit.suite import Test, suites_dir
 from raftkit.text import pluralize, sanitize_line, sanitize_lines
@@ -98,6 +99,8 @@ def _run(options: StressOptions, pool: Pool[StressTask], stack: ExitStack) -> in
                 loop.run()
         except KeyboardInterrupt:
             progress.interrupt()
+        if not progress.was_interrupted:
+            watch_groups(progress, min(pool.jobs, cores()))
         code = finish(progress, loop, options.json)
         return Exit.INTERRUPTED if view.is_broken else code
 

@@ -5,6 +5,8 @@ from pathlib import Path
 
 import msgspec
 
+from raftkit.paths import states_file
+
 
 class ServerState(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The fields of a server, from a moment up to its next state or its crash. A field that was not found is None.
@@ -31,11 +33,6 @@ class ServerState(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     last_applied: int | None = None
     next_index: dict[int, int] | None = None
     match_index: dict[int, int] | None = None
-
-
-def states_file(trace_file: str | Path) -> Path:
-    """Return where the states of a run are kept. The file exists only if the run was watched."""
-    return Path(trace_file).with_suffix(".states")
 
 
 def write_states(trace_file: str | Path, states: Iterable[ServerState]) -> None:

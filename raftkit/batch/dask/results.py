@@ -15,6 +15,7 @@ from raftkit.batch.task import RunTask, TaskOutcome, TaskT
 from raftkit.errors import Refusal
 from raftkit.model import Result
 from raftkit.past_runs.history import TRACE_FILE
+from raftkit.paths import states_file
 
 MOST_TRACE_BYTES = 256 << 20
 """A longer trace is not sent."""
@@ -28,10 +29,12 @@ class EncodedOutcome(msgspec.Struct, frozen=True, kw_only=True):
     Attributes:
         result: JSON.
         trace: Compressed with zlib; None if there is none, or it is not needed.
+        states: The servers' states beside the trace, compressed too; None if the run was not watched.
     """
 
     result: bytes | None = None
     trace: bytes | None = None
+    states: bytes | None = None
     refused: str = ""
     refusal: Refusal | None = None
     unjudged: str = ""
@@ -50,14 +53,17 @@ def encode_outcome(
     folder: WorkerFolder, outcome: TaskOutcome[TaskT], trace_file: Path | None
 ) -> EncodedOutcome:
     """Encode an outcome with the client's paths, as if the client had made the run."""
-    result, trace = outcome.result, None
+    result, trace, states = outcome.result, None, None
     if result and trace_file and trace_file.exists() and trace_file.stat().st_size <= MOST_TRACE_BYTES:
         trace = folder.client_json(trace_file.read_bytes())
         if result.trace_digest:
             result = replace(result, trace_digest=hashlib.sha256(trace).hexdigest())
+        if states_file(trace_file).exists():
+            states = zlib.compress(states_file(trace_file).read_bytes(), 1)
     return EncodedOutcome(
         result=None if result is None else folder.client_json(msgspec.json.encode(result)),
         trace=None if trace is None else zlib.compress(trace, 1),
+        states=states,
         refused=folder.client_text(outcome.refused),
         refusal=outcome.refusal,
         unjudged=folder.client_text(outcome.unjudged),
@@ -83,7 +89,7 @@ def receive_outcomes(data: bytes, tasks: Sequence[TaskT]) -> Iterator[TaskOutcom
             raise ClusterError(f"a worker's answer about {task.implementation} does not fit the request")
         yield TaskOutcome(
             task=task,
-            result=None if encoded.result is None else _receive_run(task, encoded.result, encoded.trace),
+            result=None if encoded.result is None else _receive_run(task, encoded.result, encoded),
             refused=encoded.refused,
             refusal=encoded.refusal,
             unjudged=encoded.unjudged,
@@ -92,18 +98,20 @@ def receive_outcomes(data: bytes, tasks: Sequence[TaskT]) -> Iterator[TaskOutcom
         )
 
 
-def _receive_run(task: RunTask, encoded: bytes, compressed_trace: bytes | None) -> Result:
+def _receive_run(task: RunTask, encoded: bytes, files: EncodedOutcome) -> Result:
     result, trace_file = _decoded(msgspec.json, encoded, Result), Path(task.folder, TRACE_FILE)
     if result.seed != task.seed:
         raise ClusterError(f"a worker reported seed {result.seed} instead of seed {task.seed}")
-    if compressed_trace is not None:
-        trace = _unpacked(compressed_trace)
+    if files.trace is not None:
+        trace = _unpacked(files.trace)
         if result.trace_digest and hashlib.sha256(trace).hexdigest() != result.trace_digest:
             raise ClusterError(
                 f"the trace of {result.id} with seed {task.seed} does not have the checksum that its worker reported"
             )
         trace_file.parent.mkdir(parents=True, exist_ok=True)
         trace_file.write_bytes(trace)
+        if files.states is not None:
+            states_file(trace_file).write_bytes(_unpacked(files.states))
     return replace(result, trace_file=str(trace_file))
 
 

@@ -28,10 +28,12 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
     Attributes:
         student: The student's key.
         mode: Submissions are isolated by default.
+        is_watched: Whether the run repeats a failure to find its line; then it counts for nothing.
     """
 
     student: str
     mode: RunMode = RunMode(isolate=True, apart=True, schedule=SCHEDULE)
+    is_watched: bool = False
 
 
 GradingOutcome: TypeAlias = TaskOutcome[GradingTask]
@@ -83,6 +85,8 @@ class GradingWorker:
             if task.test is None:
                 self._child.check(task.implementation, isolate=task.mode.isolate)
                 return GradingOutcome(task=task)
+            if task.is_watched:
+                return GradingOutcome(task=task, result=self._run(task, task.test))
             return self._judged(task, task.test)
         except ContractError as error:
             return GradingOutcome(task=task, refused=str(error), refusal=error.refusal)
@@ -112,7 +116,8 @@ class GradingWorker:
             trace_file=str(folder / TRACE_FILE),
             mode=task.mode,
         )
-        return self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
+        result = self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
+        return self._child.watch(request, result) if task.is_watched else result
 
 
 def _require_isolation(wanted: str) -> None:

@@ -8,6 +8,7 @@ import time
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -29,10 +30,13 @@ from raftkit.runner.child.messages import (
     LogForwarded,
     Ready,
     RunCommand,
+    ToChild,
+    WatchCommand,
 )
 from raftkit.runner.child.process import GOODBYE_SECONDS, Process, can_copy
-from raftkit.runner.child.watchdog import LimitHit, Watchdog
+from raftkit.runner.child.watchdog import LimitHit, Watchdog, harness_limits
 from raftkit.runner.request import LogEvent, RunRequest
+from raftkit.runner.watch_limits import WATCH_FACTOR, WATCH_SECONDS, can_be_watched, expected_seconds
 from raftkit.text import describe_exit_code
 
 LISTEN_SECONDS = 0.1
@@ -144,11 +148,39 @@ class RunnerClient:
         assert isinstance(answer, Result), answer
         return answer
 
+    def watch(self, request: RunRequest, result: Result, seconds: float = WATCH_SECONDS) -> Result:
+        """Repeat a failed run watched, and return its result with what was found. Only its ``failure`` can change.
+
+        If that takes more than ``seconds`` of processor time, or is cancelled, the failure says that the watch is
+        deferred. If it fails in any other way, the failure stays as it is.
+        """
+        if result.failure is None or not can_be_watched(request, result):
+            return result
+        deferred = replace(result, failure=replace(result.failure, is_watch_deferred=True))
+        if expected_seconds(result.cpu_seconds) >= seconds:
+            return deferred
+        result = replace(result, failure=replace(result.failure, is_watch_deferred=False))
+        limits = harness_limits(request.limits)
+        most_seconds = WATCH_FACTOR * limits.cpu_seconds
+        limits = replace(limits, cpu_seconds=min(seconds, most_seconds))
+        request = replace(request, limits=limits, trace_file="")
+        about = abnormal_result.RunInfo(part=result.part, title=result.title, servers=result.servers)
+        try:
+            answer: Result = self._ask(WatchCommand(request, result), request, about, None)
+        except ContractError:
+            return result
+        except RunCancelled:
+            return deferred
+        if answer.trace_digest == result.trace_digest:
+            return replace(result, failure=answer.failure)
+        is_late = answer.failure is not None and answer.failure.kind == "CpuLimit"
+        return deferred if is_late and seconds < most_seconds else result
+
     # --- one conversation ---
 
     def _ask(
         self,
-        frame: CheckCommand | RunCommand,
+        frame: ToChild,
         request: RunRequest,
         about: abnormal_result.RunInfo,
         on_log: Callable[[LogEvent], None] | None,
@@ -162,12 +194,12 @@ class RunnerClient:
                 trouble = self._wait_until_started(frame)
             if trouble:
                 return self._bury(ending.never_started(trouble))
-            return self._wait_for_answer(ending, on_log)
+            return self._wait_for_answer(ending, on_log, counts_harness=isinstance(frame, WatchCommand))
         except BaseException:
             self.close()
             raise
 
-    def _wait_until_started(self, frame: CheckCommand | RunCommand) -> str:
+    def _wait_until_started(self, frame: ToChild) -> str:
         """Hand over the request; return what went wrong, or nothing."""
         process = self.start()
         deadline = time.monotonic() + START_SECONDS
@@ -188,11 +220,16 @@ class RunnerClient:
         return f"the process that should run the tests ended before it was ready: {how}"
 
     def _wait_for_answer(
-        self, ending: abnormal_result.AbnormalResult, on_log: Callable[[LogEvent], None] | None
+        self,
+        ending: abnormal_result.AbnormalResult,
+        on_log: Callable[[LogEvent], None] | None,
+        *,
+        counts_harness: bool,
     ) -> Any:
         process = self.start()
         request = ending.request
-        dog = Watchdog(request.limits, time.monotonic(), process.sample(), only_harness=self._only_harness)
+        only_harness = self._only_harness and not counts_harness
+        dog = Watchdog(request.limits, time.monotonic(), process.sample(), only_harness=only_harness)
         ending.begin(process)
         while process.is_open:
             frame = self._next(process)
@@ -211,7 +248,7 @@ class RunnerClient:
                     return self._bury(ending.broken(text, process))
                 case InvalidBytes(text):
                     return self._bury(ending.noise(text, process))
-                case Heartbeat(cpu_seconds, memory_bytes):
+                case Heartbeat(cpu_seconds, memory_bytes) if not counts_harness:
                     dog.harness = Sample(cpu_seconds, resident_bytes=memory_bytes)
                 case LogForwarded(event) if on_log is not None:
                     on_log(event)

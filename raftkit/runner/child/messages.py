@@ -27,7 +27,14 @@ class RunCommand(msgspec.Struct, frozen=True, tag="run"):
     request: RunRequest
 
 
-ToChild = CheckCommand | RunCommand
+class WatchCommand(msgspec.Struct, frozen=True, tag="watch"):
+    """Repeat the run that had this result, watched. Answered with the result, whose failure may say more now."""
+
+    request: RunRequest
+    result: Result
+
+
+ToChild = CheckCommand | RunCommand | WatchCommand
 
 DUMP_SIGNAL = signal.SIGUSR1
 """Makes a child write down its Python stacks, and go on."""

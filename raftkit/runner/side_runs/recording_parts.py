@@ -88,7 +88,7 @@ class RecordingParts:
         if sum(len(each.output.records) + 1 for each in (*self._lock_parts, part)) <= MOST_LOCK_BYTES:
             self._lock_parts.append(part)
 
-    def assemble(self, location: Location, clock_factor: int) -> Recording:
+    def assemble(self, location: Location, servers: int, clock_factor: int) -> Recording:
         """Return the recording, with the trace's lines and times.
 
         Raises:
@@ -104,7 +104,7 @@ class RecordingParts:
             raise InvalidRecording(f"the recording cannot be read: {error}") from None
         _require(not records or type(records[0]) is Turn, "a record before the first turn")
         for each in records:
-            _check_record(each, len(sites))
+            _check_record(each, len(sites), servers)
         return Recording(sources, sites, records, self._is_complete)
 
     def _read_sources(self, location: Location) -> tuple[dict[str, list[str]], list[Site]]:
@@ -153,7 +153,7 @@ def _read(part: RecordedPart, clock_factor: int) -> Iterator[Record]:
             yield each
 
 
-def _check_record(record: Record, sites: int) -> None:
+def _check_record(record: Record, sites: int, servers: int) -> None:
     stack: Iterable[int] = ()
     match record:
         case Ran():
@@ -163,7 +163,7 @@ def _check_record(record: Record, sites: int) -> None:
             for pair in record.values:
                 _check_texts(*pair)
         case Turn():
-            _require(min(record.server, record.incarnation - 1, record.at_ns) >= 0, "a turn of no server")
+            _require(0 <= record.server < servers and record.incarnation > 0, "a turn of no server")
         case Emitted():
             stack = record.stack
         case Changed():

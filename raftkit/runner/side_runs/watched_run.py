@@ -1,5 +1,6 @@
 """Runs a test with a world that records the servers' statements and fields, and ties the records to the trace."""
 
+import time
 from collections import defaultdict, deque
 from contextlib import suppress
 from dataclasses import replace
@@ -13,6 +14,7 @@ from raftkit.cluster import Simulation
 from raftkit.contract import locate
 from raftkit.errors import RunFailed
 from raftkit.model import Result
+from raftkit.runner import progress
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.recording_parts import RecordedPart, RecordingParts
@@ -34,7 +36,9 @@ def record(request: RunRequest) -> tuple[Result, Recording]:
     """
     watcher = Watcher()
     result = run_test(replace(request, is_watched=True), watcher=watcher)
-    return result, watcher.parts.assemble(locate(request.implementation), request.mode.clock_factor)
+    progress.progress = time.monotonic_ns  # reading a long recording must not look like a hang
+    location = locate(request.implementation)
+    return result, watcher.parts.assemble(location, result.servers, request.mode.clock_factor)
 
 
 class Watcher:
@@ -48,7 +52,7 @@ class Watcher:
         """Stand between a new simulation and its world."""
         self.parts = RecordingParts()
         self._world = _WatchedWorld(simulation.world, trace, self.parts)
-        simulation.world = self._world  # type: ignore[assignment]
+        simulation.world = self._world
         simulation.on_output(RecordedPart, self._world.take)
 
     def finish(self) -> None:

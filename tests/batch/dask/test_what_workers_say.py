@@ -73,3 +73,12 @@ def test_an_outcome_arrives_as_if_it_had_been_made_here(task, tmp_path: Path):
     [outcome] = receive_outcomes(chunk_of(encode_outcome(folder, made, trace)), [task])
     assert outcome.result.reason == "at /lab/raft.py:3"
     assert Path(outcome.result.trace_file).read_bytes() == b'{"text": "in /lab/raft.py"}\n'
+
+
+def test_the_states_of_a_watched_run_arrive_with_its_trace(task, tmp_path: Path):
+    folder = WorkerFolder(Bundle(name="b", engine=engine(), cwd="/", files={}), tmp_path / "there")
+    (tmp_path / "trace.jsonl").write_text("{}\n")
+    (tmp_path / "trace.states").write_text('{"server": 0}\n')
+    encoded = encode_outcome(folder, TaskOutcome(task=task, result=RESULT), tmp_path / "trace.jsonl")
+    list(receive_outcomes(chunk_of(encoded), [task]))
+    assert Path(task.folder, "trace.states").read_text() == '{"server": 0}\n'

@@ -56,6 +56,20 @@ def test_a_lock_that_is_taken_twice_is_shown_where_it_is_taken_again(tmp_path: P
     assert "Deadlock: thread 'ticker' of S0 waits for a lock that it already holds" in said
     line = file.read_text().splitlines().index("            last = self.log.last_index")
     assert f"raft.py:{line} in _request_votes" in said
+    assert "threading.RLock" in said
+
+
+def test_a_target_that_is_called_and_not_passed_to_its_thread(tmp_path: Path) -> None:
+    """An RLock would hide the deadlock, and the calls would still be made one after another."""
+    file = write(
+        tmp_path,
+        "target=self._run_call, args=(peer, method, args, on_reply)",
+        "target=self._run_call(peer, method, args, on_reply)",
+    )
+    said = paragraph(run(file), file)
+
+    assert "is called, and not passed to the thread: write target=self._run_call," in said
+    assert "RLock" not in said
 
 
 def test_a_forgotten_await_in_a_loop_ends_the_test_at_once(tmp_path: Path) -> None:

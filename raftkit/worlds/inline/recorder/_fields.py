@@ -204,10 +204,10 @@ class FieldScanner:
             shown = kind.__name__ if layout.container is None else self._read(field, value, layout, children)
             if layout.has_fields:
                 children.update(layout.fields(value))
+        if shown is _UNREAD:
+            return
         if shown is not _IS_LOG:
             self._note(field, shown)
-        if shown is _IS_LOG and not children and field.outline:
-            return  # the columns of a long log were not read again
         if children or field.children:
             self._open.append(id(value))
             self._visit_children(field, children if len(children) <= MOST_FIELDS else {})
@@ -216,7 +216,8 @@ class FieldScanner:
     def _note(self, field: _Field, shown: Any) -> None:
         if field.terms is not None:
             self._note_terms(field, [], None)
-            field.terms, field.outline = None, ()
+            field.terms = None
+        field.outline = ()
         if shown is UNRECORDED:
             if field.recorded is UNRECORDED:
                 return
@@ -246,15 +247,15 @@ class FieldScanner:
             elements = value if type(value) is list else list(base.__iter__(value))
         if base not in (dict, *_SEQUENCES):
             is_small = size <= MOST_ELEMENTS and set(map(type, elements)) == {int}
-            return dict.fromkeys(sorted(elements), True) if is_small else UNRECORDED
+            return _numbers(sorted(elements), [True] * size) if is_small else UNRECORDED
         last = elements[-1]
         if type(last) in _NUMBERS and "term" not in field.name.lower():
             return _numbers(keys, elements) if size <= MOST_ELEMENTS else UNRECORDED
         if keys[-1] - keys[0] == size - 1:
             outline = (id(value), size, id(last)) if size > MOST_ELEMENTS else ()
             is_written = self._written is None or field.name in self._written
-            if outline and outline == field.outline and not is_written:
-                return _IS_LOG
+            if outline and outline == field.outline and not is_written and not layout.has_fields:
+                return _UNREAD
             field.outline = outline
             if self._read_log(field, elements, keys[0] if base is dict else None, children) is _IS_LOG:
                 return _IS_LOG
@@ -336,6 +337,7 @@ class FieldScanner:
 
     def _note_terms(self, field: _Field, terms: list[int], first_index: int | None) -> None:
         old = field.terms
+        first_index = first_index if first_index is None or -LARGEST <= first_index < LARGEST else None
         if terms == old and first_index == field.first_index:
             return
         kept = 0
@@ -349,6 +351,8 @@ class FieldScanner:
 
 _IS_LOG: Any = object()
 """Stands for a container whose changes have been noted as those of entries."""
+_UNREAD: Any = object()
+"""Stands for a long log that the statement cannot have changed."""
 
 
 class _Column:
@@ -359,11 +363,19 @@ class _Column:
 
 
 def _numbers(keys: Sequence[int], elements: Sequence[Any]) -> dict[int, int]:
-    return {key: each for key, each in zip(keys, elements, strict=True) if type(each) in _NUMBERS}
+    return {
+        key: each
+        for key, each in zip(keys, elements, strict=True)
+        if type(each) in _NUMBERS and -LARGEST <= min(key, each) <= max(key, each) < LARGEST
+    }
 
 
 def _integers(values: list[Any]) -> list[int] | None:
     """Return the values if all are integers. A first one that is None counts as 0."""
     if values[0] is None:
         values[0] = 0
-    return values if set(map(type, values)) == {int} else None
+    return (
+        values
+        if set(map(type, values)) == {int} and -LARGEST <= min(values) <= max(values) < LARGEST
+        else None
+    )

@@ -299,11 +299,8 @@ class Recorder:
         self.statements.clear()
         if not records or self._room <= 0:
             return outputs
-        try:
-            data = _encode(records)
-            self._room -= len(data)
-        except OverflowError:  # a list holds a number of more than 64 bits
-            self._room = 0
+        data = _encode(records)
+        self._room -= len(data)
         if self._room > 0:
             return [*outputs, Recorded(data)]
         self.thread = NO_THREAD

@@ -79,7 +79,7 @@ def find_statements(tree: ast.Module, first_site: int) -> list[Statement]:
                 site = add(node, _head(node), function, parent, branch)
                 if isinstance(node, _CONDITIONS):
                     visit(node.body, function, site, True, True)
-                    visit(node.orelse, function, site, False, True)
+                    visit(getattr(node, "orelse", ()), function, site, False, True)
                 else:
                     visit(getattr(node, "body", ()), function, parent, branch, True)
 

@@ -1,0 +1,51 @@
+"""Which failures of a grading are watched, and how what was found joins their evidence. No verdict or point changes."""
+
+from collections.abc import Iterator
+from pathlib import Path
+
+from raftkit.batch.run_folder import remove_run_folder
+from raftkit.errors import NoSuchRun
+from raftkit.grade.gradebook import RunGrade, StudentGrade, Visibility
+from raftkit.model import Result
+from raftkit.past_runs.failure_folder import replace_failure
+from raftkit.past_runs.history import TRACE_FILE
+from raftkit.paths import states_file
+from raftkit.runner.recipe import load_failure
+from raftkit.runner.watch_limits import WATCH_SECONDS, expected_seconds
+
+SCRATCH = "watched"
+"""The folder, inside that of a failure, for the run that repeats it."""
+
+
+def runs_to_watch(grade: StudentGrade, grading: Path) -> Iterator[tuple[int, RunGrade]]:
+    """Yield one kept failure of each group that the student may see in full, with the position of its test.
+
+    It is the group's quickest one. Groups that have been watched, or would take too long, are left out.
+    """
+    groups: dict[tuple[str, str, str], list[tuple[int, RunGrade]]] = {}
+    for position, test in enumerate(grade.tests):
+        run = test.first_failure
+        if test.sees is Visibility.ALL and run and run.trace and run.broke and run.verdict.is_failure:
+            groups.setdefault(run.broke.key, []).append((position, run))
+    for runs in groups.values():
+        position, run = min(runs, key=lambda each: each[1].lab_seconds)  # the same on every machine
+        is_watched = states_file(grading / run.trace / TRACE_FILE).exists()
+        if not is_watched and expected_seconds(run.cpu_seconds) <= WATCH_SECONDS:
+            yield position, run
+
+
+def keep_watched(scratch: Path, result: Result | None) -> bool:
+    """Add what a watched run has found to the evidence, if it has the same trace; return whether it has."""
+    folder, states = scratch.parent, states_file(scratch / TRACE_FILE)
+    try:
+        if not (result and result.failure and states.exists()):
+            return False
+        if result.trace_digest != load_failure(folder).trace_digest:
+            return False
+        replace_failure(folder, result.failure)
+        states.replace(states_file(folder / TRACE_FILE))
+        return True
+    except NoSuchRun:
+        return False
+    finally:
+        remove_run_folder(scratch)

@@ -1,0 +1,206 @@
+"""When a failure is watched, and that nothing but its explanation can change by it."""
+
+import json
+import re
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import closing
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from raftkit_command import run_raftkit
+
+from raftkit.model import USUAL_MODE, Clock, Failure, Limits, Result, Verdict
+from raftkit.paths import impls_dir, states_file, suites_dir
+from raftkit.runner import RunRequest
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.watch_limits import WATCH_SECONDS, WatchBudget, can_be_watched
+from raftkit.watched.states import read_states
+
+TEST = "TestInitialElection2A"
+RIGHT = "        self.current_term += 1\n"
+RAISES = f"{RIGHT}        [][self.current_term]\n"
+IF_WATCHED = "        if len(locals()) > 1:\n            {}\n"
+"""A watched function has one variable more."""
+
+
+def write_raft(folder: Path, text: str = RAISES) -> Path:
+    file = folder / "mine" / "raft.py"
+    file.parent.mkdir(exist_ok=True)
+    file.write_text((impls_dir() / "reference" / "raft.py").read_text().replace(RIGHT, text))
+    return file
+
+
+def request_for(folder: Path, text: str = RAISES, *, isolate: bool = False) -> RunRequest:
+    return RunRequest(
+        suite=str(suites_dir() / "2A.yaml"),
+        test=TEST,
+        implementation=str(write_raft(folder, text)),
+        seed=1,
+        limits=Limits(),
+        mode=replace(USUAL_MODE, isolate=isolate),
+        trace_file=str(folder / "trace.jsonl"),
+    )
+
+
+def failed(kind: str = "NoLeader", cpu_seconds: float = 0.1) -> Result:
+    return Result(
+        id=TEST,
+        part="2A",
+        title="",
+        verdict=Verdict.FAILED,
+        seed=1,
+        cpu_seconds=cpu_seconds,
+        trace_file="trace.jsonl",
+        trace_digest="0",
+        failure=Failure(kind=kind, summary=""),
+    )
+
+
+@pytest.fixture(scope="module")
+def child() -> Iterator[RunnerClient]:
+    with closing(RunnerClient()) as client:
+        yield client
+
+
+def run(child: RunnerClient, request: RunRequest) -> Result:
+    return child.run(request, RunInfo(part="2A", title="", servers=3))
+
+
+@pytest.mark.parametrize("isolate", [False, pytest.param(True, marks=pytest.mark.slow)])
+def test_a_watched_failure_has_its_line_and_its_states(
+    child: RunnerClient, tmp_path: Path, isolate: bool
+) -> None:
+    request = request_for(tmp_path, isolate=isolate)
+    result = run(child, request)
+    trace = Path(request.trace_file).read_bytes()
+    watched = child.watch(request, result)
+
+    assert watched.failure is not None
+    assert watched.failure.code is not None
+    assert watched.failure.code.file == "raft.py"
+    assert replace(watched, failure=result.failure) == result
+    assert Path(request.trace_file).read_bytes() == trace
+    assert {state.server for state in read_states(request.trace_file)} == {0, 1, 2}
+
+    run(child, request)
+    assert not states_file(request.trace_file).exists(), "they were those of the trace that was replaced"
+
+
+@pytest.mark.parametrize(
+    "statement",
+    ["print('watched')", pytest.param("import ctypes; ctypes.string_at(0)", marks=pytest.mark.slow)],
+    ids=["another-trace", "dies"],
+)
+def test_a_watched_run_that_goes_wrong_changes_nothing(
+    child: RunnerClient, tmp_path: Path, statement: str
+) -> None:
+    request = request_for(tmp_path, IF_WATCHED.format(statement) + RAISES)
+    result = run(child, request)
+    assert child.watch(request, result) == result
+    assert not states_file(request.trace_file).exists()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("isolate", [False, True])
+def test_a_watched_run_is_given_up_at_its_limit(child: RunnerClient, tmp_path: Path, isolate: bool) -> None:
+    request = request_for(tmp_path, IF_WATCHED.format("sum(range(1 << 60))") + RAISES, isolate=isolate)
+    result = replace(run(child, request), cpu_seconds=0.0)
+    assert result.failure is not None
+    deferred = replace(result, failure=replace(result.failure, is_watch_deferred=True))
+    assert child.watch(request, result, seconds=1.0) == deferred
+
+
+def test_a_long_run_is_not_watched_by_itself(tmp_path: Path) -> None:
+    client = RunnerClient(should_stop=lambda: pytest.fail("a child was asked"))
+    failure = client.watch(request_for(tmp_path), failed(cpu_seconds=3.0)).failure
+    assert failure is not None
+    assert failure.is_watch_deferred
+
+
+def test_only_failures_that_repeat_can_be_watched(tmp_path: Path) -> None:
+    request = request_for(tmp_path)
+    assert can_be_watched(request, failed())
+    assert not can_be_watched(request, replace(failed(), verdict=Verdict.VACUOUS))
+    assert not can_be_watched(request, replace(failed(), trace_digest=""))
+    assert not can_be_watched(replace(request, mode=replace(USUAL_MODE, clock=Clock.REAL)), failed())
+    assert not can_be_watched(
+        replace(request, implementation=str(impls_dir() / "javascript" / "raft.js")), failed()
+    )
+
+
+def test_twenty_failures_of_one_kind_share_a_few_seconds() -> None:
+    budget = WatchBudget()
+    granted = [budget.grant(failed(cpu_seconds=0.2)) for _ in range(20)]
+    assert granted == [WATCH_SECONDS] * 3 + [0.0] * 17
+    assert budget.grant(failed("Deadlock", cpu_seconds=2.0)) == WATCH_SECONDS
+
+
+PASSES = f"""
+import sys
+import raftkit.pytest_plugin._worker, raftkit.runner.child.main
+from raftkit.model import Limits
+from raftkit.runner import RunRequest
+from raftkit.runner.run_test import run_test
+request = RunRequest(suite=sys.argv[1], test="{TEST}", implementation=sys.argv[2], seed=1, limits=Limits())
+print(run_test(request).verdict.value, *sys.modules)
+"""
+
+
+@pytest.mark.slow
+def test_a_pass_imports_nothing_of_the_watch() -> None:
+    command = [sys.executable, "-c", PASSES, str(suites_dir() / "2A.yaml"), str(impls_dir() / "reference")]
+    verdict, *modules = subprocess.run(command, capture_output=True, text=True, check=True).stdout.split()
+    assert verdict == "passed"
+    assert [name for name in modules if re.search(r"\.watched|\.recorder|\.recording", name)] == []
+
+
+# -- The commands
+
+
+def stored_failure(folder: Path) -> dict[str, object]:
+    failure: dict[str, object] = json.loads((folder / "result.json").read_text())["failure"]
+    return failure
+
+
+@pytest.mark.slow
+def test_stress_watches_one_failure_of_a_group_and_why_the_others(tmp_path: Path) -> None:
+    file = write_raft(tmp_path)
+    done = run_raftkit(
+        "stress", TEST, "--impl", file, "--seeds", "1..3", "-j", "1", "-o", "out", cwd=tmp_path
+    )
+    first, second, third = (tmp_path / "out" / f"{TEST}-{seed}" for seed in (1, 2, 3))
+    assert "[][self.current_term]" in done.stdout
+    assert [bool(stored_failure(each)["code"]) for each in (first, second, third)] == [True, False, False]
+
+    moved = shutil.copytree(second, tmp_path / "from_another_person")
+    assert run_raftkit("why", moved, cwd=tmp_path).returncode == 0
+    assert not stored_failure(moved)["code"]
+
+    run_raftkit("why", second, cwd=tmp_path)
+    assert stored_failure(second)["code"]
+    assert read_states(second / "trace.jsonl")
+
+    file.write_text("\n" + file.read_text())
+    run_raftkit("why", third, cwd=tmp_path)
+    assert not stored_failure(third)["code"]
+
+
+@pytest.mark.slow
+def test_grade_watches_only_what_the_student_may_see(tmp_path: Path) -> None:
+    (tmp_path / "class").mkdir()
+    write_raft(tmp_path / "class")
+    for sees, is_watched in (("all", True), ("verdict", False)):
+        rubric = f"title: Lab\nseeds: 2\nstudents_see: {sees}\nparts: {{{TEST}: 1, TestReElection2A: 1}}\n"
+        (tmp_path / "rubric.yaml").write_text(rubric)
+        done = run_raftkit(
+            "grade", "class", "--rubric", "rubric.yaml", "--out", sees, "-j", "1", cwd=tmp_path
+        )
+        assert len(list((tmp_path / sees).rglob("*.states"))) == is_watched, done.stdout + done.stderr
+        [results] = (tmp_path / sees).rglob("results.json")
+        assert ("> " in results.read_text()) is is_watched
+        assert not list((tmp_path / sees).rglob("watched"))
