@@ -33,7 +33,9 @@ def put_watched_package(
         ContractError: The rewriter cannot read the package.
     """
     root, package, module = location.roots[0], location.path.parent, module_of(location)
-    own = [file for file in built_files(package) if seen.read(file)]
+    own = [
+        file for file in built_files(package) if seen.read(file) and file.name[0] not in "._"
+    ]  # as Go does
     ours = seen.added_to(package)
     request = {
         "module": module,
@@ -77,7 +79,7 @@ def _rewrite(rewriter: Path, request: object, folder: Path) -> _Result:
         raise ContractError(
             "raftkit cannot rewrite this package for a watched run",
             found=(error.stderr or b"").decode("utf-8", "replace")[:2_000],
-            wanted="Go files that can be parsed",
+            wanted="a rewriter that ends without an error",
         ) from None
     return msgspec.msgpack.decode(result.read_bytes(), type=_Result)
 

@@ -157,7 +157,8 @@ func (f *part) learnElements(t reflect.Type) {
 	f.shape, f.parts = isTable, []part{{path: f.path, position: -1}}
 	if isOwn(t) && t.NumField() > 0 {
 		f.parts = f.partsOf(t, f.path+"[]")
-		if f.term, f.index = findInteger(t, "term"), max(findInteger(t, "idx"), findInteger(t, "index")); f.term >= 0 {
+		f.index = max(findInteger(t, "idx"), findInteger(t, "index"))
+		if f.term = findTerm(t, f.index); f.term >= 0 {
 			f.shape = isEntries
 		}
 	}
@@ -181,6 +182,23 @@ func (f *part) partsOf(t reflect.Type, path string) (parts []part) {
 		}
 	}
 	return parts
+}
+
+// findTerm returns the position of an entry's term, or -1. Beside a command and an index, the only integer is the term,
+// whatever its name.
+func findTerm(t reflect.Type, index int) int {
+	named, integers, hasCommand := findInteger(t, "term"), []int{}, false
+	for i := 0; i < t.NumField(); i++ {
+		each := t.Field(i).Type
+		hasCommand = hasCommand || each.Kind() == reflect.Interface && each.NumMethod() == 0
+		if isInteger(each) && i != index {
+			integers = append(integers, i)
+		}
+	}
+	if named < 0 && hasCommand && len(integers) == 1 {
+		return integers[0]
+	}
+	return named
 }
 
 // findInteger returns the position of the integer field with the shortest name that has this word; -1 if there is none.

@@ -79,6 +79,9 @@ func (r *rewriter) hasOwnType(e ast.Expr) bool {
 
 // mayBeScalar is true also for an unknown type: the recorder then decides.
 func (r *rewriter) mayBeScalar(e ast.Expr) bool {
+	if _, isGeneric := r.typeOf(e).(*types.TypeParam); isGeneric {
+		return true
+	}
 	basic, ok := r.typeOf(e).Underlying().(*types.Basic)
 	return ok && (basic.Kind() == types.Invalid || basic.Info()&(types.IsBoolean|types.IsInteger|types.IsString) != 0)
 }
