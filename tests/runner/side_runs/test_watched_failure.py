@@ -18,6 +18,8 @@ from raftkit.paths import impls_dir, states_file, suites_dir
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.side_runs.recording_parts import InvalidRecording
+from raftkit.runner.side_runs.watched_run import record
 from raftkit.runner.watch_limits import WATCH_SECONDS, WatchBudget, can_be_watched
 from raftkit.watched.states import read_states
 
@@ -113,6 +115,16 @@ def test_a_watched_run_is_given_up_at_its_limit(child: RunnerClient, tmp_path: P
     assert result.failure is not None
     deferred = replace(result, failure=replace(result.failure, is_watch_deferred=True))
     assert child.watch(request, result, seconds=1.0) == deferred
+
+
+@pytest.mark.slow
+def test_isolated_code_that_forges_a_record_changes_nothing(child: RunnerClient, tmp_path: Path) -> None:
+    forges = IF_WATCHED.format("locals()['__raftkit_call__'].ran(10**6)")
+    request = request_for(tmp_path, forges + RAISES, isolate=True)
+    result = run(child, request)
+    with pytest.raises(InvalidRecording, match="a statement that does not exist"):
+        record(replace(request, trace_file=""))
+    assert child.watch(request, result) == result
 
 
 def test_a_long_run_is_not_watched_by_itself(tmp_path: Path) -> None:
