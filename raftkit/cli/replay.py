@@ -102,6 +102,7 @@ def replay(
     from raftkit.past_runs.lookup import find_run
     from raftkit.past_runs.replay import replay as run_again
     from raftkit.paths import impls_dir
+    from raftkit.report.source_listing import line_style
     from raftkit.report.terminal import open_screen
 
     debugger_for = None
@@ -135,7 +136,9 @@ def replay(
     screen = open_screen()
     for line in _replay_lines(done, is_brief=done.passes_now and screen.width is not None):
         word = line.partition("  ")[0]
-        screen.line(line, "" if done.passes_now and word == "NOT REPEATED" else _STYLES.get(word, ""))
+        screen.line(
+            line, "" if done.passes_now and word == "NOT REPEATED" else _STYLES.get(word, line_style(line))
+        )
     if plan is not None and not done.is_repeated:
         screen.line(
             "--when-decided needs a failure that repeats: run the test again, and use its new failure"

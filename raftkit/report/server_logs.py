@@ -34,7 +34,7 @@ def with_crashes(states: Iterable[ServerState], events: Iterable[Event]) -> list
         for line, event in enumerate(events, 1)
         if type(event) is ServerCrashed
     ]
-    return sorted([*crashes, *states], key=lambda state: state.line)
+    return sorted([*crashes, *states], key=lambda state: (state.line, state.at_ns))
 
 
 def server_logs(trace: Path, failure: Failure, width: int | None) -> list[str]:
@@ -99,7 +99,7 @@ class _Log:
         runs = [(term, count) for term, count in state.log or () if count > 0]
         self.name = f"S{state.server}"
         self.terms = [IN_SNAPSHOT, *(str(term) for term, _ in runs), ""]
-        self.ends = list(accumulate((count for _, count in runs), initial=max(state.snapshot_index or 0, 0)))
+        self.ends = list(accumulate((count for _, count in runs), initial=state.snapshot_index or 0))
 
     def term(self, index: int) -> str:
         return self.terms[bisect_left(self.ends, index)]
@@ -112,7 +112,7 @@ class _Log:
 def _logs(servers: Sequence[ServerState], room: int) -> list[str]:
     """The logs, with as many entries one by one as a line has room for."""
     logs = [_Log(state) for state in servers if state.log is not None]
-    if not (last := max((log.ends[-1] for log in logs), default=0)):
+    if (last := max((log.ends[-1] for log in logs), default=0)) <= 0:
         return []
     borders = _borders(logs, last)
     names = [name.ljust(len("index")) for name in ("index", *(log.name for log in logs))]
@@ -133,7 +133,7 @@ def _borders(logs: Sequence[_Log], last: int) -> list[int]:
 
     ends = {end for log in logs for end in (log.ends[0], log.ends[-1])}
     changes = {end for log in logs for end in log.ends if agreement(end) != agreement(end + 1)}
-    return sorted({0, last, *ends, *changes})
+    return sorted(index for index in {0, last, *ends, *changes} if index >= 0)
 
 
 def _spans(borders: Sequence[int], context: int) -> Iterator[Span]:

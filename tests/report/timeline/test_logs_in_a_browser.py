@@ -38,7 +38,13 @@ def row(page: Any, number: int) -> str:
 def test_it_opens_with_the_source_and_the_logs_at_the_wrong_step(open_page, tmp_path):
     page = open_page(watched(tmp_path, STATES))
     assert "raft.py:12 in vote" in page.inner_text("#answer")
-    assert page.inner_text(".source [aria-current]").startswith("12\tself.log = []\t</script><img")
+    assert page.inner_text(".source [aria-current]").split()[:5] == [
+        "12",
+        "self.log",
+        "=",
+        "[]",
+        "</script><img",
+    ]
     assert "after the wrong step" in page.inner_text("#logs-time")
     assert row(page, 0) == "term match index 1 2 3"
     assert row(page, 1) == "S0 leader 1 1 1 2"

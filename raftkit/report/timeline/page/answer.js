@@ -48,7 +48,7 @@ function source(rows) {
   if (!rows?.length) return null;
   return el("table", { class: "source" }, ...rows.map(({ number, text, values, is_blamed: isBlamed }) => (number === null
     ? el("tr", { class: "between" }, el("td", { colspan: 3 }, text))
-    : el("tr", isBlamed ? { "aria-current": "true" } : {}, el("th", { scope: "row" }, String(number)), el("td", {}, text), el("td", {}, values)))));
+    : el("tr", isBlamed ? { "aria-current": "true" } : {}, el("th", { scope: "row" }, String(number)), el("td", {}, text), el("td", {}, el("div", {}, values))))));
 }
 
 /** @param {string} title @param {HTMLElement | string | undefined} content */

@@ -18,7 +18,7 @@ export class Log {
     const runs = (state.log ?? []).filter(([, count]) => count > 0);
     /** @type {(number | typeof IN_SNAPSHOT)[]} */
     this.terms = [IN_SNAPSHOT, ...runs.map(([term]) => term)];
-    this.snapshot = this.last = Math.max(state.snapshot_index ?? 0, 0);
+    this.snapshot = this.last = state.snapshot_index ?? 0;
     /** The last index of each of ``terms``. */
     this.ends = [this.snapshot, ...runs.map(([, count]) => (this.last += count))];
   }
