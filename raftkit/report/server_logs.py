@@ -11,11 +11,12 @@ from pathlib import Path
 from raftkit.model import Failure, seconds
 from raftkit.report.failure_layout import LABEL_WIDTH, PROSE_WIDTH
 from raftkit.text import sanitize_line, shorten
-from raftkit.trace import Event, ServerCrashed, TraceError, read_trace
+from raftkit.trace import Event, ServerCrashed, ServerCreated, TraceError, read_trace
 from raftkit.watched.states import ServerState, read_states
 
 CRASHED = "crashed"
-"""The role of a server from its crash up to its next state."""
+"""The role of a server from its crash up to its restart."""
+_STARTED = "started"
 IN_SNAPSHOT = "s"
 MOST_BLOCKS = 3
 """Logs that differ in more places than a line has room for continue in further blocks."""
@@ -29,12 +30,22 @@ Span = tuple[int, int]
 
 def with_crashes(states: Iterable[ServerState], events: Iterable[Event]) -> list[ServerState]:
     """Return the states in order, with one more for each crash: a crashed server has no fields."""
-    crashes = [
-        ServerState(event.server, line, event.at_ns, role=CRASHED)
+    marks = [
+        ServerState(
+            event.server, line, event.at_ns, role=CRASHED if type(event) is ServerCrashed else _STARTED
+        )
         for line, event in enumerate(events, 1)
-        if type(event) is ServerCrashed
+        if isinstance(event, ServerCrashed | ServerCreated)
     ]
-    return sorted([*crashes, *states], key=lambda state: (state.line, state.at_ns))
+    merged: list[ServerState] = []
+    roles: dict[int, str | None] = {}
+    for state in sorted([*marks, *states], key=lambda state: (state.line, state.at_ns)):
+        if state.role != _STARTED:
+            merged.append(state)
+        elif roles.get(state.server) == CRASHED:  # it runs again, also if no state says so
+            merged.append(ServerState(state.server, state.line, state.at_ns))
+        roles[state.server] = state.role
+    return merged
 
 
 def server_logs(trace: Path, failure: Failure, width: int | None) -> list[str]:

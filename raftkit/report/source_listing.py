@@ -4,7 +4,7 @@ import os
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
-from itertools import groupby, zip_longest
+from itertools import groupby
 from pathlib import Path
 from textwrap import dedent
 
@@ -22,6 +22,7 @@ NARROW_MARGIN = 4
 LEAST_ROOM = 24
 GAP = "⋮"
 _RULE = "  │ "
+_HANGING = "  "
 _BLAMED = re.compile(r" +> +\d+  ")
 
 
@@ -58,9 +59,10 @@ def with_paths(code: Code, spec: str, shown: Callable[[str], str] = str, root: P
 def listing(code: Code) -> list[ListingRow]:
     """Return the rows to show below the place. Each function's lines lose their common indentation."""
     rows: list[ListingRow] = []
+    is_one_file = all(line.file == code.file for line in code.lines)
     for (file, function), lines in groupby(code.lines[:MOST_LINES], lambda line: (line.file, line.function)):
         if rows or (file, function) != (code.file, code.function):
-            name = f"in {function}" if file == code.file else f"{Path(file).name}, in {function}"
+            name = f"in {function}" if is_one_file else f"in {function} ({Path(file).name})"
             rows.append(ListingRow(text=shorten(sanitize_line(name), LONGEST_TEXT)))
         rows += _rows_of_function(code, list(lines))
     return rows
@@ -82,53 +84,60 @@ def _rows_of_function(code: Code, lines: list[SourceLine]) -> Iterator[ListingRo
 def listing_lines(code: Code, margin: int, width: int | None) -> list[str]:
     """Return the listing as text, after ``margin`` spaces if a terminal of this width has room for them.
 
-    ::
+    Values stand in a column beside the source. Those that have no room there stand below their line::
 
+          205  if reply.term != self.current_term or self.role is not LEADER:
+            ⋮  └ False: reply.term = 4
           211  if reply.success:                  │ True
         > 212      self.match_index[peer] = last  │ 4 → 7
     """
     rows = listing(code)
-    lines = [row for row in rows if row.number is not None]
-    if not lines:
-        return []
-    digits = max(len(str(row.number)) for row in lines)
-    source = max(cells.width(row.text) for row in lines)
-    values = max(cells.width(row.values) for row in lines)
-    room = min(width or WIDEST, WIDEST) - len(f"> {'':{digits}}  ") - (len(_RULE) if values else 0)
-    if margin + source + values > room:
+    digits = max((len(str(row.number)) for row in rows if row.number is not None), default=0)
+    room = min(width or WIDEST, WIDEST) - len(f"> {'':{digits}}  ")
+    sizes = [(cells.width(row.text), cells.width(_RULE + row.values)) for row in rows if row.values]
+    widest = max((cells.width(row.text) for row in rows), default=0)
+    if margin + widest + max((values for _, values in sizes), default=0) > room:
         margin = min(margin, NARROW_MARGIN)
     room = max(room - margin, LEAST_ROOM)
-    values = min(values, max(room - source, room // 3))
-    source = min(source, room - values)
-    return [" " * margin + text for row in rows for text in _row_lines(row, digits, source, values)]
+    column = max(  # the position of the values that leaves room for most of them
+        sorted(source for source, _ in sizes),
+        key=lambda at: sum(source <= at <= room - values for source, values in sizes),
+        default=0,
+    )
+    lines: list[tuple[str, str]] = []
+    for row in rows:
+        if row.number is not None:
+            first, *others = _row_texts(row, column, room)
+            lines += [(f"{'>' if row.is_blamed else ' '} {row.number:>{digits}}", first)]
+            lines += [("", text) for text in others]
+        elif row.text != GAP:
+            lines += [("", text) for text in _wrapped(f"{row.text}:", room)]
+        else:  # a gap needs no row of its own after a row without a number
+            lines.append((GAP, "" if lines[-1][0] else lines.pop()[1]))
+    return [f"{'':{margin}}{gutter:>{digits + 2}}  {text}".rstrip() for gutter, text in lines]
 
 
-def _row_lines(row: ListingRow, digits: int, source: int, values: int) -> Iterator[str]:
-    """Yield a row in columns of these widths. Source that is too wide continues below, further indented."""
-    if row.number is None and row.text != GAP:
-        yield from _wrapped(f"{row.text}:", max(digits + source + values, LEAST_ROOM))
-        return
-    gutter = f"{'>' if row.is_blamed else ' '} {GAP if row.number is None else row.number:>{digits}}  "
-    body = "" if row.number is None else row.text.lstrip()
-    indent = len(row.text) - len(body) if body else 0
-    if cells.width(row.text) > source:
-        indent = min(indent, source // 3)
-    first, *others = _wrapped(body, source - indent, hanging=2)
-    texts = [" " * indent + text for text in (first, *others)]
-    for text, value in zip_longest(texts, _wrapped(row.values, values), fillvalue=""):
-        rule = " " * (source - cells.width(text)) + _RULE if values else ""
-        yield f"{gutter}{text}{rule}{value}".rstrip()
-        gutter = " " * len(gutter)
+def _row_texts(row: ListingRow, column: int, room: int) -> list[str]:
+    """Return a line of source and its values, in as many rows as they need."""
+    size = cells.width(row.text)
+    if row.values and size <= column <= room - cells.width(_RULE + row.values):
+        return [row.text + " " * (column - size) + _RULE + row.values]
+    body = row.text.lstrip()
+    indent = len(row.text) - len(body)
+    indent = min(indent, room // 2) if size > room or row.values else indent
+    texts = _wrapped(body, room - indent)
+    texts += _wrapped(f"└ {row.values}", room - indent) if row.values else []
+    return [" " * indent + text for text in texts]
 
 
-def _wrapped(text: str, room: int, hanging: int = 0) -> list[str]:
+def _wrapped(text: str, room: int) -> list[str]:
     if cells.width(text) <= room:
         return [text]
-    room = max(room - hanging, 2)
+    room = room - len(_HANGING)
     rows = ["".join(part for part, _ in row) for row in cells.wrap([(text, "")], room)]
     if len(rows) > MOST_ROWS:
         rows[MOST_ROWS - 1 :] = [cells.chop(rows[MOST_ROWS - 1], room - 1)[0] + "…"]
-    return [rows[0], *(" " * hanging + row for row in rows[1:])]
+    return [rows[0], *(_HANGING + row for row in rows[1:])]
 
 
 def line_style(line: str) -> str:

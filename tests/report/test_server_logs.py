@@ -6,8 +6,8 @@ from random import Random
 import msgspec
 
 from raftkit.model import MS, Explanation, Failure
-from raftkit.report.server_logs import server_logs
-from raftkit.trace import Connected, ServerCrashed, TestBegan
+from raftkit.report.server_logs import server_logs, with_crashes
+from raftkit.trace import Connected, ServerCrashed, ServerCreated, TestBegan
 from raftkit.watched.states import ServerState, write_states
 
 
@@ -50,6 +50,22 @@ def test_a_crashed_server_has_no_fields_and_no_log(tmp_path: Path) -> None:
     lines = shown(tmp_path, STATES, cause_line=0)
     assert lines[0] == "  servers    at the end, t=0.002s"
     assert [line for line in lines if line.startswith("    S2")] == ["    S2  crashed"]
+
+
+def test_a_restart_ends_a_crash_and_hides_no_state() -> None:
+    events = [
+        ServerCrashed(0, 0, 1),
+        ServerCrashed(0, 1, 1),
+        ServerCreated(1, 0, 2, 0, 0),
+        ServerCreated(1, 1, 2, 0, 0),
+    ]
+    states = with_crashes([ServerState(0, 2, 1, role="follower")], events)
+    assert [(each.server, each.role) for each in states] == [
+        (0, "crashed"),
+        (1, "crashed"),
+        (0, "follower"),
+        (1, None),
+    ]
 
 
 def test_a_run_that_was_not_watched_shows_nothing(tmp_path: Path) -> None:

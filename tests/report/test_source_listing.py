@@ -60,22 +60,24 @@ def test_gaps_and_other_functions_and_files_are_visible() -> None:
         line(212, "            done()"),
     )
     assert listing_lines(found, 0, None) == [
-        "log.py, in last_index:",
+        "       in last_index (log.py):",
         "    9  return self.last",
-        "in send:",
+        "       in send (raft.py):",
         "   98  last = 7",
-        "in on_reply:",
+        "       in on_reply (raft.py):",
         "  205  if ok:",
         "    ⋮",
         "> 212      done()",
     ]
 
 
-def test_a_long_line_continues_in_its_column() -> None:
-    found = code(line(212, "if reply.success and reply.term == self.current_term and self.leads:", "True"))
-    assert listing_lines(found, 10, 60) == [
-        "    > 212  if reply.success and reply.term ==         │ True",
-        "             self.current_term and self.leads:        │",
+def test_values_that_have_no_room_beside_their_line_stand_below_it() -> None:
+    long = line(205, "if reply.success and reply.term == self.current_term and self.leads:", "True")
+    assert listing_lines(code(long, line(212, "    last = 7", "4 → 7")), 10, 60) == [
+        "      205  if reply.success and reply.term ==",
+        "             self.current_term and self.leads:",
+        "        ⋮  └ True",
+        "    > 212      last = 7  │ 4 → 7",
     ]
 
 
