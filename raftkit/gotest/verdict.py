@@ -69,7 +69,9 @@ def judge(test: str, ended: ProcessResult, output: GoTestOutput, limits: Limits,
     if output.says == "FAIL":
         complaint = output.complaint or "the test failed, and does not say why"
         summary = f"{complaint} ({output.place})" if output.place else complaint
-        failure = Failure(kind="TestFailed", summary=summary, details=output.lines)
+        failure = Failure(
+            kind="TestFailed", summary=summary, details=output.lines, observed=_spinning(output)
+        )
         return Ending(Verdict.FAILED, failure, output.place, complaint)
     if output.says == "SKIP":
         failure = Failure(kind="Skipped", summary="the test skipped itself", details=output.lines)
@@ -90,6 +92,11 @@ def remarks_on(output: GoTestOutput, at_ns: int) -> tuple[Remark, ...]:
         at_ns=at_ns,
     )
     return (remark,)
+
+
+def _spinning(output: GoTestOutput) -> str:
+    place = output.notices.get(SPINNING)
+    return f"a loop at {place} ran for a long time without waiting" if place else ""
 
 
 def _stopped(test: str, strike: str, output: GoTestOutput, limits: Limits, root: Path) -> Ending:
@@ -121,12 +128,11 @@ def _stopped(test: str, strike: str, output: GoTestOutput, limits: Limits, root:
         error = struck(strike, limits, limits.memory_bytes, CrashOutput("", details, ""))
         return Ending(error.verdict, error.failure, shape=error.failure.kind)
 
-    spinning = output.notices.get(SPINNING, "").removeprefix(f"{root}/")
     call = f", in {own.students[-1]}" if own and own.students else ""
     seen = [
         f"the test had printed: {output.complaint} ({output.place})" if output.place else "",
         f"the test waits at {own.testers_place}{call}" if own else "",
-        f"a loop at {spinning} ran for a long time without waiting" if spinning else "",
+        _spinning(output),
         "" if call else waiting_client(others),
         waiting_for_locks(others),
     ]

@@ -46,7 +46,12 @@ ENDINGS = {
         ("longer than 120 s", "sync.Mutex.Lock", "raft/test_test.go:"),
     ),
     "Spins2C": Ending(
-        "for i := 0; ; i++ { n = i }", "busy", ("no virtual time passed", "--real", "raft/test_test.go:")
+        "for i := 0; ; i++ { n = i }", "timed_out", ("a loop at raft/test_test.go:", "without waiting")
+    ),
+    "CountsForEver2C": Ending(
+        "for i := 0; i < n+2; i++ { n = i }",
+        "busy",
+        ("no virtual time passed", "--real", "raft/test_test.go:"),
     ),
     "LooksAtTheClock2C": Ending(
         "for end := time.Now().Add(time.Second); time.Now().Before(end); { }", "passed"

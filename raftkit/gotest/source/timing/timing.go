@@ -76,7 +76,9 @@ func SearchStep() {
 }
 
 // SearchGaveUp is called when a search has reached its time limit.
-func SearchGaveUp() { report("unfinished search", "the search for linearizability reached the tester's time limit") }
+func SearchGaveUp() {
+	report("unfinished search", "the search for linearizability reached the tester's time limit")
+}
 
 var lastReading time.Duration
 
