@@ -75,7 +75,7 @@ def _in_own_file(text: str, code: str, file: Path) -> Iterator[_Insertion]:
 
 def _in_tester(text: str, code: str, file: Path) -> Iterator[_Insertion]:
     for loop in open_loops(code):
-        # A client works until a flag or a channel tells it to stop. Other loops of the tester count, or wait by the clock.
+        # A client works until a flag or a channel stops it. The other loops count, or wait by the clock.
         waits = _WAITS.search(code, loop.body, loop.end)
         is_client = not loop.compares and ("atomic." in loop.header or not waits)
         yield from _each_turn(
