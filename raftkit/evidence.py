@@ -48,12 +48,10 @@ class RaisedException:
 
     Attributes:
         values: The numbers and sizes in the expression that raised: ``0 items in self.log, index = 12``.
-        numbers: The variables' values among these, unless they are negative.
     """
 
     message: str = ""
     values: str = ""
-    numbers: tuple[int, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -61,7 +59,6 @@ class Evidence:
     """The findings of one failure; most failures have only one of them.
 
     Attributes:
-        entry_term: The term of the entry at the failure's index.
         lock_left_ns: When a thread ended without releasing its lock.
         compared_terms: The terms in the condition of a suite's check.
         no_acceptor: Whether that condition is about a command that no server accepted.
@@ -71,7 +68,6 @@ class Evidence:
         was_killed: Whether the process was ended by SIGKILL.
     """
 
-    entry_term: int | None = None
     exception: RaisedException | None = None
     grown_entries: GrownEntries | None = None
     late_index: LateIndex | None = None

@@ -39,8 +39,6 @@ class Trait(Flag):
     """A command was not committed or applied in time."""
     FOLLOWERS = auto()
     """The explanation shows what the leader and its followers have exchanged."""
-    HELD_LOCK = auto()
-    """A lock that is held during a call can cause it."""
     TRAFFIC = auto()
     """Servers send too much."""
     SNAPSHOTS = auto()
@@ -49,8 +47,6 @@ class Trait(Flag):
     """A server promised what it had not saved; its last crash is part of the explanation."""
     LOST_ENTRY = auto()
     """A later leader lacked a committed entry; its election is part of the explanation."""
-    FOREIGN_ENTRY = auto()
-    """Entries from another log than the leader's can cause it."""
     MISPLACED = auto()
     """A command at two indexes can cause it."""
 
@@ -74,7 +70,7 @@ _EXCEPTION = FailureKind(rules.CODE, _T.RAISED)
 
 KINDS = {
     # Elections and terms
-    "NoLeader": FailureKind(rules.ELECTION, _T.BY_STEP | _T.HELD_LOCK),
+    "NoLeader": FailureKind(rules.ELECTION, _T.BY_STEP),
     "TermsDiffer": FailureKind(rules.ELECTION, _T.BY_STEP),
     "TermTooLow": FailureKind(rules.ELECTION, _T.BY_STEP),
     "LeaderInTermZero": FailureKind(rules.ELECTION),
@@ -97,8 +93,8 @@ KINDS = {
     "TermWentBack": FailureKind(rules.GROWING_TERM, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.NAMES_STEP),
     "EarlyElection": FailureKind(rules.ELECTION, _T.AT_EVENT | _T.NAMES_STEP),
     # Progress
-    "AgreementFailed": FailureKind(rules.REPLICATION, _T.BY_STEP | _T.INDEX | _T.PROGRESS | _T.HELD_LOCK),
-    "NotCommitted": FailureKind(rules.REPLICATION, _T.BY_STEP | _T.INDEX | _T.PROGRESS | _T.HELD_LOCK),
+    "AgreementFailed": FailureKind(rules.REPLICATION, _T.BY_STEP | _T.INDEX | _T.PROGRESS),
+    "NotCommitted": FailureKind(rules.REPLICATION, _T.BY_STEP | _T.INDEX | _T.PROGRESS),
     "NothingCommits": FailureKind(
         rules.REPLICATION, _T.BY_STEP | _T.INDEX | _T.PROGRESS | _T.FOLLOWERS | _T.DATED
     ),
@@ -111,27 +107,21 @@ KINDS = {
     # Logs, commits and applied commands
     "LogMatchingViolated": FailureKind(
         rules.LOG_MATCHING,
-        _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.INDEX | _T.FOREIGN_ENTRY | _T.NAMES_STEP,
+        _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.INDEX | _T.NAMES_STEP,
     ),
     "ImpossibleLog": FailureKind(
         rules.LOG_MATCHING,
-        _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX | _T.FOREIGN_ENTRY | _T.NAMES_STEP,
+        _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX | _T.NAMES_STEP,
     ),
     "AcceptedOnAnotherLog": FailureKind(
-        rules.LOG_MATCHING, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX | _T.FOREIGN_ENTRY | _T.DATED
+        rules.LOG_MATCHING, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX | _T.DATED
     ),
     "AcknowledgedEntryLost": FailureKind(
         rules.KEPT_ENTRIES, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX | _T.NAMES_STEP
     ),
     "LeaderCompletenessViolated": FailureKind(
         rules.STATE_MACHINE_SAFETY,
-        _T.SAFETY
-        | _T.IN_MESSAGES
-        | _T.AT_EVENT
-        | _T.INDEX
-        | _T.LOST_ENTRY
-        | _T.FOREIGN_ENTRY
-        | _T.NAMES_STEP,
+        _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.INDEX | _T.LOST_ENTRY | _T.NAMES_STEP,
     ),
     "CommittedTooEarly": FailureKind(rules.COMMIT, _T.INDEX | _T.MISPLACED),
     "CommittedWithoutMajority": FailureKind(
@@ -144,7 +134,7 @@ KINDS = {
         rules.FOLLOWER_COMMIT, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.INDEX | _T.NAMES_STEP
     ),
     "StateMachineSafetyViolated": FailureKind(
-        rules.STATE_MACHINE_SAFETY, _T.SAFETY | _T.AT_EVENT | _T.INDEX | _T.LOST_ENTRY | _T.FOREIGN_ENTRY
+        rules.STATE_MACHINE_SAFETY, _T.SAFETY | _T.AT_EVENT | _T.INDEX | _T.LOST_ENTRY
     ),
     "CommandLost": FailureKind(rules.STATE_MACHINE_SAFETY, _T.BY_STEP | _T.MISPLACED),
     "WrongCommand": FailureKind(rules.STATE_MACHINE_SAFETY, _T.BY_STEP | _T.INDEX | _T.MISPLACED),
@@ -184,7 +174,7 @@ KINDS = {
     "TooFewRPCs": FailureKind(rules.ELECTION),
     "TooManyBytes": FailureKind(rules.PACE, _T.BY_STEP | _T.TRAFFIC),
     "TooFewBytes": FailureKind(rules.PACE),
-    "TestLimitExceeded": FailureKind(rules.LIMITS, _T.BY_STEP | _T.HELD_LOCK),
+    "TestLimitExceeded": FailureKind(rules.LIMITS, _T.BY_STEP),
     "TotalLimit": FailureKind(rules.LIMITS),
     "CpuLimit": FailureKind(rules.LIMITS),
     "MemoryLimitExceeded": FailureKind(rules.LIMITS, _T.BROKEN_CODE),

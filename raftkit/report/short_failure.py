@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from textwrap import wrap
 
 from raftkit.failure_kinds import Trait, has_trait
-from raftkit.model import Clock, Failure, Verdict, seconds
+from raftkit.model import Clock, Explanation, Failure, Verdict, seconds
 from raftkit.paths import is_library_file
 from raftkit.report.failure_layout import assumptions, code_lines, deferred_watch, relative_path
 from raftkit.report.first_to_do import first_to_do
@@ -28,7 +28,6 @@ LABEL_WIDTH = 7
 HOW_TO_READ_ON = "raftkit why shows the last failure in full, and raftkit timeline draws it."
 
 _NUMBER = re.compile(r"\d+(?:\.\d+)?")
-_SERVER = re.compile(r"\bS\d")
 
 
 class FailureGroup:
@@ -102,12 +101,10 @@ def cause_key(record: ReportedResult) -> tuple[str, ...]:
     failure = _failure(record)
     if code := own_line(failure):
         return failure.kind, code
-    blamed = failure.explanation.broken_by if failure.explanation is not None else ""
-    if blamed and not _SERVER.search(blamed):
-        return (
-            _NUMBER.sub("…", blamed),
-        )  # true of the whole cluster, whatever the check that noticed it is called
+    explanation = failure.explanation or Explanation(source="", rule="")
     own = record.result.id if record.result.verdict is Verdict.VACUOUS else ""
+    if explanation.cause:  # one about the whole cluster is the same, whichever check has noticed it
+        return (failure.kind, explanation.cause, own) if explanation.servers else (explanation.cause,)
     return failure.kind, _NUMBER.sub("…", failure.summary), own
 
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from raftkit.exit_codes import Exit
 from raftkit.model import NotJudged, Result, Verdict, unknown_methods_text
-from raftkit.text import sanitize_line
+from raftkit.text import pluralize, sanitize_line
 
 
 class RunVerdict(StrEnum):
@@ -148,7 +148,7 @@ class UncheckedSummary:
                 blind.methods, blind.language = one.methods, one.language
 
     def lines(self) -> list[str]:
-        """Return which oracles did not judge, in how many runs, for want of what; often nothing."""
+        """Return how many oracles did not judge, in how many runs, for want of what; often nothing."""
         if not self._known:
             return []
         whole = _Blind()
@@ -159,7 +159,7 @@ class UncheckedSummary:
             whole.language = blind.language
         runs = f", in {self._blind_runs:,} of {self._runs:,} runs" if self._runs > 1 else ""
         return [
-            f"these checks could not judge everything{runs}: {', '.join(whole.oracles)}",
+            f"{pluralize(len(whole.oracles), 'check')} could not judge everything{runs}",
             *(f"  seen    {sanitize_line(seen)}" for seen in self._seen()),
             *(f"  wanted  {wanted}" for wanted in whole.wanted),
             *(f"  try     {advice}" for advice in (whole.advice, whole.enum_advice) if advice),

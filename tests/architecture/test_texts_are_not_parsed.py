@@ -32,10 +32,7 @@ ALLOWED = {
     ("stored_texts.py", "broken_by"): "the same",
     ("trace/_events.py", "reason"): "`Kind: summary` is part of the trace's format",
     ("report/short_failure.py", "summary"): "a key for grouping masks the numbers, and reads none of them",
-    ("report/explain/causes/_misused_objects.py", "summary"): "it looks for Python's own message",
-    ("report/explain/causes/_blame.py", "summary"): "it looks for Python's own message",
-    ("report/explain/causes/_replaced_entry.py", "summary"): "it looks for Go's own message",
-    ("report/explain/causes/_replaced_entry.py", "details"): "it looks for the implementation's names",
+    ("report/explain/causes/_code.py", "summary"): "it looks for Python's or Go's own message",
 }
 
 

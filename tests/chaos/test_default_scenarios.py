@@ -43,8 +43,18 @@ def variant(folder: Path, base: Path, code: str) -> Path:
 @pytest.mark.parametrize(
     ("mutant", "test", "kind", "cause"),
     [
-        ("believes_old_replies", "TestOldRepliesChaos", "CommittedWithoutMajority", "does not count in term"),
-        ("saves_its_vote_in_two_steps", "TestCrashWhileVotingChaos", "VotedForOutdatedLog", "after a save"),
+        (
+            "believes_old_replies",
+            "TestOldRepliesChaos",
+            "CommittedWithoutMajority",
+            "an acknowledgement of term",
+        ),
+        (
+            "saves_its_vote_in_two_steps",
+            "TestCrashWhileVotingChaos",
+            "VotedForOutdatedLog",
+            "It restarted at",
+        ),
         ("clears_its_vote_for_a_pre_vote", "TestVoteKeptWithPreVoteChaos", "VotedTwice", "began a PreVote"),
         ("takes_the_term_of_a_snapshot", "TestSnapshotOfOldTermChaos", "TermWentBack", "got a snapshot"),
         ("counts_old_votes", "TestOldVotesChaos", "ElectedWithoutMajority", "term"),
@@ -64,15 +74,20 @@ def test_a_log_that_is_cut_without_a_saved_snapshot_is_convicted(tmp_path: Path)
     failure = run("TestSnapshotNotSavedChaos", mutant, tmp_path).failure
     assert failure is not None
     assert failure.explanation is not None
-    assert "a save failed with an OSError, and its snapshot up to index" in failure.explanation.broken_by
+    assert "which it never saved" in failure.explanation.broken_by
+    assert "a save failed with an OSError" in failure.explanation.broken_by
 
 
 @pytest.mark.parametrize(
     ("mutant", "test", "cause"),
     [
-        ("compares_lengths_first", "TestRejoin2B", "which is more up-to-date"),
-        ("forgets_its_log", "TestPersist22C", "before its restart"),
-        ("takes_a_compacted_log_for_an_empty_one", "TestEmptyLogAfterRestartChaos", "had a snapshot up to"),
+        ("compares_lengths_first", "TestRejoin2B", "which has a log that ends at index 5 of term 1"),
+        ("forgets_its_log", "TestPersist22C", "It restarted at"),
+        (
+            "takes_a_compacted_log_for_an_empty_one",
+            "TestEmptyLogAfterRestartChaos",
+            "which has an empty log",
+        ),
     ],
 )
 def test_a_vote_for_an_outdated_log_has_its_cause(tmp_path: Path, mutant: str, test: str, cause: str) -> None:

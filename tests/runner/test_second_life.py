@@ -81,15 +81,16 @@ def test_a_vote_that_was_saved_and_does_not_count_is_not_called_unsaved(old, new
     assert ("restarted" in reply.text) == ("restart" in failure.summary)
 
 
-def test_a_vote_that_is_saved_now_and_then_is_unsaved(tmp_path):
-    """Copies save it where the voter of the run did not: that is no reason to look for it where state is read."""
+def test_a_vote_that_may_be_unsaved_or_unread_gets_advice_for_both(tmp_path):
+    """Copies save it where the voter of the run did not. A voter that ignores its saved vote can look the same."""
     text = Path("impls/reference/raft.py").read_text()
     vote = "self.voted_for = args.candidate_id\n                "
     assert vote in text
     (tmp_path / "raft.py").write_text(text.replace(vote, f"{vote}if random.random() < 0.8: "))
     failure = run(str(tmp_path / "raft.py")).failure
     assert failure is not None
-    assert failure.kind == "VoteNotSaved"
+    assert failure.kind == "VoteNotKept"
+    assert failure.advice.startswith("save voted_for each time it is set, and use the saved value")
 
 
 @pytest.mark.parametrize("schedule", [1, 2])

@@ -1,6 +1,7 @@
-"""Explanations: which rule a failure is about, who broke it, how it came about, and what to look at first.
+"""Explains a failure from its trace: the rule, the cause, how it came about, and what to look at first.
 
-Made from a failure and its trace, after the run. It reads events and knows nothing of how they came about.
+``_history`` pairs the events. The finders in ``causes/`` propose causes, ``_finders`` says which are asked for a
+kind of failure, and ``_cause`` checks each proposal against the trace. ``moments/`` tells what led to the failure.
 """
 
 from collections.abc import Sequence
@@ -8,22 +9,22 @@ from dataclasses import replace
 from heapq import merge
 
 from raftkit.failure_kinds import Trait, has_trait, is_overdue, rule_of
-from raftkit.model import Explanation, ExplanationStep, Failure
-from raftkit.report.explain._cause import Cause
+from raftkit.model import BareCause, Explanation, ExplanationStep, Failure
+from raftkit.report.explain._cause import Cause, FailureContext, at
+from raftkit.report.explain._finders import find_cause
 from raftkit.report.explain._go_words import go_text, result_in_go
-from raftkit.report.explain._subject import FailureContext, subject_of
-from raftkit.report.explain.causes._blame import broken_by, is_refused_everywhere, unreturned_call
-from raftkit.report.explain.causes._broken_promises import vote_of_copy, vote_story
-from raftkit.report.explain.moments._causal_chain import Chain
-from raftkit.report.explain.moments._elections import Elections
-from raftkit.report.explain.moments._followers import followers
-from raftkit.report.explain.moments._key_events import KeyEvents
-from raftkit.report.explain.moments._progress import terms_of, who_lacks_what
-from raftkit.report.explain.moments._snapshots import snapshots
-from raftkit.report.explain.moments._standstill import breakdown, standstill
-from raftkit.report.explain.moments._traffic import busiest
+from raftkit.report.explain._history import RunHistory
+from raftkit.report.explain._messages import duplicate_text
+from raftkit.report.explain._subject import context_of
+from raftkit.report.explain.causes._elections import has_long_pause, is_refused_everywhere
+from raftkit.report.explain.causes._votes import vote_of_copy
+from raftkit.report.explain.moments._causal_chain import causal_chain
+from raftkit.report.explain.moments._elections import last_elections
+from raftkit.report.explain.moments._key_events import key_lines, with_requests
+from raftkit.report.explain.moments._servers import snapshots_of, steps_of, terms_of, who_lacks_what
+from raftkit.report.explain.moments._standstill import standstill
+from raftkit.report.explain.moments._traffic import busiest, followers
 from raftkit.trace import Event
-from raftkit.trace.causality import past
 
 __all__ = ["explain", "go_text", "lacks_candidates", "result_in_go"]
 
@@ -33,30 +34,30 @@ def explain(failure: Failure, events: Sequence[Event]) -> Failure:
 
     Its kind stays. Its summary begins with what went wrong, where the check has seen only that nothing happens.
     """
-    subject = subject_of(failure, events)
-    cause = broken_by(failure, events, subject)
-    rule = cause.rule or rule_of(failure.kind)
-    steps = _steps(events, cause)
-    moments = steps or _moments(failure, events, subject)
-    key = KeyEvents(events, cause.text, moments, subject.ends)
-    lines = [step.line for step in steps]
-    ends = [number + 1 for number in subject.ends]
+    history = RunHistory(events)
+    context = context_of(failure, history)
+    cause = find_cause(context)
+    rule, step = cause.rule or rule_of(failure.kind), cause.step
+    moments = _moments(context, cause)
     explanation = Explanation(
         source=rule.source,
         rule=rule.text,
-        broken_by=cause.text,
+        broken_by=cause.text + _duplicates(history, cause),
         moments=tuple(moments),
-        evidence=tuple(sorted({*ends, *lines})),
+        evidence=tuple(sorted({history.line(event) for event in (*context.ends, *cause.events)})),
         look="" if cause.advice else rule.look,  # two that differ send the reader to two places
-        cause_line=lines[-1] if lines else key.cause,
-        key_lines=tuple(lines) or key.lines,
-        copy_reply=vote_of_copy(failure, subject) if key.cause else None,
-        bare_cause=cause.bare,
+        cause_line=history.line(step) if step else 0,
+        key_lines=key_lines(context, cause, moments),
+        copy_reply=vote_of_copy(failure) if step else None,
+        bare_cause=_bare(context, cause),
+        cause=cause.name,
+        servers=cause.servers,
     )
-    summary = "; ".join(filter(None, (cause.headline or unreturned_call(failure), failure.summary)))
+    call = failure.findings.unreturned_call if failure.kind == "TestLimitExceeded" else ""
+    headline = cause.headline or (call and f"{call} has not returned")
     return replace(
         failure,
-        summary=summary,
+        summary="; ".join(filter(None, (headline, failure.summary))),
         advice=cause.advice or failure.advice,
         details="\n".join(filter(None, (cause.thread, failure.details))),
         explanation=explanation,
@@ -65,39 +66,54 @@ def explain(failure: Failure, events: Sequence[Event]) -> Failure:
 
 def lacks_candidates(failure: Failure, events: Sequence[Event]) -> bool:
     """Whether a leader or an agreement did not come in time, after seconds without a new candidate."""
-    return is_overdue(failure.kind) and Elections(events).has_long_pause
+    return is_overdue(failure.kind) and has_long_pause(RunHistory(events))
 
 
-def _steps(events: Sequence[Event], cause: Cause) -> list[ExplanationStep]:
-    """The events that prove a cause, in order; they say more of it than what else led to the failure."""
-    texts = {id(proof.event): proof.text for proof in cause.proofs}
-    return [
-        ExplanationStep(text=texts[id(event)], at_ns=event.at_ns, line=line)
-        for line, event in enumerate(events, 1)
-        if id(event) in texts
-    ]
+def _bare(context: FailureContext, cause: Cause) -> BareCause | None:
+    if not cause.is_bare or cause.step is None or _duplicates(context.history, cause):
+        return None
+    where = context.failure.where if has_trait(context.failure.kind, Trait.RAISED) else None
+    return BareCause(cause.servers[0], (where or cause.step).at_ns)
 
 
-def _moments(failure: Failure, events: Sequence[Event], subject: FailureContext) -> list[ExplanationStep]:
-    if failure.kind == "NoLeader" or is_refused_everywhere(failure, events):
-        return Elections(events, failure.findings.idle_servers).why_nobody_leads()
-    if has_trait(failure.kind, Trait.TRAFFIC):
-        return busiest(events)
-    if failure.kind == "Deadlock" and subject.servers and subject.ends:
-        return standstill(events, subject.servers[0], subject.ends[-1])
-    if has_trait(failure.kind, Trait.RAISED) and subject.servers:
-        return breakdown(events, subject.servers[0])
-    if failure.findings.second_vote and subject.ends:
-        return vote_story(events, subject.ends[0])
-    if has_trait(failure.kind, Trait.SNAPSHOTS) and subject.servers:
-        return snapshots(events, subject.servers[0])
-    if failure.kind == "TermWentBack" and subject.servers:
-        return terms_of(events, subject.servers[0])
-    told: list[ExplanationStep] = []
-    if subject.index is not None or has_trait(failure.kind, Trait.TERM):
-        about_saving = has_trait(failure.kind, Trait.UNSAVED)
-        told = Chain(events, past(events, subject.ends), subject, is_about_saving=about_saving).moments
-    if has_trait(failure.kind, Trait.FOLLOWERS):
-        whom = subject.servers[0] if failure.kind == "NotCaughtUp" and subject.servers else None
-        told = [*merge(told, followers(events, subject.index, whom), key=lambda moment: moment.line)]
-    return [*who_lacks_what(events), *told] if has_trait(failure.kind, Trait.PROGRESS) else told
+def _duplicates(history: RunHistory, cause: Cause) -> str:
+    """A sentence for each duplicated request that a cause rests on."""
+    copies = {
+        id(each): each for event in cause.events if (each := history.handling_of(event)) and each.is_copy
+    }
+    return "".join(
+        f". What S{each.call.target} got at {at(each.delivery)} was {duplicate_text(each)}"
+        for each in copies.values()
+    )
+
+
+def _moments(context: FailureContext, cause: Cause) -> list[ExplanationStep]:
+    """The events that prove the cause; among the check's story, unless the cause is about another rule."""
+    history = context.history
+    proofs = [] if cause.is_bare else steps_of(history, with_requests(history, cause.events))
+    if proofs and cause.rule is not None:
+        return proofs
+    story = _story(context)
+    told = {moment.line for moment in story}
+    return [*merge(story, (step for step in proofs if step.line not in told), key=lambda moment: moment.line)]
+
+
+def _story(context: FailureContext) -> list[ExplanationStep]:
+    failure, history = context.failure, context.history
+    kind, server = failure.kind, failure.servers[0] if failure.servers else None
+    if kind == "NoLeader" or is_refused_everywhere(context):
+        return last_elections(history)
+    if has_trait(kind, Trait.TRAFFIC):
+        return busiest(history)
+    if server is not None:
+        if kind == "Deadlock" or has_trait(kind, Trait.RAISED):
+            return standstill(history, server, context.last if kind == "Deadlock" else None)
+        if has_trait(kind, Trait.SNAPSHOTS):
+            return snapshots_of(history, server)
+        if kind == "TermWentBack":
+            return terms_of(history, server)
+    told = causal_chain(context) if context.index is not None or has_trait(kind, Trait.TERM) else []
+    if has_trait(kind, Trait.FOLLOWERS):
+        sent = followers(history, context.index, server if kind == "NotCaughtUp" else None)
+        told = [*merge(told, sent, key=lambda moment: moment.line)]
+    return [*who_lacks_what(history), *told] if has_trait(kind, Trait.PROGRESS) else told

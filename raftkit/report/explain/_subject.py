@@ -1,123 +1,53 @@
-"""What a failure is about: an index, a term, servers; and the events by which it shows."""
-
-from collections.abc import Sequence
-from dataclasses import dataclass
+"""What a failure is about: an index, a term, and the events by which it shows."""
 
 from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import US, Failure
-from raftkit.report.explain._messages import granted, is_append, is_vote, term_of
-from raftkit.report.explain.moments._standstill import last_deed, last_news
-from raftkit.trace import Applied, Event, RpcReplied, RpcSent, ServerCrashed, StateRead, TestEnded
-from raftkit.trace.causality import server_of
-from raftkit.trace.messages import entry_range
+from raftkit.report.explain._cause import FailureContext
+from raftkit.report.explain._history import RunHistory
+from raftkit.report.explain.causes._votes import first_claims
+from raftkit.report.explain.moments._standstill import DEEDS
+from raftkit.trace import Applied, Event, Persisted, ServerCrashed, TestEnded
 
 
-@dataclass(frozen=True, slots=True)
-class FailureContext:
-    """What a failure is about.
-
-    Attributes:
-        index: A log index, or None.
-        term: A term, or None.
-        servers: Those of the failure.
-        ends: Numbers of the events by which it shows, in order.
-    """
-
-    index: int | None
-    term: int | None
-    servers: tuple[int, ...]
-    ends: tuple[int, ...]
-
-
-def subject_of(failure: Failure, events: Sequence[Event]) -> FailureContext:
+def context_of(failure: Failure, history: RunHistory) -> FailureContext:
     """Return what the explanation of a failure follows, and the events that show the failure."""
-    servers = failure.servers
     index = failure.index if has_trait(failure.kind, Trait.INDEX) else None
     term = failure.term if has_trait(failure.kind, Trait.TERM) else None
     if has_trait(failure.kind, Trait.LOST_ENTRY) and index is not None:
-        term = failure.term or _last_leader(events, index)
+        senders = (call.term for call in reversed(history.calls) if call.is_append and call.carries(index))
+        term = failure.term or next(senders, None)
     if vote := failure.findings.second_vote:
-        given = _vote_given(events, servers[0], vote.first_ns)
-        return FailureContext(index, term, servers, () if given is None else (given,))
-    ends: set[int | None] = {_last(failure, events, servers)}
+        votes = (each.last_event for each in history.handled_by(failure.servers[0]) if each.accepted)
+        given = [reply for reply in votes if reply.at_ns // US == vote.first_ns // US]
+        return FailureContext(failure, history, index, term, tuple(given[:1]))
+    ends = [_noticed_at(failure, history)]
     if has_trait(failure.kind, Trait.TERM) and term is not None:
-        ends |= _claims(events, term)
+        ends += first_claims(history, term).values()
+        ends += [
+            each.reply
+            for each in history.replies
+            if each.call.is_vote and each.accepted and each.call.term == term
+        ]
     if index is not None:
-        ends.add(_first_applied(events, index))
-    if has_trait(failure.kind, Trait.UNSAVED) and servers:
-        ends |= _lost_in_a_crash(events, servers[0])
-    return FailureContext(index, term, servers, tuple(sorted(end for end in ends if end is not None)))
+        ends.append(next((event for event in history.all(Applied) if event.index == index), None))
+    for server in failure.servers[:1] if has_trait(failure.kind, Trait.UNSAVED) else ():
+        if crash := history.latest(ServerCrashed, server):
+            ends += [crash, *history.of(crash.server, before=crash)[-1:]]
+    by_line = {history.line(event): event for event in ends if event is not None}
+    return FailureContext(failure, history, index, term, tuple(by_line[line] for line in sorted(by_line)))
 
 
-def _last(failure: Failure, events: Sequence[Event], servers: tuple[int, ...]) -> int | None:
-    """The event at which it was noticed."""
-    end = len(events) - 1
-    if failure.kind == "Deadlock" and servers:
-        left_ns = failure.findings.lock_left_ns
-        before = None if left_ns is None else last_news(events, servers[0], left_ns)
-        return last_deed(events, servers[0]) if before is None else before
-    if (
-        has_trait(failure.kind, Trait.AT_EVENT | Trait.OWN_STEP)
-        and end > 0
-        and type(events[end]) is TestEnded
-    ):
-        end -= 1
-    return end if end >= 0 else None
-
-
-def _vote_given(events: Sequence[Event], voter: int, at_ns: int) -> int | None:
-    """The reply with which a server gave its vote, at a moment."""
-    return next(
-        (
-            number
-            for number, event in enumerate(events)
-            if type(event) is RpcReplied
-            and event.target == voter
-            and granted(event)
-            and event.at_ns // US == at_ns // US
-        ),
-        None,
-    )
-
-
-def _lost_in_a_crash(events: Sequence[Event], server: int) -> set[int | None]:
-    """The last crash of a server, and the last that was seen of it before."""
-    numbers = range(len(events) - 1, -1, -1)
-    crash = next((i for i in numbers if type(e := events[i]) is ServerCrashed and e.server == server), None)
-    if crash is None:
-        return set()
-    return {crash, next((i for i in numbers if i < crash and server_of(events[i]) == server), None)}
-
-
-def _first_applied(events: Sequence[Event], index: int) -> int | None:
-    """Where an entry became a fact, if it did."""
-    return next(
-        (i for i, event in enumerate(events) if type(event) is Applied and event.index == index), None
-    )
-
-
-def _last_leader(events: Sequence[Event], index: int) -> int | None:
-    """The term of the leader that last sent something at an index: whose election let it."""
-    for event in reversed(events):
-        carried = entry_range(event) if type(event) is RpcSent and is_append(event.method) else None
-        if carried is not None and carried[0] <= index <= carried[1]:
-            return term_of(event.args)  # type: ignore[attr-defined]
-    return None
-
-
-def _claims(events: Sequence[Event], term: int) -> set[int | None]:
-    """Where each leader of a term first acts as one, and where each vote in it is given."""
-    claims: dict[int, int] = {}
-    votes: set[int] = set()
-    asked: set[int] = set()
-    for number, event in enumerate(events):
-        match event:
-            case StateRead() if event.leader and event.term == term:
-                claims.setdefault(event.server, number)
-            case RpcSent() if is_append(event.method) and term_of(event.args) == term:
-                claims.setdefault(event.source, number)
-            case RpcSent() if is_vote(event.method) and term_of(event.args) == term:
-                asked.add(event.call)
-            case RpcReplied() if event.call in asked and granted(event):
-                votes.add(number)
-    return {*claims.values(), *votes}
+def _noticed_at(failure: Failure, history: RunHistory) -> Event | None:
+    events = history.events
+    if failure.kind == "Deadlock" and failure.servers:
+        own, left_ns = history.of(failure.servers[0]), failure.findings.lock_left_ns
+        before = (
+            []
+            if left_ns is None
+            else [e for e in own if e.at_ns // US <= left_ns // US and type(e) is not Persisted]
+        )
+        return next(reversed(before or [event for event in own if isinstance(event, DEEDS)]), None)
+    is_one_event = has_trait(failure.kind, Trait.AT_EVENT | Trait.OWN_STEP)
+    if is_one_event and len(events) > 1 and type(events[-1]) is TestEnded:
+        return events[-2]
+    return events[-1] if events else None

@@ -60,7 +60,9 @@ def with_slow_timers(
     return replace(
         failure,
         advice=f"add --clock-factor {factor} to test this Raft as it is, or choose election timeouts of 0.5 to 1 s",
-        explanation=replace(failure.explanation, broken_by=cause, bare_cause=None, look=""),
+        explanation=replace(
+            failure.explanation, broken_by=cause, cause="slow_timers", servers=(), bare_cause=None, look=""
+        ),
     )
 
 

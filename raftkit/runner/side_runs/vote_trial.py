@@ -5,7 +5,7 @@ what it had saved. So copies are asked in more than one way, until one reason is
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from raftkit.evidence import Evidence, SecondVote
 from raftkit.model import MS, Failure, seconds
@@ -133,6 +133,8 @@ def _forgotten_vote(
     # What it saves depends on whom it votes for, and a copy with the same vote saves the same: no save was left out.
     if other.is_granted and other.disk != saved and running.disk == saved:
         return _vote_not_read(vote, is_about_zero=vote.candidate == 0 and bool(restarted.is_kept))
+    if other.is_granted and other.disk != saved:  # the saved state may have the vote, or not
+        return _vote_lost(vote)
     return _vote_not_saved(vote)
 
 
@@ -190,6 +192,15 @@ def _vote_not_saved(vote: Vote) -> Failure:
         servers=(vote.voter, vote.candidate, vote.rival),
         term=vote.term,
         evidence=Evidence(second_vote=SecondVote(vote.at_ns, after_restart=True)),
+    )
+
+
+def _vote_lost(vote: Vote) -> Failure:
+    return replace(
+        _vote_not_saved(vote),
+        kind="VoteNotKept",
+        summary=f"server {vote.voter} loses its vote of term {vote.term} at a restart",
+        advice="save voted_for each time it is set, and use the saved value after a restart: do not set it to None",
     )
 
 

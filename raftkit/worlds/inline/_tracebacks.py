@@ -94,7 +94,6 @@ def describe_error(error: BaseException) -> tuple[str, str, RaisedException]:
     exception = RaisedException(
         message=text and text + hint,
         values=", ".join(values),
-        numbers=tuple(each for each in values.values() if type(each) is int and 0 <= each < _LARGEST),
     )
     where = f"    where {exception.values}\n" if values else ""
     details = _format(traceback.walk_tb(error.__traceback__)) + where + _syntax_place(error)

@@ -210,7 +210,7 @@ class OutputValidator:
         if len(output.accesses) > 2:
             raise InvalidOutput("a data race with more than two accesses")
         if exception := output.exception:
-            self._text(exception.message, exception.values, str(exception.numbers))
+            self._text(exception.message, exception.values)
 
     def _recording(self, output: SourceLoaded | Recorded) -> None:
         """Its content is checked where the recording is put together."""

@@ -65,22 +65,6 @@ def test_a_log_that_was_not_kept_is_no_matter_of_votes(tmp_path: Path) -> None:
     ]
 
 
-def test_a_late_copy_that_sets_the_commit_index_back_is_found() -> None:
-    copy = RpcDelivered(30 * MS, 1, 0, 2, "append_entries")
-    applied = [Applied(21 * MS, 2, 1, 1, 101), copy, Applied(40 * MS, 2, 1, 1, 101)]
-    cause, advice = explained(
-        "AppliedOutOfOrder",
-        "server 2 applied an old index again: index 1 after index 1",
-        *append(10, 1, 0, 101),
-        *append(20, 2, 1, commit=1),
-        *applied,
-        server=2,
-        index=1,
-    )
-    assert cause.endswith("a late message at t=0.030s may have set commit_index back to 0")
-    assert advice == "change commit_index only if the new value is larger"
-
-
 def test_a_heartbeat_vouches_for_what_came_before_it() -> None:
     """Its sender is the one that is named, and not who acted last."""
     cause, _ = explained(
@@ -114,7 +98,7 @@ def test_a_vote_that_is_counted_twice_is_no_majority() -> None:
     explanation = explain(failure, [began, *votes, *append(5, 9, 0)]).explanation
     assert explanation is not None
     assert explanation.broken_by.endswith(
-        "with 2 of 5 votes, its own included; the vote of S1 arrived 2 times"
+        "with 2 of 5 votes, its own included. The vote of S1 had arrived 2 times"
     )
 
 

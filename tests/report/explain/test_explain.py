@@ -6,8 +6,9 @@ from raftkit.failure_kinds import KINDS
 from raftkit.model import MS, SECOND, Failure
 from raftkit.paper_rules import CODE
 from raftkit.report.explain import explain
+from raftkit.report.explain._history import RunHistory
 from raftkit.report.explain._messages import entry_text
-from raftkit.trace import RpcAnswered, RpcReplied, RpcSent, TestBegan
+from raftkit.trace import RpcAnswered, RpcSent, TestBegan
 from raftkit.trace.messages import entry_range
 
 BEGAN = TestBegan(0, 1, "T", "2A", 1, 3, "reliable", "plain")
@@ -29,49 +30,12 @@ def no_leader(*events):
     return [moment.text for moment in told_of(failure, *events).moments]
 
 
-def test_split_votes_are_told():
-    """Servers that stand at the same moment, term after term."""
-    events = [
-        vote(10 * term + server, term * SECOND + server, server, (server + 1) % 3, term)
-        for term in (1, 2, 3)
-        for server in (0, 1, 2)
-    ]
-    story = "\n".join(no_leader(*events))
-    assert "there were elections in 3 terms" in story
-    assert (
-        "In 3 terms, several servers became candidates within 30 ms, and the votes split (most recently in term 3)"
-        in story
-    )
-
-
-def test_a_winner_that_does_nothing_is_told():
-    """It had the votes."""
-    events = [
-        vote(1, SECOND, 0, 1, 4),
-        RpcReplied(SECOND + 1, 1, 0, 1, "request_vote", 1, {"term": 4, "vote_granted": True}),
-    ]
-    said = "S0 got 2 of 3 votes in term 4, but never acted as leader of that term."
-    assert said in no_leader(*events, RpcAnswered(SECOND + 2, 1, 0, 1, "request_vote"))
-    assert said not in no_leader(*events), "the vote was lost on its way"
-
-
-def test_timers_that_stop_are_told():
-    """The last time that anybody stood."""
-    later = RpcSent(60 * SECOND, 9, 0, 1, "other", 1, None)
-    text, stood = no_leader(vote(1, SECOND, 0, 1, 1), later)
-    assert stood == "S0 became a candidate in term 1; votes from S0"
-    assert text.startswith(
-        "No server asked for a vote in the 59.000s after t=1.000s: election timers have stopped"
-    )
-
-
 def test_a_long_pause_between_candidates_is_told():
-    """And that it is too long; a candidate is a line of the trace."""
+    """A candidate is a line of the trace."""
     events = [vote(1, 1 * SECOND, 0, 1, 1), vote(2, 5 * SECOND, 2, 1, 2), vote(3, 6 * SECOND, 0, 1, 3)]
-    assert (
-        "From t=1.000s to t=5.000s, no server became a candidate. Such election timeouts are too long"
-        in "\n".join(no_leader(*events))
-    )
+    assert no_leader(*events)[0] == "Since t=0.000s, there were elections in 3 terms: 1 to 3."
+    cause = told_of(Failure(kind="NoLeader", summary=""), *events).broken_by
+    assert cause.startswith("From t=1.000s to t=5.000s, no server became a candidate in a new term")
     moments = told_of(Failure(kind="NoLeader", summary=""), *events).moments
     assert [(m.line, m.at_ns, m.text) for m in moments if m.line][-1] == (
         4, 6 * SECOND, "S0 became a candidate in term 3; votes from S0",
@@ -113,7 +77,7 @@ def test_an_entry_is_named_where_the_trace_shows_it(index, expected):
     """At the ends of a long list, and not in its middle."""
     shown = [{"term": 1, "command": letter} for letter in "abcde"]
     args = {"term": 2, "prevLogIndex": 4, "entries": [*shown, "… 94 more …", {"term": 2, "command": "z"}]}
-    assert entry_text(RpcSent(0, 1, 0, 1, "AppendEntries", 1, args), index) == expected
+    assert entry_text(RunHistory([RpcSent(0, 1, 0, 1, "AppendEntries", 1, args)]).calls[0], index) == expected
 
 
 @pytest.mark.parametrize(

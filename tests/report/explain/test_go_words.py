@@ -13,8 +13,6 @@ from raftkit.report.explain import go_text, result_in_go
 
 ROOT = Path(raftkit.__file__).parent
 ONLY_PYTHON = {
-    "report/explain/causes/_misused_objects.py",
-    "report/explain/causes/_shared_list.py",
     "runner/debugger.py",
     "runner/failures.py",
     "runner/recipe.py",
@@ -23,6 +21,9 @@ ONLY_PYTHON = {
 NOT_GO = re.compile(r"\bNone\b|\bTrue\b|notify|\bput\(|\bcall\(|\bnot \w+`|\b[a-z]+_[a-z_]+\b")
 STAYS = (
     "_thread",
+    "write apply_ch.put(",
+    "write persister.",
+    "write reply = ",
     "start_workload",
     "must_happen",
     "os._exit",

@@ -11,7 +11,7 @@ from telling import MUTANTS, told
     ("mutant", "test", "wrong_step", "message"),
     [
         # The heartbeat whose leader_commit a follower believed.
-        ("believes_leader_commit", "TestRejoin2B", "rpc_replied", "append_entries"),
+        ("believes_leader_commit", "TestRejoin2B", "applied", "append_entries"),
         # The second vote of a term, and the request for it.
         ("votes_twice", "TestReElection2A", "rpc_replied", "request_vote"),
     ],
@@ -35,12 +35,12 @@ def test_the_wrong_step_and_its_message_are_among_them(
 
 
 def test_an_election_that_nobody_wins_is_told_by_its_last_requests(tmp_path: Path) -> None:
-    """No server can be blamed; who asked and what came of it is what there is to see."""
+    """The refusal is the wrong step, and its request is shown with it."""
     explanation = told(
         tmp_path, MUTANTS / "keeps_its_vote_over_terms.py", "TestReElection2A"
     ).result.failure.explanation  # type: ignore[union-attr]
     assert explanation is not None
-    assert explanation.cause_line == 0
+    assert explanation.cause_line == explanation.key_lines[-1]
     lines = (tmp_path / "trace.jsonl").read_text().splitlines()
     events = [json.loads(lines[line - 1])["event"] for line in explanation.key_lines]
     assert "rpc_replied" in events

@@ -20,7 +20,8 @@ def test_a_server_that_does_not_catch_up(tmp_path):
         "leader of term 1, says that index 2 is committed",
         "AppendEntries; after index 1; 45 without entries; none with index 2; 45 accepted",
     )
-    assert [moment.text.partition(" until the end: ")[0] for moment in seen.moments][-1:] == ["S2 → S0 "]
+    assert seen.moment(" until the end: ").text.startswith("S2 → S0 ")
+    assert seen.result.failure.explanation.cause == "entry_not_sent"
 
 
 def test_commands_that_nobody_commits(tmp_path):
@@ -37,4 +38,5 @@ def test_candidates_that_wait_longer_and_longer(tmp_path, seed):
     """The story of elections, as for any missing leader."""
     seen = told(tmp_path, MUTANTS / "waits_twice_as_long.py", "TestSilenceChaos", seed, suite=PARTITIONS)
     assert seen.result.failure.kind == "NoLeader"
-    assert re.match(r"S\d waited .* s from one election to the next: its timeout grows", seen.moments[0].text)
+    assert re.match(r"S\d became a candidate in term 5", seen.moments[-1].text)
+    assert "a timeout must not grow" in seen.result.failure.advice

@@ -29,7 +29,7 @@ def test_an_answer_before_the_save(tmp_path):
         "S1 restarted after its crash at t=",
     )
     assert re.search(
-        r"; its last save was at t=0\.\d+s \(\d+ bytes\), before it got index 1: that entry is lost$",
+        r"; its last save was at t=0\.\d+s \(\d+ bytes\)$",
         story[-1].text,
     )
     assert {moment.line for moment in story} <= seen.past
@@ -57,7 +57,7 @@ def test_an_answer_before_the_save_of_a_server_that_never_came_back(tmp_path):
     assert seen.result.failure.kind == "AnsweredBeforeSaving"
     assert seen.result.failure.where.step == "4"
     in_order(seen, "saved nothing before this answer", "crashed; its last save was at t=")
-    assert "before it got index 1: that entry is lost" in seen.console
+    assert "before it had saved index 1" in seen.console
     sound = run_test(
         RunRequest(
             suite=str(suite), test="TestLeftDown", implementation=str(WRONG / "reference.py"), seed=1, limits=Limits()
@@ -78,8 +78,8 @@ def test_a_committed_entry_that_a_restart_forgot(tmp_path, seed):
     )  # fmt: skip
     leader = story[-1].text.partition(" ")[0]
     assert re.search(
-        rf"cause      {leader} at its restart, t=\S+s: it had (acknowledged|accepted) index 1 at t=\S+s\s+"
-        r"and\s+saved\s+after\s+that,\s+but\s+lost\s+the\s+entry",
+        rf"cause      {leader} at t=\S+s: it asked for votes with an empty log\. But {leader} had (acknowledged )?"
+        r"index 1 of term 1 at t=\S+s\. It restarted at t=",
         seen.console,
     )
 
@@ -89,8 +89,8 @@ def test_a_committed_entry_that_a_vote_gave_away(tmp_path):
     seen = told(tmp_path, MUTANTS / "compares_lengths_alone.py", "TestRejoin2B")
 
     assert re.search(
-        r"cause      S(\d) at t=\S+s: in term \d, it voted for S(\d), whose last entry was index \d of term 1\. "
-        r"S\1 itself had index 2 of term 2, which is more up-to-date \(Raft §5\.4\.1\)\n",
+        r"cause      S(\d) at t=\S+s: in term \d, it voted for S(\d), which has a log that ends at index \d of "
+        r"term 1\. But S\1 had (acknowledged )?index \d of term [23] at t=",
         seen.console,
     )
     story = in_order(
@@ -121,7 +121,7 @@ def test_two_leaders(tmp_path):
     seen = told(tmp_path, MUTANTS / "two_leaders.py", "TestReElection2A")
 
     assert re.search(
-        r"cause      S1 at t=\S+s: it says that it leads term 2, but never asked for votes in that term, only in term 1\n",
+        r"cause      S1 at t=\S+s: it said that it leads term 2, but had not asked for votes in that term\. ",
         seen.console,
     )
     elected, led, said = in_order(
@@ -138,8 +138,8 @@ def test_a_vote_that_a_restart_forgot(tmp_path):
 
     assert seen.result.failure.kind == "VotedTwice"
     assert re.search(
-        r"cause      S\d at t=\S+s: it voted for the second time in term 1, for (itself|S\d); "
-        r"after its restart at t=\S+s, it had forgotten (that term and )?its first vote\n",
+        r"cause      S\d at t=\S+s: it voted for (itself|S\d) in term 1, but had voted for (itself|S\d) at t=\S+s\. "
+        r"It restarted at t=\S+s\n",
         seen.console,
     )
 
@@ -164,9 +164,9 @@ def test_an_election_that_comes_too_late(tmp_path):
 
     assert seen.result.failure.kind == "NoLeader"
     assert "rule       Raft §5.2: " in seen.console
-    story = " ".join(seen.console.partition("what led to it")[2].split())
-    assert "No server asked for a vote in 5.0" in story
-    assert "timeouts are longer than that" in story
+    assert "raftkit has seen no new candidate" in seen.console
+    assert seen.result.failure.explanation.cause == "slow_timers"
+    assert "0.5 to 1 s" in seen.result.failure.advice
 
 
 def test_a_flood_of_rpcs(tmp_path):
@@ -174,7 +174,7 @@ def test_a_flood_of_rpcs(tmp_path):
     seen = told(tmp_path, MUTANTS / "calls_without_pause.py", "TestInitialElection2A")
 
     assert seen.result.failure.kind == "RpcFlood"
-    assert re.search(r"cause      S\d at t=", seen.console)
+    assert re.search(r"cause      From t=\S+ on, S\d sent S\d [\d,]+ AppendEntries", seen.console)
     assert len(seen.moments) == 2
     for moment in seen.moments:
         assert re.fullmatch(
@@ -213,6 +213,6 @@ def test_a_snapshot_that_goes_back_in_time(tmp_path):
     in_order(
         seen,
         "service made a snapshot up to index 9",
-        "applied index 1",
+        "at index 12",
         "gave its service a snapshot up to index 9",
     )

@@ -1,1 +1,1 @@
-"""Finds which server broke a rule, and when; a cause is given only if the trace proves it."""
+"""Finders of causes, by the part of the paper that they check. Each yields statements about events of the trace."""

@@ -1,0 +1,308 @@
+"""A run as explanations read it: each call with its deliveries, replies and answer, and each server's own events."""
+
+from bisect import bisect_left, bisect_right
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any, TypeVar
+
+from raftkit.model import Quorum
+from raftkit.trace import (
+    Applied,
+    Event,
+    Restored,
+    RpcAnswered,
+    RpcDelivered,
+    RpcFailed,
+    RpcReplied,
+    RpcSent,
+    ServerCrashed,
+    ServerCreated,
+    SnapshotApplied,
+    Started,
+    TestBegan,
+    messages,
+)
+from raftkit.trace.causality import server_of
+from raftkit.trace.messages import MessageKind, entry_range, flag, key_of, kind_of, number, parse_vote_request
+from raftkit.trace.terms import TermEvidence, term_evidence
+
+SHOWN = 5
+"""A trace keeps so many entries at the beginning of a long list, and the last one."""
+_NO_COMMAND = (None, "(0 bytes)")
+
+_E = TypeVar("_E", bound=Event)
+
+
+@dataclass(slots=True, eq=False)
+class Call:
+    """A request and what became of it. A value that the request does not show is None.
+
+    Attributes:
+        prev: The index before the entries of an AppendEntries.
+        last: The index at which an AppendEntries or a snapshot ends; ``prev`` for a heartbeat.
+        is_ballot: Whether it asks for a real vote, and not for a PreVote.
+        handlings: One for the request, and one for each duplicate of it.
+        end: The answer or the failure that the caller got.
+    """
+
+    request: RpcSent
+    kind: MessageKind | None
+    term: int | None
+    prev: int | None = None
+    last: int | None = None
+    is_ballot: bool = False
+    handlings: list["Handling"] = field(default_factory=list)
+    end: RpcAnswered | RpcFailed | None = None
+
+    @property
+    def source(self) -> int:
+        return self.request.source
+
+    @property
+    def target(self) -> int:
+        return self.request.target
+
+    @property
+    def is_append(self) -> bool:
+        return self.kind is MessageKind.APPEND_ENTRIES
+
+    @property
+    def is_snapshot(self) -> bool:
+        return self.kind is MessageKind.INSTALL_SNAPSHOT
+
+    @property
+    def is_vote(self) -> bool:
+        return self.kind is MessageKind.REQUEST_VOTE
+
+    @property
+    def is_heartbeat(self) -> bool:
+        return self.prev is not None and self.prev == self.last
+
+    @property
+    def original(self) -> "Handling | None":
+        """The handling of the request itself. Only its reply is sent."""
+        return next((each for each in self.handlings if not each.is_copy), None)
+
+    @property
+    def accepted(self) -> bool | None:
+        """What the reply that was sent says."""
+        return original.accepted if (original := self.original) else None
+
+    @property
+    def answer(self) -> RpcAnswered | None:
+        return self.end if type(self.end) is RpcAnswered else None
+
+    @property
+    def last_entry(self) -> tuple[int, int] | None:
+        """The term and the index of a candidate's last entry."""
+        term, index = self.number("last_log_term"), self.number("last_log_index")
+        return None if term is None or index is None else (term, index)
+
+    def number(self, name: str) -> int | None:
+        """Return a field of the request."""
+        return number(self.request.args, name)
+
+    def carries(self, index: int) -> bool | None:
+        """Whether the request brings the entry at an index; None if that cannot be read."""
+        if self.is_vote or (self.kind is None and messages.is_pre_vote(self.request)):
+            return False
+        return None if self.last is None else (self.prev or 0) < index <= self.last
+
+    def entries(self) -> dict[int, Any]:
+        """Return by index those entries of an AppendEntries that the trace shows."""
+        if self.prev is None or self.last is None:
+            return {}
+        shown = messages.field(self.request.args, "entries") or []
+        if len(shown) == self.last - self.prev and not any(type(each) is str for each in shown):
+            return dict(enumerate(shown, self.prev + 1))
+        return {**dict(enumerate(shown[:SHOWN], self.prev + 1)), self.last: shown[-1]}
+
+
+@dataclass(slots=True, eq=False)
+class Handling:
+    """One run of a handler.
+
+    Attributes:
+        own_term: The highest term that the receiver had shown when the request arrived, since its last start.
+        accepted: Whether the reply accepts the entries or grants the vote; None if that cannot be read.
+        term: The term in the reply.
+    """
+
+    call: Call
+    delivery: Event
+    is_copy: bool
+    own_term: TermEvidence | None
+    reply: RpcReplied | None = None
+    accepted: bool | None = None
+    term: int | None = None
+
+    @property
+    def last_event(self) -> Event:
+        return self.reply or self.delivery
+
+    @property
+    def is_outdated(self) -> bool:
+        """Whether the reply has a later term than the request."""
+        return self.term is not None and self.call.term is not None and self.term > self.call.term
+
+
+class RunHistory:
+    """The events of one run, paired and indexed.
+
+    Attributes:
+        calls: In the order in which they were sent.
+        replies: The handlings that have returned, in that order.
+        terms: By server, each event that shows its term.
+    """
+
+    def __init__(self, events: Sequence[Event]) -> None:
+        self.events = events
+        self.end_ns = events[-1].at_ns if events else 0
+        self.size = next((event.servers for event in events if type(event) is TestBegan), 0)
+        self.calls: list[Call] = []
+        self.replies: list[Handling] = []
+        self.terms: dict[int, list[TermEvidence]] = defaultdict(list)
+        self._lines = {id(event): line for line, event in enumerate(events, 1)}
+        self._by_type: dict[type[Event], list[Any]] = defaultdict(list)
+        self._by_server: dict[int | None, list[Event]] = defaultdict(list)
+        self._calls: dict[int, Call] = {}
+        self._handlings: dict[int, Handling] = {}
+        self._highest: dict[int, TermEvidence] = {}
+        for event in events:
+            self._by_type[type(event)].append(event)
+            self._by_server[server_of(event)].append(event)
+            self._pair(event)
+            self._note_term(event)
+
+    def _pair(self, event: Event) -> None:
+        if type(event) is RpcSent:
+            self._calls[event.call] = _read(event)
+            self.calls.append(self._calls[event.call])
+        elif (call := self.call_of(event)) is None:
+            return
+        elif isinstance(event, RpcAnswered | RpcFailed):
+            call.end = event
+        elif type(event) is RpcDelivered:
+            self._handlings[id(event)] = self._begin(call, event, event.copy)
+        elif type(event) is RpcReplied:
+            running = (each for each in call.handlings if each.reply is None and each.is_copy == event.copy)
+            handling = next(running, None) or self._begin(call, call.request, event.copy)
+            handling.reply, handling.term = event, number(event.reply, "term")
+            handling.accepted = flag(event.reply, "granted" if call.is_vote else "success")
+            self._handlings[id(event)] = handling
+            self.replies.append(handling)
+
+    def _begin(self, call: Call, delivery: Event, is_copy: bool) -> Handling:
+        call.handlings.append(Handling(call, delivery, is_copy, self._highest.get(call.target)))
+        return call.handlings[-1]
+
+    def _note_term(self, event: Event) -> None:
+        if type(event) is ServerCrashed:
+            self._highest.pop(event.server, None)
+        call = self.call_of(event) if type(event) is RpcReplied else None
+        if shown := term_evidence(event, term_evidence(call.request) if call else None):
+            self.terms[shown.server].append(shown)
+            if shown.server not in self._highest or shown.term > self._highest[shown.server].term:
+                self._highest[shown.server] = shown
+
+    @property
+    def quorum(self) -> Quorum:
+        return Quorum.of_size(self.size)
+
+    def line(self, event: Event) -> int:
+        """Return the line of an event in the trace, from 1; 0 if it is not an event of this run."""
+        return self._lines.get(id(event), 0)
+
+    def call_of(self, event: Event) -> Call | None:
+        """Return the call that an event belongs to."""
+        return self._calls.get(getattr(event, "call", -1))
+
+    def handling_of(self, event: Event) -> Handling | None:
+        """Return the handling that a delivery begins, or that a reply ends."""
+        return self._handlings.get(id(event))
+
+    def all(self, kind: type[_E]) -> Sequence[_E]:
+        """Return all events of a type."""
+        return self._by_type[kind]
+
+    def of(self, server: int, after: Event | None = None, before: Event | None = None) -> Sequence[Event]:
+        """Return the events of a server between two events, without these two."""
+        own = self._by_server[server]
+        first = 0 if after is None else bisect_right(own, self.line(after), key=self.line)
+        end = len(own) if before is None else bisect_left(own, self.line(before), key=self.line)
+        return own[first:end]
+
+    def latest(
+        self, kind: type[_E], server: int, after: Event | None = None, before: Event | None = None
+    ) -> _E | None:
+        """Return a server's last event of a type between two events."""
+        return next((each for each in reversed(self.of(server, after, before)) if type(each) is kind), None)
+
+    def restart(
+        self, server: int, after: Event | None = None, before: Event | None = None
+    ) -> ServerCreated | None:
+        """Return a server's last restart between two events."""
+        created = self.latest(ServerCreated, server, after, before)
+        return created if created is not None and created.incarnation > 1 else None
+
+    def handled_by(
+        self, server: int, after: Event | None = None, before: Event | None = None
+    ) -> list[Handling]:
+        """Return the handlings that a server ended between two events."""
+        replies = (event for event in self.of(server, after, before) if type(event) is RpcReplied)
+        return [handling for event in replies if (handling := self.handling_of(event))]
+
+    def term_heard(self, event: Event) -> int | None:
+        """Return the term of the request or the answer that arrives with an event."""
+        call = self.call_of(event)
+        if call is not None and type(event) is RpcDelivered:
+            return call.term
+        return call.original.term if call and call.original and type(event) is RpcAnswered else None
+
+    @cached_property
+    def starts(self) -> list[Started]:
+        """The commands that leaders have accepted."""
+        return [event for event in self.all(Started) if event.accepted]
+
+    @cached_property
+    def reached(self) -> dict[int, tuple[int, Event]]:
+        """By living server, the last index that its service has, and the event that shows it."""
+        reached: dict[int, tuple[int, Event]] = {}
+        for event in self.events:
+            match event:
+                case ServerCreated():
+                    reached[event.server] = 0, event
+                case ServerCrashed():
+                    reached.pop(event.server, None)
+                case Applied() | SnapshotApplied() | Restored():
+                    reached[event.server] = event.index, event
+        return reached
+
+    @cached_property
+    def has_own_indexes(self) -> bool:
+        """Whether messages number entries differently from the service: a library may add entries of its own."""
+        commands: dict[int, list[Any]] = defaultdict(list)
+        for call in self.calls:
+            for index, entry in call.entries().items():
+                if (key := key_of(entry, "command")) is not None:
+                    if entry[key] in _NO_COMMAND:
+                        return True
+                    commands[index].append(entry[key])
+        known = [event for event in self.all(Applied)[:3] if event.index in commands]
+        return bool(known) and not any(event.command in commands[event.index] for event in known)
+
+
+def _read(request: RpcSent) -> Call:
+    call = Call(request, kind_of(request.method), number(request.args, "term"))
+    if call.is_append and (carried := entry_range(request)):
+        is_hidden = messages.field(request.args, "entries") is None and not messages.parse_append_request(
+            request.args
+        )
+        if not is_hidden:
+            call.prev, call.last = carried[0] - 1, carried[1]
+    elif call.is_snapshot:
+        call.last = call.number("included_index")
+    call.is_ballot = parse_vote_request(request) is not None
+    return call

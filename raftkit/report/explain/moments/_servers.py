@@ -1,0 +1,90 @@
+"""How far each server came: from index to index, from term to term, and from snapshot to snapshot."""
+
+from collections.abc import Iterable
+
+from raftkit.model import ExplanationStep
+from raftkit.report.explain._cause import at
+from raftkit.report.explain._history import RunHistory
+from raftkit.report.explain._messages import event_text
+from raftkit.trace import (
+    Applied,
+    Event,
+    Restored,
+    RpcDelivered,
+    ServerCrashed,
+    ServerCreated,
+    SnapshotApplied,
+    SnapshotTaken,
+)
+
+MOST = 8
+"""The last moments of a server are told."""
+
+
+def step_of(history: RunHistory, event: Event, text: str = "") -> ExplanationStep:
+    """Return an event as a moment of the story."""
+    return ExplanationStep(
+        text=text or event_text(history, event), at_ns=event.at_ns, line=history.line(event)
+    )
+
+
+def steps_of(history: RunHistory, events: Iterable[Event]) -> list[ExplanationStep]:
+    """Return events as moments, each once, in their order."""
+    steps = {history.line(event): step_of(history, event) for event in events}
+    return [steps[line] for line in sorted(steps) if steps[line].text]
+
+
+def who_lacks_what(history: RunHistory) -> list[ExplanationStep]:
+    """Return a sentence on the living servers; nothing if there is none."""
+    reached = history.reached
+    if not reached:
+        return []
+    most = max(index for index, _ in reached.values())
+    behind = {server: place for server, place in sorted(reached.items()) if place[0] < most}
+    if not most:
+        return [ExplanationStep(text="no server has applied anything")]
+    if not behind:
+        last = max((event for _, event in reached.values()), key=history.line)
+        return [ExplanationStep(text=f"since {at(last)}, no server has applied anything after index {most}")]
+    lacking = "; ".join(
+        f"S{server} has applied nothing after index {index}, which it reached at {at(event)}"
+        for server, (index, event) in behind.items()
+    )
+    others = ", ".join(f"S{server}" for server in sorted(reached.keys() - behind.keys()))
+    return [ExplanationStep(text=f"{lacking}; {others} applied index {most}")]
+
+
+def terms_of(history: RunHistory, server: int) -> list[ExplanationStep]:
+    """Tell how a server came from term to term."""
+    told = steps_of(history, filter(_is_crash_or_restart, history.of(server)))
+    term = -1
+    for shown in history.terms[server]:
+        if shown.term != term:
+            term = shown.term
+            told.append(
+                step_of(history, shown.by, f"S{server} {shown.deed.replace('server ', 'S')} in term {term}")
+            )
+    return sorted(told, key=lambda moment: moment.line)[-MOST:]
+
+
+def snapshots_of(history: RunHistory, server: int) -> list[ExplanationStep]:
+    """Tell what became of the snapshots of a server."""
+    told: list[Event] = []
+    applied: list[Event] = []
+    for event in history.of(server):
+        call = history.call_of(event) if type(event) is RpcDelivered else None
+        if type(event) is Applied:
+            applied = [event]
+        elif type(event) is SnapshotApplied:
+            told += [*applied, event]  # how far the service had come before
+        elif (
+            isinstance(event, SnapshotTaken | Restored)
+            or _is_crash_or_restart(event)
+            or (call and call.is_snapshot)
+        ):
+            told.append(event)
+    return steps_of(history, told[-MOST:])
+
+
+def _is_crash_or_restart(event: Event) -> bool:
+    return type(event) is ServerCrashed or (type(event) is ServerCreated and event.incarnation > 1)
