@@ -14,6 +14,7 @@ from raftkit.worlds.messages import (
     NamesGiven,
     Persisted,
     RaceAccess,
+    Recorded,
     RpcReply,
     RpcRequest,
     ServerRaised,
@@ -105,6 +106,14 @@ def test_what_cannot_be_is_refused(output):
     """Every number is held against what the judge has sent."""
     with pytest.raises(InvalidOutput):
         border().check(Advanced(5, 9, [output]), 0, 10)
+
+
+def test_only_a_watched_world_sends_records():
+    guard, stop = border(), Advanced(10, 20, [Recorded(encode([]))])
+    with pytest.raises(InvalidOutput, match="a run that is not watched"):
+        guard.check(stop, 0, 10)
+    guard.sent(CreateServer(20, 0, 2, 3, b"", b"", is_watched=True))
+    guard.check(stop, 0, 10)
 
 
 def test_an_answer_is_given_once():
