@@ -57,7 +57,7 @@ TRUE = [
     NamesGiven(0, 1, {"ask": "request_vote"}),
     NamesGiven(0, 1, {}, 2),
     raised("busy"),
-    raised(exception=RaisedException("5", "i = 5", (5,)), accesses=(RaceAccess(True, 0, "a"),) * 2),
+    raised(exception=RaisedException("5", "i = 5"), accesses=(RaceAccess(True, 0, "a"),) * 2),
 ]
 FALSE = [
     pytest.param(NamesGiven(0, 1, {"ask": "judge"}), id="name-that-is-none-of-the-papers"),
