@@ -16,6 +16,7 @@ MOST_LINES = 7
 LONGEST_TEXT = 400
 """Characters that are shown of a line, of its values, or of a name."""
 WIDEST = 120
+PIPE_WIDTH = 100
 MOST_ROWS = 3
 """Terminal rows for the source of one line, or for its values."""
 NARROW_MARGIN = 4
@@ -93,7 +94,7 @@ def listing_lines(code: Code, margin: int, width: int | None) -> list[str]:
     """
     rows = listing(code)
     digits = max((len(str(row.number)) for row in rows if row.number is not None), default=0)
-    room = min(width or WIDEST, WIDEST) - len(f"> {'':{digits}}  ")
+    room = min(width or PIPE_WIDTH, WIDEST) - len(f"> {'':{digits}}  ")
     sizes = [(cells.width(row.text), cells.width(_RULE + row.values)) for row in rows if row.values]
     widest = max((cells.width(row.text) for row in rows), default=0)
     if margin + widest + max((values for _, values in sizes), default=0) > room:

@@ -43,6 +43,11 @@ def blame(
     """Return the failure with the cause and the line that a watched run shows, and the servers' states."""
     history = History(recording, events)
     states = _states(history)
+    if states and not recording.is_complete:  # from here on, no field is known
+        last = states[-1]
+        states += [
+            ServerState(server, last.line + 1, last.at_ns) for server in sorted({s.server for s in states})
+        ]
     if finding := first_finding(history, failure):
         known = failure.explanation or Explanation(source="", rule="")
         line = max(finding.at.line, 1)

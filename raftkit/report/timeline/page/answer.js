@@ -25,7 +25,7 @@ export function setUpAnswer(app) {
   if (!failure || !app.failure) return;
   const rows = keyEvents(app);
   byId("answer-head").replaceChildren(el("b", {}, visible(failure.kind)), " ", visible(failure.summary));
-  byId("answer-body").replaceChildren(reason(app), ...(rows.length ? [diagram(app, rows)] : []));
+  byId("answer-body").replaceChildren(reason(app), ...source(app.result), ...(rows.length ? [diagram(app, rows)] : []));
   byId("answer").classList.toggle("has-source", Boolean(app.result.answer?.source?.length));
   byId("answer").hidden = false;
 }
@@ -37,18 +37,19 @@ function reason({ result }) {
   return el("div", { class: "reason" },
     ...part(answer?.label === "seen" ? "what was seen" : "cause", cause && el("p", { class: "cause" }, visible(cause))),
     ...part("when it was decided", result.decided && el("p", {}, visible(`${result.decided.finding} ${result.decided.note}`))),
-    ...part("in your code", answer?.code && el("p", { class: "code" }, visible(answer.code))),
-    source(answer?.source),
+    ...part("in your code", !answer?.source?.length && answer?.code ? el("p", { class: "code" }, visible(answer.code)) : undefined),
     ...part("try", failure?.advice && el("p", {}, visible(failure.advice))),
     repeat ? copyable(visible(repeat)) : null);
 }
 
-/** The lines around the wrong step, with their values. @param {import("./load.js").SourceRow[]} [rows] */
-function source(rows) {
-  if (!rows?.length) return null;
-  return el("table", { class: "source" }, ...rows.map(({ number, text, values, is_blamed: isBlamed }) => (number === null
-    ? el("tr", { class: "between" }, el("td", { colspan: 3 }, text))
-    : el("tr", isBlamed ? { "aria-current": "true" } : {}, el("th", { scope: "row" }, String(number)), el("td", {}, text), el("td", {}, el("div", {}, values))))));
+/** The lines around the wrong step with their values, in a column of their own. @param {import("./load.js").Result} result */
+function source({ answer }) {
+  if (!answer?.source?.length) return [];
+  const rows = answer.source.map(({ number, text, values, is_blamed: isBlamed }) => (number === null
+    ? el("tr", { class: "between" }, el("td"), el("td", { colspan: 2 }, text))
+    : el("tr", isBlamed ? { "aria-current": "true" } : {}, el("th", { scope: "row" }, String(number)), el("td", {}, text), el("td", {}, el("div", {}, values)))));
+  return [el("div", { class: "reason listing" },
+    el("h3", {}, "in your code"), el("p", { class: "code" }, visible(answer.code)), el("table", { class: "source" }, ...rows))];
 }
 
 /** @param {string} title @param {HTMLElement | string | undefined} content */
@@ -93,7 +94,7 @@ function step(app, servers, event, message) {
     el("span", { class: "time" }, micros(model.at[event])),
     el("span", { class: "text" },
       told ? visible(told) : model.sentence(event),
-      arrow && !arrow.isDuplicate ? way(arrow) : null,
+      arrow && !arrow.isDuplicate ? way(arrow, model.at[event]) : null,
       told && message?.isDuplicate && !told.includes("duplicate") ? el("em", {}, ` (a duplicate of the request sent at ${moment(message.leaves)})`) : null,
       ...(isCause ? [" ", wrongHere()] : [])));
 }
@@ -130,11 +131,12 @@ function arrowOf({ model }, event) {
   return model.messages.arrows.find((arrow) => arrow.event === leaves);
 }
 
-/** What is unusual about a message's way. @param {Arrow} arrow */
-function way({ isLost, isPending, leaves, arrives, to }) {
+/** What is unusual about a message's way. @param {Arrow} arrow @param {number} at  The time of the event. */
+function way({ isLost, isPending, leaves, arrives, to }, at) {
   if (isLost) return el("em", {}, ` (the message to S${to} was lost)`);
   if (isPending) return el("em", {}, " (had not arrived at the end of the test)");
-  return arrives - leaves > USUAL_WAY_NS ? el("em", {}, ` (arrives ${duration(arrives - leaves)} later)`) : null;
+  if (arrives - leaves <= USUAL_WAY_NS) return null;
+  return el("em", {}, at === arrives ? ` (sent ${duration(arrives - leaves)} earlier)` : ` (arrives ${duration(arrives - leaves)} later)`);
 }
 
 // -- the picture of a row: a line down for each server, and an arrow or a dot
