@@ -392,8 +392,8 @@ class RunMode:
         schedule: What a seed is turned into. 1: computing takes no time, and messages have no extra
             delays or copies. 2: threads are held up now and then, clocks differ, the network of 2B-2D
             is rough, and named tuples show their fields. 3: the clients of the churn tests offer a
-            bounded number of commands. What was recorded before schedules had numbers has none, and
-            means 1.
+            bounded number of commands, and code and messages take time in ``gotest``. What was recorded
+            before schedules had numbers has none, and means 1.
         fail_on_remarks: Whether a remark fails the test in which it is made.
         clock_factor: How many seconds pass on the servers' clocks during one second of the test.
     """

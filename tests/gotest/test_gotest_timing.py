@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from packages import needs_go
+from packages import needs_go, results
 
 from raftkit.gotest.build import ClockMode, Package, build_tests
 from raftkit.gotest.go_test_output import read_output
@@ -122,3 +122,17 @@ def test_under_schedule_2_nothing_takes_time(tmp_path: Path) -> None:
     old = build(tmp_path, schedule=2)
     assert old.figures("TestLateStarts") == {"late": 0}
     assert old.figures("TestMemManyClients") == {"call_us": 0}
+
+
+def test_a_failure_after_a_servers_memory_was_measured_needs_real_time(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """In one process, the heap of the tester and its clerks counts, too."""
+    tester = shutil.copytree(HERE / "process_lab", tmp_path / "lab") / "src" / "tester1" / "tester.go"
+    tester.write_text(tester.read_text().replace("select {}", "runtime.ReadMemStats(&runtime.MemStats{})"))
+    arguments = ("kvsrv", "--impl", "lab")
+    assert results(tmp_path, *arguments)["TestReliablePut"]["verdict"] == "passed"
+    monkeypatch.setenv("KV_BUG", "lost")
+    failed = results(tmp_path, *arguments)["TestReliablePut"]
+    assert failed["verdict"] == "not_applicable"
+    assert "needs --real: the test measures one server's memory" in failed["reason"]
