@@ -1,4 +1,4 @@
-"""Finds the loops of a Go file that may run for ever. It matches brackets, and needs no parser."""
+"""Finds the loops of a Go file. It matches brackets, and needs no parser."""
 
 import re
 from collections.abc import Iterator
@@ -58,6 +58,14 @@ def open_loops(code: str) -> Iterator[OpenLoop]:
         if (label := labels.get(start)) and jumps & {("break", label["name"]), ("continue", label["name"])}:
             start, is_goto_target = label.start("name"), ("goto", label["name"]) in jumps
         yield OpenLoop(start, brace + 1, closers[brace] + 1, header, is_goto_target)
+
+
+def range_bodies(code: str) -> Iterator[int]:
+    """Find where the body of each ``range`` loop begins, in bare code."""
+    closers = _closers(code)
+    for keyword in re.finditer(r"\brange\b", code):
+        if (brace := _header(code, keyword.end(), closers)[1]) is not None:
+            yield brace + 1
 
 
 def backward_gotos(code: str) -> Iterator[int]:

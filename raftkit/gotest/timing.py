@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from raftkit.gotest.go_loops import OpenLoop, backward_gotos, bare_code, open_loops
+from raftkit.gotest.go_loops import OpenLoop, backward_gotos, bare_code, open_loops, range_bodies
 from raftkit.gotest.one_process import SOURCE
 from raftkit.worlds.go import Replacements, imports_of
 
@@ -81,6 +81,8 @@ def _in_tester(text: str, code: str, file: Path) -> Iterator[_Insertion]:
         yield from _each_turn(
             loop, "ClientTurn" if is_client else "TesterTurn", _place(text, loop.body, file)
         )
+    for body in range_bodies(code):
+        yield body, f"{_PACKAGE}.Progress();"
     for call in _WRAPPED.finditer(code):
         # Sleep(time.Sleep)(d) keeps the file's import of time in use.
         yield call.start(), f"{_PACKAGE}.{call[1] or call[2]}("

@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from raftkit.gotest.go_loops import backward_gotos, bare_code, open_loops
+from raftkit.gotest.go_loops import backward_gotos, bare_code, open_loops, range_bodies
 
 OPEN = [
     "for {}",
@@ -39,6 +39,11 @@ def test_only_open_loops_are_found(statement: str, after: str) -> None:
     if after == "" and statement.startswith("//"):
         after = "\n"
     assert loops_in(f"func f() {{\n\t{statement}{after}}}\n") == ([statement] if statement in OPEN else [])
+
+
+def test_the_body_of_a_range_loop_comes_after_its_literals() -> None:
+    text = "func f() {\n\tfor _, each := range []struct{ a int }{{1}} {body()}; next()\n}"
+    assert list(range_bodies(text)) == [text.index("body")]
 
 
 def test_a_case_is_no_label() -> None:

@@ -84,6 +84,11 @@ def test_a_scan_of_a_long_log_is_no_spin(service: Service) -> None:
     assert "spinning" not in service.run("TestScan")[0]
 
 
+def test_the_clock_moves_a_little_in_a_long_loop_of_the_tester(service: Service) -> None:
+    """A test whose clock stands for some real seconds counts as hung."""
+    assert service.figures("TestCleanUp") == {"ns": 100}
+
+
 def test_goroutines_begin_late_unless_the_test_measures(service: Service) -> None:
     assert 90 < service.figures("TestLateStarts")["late"] < 150  # of 400
     assert service.figures("TestSpeedOfStarts") == {"late": 0}

@@ -53,6 +53,13 @@ func TestScan(t *testing.T) {
 	show("ms", time.Since(began).Milliseconds())
 }
 
+func TestCleanUp(t *testing.T) {
+	began := time.Now()
+	for range make([]*Clerk, 100_000) {
+	}
+	show("ns", time.Since(began))
+}
+
 func lateStarts() {
 	late := 0
 	for i := 0; i < 400; i++ {

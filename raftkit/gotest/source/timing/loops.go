@@ -99,6 +99,16 @@ func (l *Loop) sleep(pause time.Duration) {
 	l.turnBegan = now()
 }
 
+var rangeTurns int
+
+// Progress begins each turn of a range loop in the tester. It moves the clock a little, so that raftkit does not take
+// a long loop for a hang: the tester of 2024 needs many seconds to delete 100,000 clerks.
+func Progress() {
+	if rangeTurns++; rangeTurns%1000 == 0 {
+		time.Sleep(time.Nanosecond)
+	}
+}
+
 type jumper struct {
 	place     string
 	goroutine uint64
