@@ -169,6 +169,13 @@ def test_a_test_that_needs_real_time_is_not_applicable(tmp_path: Path) -> None:
     assert ending.signature(0) is None
 
 
+def test_a_complaint_of_several_lines_keeps_the_ends_of_its_values(tmp_path: Path) -> None:
+    value = "x" * 100
+    text = f"\n\x0f    a_test.go:3: wanted:\n        {value}1\n        got\n        {value}2\x0e\n        other\n"
+    complaint = read_output(written(tmp_path, text), "TestX").complaint
+    assert complaint == f"wanted: …{value[:59]}1 got …{value[:59]}2"
+
+
 LITTERS = """
 func TestWrites2A(t *testing.T) {
 	if err := os.WriteFile("debug.log", nil, 0o600); err != nil {
