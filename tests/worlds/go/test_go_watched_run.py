@@ -71,22 +71,25 @@ class Watched:
         ]
 
 
-def watch(lab: Path, test: str, folder: Path, mode: RunMode = USUAL_MODE) -> Watched:
-    """Run a test without and with watching, and require the same trace."""
-    trace_file = folder / "trace.jsonl"
-    request = RunRequest(
+def make_request(lab: Path, test: str, folder: Path, mode: RunMode = USUAL_MODE) -> RunRequest:
+    return RunRequest(
         suite=str(ROOT / "suites" / f"{test[-2:]}.yaml"),
         test=test,
         implementation=locate(str(lab)).spec,
         seed=1,
         limits=LIMITS,
-        trace_file=str(trace_file),
+        trace_file=str(folder / "trace.jsonl"),
         mode=mode,
     )
+
+
+def watch(lab: Path, test: str, folder: Path, mode: RunMode = USUAL_MODE) -> Watched:
+    """Run a test without and with watching, and require the same trace."""
+    request = make_request(lab, test, folder, mode)
     first = run_test(request)
     result, recording = record(request)
     assert (result.verdict, result.trace_digest) == (first.verdict, first.trace_digest)
-    return Watched(result, recording, trace_file)
+    return Watched(result, recording, Path(request.trace_file))
 
 
 @pytest.fixture(scope="module")
@@ -257,3 +260,18 @@ def test_the_records_up_to_a_panic_arrive(tmp_path: Path, mode: RunMode) -> None
     assert "replication.go:27" in watched.result.failure.details
     assert watched.text(watched.all(Emitted)[-1].stack[0]).startswith("panic(")
     assert dict(watched.all(Ran)[-1].values) == {"len(args.Entries)": 1}
+
+
+def test_the_trace_does_not_depend_on_when_garbage_is_collected(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The size of the heap decides that, and a watched run has another heap."""
+    lab = copy_lab(tmp_path)
+    (lab / "src" / "raft" / "ballast.go").write_text(
+        'package raft\n\nimport "os"\n\nvar ballast = make([]byte, len(os.Getenv("BALLAST"))<<20)\n'
+    )
+    digests = set()
+    for megabytes in (0, 100):
+        monkeypatch.setenv("BALLAST", "x" * megabytes)
+        digests.add(run_test(make_request(lab, "TestBackup2B", tmp_path)).trace_digest)
+    assert len(digests) == 1
