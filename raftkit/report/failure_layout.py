@@ -73,7 +73,8 @@ def code_lines(code: Code | None, implementation: str, label: str, width: int | 
     if code is None:
         return []
     code = with_paths(code, implementation, relative_path)
-    return [label + code_place(code), *listing_lines(code, len(label), width)]
+    below_label = len(label) - len(label.lstrip()) + 2
+    return [label + code_place(code), *listing_lines(code, len(label), width, below_label)]
 
 
 def deferred_watch(record: ReportedResult) -> str:

@@ -19,7 +19,6 @@ WIDEST = 120
 PIPE_WIDTH = 100
 MOST_ROWS = 3
 """Terminal rows for the source of one line, or for its values."""
-NARROW_MARGIN = 4
 LEAST_ROOM = 24
 GAP = "⋮"
 _RULE = "  │ "
@@ -82,7 +81,7 @@ def _rows_of_function(code: Code, lines: list[SourceLine]) -> Iterator[ListingRo
         )
 
 
-def listing_lines(code: Code, margin: int, width: int | None) -> list[str]:
+def listing_lines(code: Code, margin: int, width: int | None, least_margin: int = 4) -> list[str]:
     """Return the listing as text, after ``margin`` spaces if a terminal of this width has room for them.
 
     Values stand in a column beside the source. Those that have no room there stand below their line::
@@ -98,7 +97,7 @@ def listing_lines(code: Code, margin: int, width: int | None) -> list[str]:
     sizes = [(cells.width(row.text), cells.width(_RULE + row.values)) for row in rows if row.values]
     widest = max((cells.width(row.text) for row in rows), default=0)
     if margin + widest + max((values for _, values in sizes), default=0) > room:
-        margin = min(margin, NARROW_MARGIN)
+        margin = min(margin, least_margin)
     room = max(room - margin, LEAST_ROOM)
     column = max(  # the position of the values that leaves room for most of them
         sorted(source for source, _ in sizes),
