@@ -20,7 +20,7 @@ from raftkit.watched.life import Message
 from raftkit.watched.lines import code_of
 from raftkit.watched.records import Recording
 from raftkit.watched.rules import RULES
-from raftkit.watched.states import ServerState
+from raftkit.watched.states import ServerState, cut_off
 
 MOST_FINDINGS = 2000
 """How many findings of one rule are read."""
@@ -42,12 +42,7 @@ def blame(
 ) -> tuple[Failure, list[ServerState]]:
     """Return the failure with the cause and the line that a watched run shows, and the servers' states."""
     history = History(recording, events)
-    states = _states(history)
-    if states and not recording.is_complete:  # from here on, no field is known
-        last = states[-1]
-        states += [
-            ServerState(server, last.line + 1, last.at_ns) for server in sorted({s.server for s in states})
-        ]
+    states = _states(history) if recording.is_complete else cut_off(_states(history))
     if finding := first_finding(history, failure):
         known = failure.explanation or Explanation(source="", rule="")
         line = max(finding.at.line, 1)

@@ -35,6 +35,12 @@ class ServerState(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     match_index: dict[int, int] | None = None
 
 
+def cut_off(states: list[ServerState]) -> list[ServerState]:
+    """Return the states of a recording that stops early: after the last one, no field of any server is known."""
+    servers = sorted({state.server for state in states})
+    return [*states, *(ServerState(server, states[-1].line + 1, states[-1].at_ns) for server in servers)]
+
+
 def write_states(trace_file: str | Path, states: Iterable[ServerState]) -> None:
     """Write the states beside a trace, one JSON object on each line."""
     states_file(trace_file).write_bytes(msgspec.json.Encoder().encode_lines(states))

@@ -8,7 +8,7 @@ import msgspec
 from raftkit.model import MS, Explanation, Failure
 from raftkit.report.server_logs import server_logs, with_crashes
 from raftkit.trace import Connected, ServerCrashed, ServerCreated, TestBegan
-from raftkit.watched.states import ServerState, write_states
+from raftkit.watched.states import ServerState, cut_off, write_states
 
 
 def shown(folder: Path, states: list[ServerState], cause_line: int = 2, width: int = 80) -> list[str]:
@@ -66,6 +66,11 @@ def test_a_restart_ends_a_crash_and_hides_no_state() -> None:
         (0, "follower"),
         (1, None),
     ]
+
+
+def test_nothing_is_shown_after_a_recording_has_stopped(tmp_path: Path) -> None:
+    assert shown(tmp_path, cut_off(STATES[:2]), cause_line=1)
+    assert shown(tmp_path, cut_off(STATES[:2]), cause_line=2) == []
 
 
 def test_a_run_that_was_not_watched_shows_nothing(tmp_path: Path) -> None:
