@@ -125,10 +125,10 @@ def _logs(servers: Sequence[ServerState], room: int) -> list[str]:
     logs = [_Log(state) for state in servers if state.log is not None]
     if (last := max((log.ends[-1] for log in logs), default=0)) <= 0:
         return []
-    borders = _borders(logs, last)
+    borders, in_snapshots = _borders(logs, last), min(log.ends[0] for log in logs)
     names = [name.ljust(len("index")) for name in ("index", *(log.name for log in logs))]
     for context in range(WIDEST_CONTEXT, -1, -1):
-        columns = [_column(logs, span) for span in _spans(borders, context)]
+        columns = [_column(logs, span) for span in _spans(borders, context, in_snapshots)]
         if len(blocks := _blocks(names, columns, room)) == 1:
             break
     lines = [line for block in blocks[-MOST_BLOCKS:] for line in ("", *_side_by_side(block))][1:]
@@ -147,9 +147,12 @@ def _borders(logs: Sequence[_Log], last: int) -> list[int]:
     return sorted(index for index in {0, last, *ends, *changes} if index >= 0)
 
 
-def _spans(borders: Sequence[int], context: int) -> Iterator[Span]:
+def _spans(borders: Sequence[int], context: int, in_snapshots: int) -> Iterator[Span]:
     """Yield the columns: ``context`` entries on each side of a border, and one column for all entries between."""
     for before, last in pairwise(borders):
+        if last <= in_snapshots:  # no server has these entries any more
+            yield before + 1, last
+            continue
         start, end = before + 1 + (context if before else 0), last - context
         if end - start < (2 if context else 1) or last <= context:
             start, end = last + 1, last

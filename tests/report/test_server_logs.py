@@ -90,6 +90,11 @@ def test_long_logs_are_folded_where_the_same_servers_agree(tmp_path: Path) -> No
     ]
 
 
+def test_entries_that_are_in_every_snapshot_take_one_column(tmp_path: Path) -> None:
+    states = [ServerState(0, 1, 0, term=2, snapshot_index=9, log=((2, 1),))]
+    assert shown(tmp_path, states)[-2].split() == ["index", "1..9", "10"]
+
+
 def test_folding_hides_no_difference_between_two_logs(tmp_path: Path) -> None:
     for seed in range(60):
         random = Random(seed)

@@ -38,8 +38,9 @@ export class Log {
  */
 export function logColumns(logs, marks, fits) {
   const borders = bordersOf(logs, marks);
+  const inSnapshots = Math.min(...logs.map((log) => log.snapshot)); // no server has these entries any more
   for (let context = WIDEST_CONTEXT; ; context -= 1) {
-    const columns = borders.slice(1).flatMap((last, place) => between(borders[place], last, context));
+    const columns = borders.slice(1).flatMap((last, place) => between(borders[place], last, last > inSnapshots ? context : 0));
     if (!context || fits(columns)) return columns;
   }
 }
