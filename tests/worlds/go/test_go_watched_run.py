@@ -9,8 +9,10 @@ import pytest
 from variants import HANDLER, LIMITS, NEWER_LAB, REPLICATION, ROOT, VARIANTS, copy_lab, make_variant, needs_go
 
 from raftkit.contract import locate
+from raftkit.errors import ContractError
 from raftkit.model import USUAL_MODE, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
+from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.watched_run import record
 from raftkit.trace import read_trace
@@ -275,3 +277,16 @@ def test_the_trace_does_not_depend_on_when_garbage_is_collected(
         monkeypatch.setenv("BALLAST", "x" * megabytes)
         digests.add(run_test(make_request(lab, "TestBackup2B", tmp_path)).trace_digest)
     assert len(digests) == 1
+
+
+def test_a_lab_whose_copy_does_not_compile_keeps_its_failure(tmp_path: Path, child: RunnerClient) -> None:
+    """The copy imports the recorder under a name that this lab uses."""
+    variant = VARIANTS["panics"]
+    lab = make_variant(variant, tmp_path)
+    (lab / "src" / "raft" / "names.go").write_text("package raft\n\nvar raftkit = 1\n")
+    request = make_request(lab, variant.test, tmp_path)
+    result = run_test(request)
+    assert result.verdict is Verdict.CRASHED
+    with pytest.raises(ContractError, match="does not compile"):
+        record(request)
+    assert child.watch(request, result) == result
