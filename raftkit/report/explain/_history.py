@@ -282,9 +282,11 @@ class RunHistory:
 
     @cached_property
     def has_own_indexes(self) -> bool:
-        """Whether messages number entries differently from the service: a library may add entries of its own."""
+        """Whether messages number entries differently from the service: from 0, or with entries of their own."""
         commands: dict[int, list[Any]] = defaultdict(list)
         for call in self.calls:
+            if (call.prev or 0) < 0:
+                return True
             for index, entry in call.entries().items():
                 if (key := key_of(entry, "command")) is not None:
                     if entry[key] in _NO_COMMAND:

@@ -10,7 +10,7 @@ from typing import Any
 
 from raftkit.report.explain._history import Call, Handling, RunHistory
 from raftkit.trace import Event, RpcDelivered, RpcSent, ServerCrashed, SnapshotApplied, SnapshotTaken, Started
-from raftkit.trace.messages import field, is_pre_vote, number
+from raftkit.trace.messages import conflict_hints, field, is_pre_vote, number
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,6 +36,7 @@ class KnownLog:
     Attributes:
         most: The log ends at this index or earlier; None if that is not known.
         snapshot: The entries up to this index may be in a snapshot.
+        committed: The server has heard that this index is committed. Some Rafts refuse requests that begin earlier.
         leaders_term: The latest term of a leader whose entries the server has taken.
     """
 
@@ -45,9 +46,11 @@ class KnownLog:
         self._indexes: list[int] = []
         self._running: list[Handling] = []
         self._offered: dict[int | None, int | None] = {}  # the terms of leaders' snapshots, by their indexes
+        self._own_term = -1  # in which it has last asked for votes or led
         self._changed_line = 0
         self.most: int | None = 0
         self.snapshot = 0
+        self.committed = 0
         self.leaders_term = -1
 
     def entry(self, index: int) -> KnownEntry | None:
@@ -72,7 +75,7 @@ class KnownLog:
         """The term and the index of the last entry, if the log is known to end there."""
         highest = self.highest
         if highest is None:
-            return (0, 0) if self.most == 0 else None
+            return (0, 0) if self.most == 0 and not self._history.has_own_indexes else None
         return (highest.term, highest.index) if highest.index == self.most else None
 
     def is_settled(self, event: Event) -> bool:
@@ -85,6 +88,8 @@ class KnownLog:
         term = (
             call.term if call else getattr(event, "term", None)
         )  # a request may be sent long after it was made
+        if call and call.is_vote and self.highest and self.highest.term == term:
+            return False  # the candidate has won since
         return term is None or term > self.leaders_term
 
     def see(self, event: Event) -> None:
@@ -102,6 +107,11 @@ class KnownLog:
             for running in self._running:  # it may have saved all, some or none of the request
                 self._may_take(running.call)
             self._running.clear()
+            self.committed = 0
+            if (
+                self._own_term > self.leaders_term
+            ):  # a start() that has saved its entry may never have returned
+                self.most = None
 
     def _handle(self, event: Event, handling: Handling) -> None:
         if type(event) is RpcDelivered:
@@ -119,7 +129,12 @@ class KnownLog:
                 self._cut(max(call.prev, 1))  # some followers delete the conflicting entry at once
         else:
             self.leaders_term = max(self.leaders_term, call.term or 0)
-            if call.is_append and handling.accepted and call.last is not None:
+            if (
+                call.is_append
+                and handling.accepted
+                and call.last is not None
+                and not _vouches_for_less(handling)
+            ):
                 self._take(call, handling.delivery, event)
             else:
                 self._may_take(call)
@@ -130,6 +145,7 @@ class KnownLog:
         """Rules 3 and 4 of AppendEntries."""
         prev, last = call.prev or 0, call.last or 0
         new = _entries_of(call)
+        self.committed = max(self.committed, min(call.number("commit") or 0, last))
         conflicts = [
             i for i, (term, _) in new.items() if i > prev and (own := self.entry(i)) and own.term != term
         ]
@@ -158,7 +174,8 @@ class KnownLog:
         return self.highest is not None and self.highest.term == call.term
 
     def _send(self, call: Call) -> None:
-        if call.is_ballot and call.last_entry and not self._running:
+        self._own_term = max(self._own_term, call.term or 0)
+        if call.is_ballot and call.last_entry and self.is_settled(call.request):
             term, index = call.last_entry
             self._cut(index + 1)
             self._put(index, term, None, call.request, call.request)
@@ -204,6 +221,13 @@ class KnownLog:
         """Forget the entries from an index on."""
         while self._indexes and self._indexes[-1] >= index:
             del self._entries[self._indexes.pop()]
+
+
+def _vouches_for_less(handling: Handling) -> bool:
+    """Whether a reply that accepts says itself that the logs match less far than the request reaches."""
+    call = handling.call
+    ends = conflict_hints(handling.reply.reply, accepted=True) if handling.reply else ()
+    return any(min(call.prev or 0, 1) <= end < (call.last or 0) for end in ends)
 
 
 def _entries_of(call: Call) -> dict[int, tuple[int, Any]]:

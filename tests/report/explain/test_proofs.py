@@ -128,3 +128,28 @@ def test_failures_are_grouped_by_the_name_of_their_cause() -> None:
 def test_failures_without_a_named_cause_are_grouped_by_their_summaries() -> None:
     assert key("A", "index 1", broken_by="S1 at t=1s") == key("A", "index 2", broken_by="S2 at t=2s")
     assert key("A", "x", broken_by="S1 at t=1s") != key("A", "y", broken_by="S1 at t=1s")
+
+
+def test_a_leader_may_have_saved_an_entry_in_a_start_that_never_returned() -> None:
+    assert end_of_log(replicated(), 0) == (1, 2)
+    assert end_of_log(replicated().restart(0), 0) is None
+    assert end_of_log(replicated().restart(1), 1) == (1, 2)
+
+
+@pytest.mark.parametrize(("first_prev", "name"), [(0, "wrong_request"), (-1, "")])
+def test_a_log_that_counts_from_zero_has_an_entry_at_index_zero(first_prev: int, name: str) -> None:
+    story = Story().append(0, 2, 1, (first_prev, 0), [(1, 11)])
+    story.send_append(0, 1, 1, (0, 1), ())
+    assert story.cause("LogMatchingViolated", index=1).cause == name
+
+
+@pytest.mark.parametrize(("match_index", "end"), [(3, (1, 3)), (2, None)])
+def test_a_reply_may_acknowledge_less_than_its_request_has(match_index: int, end: object) -> None:
+    story = replicated()
+    story.reply(
+        story.deliver(story.send_append(0, 1, 1, (2, 1), [(1, 13)])),
+        term=1,
+        success=True,
+        match_index=match_index,
+    )
+    assert end_of_log(story) == end

@@ -118,6 +118,15 @@ def test_a_follower_may_refuse_what_another_leader_has_replaced_or_its_snapshot_
     assert lost(replicated().compacts(1, 3))[0] == "own_step"
 
 
+def test_a_follower_may_refuse_a_request_that_begins_before_its_commit_index() -> None:
+    assert lost(replicated().append(0, 1, 1, (2, 1), [(1, 13)], commit=3))[0] == "own_step"
+
+
+def test_a_request_for_a_vote_may_leave_after_its_candidate_has_won() -> None:
+    story = replicated().apply(0, 2, 12).ask(0, 2, 1)
+    assert story.cause("LeaderCompletenessViolated", index=2, term=2).cause == ""
+
+
 @pytest.mark.parametrize(
     ("last", "name"),
     [((1, 1), "entry_lost"), ((2, 2), "wrong_last_entry"), ((3, 1), "entries_kept"), ((2, 1), "")],

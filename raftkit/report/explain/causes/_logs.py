@@ -126,7 +126,7 @@ def contradiction(history: RunHistory, event: Event, log: KnownLog, index: int =
     if handling is not None:
         return _in_vote(handling, log, index) if handling.call.is_vote else _in_reply(handling, log)
     if call is not None:
-        return _in_ballot(call, log, index) if call.is_vote else _in_request(call, log)
+        return _in_ballot(call, log, index) if call.is_vote else _in_request(history, call, log)
     if isinstance(event, RpcSent | RpcReplied) or history.has_own_indexes:
         return None
     entry = log.entry(event.index)
@@ -158,7 +158,7 @@ def _in_ballot(call: Call, log: KnownLog, wanted: int) -> Contradiction | None:
     return None
 
 
-def _in_request(call: Call, log: KnownLog) -> Contradiction | None:
+def _in_request(history: RunHistory, call: Call, log: KnownLog) -> Contradiction | None:
     sent = f"it sent S{call.target}"
     if call.is_snapshot:
         claims = [
@@ -178,7 +178,7 @@ def _in_request(call: Call, log: KnownLog) -> Contradiction | None:
         if index is None or term is None:
             continue
         text, entry = f"{sent} {what} {term} for index {index}", log.entry(index)
-        if index == 0 and term > 0:
+        if index == 0 and term > 0 and not history.has_own_indexes:
             advice = "prev_log_term is the term of the entry at prev_log_index, and 0 for index 0"
             return Contradiction(
                 "wrong_request", call.request, f"{text}, where no entry is", None, _from(0), (advice,)
@@ -253,7 +253,7 @@ def _in_reply(handling: Handling, log: KnownLog) -> Contradiction | None:
         if log.most is not None and prev > log.most:
             text = f"it accepted {what}, but had accepted no entry after index {log.most}"
             return Contradiction("accepted_on_other_log", reply, text, None, _from(log.most + 1), (MATCH,))
-    elif handling.term == call.term:
+    elif handling.term == call.term and prev >= log.committed:
         advice = ("refuse only for an earlier term, or if the log does not match at prev_log_index",)
         if prev == 0 == term:
             text = f"it refused {what}, where every log matches"
