@@ -14,6 +14,7 @@ from raftkit.runner import progress
 from raftkit.runner.child.abnormal_result import CHECK_LIMITS
 from raftkit.runner.child.watchdog import LimitHit, Watchdog
 from raftkit.runner.request import RunRequest
+from raftkit.runner.secret_seeds import without_seed
 from raftkit.suite import suites_dir
 from raftkit.worlds.sandbox import (
     SandboxProcess,
@@ -59,7 +60,8 @@ def hidden_from(request: RunRequest) -> tuple[str, ...]:
     """What an implementation must not see: suites, traces, and other implementations."""
     trace_file = request.trace_file or request.first_trace_file
     traces = str(Path(trace_file).resolve().parent) if trace_file else ""
-    return request.suite, traces, str(suites_dir()), str(impls_dir())
+    paths = request.suite, traces, str(suites_dir()), str(impls_dir())
+    return tuple(without_seed(path, request.seed) for path in paths)  # the isolated process reads this list
 
 
 class SharedWatchdog(Watchdog):

@@ -12,6 +12,7 @@ from raftkit.runner import progress
 from raftkit.runner.go_lab import go_worlds, refuse_mode
 from raftkit.runner.isolation import SharedWatchdog, hidden_from, isolated_worlds
 from raftkit.runner.request import RunRequest
+from raftkit.runner.secret_seeds import seed_for_servers
 from raftkit.suite import Test
 from raftkit.worlds import PerServerWorld, SingleServerWorld, World
 from raftkit.worlds.faster_clocks import FasterClocks
@@ -58,9 +59,11 @@ def make_world(request: RunRequest, test: Test, seed: str, debugger: "TimeDebugg
         )
     world: World
     if request.mode.apart or location.is_program:
-        world = PerServerWorld(lambda server, incarnation: make(f"{seed}/server/{server}/{incarnation}"))
+        world = PerServerWorld(
+            lambda server, life: make(seed_for_servers(f"{seed}/server/{server}/{life}", schedule))
+        )
     else:
-        world = make(seed)
+        world = make(seed_for_servers(seed, schedule))
     return world if request.mode.clock_factor == 1 else FasterClocks(world, request.mode.clock_factor)
 
 
