@@ -5,9 +5,18 @@ run; through an overlay, so that nothing is written beside it. It speaks the bou
 watched and checked like any world in a process.
 """
 
-from raftkit.worlds.go._build import build, build_notes, build_progress, build_watched, refusal, run_go
+from raftkit.worlds.go._build import (
+    build,
+    build_notes,
+    build_progress,
+    build_watched,
+    compile_library,
+    refusal,
+    run_go,
+)
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times
+from raftkit.worlds.go._isolated_process import IsolatedGoProcess
 from raftkit.worlds.go._modules import required_modules
 from raftkit.worlds.go._overlay import needed_release, write_module
 from raftkit.worlds.go._patched_stdlib import check_toolchain, patch_virtual_time
@@ -23,6 +32,7 @@ __all__ = [
     "GoProcess",
     "GoWorld",
     "Goroutine",
+    "IsolatedGoProcess",
     "Replacements",
     "Toolchain",
     "WatchedGoWorld",
@@ -31,6 +41,7 @@ __all__ = [
     "build_progress",
     "build_watched",
     "check_toolchain",
+    "compile_library",
     "environment",
     "find_toolchain",
     "imports_of",

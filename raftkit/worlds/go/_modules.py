@@ -75,11 +75,11 @@ def _places(root: Path, path: str, version: str, local: Path | None) -> Iterator
         yield local
     # The cache's folders spell a capital letter as ! and the small one.
     spelt = re.sub(r"[A-Z]", lambda letter: f"!{letter[0].lower()}", f"{path}@{version}")
-    yield _module_cache() / spelt
+    yield module_cache() / spelt
     yield root / "vendor" / path
 
 
-def _module_cache() -> Path:
+def module_cache() -> Path:
     if named := os.environ.get("GOMODCACHE"):
         return Path(named)
     first = os.environ.get("GOPATH", "").split(os.pathsep)[0]

@@ -9,10 +9,11 @@ import tempfile
 from pathlib import Path
 
 from raftkit.contract import Location, built_files
+from raftkit.worlds.go._isolated_build import run_helper_isolated
 from raftkit.worlds.go._overlay import module_of
 from raftkit.worlds.go._patched_stdlib import SOURCE
 from raftkit.worlds.go._sources import declares_persister, imports_of
-from raftkit.worlds.sandbox import die_with_parent
+from raftkit.worlds.sandbox import die_with_parent, remove_folder
 
 PROGRAM = "raftkit_persister"
 RUN_SECONDS = 10
@@ -37,7 +38,7 @@ def find_persister(location: Location) -> Path | None:
         folders += [root / path.removeprefix(f"{module}/") for path in paths if path.startswith(f"{module}/")]
     for folder in dict.fromkeys(folders):
         for file in built_files(folder):
-            if declares_persister(_text(file)):
+            if file.resolve().is_relative_to(root) and declares_persister(_text(file)):
                 return file
     return None
 
@@ -56,8 +57,21 @@ def add_comparison(overlay: Path, persister: Path, root: Path, folder: Path) -> 
     return more
 
 
-def differences(program: Path) -> list[str]:
+def differences(program: Path, *, isolate: bool) -> list[str]:
     """Run the comparison; return what differs, in our words."""
+    words = (_run_isolated(program) if isolate else _run(program)).split()
+    return [text for word, text in DIFFERENCES.items() if word in words]
+
+
+def _run_isolated(program: Path) -> str:
+    folder = Path(tempfile.mkdtemp(prefix="raftkit-go-")).resolve()
+    try:
+        return run_helper_isolated(program, [], {}, folder, RUN_SECONDS, is_ours=False)[1]
+    finally:
+        remove_folder(str(folder))
+
+
+def _run(program: Path) -> str:
     with tempfile.TemporaryFile() as written, contextlib.suppress(subprocess.TimeoutExpired):
         subprocess.run(
             [str(program)],
@@ -72,9 +86,8 @@ def differences(program: Path) -> list[str]:
             check=False,
         )
         written.seek(0)
-        words = set(written.read(MOST_WRITTEN).decode("utf-8", "replace").split())
-        return [text for word, text in DIFFERENCES.items() if word in words]
-    return []
+        return written.read(MOST_WRITTEN).decode("utf-8", "replace")
+    return ""
 
 
 def _born() -> None:

@@ -20,6 +20,19 @@ NEW_TIMERS = (1, 23)
 """From this go line on, a timer that was stopped or reset has no old tick in its channel."""
 WITHOUT_OLD_TIMERS = (1, 27)
 """From this release on, that is so whatever go.mod says."""
+FIXED_SETTINGS = {
+    "GOFLAGS": "-mod=mod",
+    "GOPROXY": "off",
+    "GOTOOLCHAIN": "local",
+    "GOENV": "off",
+    "GOWORK": "off",
+    "GO111MODULE": "on",
+    "GOOS": "",
+    "GOARCH": "",
+    "GOEXPERIMENT": "",
+    "CGO_ENABLED": "0",
+}
+"""With these environment variables, a build fetches nothing, calls no C compiler, and ignores the user's settings."""
 _RELEASE = re.compile(r"go(\d+)\.(\d+)")
 
 

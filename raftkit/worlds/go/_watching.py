@@ -8,9 +8,10 @@ import msgspec
 from raftkit.contract import Location, built_files
 from raftkit.errors import ContractError
 from raftkit.model import Clock, Limits
+from raftkit.worlds.go._isolated_build import run_helper_isolated
 from raftkit.worlds.go._overlay import DRIVER, RECORDER, module_of
 from raftkit.worlds.go._patched_stdlib import SOURCE
-from raftkit.worlds.go._process import environment
+from raftkit.worlds.go._process import environment, runtime_settings
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.messages import SourceLoaded
 
@@ -20,12 +21,12 @@ REWRITE_SECONDS = 60
 
 
 def put_rewriter(seen: Replacements, root: Path) -> None:
-    """Add the rewriter to a lab's module. Built like a world, it reuses the library that Go has compiled."""
+    """Add the rewriter to a module. Built like a world, it reuses the library that Go has compiled."""
     _put_package(seen, root / REWRITER, "rewriter", "main")
 
 
 def put_watched_package(
-    seen: Replacements, location: Location, rewriter: Path, folder: Path
+    seen: Replacements, location: Location, rewriter: Path, folder: Path, *, isolate: bool
 ) -> list[SourceLoaded]:
     """Replace the lab's package by its rewritten copy, and add the recorder. Return the files and their sites.
 
@@ -42,7 +43,7 @@ def put_watched_package(
         "recorder": f"{module}/{RECORDER}",
         "files": [(file.relative_to(root).as_posix(), seen.read(file), file in own) for file in own + ours],
     }
-    rewritten, tables = _rewrite(rewriter, request, folder)
+    rewritten, tables = _rewrite(rewriter, request, folder, isolate)
     _put_package(seen, root / RECORDER, "recorder", "recorder")
     seen.put(root / RECORDER / "tables.go", tables)
     sources: list[SourceLoaded] = []
@@ -63,25 +64,35 @@ _Result = tuple[list[tuple[str, list[msgspec.Raw]]], str]
 """The text and the sites of each file, and the text of the recorder's tables."""
 
 
-def _rewrite(rewriter: Path, request: object, folder: Path) -> _Result:
+def _rewrite(rewriter: Path, request: object, folder: Path, isolate: bool) -> _Result:
     given, result = folder / "request", folder / "result"
     given.write_bytes(msgspec.msgpack.encode(request))
+    if isolate:
+        arguments, settings = [str(given), str(result)], runtime_settings(Clock.VIRTUAL, Limits())
+        code, said = run_helper_isolated(rewriter, arguments, settings, folder, REWRITE_SECONDS, is_ours=True)
+    else:
+        code, said = _run([rewriter, given, result])
+    if code:
+        raise ContractError(
+            "raftkit cannot rewrite this package for a watched run",
+            found=said[:2_000],
+            wanted="a rewriter that ends without an error",
+        )
+    return msgspec.msgpack.decode(result.read_bytes(), type=_Result)
+
+
+def _run(command: list[Path]) -> tuple[int, str]:
     try:
-        subprocess.run(
-            [rewriter, given, result],
+        done = subprocess.run(
+            command,
             input=bytes(32),  # in virtual time a program begins by reading its seed
             env=environment(Clock.VIRTUAL, Limits()),
             capture_output=True,
             timeout=REWRITE_SECONDS,
-            check=True,
         )
-    except (subprocess.CalledProcessError, subprocess.TimeoutExpired) as error:
-        raise ContractError(
-            "raftkit cannot rewrite this package for a watched run",
-            found=(error.stderr or b"").decode("utf-8", "replace")[:2_000],
-            wanted="a rewriter that ends without an error",
-        ) from None
-    return msgspec.msgpack.decode(result.read_bytes(), type=_Result)
+    except subprocess.TimeoutExpired:
+        return 1, f"it took more than {REWRITE_SECONDS} s"
+    return done.returncode, done.stderr.decode("utf-8", "replace")
 
 
 def _put_package(seen: Replacements, folder: Path, source: str, name: str) -> None:

@@ -11,6 +11,8 @@ import struct
 from raftkit.worlds.sandbox._linux import LANDLOCK_ADD, LANDLOCK_CREATE, LANDLOCK_RESTRICT, syscall
 
 _EXECUTE, _WRITE_FILE, _READ_FILE, _READ_DIR = 1, 2, 4, 8
+_REMOVE_DIR, _REMOVE_FILE, _MAKE_DIR, _MAKE_FILE, _REFER, _TRUNCATE = 16, 32, 128, 256, 1 << 13, 1 << 14
+_CHANGE = _WRITE_FILE | _REMOVE_DIR | _REMOVE_FILE | _MAKE_DIR | _MAKE_FILE | _REFER | _TRUNCATE
 _OF_VERSION = {1: 13, 2: 14, 3: 15}
 """How many kinds of access each version knows; later ones have no more of those that we use."""
 _PATH_BENEATH, _VERSION = 1, 1
@@ -26,8 +28,8 @@ def version() -> int:
     return syscall("landlock", LANDLOCK_CREATE, None, 0, _VERSION)
 
 
-def restrict_files(readable: list[str]) -> None:
-    """Let this thread, and those that it starts, read these files and folders and open nothing else.
+def restrict_files(readable: list[str], writable: list[str]) -> None:
+    """Let this thread, and those that it starts, read some files and folders, write in others, and open nothing else.
 
     Raises:
         OSError: The kernel does not let us.
@@ -37,6 +39,8 @@ def restrict_files(readable: list[str]) -> None:
     rules = syscall("landlock", LANDLOCK_CREATE, head, 8, 0)
     for path in readable:
         _allow(rules, path, _READ_FILE | _READ_DIR | _EXECUTE)
+    for path in writable:
+        _allow(rules, path, (_READ_FILE | _READ_DIR | _CHANGE) & handled)
     for path in _DEVICES:
         _allow(rules, path, _READ_FILE | _WRITE_FILE)
     syscall("landlock", LANDLOCK_RESTRICT, rules, 0)

@@ -16,6 +16,9 @@ from raftkit.worlds.sandbox._spawn_request import SpawnRequest
 from raftkit.worlds.sandbox.isolation import Isolation, Level
 
 OPEN_FILES = 64
+BUILD_OPEN_FILES = 1024
+MORE_THREADS = 2048
+"""How many threads a command may add to those of the machine."""
 FILE_BYTES = 16 * 2**20
 """What it may write into one file: the two in which it leaves its last words are all that it can."""
 OWN_USER_BASE = 1_800_000_000
@@ -54,18 +57,20 @@ def lock_down(order: SpawnRequest, isolation: Isolation) -> None:
         OSError: What worked when it was tried does not work now.
     """
     os.setsid()
+    threads = _threads_of_machine() if order.command else 0  # while there is a /proc
     if isolation.level is Level.SEALED:
         enter_root(order)
-        _become_nobody(order)
-    _bound(order)
+        if not order.is_build:  # a build must write in the user's folder
+            _become_nobody(order)
+    _bound(order, threads)
     if not _linux.IS_KNOWN:
         return
     _linux.give_up_privileges()
     _linux.hide_memory()  # from other submissions, where neither namespaces nor Landlock do
     if isolation.level is not Level.LIMITED:
         if isolation.level is Level.FILTERED and isolation.files:
-            restrict_files(visible_paths(order))
-        install_filter(may_run_programs=order.tools is not None)
+            restrict_files(visible_paths(order), [order.command.folder] if order.command else [])
+        install_filter(may_run_programs=order.tools is not None, is_build=order.is_build)
 
 
 def forbid_processes() -> None:
@@ -97,19 +102,31 @@ def _is_readable(path: str) -> bool:
         return False
 
 
-def _bound(order: SpawnRequest) -> None:
+def _bound(order: SpawnRequest, threads: int) -> None:
     """Limits of the kernel's own, which hold whatever the judge is doing."""
-    for kind, bound in (
-        (resource.RLIMIT_CORE, 0),
-        (resource.RLIMIT_NOFILE, OPEN_FILES),
-        (resource.RLIMIT_FSIZE, FILE_BYTES),
-        (resource.RLIMIT_CPU, order.cpu_seconds),
-        (resource.RLIMIT_AS, _address_space() + order.memory_bytes),
-    ):
+    bounds = {
+        resource.RLIMIT_CORE: 0,
+        resource.RLIMIT_NOFILE: BUILD_OPEN_FILES if order.is_build else OPEN_FILES,
+        resource.RLIMIT_FSIZE: order.command.file_bytes if order.command else FILE_BYTES,
+        resource.RLIMIT_CPU: order.cpu_seconds,
+        resource.RLIMIT_AS: _address_space() + order.memory_bytes,
+    }
+    if order.command is not None and threads:
+        bounds[resource.RLIMIT_NPROC] = threads + MORE_THREADS  # the kernel counts all threads of the user
+    for kind, bound in bounds.items():
         _, hard = resource.getrlimit(kind)
         bound = bound if hard == resource.RLIM_INFINITY else min(bound, hard)
         with contextlib.suppress(OSError, ValueError):
             resource.setrlimit(kind, (bound, bound))
+
+
+def _threads_of_machine() -> int:
+    """Return how many threads exist; 0 if that is unknown."""
+    try:
+        with open("/proc/loadavg", "rb") as file:
+            return int(file.read().split()[3].partition(b"/")[2])
+    except OSError:
+        return 0
 
 
 def _address_space() -> int:

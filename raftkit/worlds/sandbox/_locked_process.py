@@ -39,15 +39,21 @@ class LockedProcess(WatchedProcess):
         """End the child and everything that it has started; return what it left behind."""
         if self._remains is None:
             self._kill(signal.SIGKILL)
-            died = self._hear(KEEPER_SECONDS)
-            if isinstance(died, Exited):
-                self._status, self.cpu_seconds = died.status, died.cpu_seconds
-            pipes = self._pipes
-            self._remains = read_crash_output(pipes.faults, pipes.output, self._order.roots)
-            pipes.close()
+            self._wait_for_end(KEEPER_SECONDS)
+            self._remains = self._read_remains()
+            self._pipes.close()
         return self._remains
 
+    def _read_remains(self) -> CrashOutput:
+        return read_crash_output(self._pipes.faults, self._pipes.output, self._order.roots)
+
+    def _wait_for_end(self, seconds: float) -> None:
+        if self._status is None and isinstance(died := self._hear(seconds), Exited):
+            self._status, self.cpu_seconds = died.status, died.cpu_seconds
+
     def _kill(self, number: int) -> None:
+        if self._status is not None:
+            return  # another process may have its number by now
         with contextlib.suppress(ProcessLookupError, PermissionError):
             if number == signal.SIGKILL and os.getpgid(self._pid) == self._pid:
                 os.killpg(self._pid, number)

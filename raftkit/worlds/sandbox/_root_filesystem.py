@@ -1,7 +1,7 @@
 """A root of its own: what a world's process sees of the machine's files, all of it read-only.
 
 Python, raftkit's code without suites and implementations, the C libraries, and the implementation's own
-folders. There is no /proc, no home, no place to write.
+folders. There is no /proc, no home, and no place to write except the folder of a command.
 """
 
 import os
@@ -11,8 +11,17 @@ from functools import cache
 from pathlib import Path
 
 import raftkit
-from raftkit.worlds.sandbox._linux import MS_BIND, MS_PRIVATE, MS_REC, detach, mount, pivot_root, seal_mounts
-from raftkit.worlds.sandbox._spawn_request import SpawnRequest
+from raftkit.worlds.sandbox._linux import (
+    MS_BIND,
+    MS_PRIVATE,
+    MS_REC,
+    detach,
+    mount,
+    pivot_root,
+    seal_mounts,
+    unseal_mount,
+)
+from raftkit.worlds.sandbox._spawn_request import FOLDER_BYTES, FOLDER_FILES, Command, SpawnRequest
 
 _LIBRARIES = (
     "/lib",
@@ -89,11 +98,25 @@ def enter_root(order: SpawnRequest) -> None:
             _show(root)
     for path in hidden_paths(order):
         _mask(path)
+    if order.command is not None:
+        _mount_folder(order.command)
     os.makedirs(order.cwd, exist_ok=True)
     detach(_OLD)
     os.rmdir(_OLD)
     seal_mounts("/")
+    if order.command is not None:
+        unseal_mount(order.command.folder)
     os.chdir(order.cwd)
+
+
+def _mount_folder(command: Command) -> None:
+    if command.is_build:
+        _show(command.folder)
+        return
+    os.makedirs(command.folder, exist_ok=True)
+    mount(
+        "raftkit", command.folder, "tmpfs", options=f"size={FOLDER_BYTES},nr_inodes={FOLDER_FILES},mode=777"
+    )
 
 
 def _show(path: str) -> None:

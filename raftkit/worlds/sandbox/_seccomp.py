@@ -76,6 +76,17 @@ _REFUSED: dict[str, tuple[int, int | None]] = {
     "inotify_init1": (294, 26),
     "mincore": (27, 232),
     "preadv2": (327, 286),
+    # Changes of files that Landlock allows, or allowed in its first versions
+    "truncate": (76, 45),
+    "chmod": (90, None),
+    "fchmod": (91, 52),
+    "fchmodat": (268, 53),
+    "fchmodat2": (452, 452),
+    # Special files, which raftkit might follow or wait for when it reads a command's folder
+    "symlink": (88, None),
+    "symlinkat": (266, 36),
+    "mknod": (133, None),
+    "mknodat": (259, 33),
     # Newer calls, which have the same number on all machines
     "pidfd_send_signal": (424, 424),
     "io_uring_setup": (425, 425),
@@ -91,6 +102,8 @@ _REFUSED: dict[str, tuple[int, int | None]] = {
 }
 """The refused system calls with their numbers on x86_64 and on aarch64; None where a call does not exist."""
 _EXECUTE = ("execve", "execveat")
+_BUILD = ("flock", "fchmod", "fchmodat")
+"""What ``go build`` needs besides new processes."""
 _CLONE = {"x86_64": 56, "aarch64": 220}
 _CLONE3 = 435
 _KILL = {"x86_64": (62, 234), "aarch64": (129, 131)}
@@ -117,23 +130,25 @@ def _refuse(number: int) -> int:
     return 0x0005_0000 | number
 
 
-def install_filter(*, may_run_programs: bool = False) -> None:
+def install_filter(*, may_run_programs: bool = False, is_build: bool = False) -> None:
     """Filter this process's system calls from now on, and those of its threads.
 
     With ``may_run_programs``, the process may exec another program under the same filter, but not fork.
+    With ``is_build``, it may fork, too.
 
     Raises:
         OSError: The kernel has no seccomp, or this machine is unknown.
     """
     if MACHINE not in _ARCH:
         raise OSError(errno.ENOSYS, f"no filter for {MACHINE}")
-    program = _program(os.getpid(), _EXECUTE if may_run_programs else ())
+    allowed = (_EXECUTE if may_run_programs else ()) + (_BUILD if is_build else ())
+    program = _program(os.getpid(), allowed, may_fork=is_build)
     code = ctypes.create_string_buffer(b"".join(program), 8 * len(program))
     head = struct.pack("HxxxxxxP", len(program), ctypes.addressof(code))
     syscall("seccomp", SYSCALLS[MACHINE]["seccomp"], _SET_MODE_FILTER, _ALL_THREADS | _NO_SLOWER, head)
 
 
-def _program(pid: int, allowed: tuple[str, ...]) -> list[bytes]:
+def _program(pid: int, allowed: tuple[str, ...], *, may_fork: bool) -> list[bytes]:
     """Rules in order; each loads, compares, and returns or goes on."""
     lines = [
         _line(_LOAD, _ARCHITECTURE),
@@ -146,7 +161,8 @@ def _program(pid: int, allowed: tuple[str, ...]) -> list[bytes]:
     ]
     for number in _refused_numbers(MACHINE, allowed):
         lines += _when(_EQUAL, number, _refuse(errno.EPERM))
-    lines += _unless_argument(_CLONE[MACHINE], _HAS_BITS, _CLONE_THREAD)
+    if not may_fork:
+        lines += _unless_argument(_CLONE[MACHINE], _HAS_BITS, _CLONE_THREAD)
     for number in _KILL[MACHINE]:
         lines += _unless_argument(number, _EQUAL, pid)
     rules = [rule for command in _LOCKS_AND_LEASES for rule in _when(_EQUAL, command, _refuse(errno.EPERM))]

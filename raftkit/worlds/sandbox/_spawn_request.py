@@ -11,6 +11,28 @@ from raftkit.model import Instrumentation, Limits
 ADDRESS_FACTOR = 4
 """Address space that a world may add, in times of its memory limit: growth in small steps is measured."""
 
+FOLDER_BYTES = 64 << 20
+FOLDER_FILES = 10_000
+"""What fits into the folder of a command that is no build."""
+
+
+class Command(msgspec.Struct, frozen=True, gc=False):
+    """How a program is started that needs more than its path. Its descriptor 3 is the file for faults.
+
+    Attributes:
+        environment: Variables besides those that every isolated process gets.
+        folder: The only folder in which it may write. At the level sealed, its files are in memory and end with it.
+        file_bytes: The largest file that it may write.
+        is_build: Whether it is a compiler, which runs none of the implementation's code. It may start processes, and
+            its files stay in the folder.
+    """
+
+    arguments: list[str]
+    environment: dict[str, str]
+    folder: str
+    file_bytes: int = FOLDER_BYTES
+    is_build: bool = False
+
 
 class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
     """A world for one test, or a look at an implementation's shape when ``seed`` is empty.
@@ -43,6 +65,11 @@ class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
     deviations: int | None = None
     schedule: int = 1
     tools: list[str] | None = None
+    command: Command | None = None
+
+    @property
+    def is_build(self) -> bool:
+        return self.command is not None and self.command.is_build
 
     @property
     def location(self) -> Location:

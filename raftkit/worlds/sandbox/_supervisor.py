@@ -75,7 +75,8 @@ def _live(
 ) -> NoReturn:
     """Become the world's process."""
     if order.tools is not None:
-        become_program(order, isolation, {0: requests, 1: answers, 2: output})
+        usual = {0: requests, 1: answers, 2: output}
+        become_program(order, isolation, usual if order.command is None else usual | {3: faults})
     try:
         _hold({REQUESTS: requests, ANSWERS: answers, FAULTS: faults, 1: output, 2: output})
         link = ChildPipe(REQUESTS, ANSWERS, ToChild)
@@ -100,6 +101,9 @@ def become_program(order: SpawnRequest, isolation: Isolation, descriptors: dict[
         lock_down(order, isolation)
         if _linux.IS_KNOWN:
             _linux.die_with_parent(signal.SIGKILL)
+        if (command := order.command) is not None:
+            os.chdir(order.cwd)
+            os.execve(order.path, [order.path, *command.arguments], os.environ | command.environment)
         os.execv(order.path, [order.path])
     except OSError as error:
         os.write(2, f"{order.path} cannot be run here: {error}\n".encode())

@@ -1,0 +1,154 @@
+"""The steps of a build that run in the sandbox, and what the sandbox may see of a lab.
+
+Go needs a cache in which it can write, and believes what it finds there. So each isolated build has its own cache,
+which ends with the build. It begins with copies of the standard library's packages, which are compiled only once.
+"""
+
+import base64
+import os
+import re
+import shutil
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from pathlib import Path
+
+from raftkit.contract import BUILT
+from raftkit.errors import ContractError
+from raftkit.paths import impls_dir
+from raftkit.worlds.go._isolated_process import RESERVED_BYTES
+from raftkit.worlds.go._modules import module_cache, required_modules
+from raftkit.worlds.go._toolchain import FIXED_SETTINGS, Toolchain
+from raftkit.worlds.sandbox import Command, SpawnRequest, run_command
+
+STEP_CPU_SECONDS = 120
+STEP_BYTES = 1 << 30
+"""What one process of a build may use. A lab needs a few seconds and about a tenth of this memory."""
+FILE_BYTES = 256 << 20
+FOLDER_BYTES = 1 << 30
+OBJECTS = "objects"
+ACTION_PREFIX = "{{printf `%.20s` .BuildID}}"
+"""For ``go list -export``: a build ID begins with 15 bytes of the name of its cache entry, in base64."""
+_PACKAGE = re.compile(r"[a-z][a-z0-9]*(?:/[a-z0-9]+)*")
+
+
+def refuse_outside_files(root: Path) -> None:
+    """Refuse a lab that names files outside its module: raftkit reads some of a lab's files before the sandbox does.
+
+    Raises:
+        ContractError: A source file is such a link, or go.mod names such a folder.
+    """
+    for file in root.rglob("*"):
+        is_source = file.suffix in BUILT or file.name == "go.mod"
+        if is_source and file.is_symlink() and not _is_inside(file, root):
+            raise _outside(root, file, f"a link {file.relative_to(root)} that leads out of {root.name}/")
+    for module in required_modules(root):
+        is_downloaded = not module.is_local and _is_inside(module.folder, module_cache())
+        if not (is_downloaded or _is_inside(module.folder, root)):
+            raise _outside(root, root / "go.mod", f"the module {module.path} is not in {root.name}/")
+
+
+def _is_inside(path: Path, folder: Path) -> bool:
+    return Path(os.path.realpath(path)).is_relative_to(folder.resolve())
+
+
+def _outside(root: Path, file: Path, found: str) -> ContractError:
+    return ContractError(
+        "an isolated Go lab cannot use files outside its module",
+        where=str(file),
+        found=found,
+        wanted=f"all source files in {root.name}/ or in Go's module cache",
+        advice="copy the files into the module, or run `go mod vendor`",
+    )
+
+
+def run_go_isolated(
+    toolchain: Toolchain, arguments: Sequence[str], root: Path, folder: Path, seconds: float
+) -> tuple[int, str, str]:
+    """Run ``go`` in a lab's module; it writes only in ``folder``. Return its exit code, stderr and stdout."""
+    settings = FIXED_SETTINGS | {
+        "GOROOT": str(toolchain.root),  # without /proc, Go cannot find itself
+        "GOCACHE": str(folder / OBJECTS),
+        "GOMODCACHE": str(folder / "modules"),
+        "GOTMPDIR": str(folder),
+        "TMPDIR": str(folder),
+        "PWD": str(root),
+        "HOME": "",  # then Go keeps no telemetry
+        "GOMAXPROCS": "2",  # also the number of compilers at a time, and so the memory of all
+        "GODEBUG": "asyncpreemptoff=1",  # the compilers may send no signals
+    }
+    # Debian's GOROOT consists of links.
+    tools = [
+        str(path.resolve())
+        for path in (toolchain.root, *toolchain.root.iterdir(), *toolchain.root.glob("pkg/*"))
+    ]
+    order = SpawnRequest(
+        path=str((toolchain.root / "bin" / "go").resolve()),
+        roots=[str(root)],
+        module="",
+        class_name="",
+        seed="",
+        cwd=str(root),
+        hidden=[str(impls_dir()), os.path.abspath(".raftkit")],
+        memory_bytes=RESERVED_BYTES + STEP_BYTES,
+        cpu_seconds=STEP_CPU_SECONDS,
+        tools=[*tools, *(str(module.folder) for module in required_modules(root))],
+        command=Command(list(arguments), settings, str(folder), FILE_BYTES, is_build=True),
+    )
+    return run_command(order, given=b"", seconds=seconds, folder_bytes=FOLDER_BYTES)
+
+
+def run_helper_isolated(
+    program: Path,
+    arguments: Sequence[str],
+    settings: dict[str, str],
+    folder: Path,
+    seconds: int,
+    *,
+    is_ours: bool,
+) -> tuple[int, str]:
+    """Run a program that was built for virtual time; return its exit code and its stderr, untrusted.
+
+    Args:
+        is_ours: Whether it has none of the lab's code. Only then do its files stay in ``folder``.
+    """
+    order = SpawnRequest(
+        path=str(program.resolve()),
+        roots=[],
+        module="",
+        class_name="",
+        seed="",
+        cwd=str(folder),
+        hidden=[],
+        memory_bytes=RESERVED_BYTES + STEP_BYTES,
+        cpu_seconds=seconds,
+        tools=[],
+        command=Command(list(arguments), settings, str(folder), is_build=is_ours),
+    )
+    seed = bytes(32)  # in virtual time a program begins by reading its seed
+    return run_command(order, given=seed, seconds=seconds, folder_bytes=FOLDER_BYTES)[:2]
+
+
+def standard_packages(names: Iterable[str], toolchain: Toolchain) -> list[str]:
+    """Keep those of some untrusted names that are public packages of the standard library."""
+    return sorted(
+        name
+        for name in set(names)
+        if _PACKAGE.fullmatch(name)
+        and {"cmd", "internal", "vendor", "testdata"}.isdisjoint(name.split("/"))
+        and os.path.isdir(toolchain.root / "src" / name)
+    )
+
+
+def copy_objects(action_prefixes: Iterable[str], source: Path, target: Path) -> None:
+    """Copy entries from one Go cache to another. Go compiles again whatever could not be copied.
+
+    An entry is a file ``ACTION-a``, whose third word names the file ``OUTPUT-d``; see cmd/go/internal/cache/cache.go.
+    """
+    for prefix in action_prefixes:
+        with suppress(OSError, ValueError, IndexError):
+            action = base64.urlsafe_b64decode(prefix).hex()
+            for entry in (source / action[:2]).glob(f"{action}*-a"):
+                output = entry.read_text(encoding="ascii").split()[2]
+                for name in (f"{output}-d", entry.name):
+                    (target / name[:2]).mkdir(parents=True, exist_ok=True)
+                    shutil.copyfile(source / name[:2] / name, target / name[:2] / name)

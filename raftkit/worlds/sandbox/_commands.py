@@ -1,0 +1,92 @@
+"""Isolated commands: running one to its end, and measuring and removing the folder in which one has written."""
+
+import os
+import subprocess
+import time
+from contextlib import suppress
+
+from raftkit.errors import RunFailed
+from raftkit.model import Limits
+from raftkit.processes import abnormal_exit
+from raftkit.processes.stats import Sample
+from raftkit.worlds.sandbox._locked_process import LockedProcess
+from raftkit.worlds.sandbox._spawn_request import FOLDER_FILES, SpawnRequest
+
+LOOK_SECONDS = 0.5
+MOST_OUTPUT_BYTES = 1 << 16
+
+
+def run_command(
+    order: SpawnRequest, *, given: bytes, seconds: float, folder_bytes: int
+) -> tuple[int, str, str]:
+    """Run a command; return its exit code, and the beginnings of its stderr and its stdout, untrusted.
+
+    Args:
+        given: A few bytes for its stdin.
+        seconds: Real time after which it is killed.
+        folder_bytes: It is also killed when its folder holds more.
+    """
+    process = _CommandProcess(order, Limits(), lambda now, sample: _NoWatchdog())
+    return process.finish(given, seconds, folder_bytes)
+
+
+class _NoWatchdog:
+    """A command answers no requests, so only the kernel's limits and those of ``finish`` apply."""
+
+    def beat(self, now: float, sample: Sample | None) -> None: ...
+    def look(self, now: float, sample: Sample | None) -> None: ...
+
+
+class _CommandProcess(LockedProcess):
+    def finish(self, given: bytes, seconds: float, folder_bytes: int) -> tuple[int, str, str]:
+        assert self._order.command is not None
+        deadline, printed = time.monotonic() + seconds, b""
+        try:
+            with suppress(BrokenPipeError):
+                os.write(self._requests, given)
+            while self._status is None and time.monotonic() < deadline:
+                files, size = folder_use(self._order.command.folder)
+                if files > FOLDER_FILES or size > folder_bytes:
+                    break
+                self._wait_for_end(LOOK_SECONDS)
+                with suppress(BlockingIOError):
+                    printed = (printed + os.read(self._answers_fd, MOST_OUTPUT_BYTES))[:MOST_OUTPUT_BYTES]
+            said = os.pread(self._pipes.output.fileno(), MOST_OUTPUT_BYTES, 0)
+        finally:
+            self.end()
+        code = 1 if self._status is None else os.waitstatus_to_exitcode(self._status)
+        return code, said.decode("utf-8", "replace").strip(), printed.decode("utf-8", "replace")
+
+    def _gone(self) -> RunFailed:
+        words = self.end()
+        return abnormal_exit.died(self._status, words)
+
+
+def folder_use(folder: str) -> tuple[int, int]:
+    """Count the files and bytes in a folder, up to just above ``FOLDER_FILES``. An unreadable part counts as too many."""
+    files, size, waiting = 0, 0, [folder]
+    while waiting:
+        try:
+            with os.scandir(waiting.pop()) as entries:
+                for entry in entries:
+                    if (files := files + 1) > FOLDER_FILES:
+                        return files, size
+                    if entry.is_dir(follow_symlinks=False):
+                        waiting.append(entry.path)
+                    with suppress(FileNotFoundError):
+                        state = entry.stat(follow_symlinks=False)
+                        size += max(state.st_size, 512 * state.st_blocks)
+        except (FileNotFoundError, NotADirectoryError):
+            continue  # the command has just removed it
+        except OSError:
+            return FOLDER_FILES + 1, size
+    return files, size
+
+
+def remove_folder(folder: str) -> None:
+    """Remove a command's folder. Unlike ``shutil.rmtree``, the system's programs handle any depth and any mode."""
+    try:
+        os.rmdir(folder)
+    except OSError:
+        for command in (["chmod", "-R", "u+rwx"], ["rm", "-rf"]):
+            subprocess.run([*command, folder], stderr=subprocess.DEVNULL, check=False)
