@@ -79,7 +79,7 @@ def grade(
         bool,
         typer.Option(
             "--trust-go",
-            help="Run Go labs without isolation, because raftkit cannot isolate them. Other submissions are isolated.",
+            help="Run Go labs without isolation. Other submissions are isolated.",
         ),
     ] = False,
     fail_on_remarks: RemarksOption = False,

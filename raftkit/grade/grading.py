@@ -23,10 +23,10 @@ from raftkit.grade.gradebook import Gradebook, StudentGrade
 from raftkit.grade.people.decisions import Decisions
 from raftkit.grade.rubric import GradedTest, Rubric
 from raftkit.grade.scoring import Grader, refusal, round_points
+from raftkit.grade.submissions.go_submissions import with_go_checked
 from raftkit.grade.submissions.same_code import same_code
-from raftkit.grade.submissions.submission import Submission, UnpackedSubmission, prepare, without_go
+from raftkit.grade.submissions.submission import Submission, UnpackedSubmission, prepare
 from raftkit.model import CHECKS, USUAL_MODE, Verdict
-from raftkit.worlds.go import find_toolchain
 
 SUBMISSION = "submission"
 TRUSTED = "trusted"
@@ -38,7 +38,7 @@ class Grading:
     Args:
         rubric: What is run, and what it is worth.
         isolation: How submissions are locked in: a level of isolation, or ``trusted`` for not at all.
-        trust_go: Whether Go labs are run, though nothing isolates them.
+        trust_go: Whether Go labs are run without isolation.
         fail_on_remarks: Whether a remark fails the run in which it is made.
     """
 
@@ -72,7 +72,7 @@ class Grading:
         self.decisions = decisions or Decisions()
         self._system = system
         self._isolation = isolation
-        self._runs_go = trust_go or isolation == TRUSTED
+        self._trust_go = trust_go or isolation == TRUSTED
         self._mode = replace(
             USUAL_MODE,
             isolate=isolation != TRUSTED,
@@ -95,7 +95,7 @@ class Grading:
 
         Raises:
             GradeError: There is a grading already, or none.
-            ContractError: There are Go labs, and no Go to build them.
+            ContractError: There are trusted Go labs, and no Go to build them.
             OSError: The host has no room for it.
         """
         terms = run_conditions(self.rubric.limits, self._mode)
@@ -105,9 +105,10 @@ class Grading:
             join_gradings(self.folder, join, asked)
         for submission in self._submissions:
             folder = evidence_folder(self.folder, submission.key)
-            self._prepared[submission.key] = self._judgeable(prepare(submission, folder / SUBMISSION))
-        go_labs = [key for key, prepared in self._prepared.items() if prepared.is_go]
-        self._journal = GradingJournal(self.folder, terms, again=again, trusted=go_labs)
+            unpacked = prepare(submission, folder / SUBMISSION)
+            self._prepared[submission.key] = with_go_checked(unpacked, trust_go=self._trust_go)
+        trusted = [key for key, prepared in self._prepared.items() if prepared.is_trusted]
+        self._journal = GradingJournal(self.folder, terms, again=again, trusted=trusted)
         self.older = self._journal.older
         self._marks = Grader(self.rubric, self._journal, self.folder, self._mode)
         for key, prepared in self._prepared.items():
@@ -121,14 +122,6 @@ class Grading:
                 for test, seed in missing:  # what an older run left says nothing about today's
                     remove_run_folder(trace_folder(evidence_folder(self.folder, key), test, seed))
         self.before = self.done = self.total - sum(self._left.values())
-
-    def _judgeable(self, prepared: UnpackedSubmission) -> UnpackedSubmission:
-        """A submission as far as this grading can judge it."""
-        if not self._runs_go:
-            return without_go(prepared)
-        if prepared.is_go:
-            find_toolchain()
-        return prepared
 
     @property
     def prepared(self) -> tuple[UnpackedSubmission, ...]:

@@ -32,8 +32,9 @@ from raftkit.grade.rubric import Rubric
 from raftkit.grade.rubric.reader import load_rubric
 from raftkit.grade.submissions.delivery import Delivery, read_delivery
 from raftkit.grade.submissions.delivery_preview import preview
+from raftkit.grade.submissions.go_submissions import with_go_checked
 from raftkit.grade.submissions.same_code import same_code
-from raftkit.grade.submissions.submission import prepare, without_go
+from raftkit.grade.submissions.submission import prepare
 from raftkit.grade.tables import FORMULA
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.terminal import Screen, open_screen
@@ -95,7 +96,7 @@ def run_grade(options: GradeOptions) -> int:
         delivery = replace(delivery, submissions=delivery.submissions[first - 1 :: shares])
         if options.dry_run:
             return _look(
-                delivery, roster, rubric, decisions, screen, runs_go=options.trust or options.trust_go
+                delivery, roster, rubric, decisions, screen, trust_go=options.trust or options.trust_go
             )
         isolation, warning = (TRUSTED, "") if options.trust else isolation_line()
         grading = Grading(
@@ -154,14 +155,14 @@ def _look(
     decisions: Decisions,
     screen: Screen,
     *,
-    runs_go: bool,
+    trust_go: bool,
 ) -> int:
     """Say what would be graded; nothing is run, and nothing stays."""
     with tempfile.TemporaryDirectory(prefix="raftkit-grade-") as folder:
         prepared = [prepare(one, Path(folder) / one.key) for one in delivery.submissions]
         alike = list(same_code(prepared))
-    if not runs_go:
-        prepared = list(map(without_go, prepared))
+        if not trust_go:
+            prepared = [with_go_checked(one, trust_go=False) for one in prepared]
     for text, style in preview(delivery, prepared, decisions.has_points):
         screen.line(text, style)
     for text in (*alike, *delivery_warnings(roster, delivery, rubric, decisions)):

@@ -101,7 +101,7 @@ def all_files(folder: Path) -> Iterator[Path]:
 def _own_files(specs: Iterable[str], files_of: Callable[[Path], Iterator[Path]]) -> Iterator[str]:
     for spec in specs:
         location = locate(spec)
-        if location.is_go:
+        if location.is_go and files_of is not all_files:
             yield from map(str, go_files(location.path, location.roots[0]))
             continue
         yield str(location.path)

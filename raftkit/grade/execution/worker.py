@@ -20,6 +20,7 @@ from raftkit.past_runs.history import TRACE_FILE
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient, never_cancel
 from raftkit.runner.request import RunRequest
+from raftkit.worlds.go import find_toolchain
 
 
 class GradingTask(RunTask, frozen=True, kw_only=True):
@@ -66,10 +67,12 @@ class GradingWorker:
         Raises:
             RunCancelled: ``should_stop`` said so.
             OSError: The trace's folder cannot be made.
-            ClusterError: This machine isolates submissions in another way than expected.
+            ClusterError: This machine isolates submissions in another way than expected, or lacks Go.
         """
         if self._isolation and task.mode.isolate:
             _require_isolation(self._isolation)
+        if self._isolation and task.implementation.endswith(".go"):
+            _require_go()
         outcome = self._make(task)
         if outcome.refusal is not Refusal.UNFINISHED:
             return outcome
@@ -128,6 +131,17 @@ def _require_isolation(wanted: str) -> None:
             f"  observed   {found}\n"
             "  try        run `raftkit doctor` there: it shows what is missing"
         )
+
+
+def _require_go() -> None:
+    """A worker without Go must not refuse a submission."""
+    try:
+        find_toolchain()
+    except ContractError as error:
+        raise ClusterError(
+            f"a worker's machine cannot build Go labs: {error.message}\n"
+            "  try        run pip install 'raftkit-lab[go]' there"
+        ) from None
 
 
 @cache

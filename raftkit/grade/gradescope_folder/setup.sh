@@ -22,3 +22,8 @@ fi
 "$python" -m venv "$root/venv"
 "$root/venv/bin/python" -m pip install --quiet --disable-pip-version-check -r "$root/source/requirements.txt"
 PYTHONPATH="$root/source/package" "$root/venv/bin/python" -m raftkit --version
+
+# Compile Go's standard library now, so that no grading spends its time on that.
+XDG_CACHE_HOME="$root/cache" PYTHONPATH="$root/source/package" "$root/venv/bin/python" \
+    -c 'from raftkit.worlds.go import compile_library; compile_library()' ||
+    echo "Go does not work in this image: Go labs cannot be graded" >&2

@@ -140,6 +140,7 @@ class UnpackedSubmission:
         notes: What the grader should know.
         digest: SHA-256 over names and contents of the files, and over what the staff has chosen among them.
         handed_in: SHA-256 of the files that were handed in, by their names.
+        is_trusted: Whether it runs without isolation, although others are isolated.
     """
 
     submission: Submission
@@ -150,22 +151,15 @@ class UnpackedSubmission:
     notes: tuple[str, ...] = ()
     digest: str = ""
     handed_in: dict[str, str] = field(default_factory=dict)
+    is_trusted: bool = False
 
     @property
     def is_go(self) -> bool:
         return self.implementation.endswith(".go")
 
     def mode(self, usual: RunMode) -> RunMode:
-        """How it is run: nothing isolates a Go lab."""
-        return replace(usual, isolate=usual.isolate and not self.is_go)
-
-
-def without_go(prepared: UnpackedSubmission) -> UnpackedSubmission:
-    """The same, but a Go lab is not run: nothing isolates it."""
-    if not prepared.is_go:
-        return prepared
-    reason = "it is a Go lab, which raftkit cannot isolate: to run it with all your rights, add --trust-go"
-    return replace(prepared, unreadable=reason)
+        """How it is run."""
+        return replace(usual, isolate=usual.isolate and not self.is_trusted)
 
 
 def prepare(submission: Submission, folder: Path) -> UnpackedSubmission:

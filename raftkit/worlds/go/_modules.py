@@ -80,6 +80,7 @@ def _places(root: Path, path: str, version: str, local: Path | None) -> Iterator
 
 
 def module_cache() -> Path:
+    """The folder into which the user's Go downloads modules."""
     if named := os.environ.get("GOMODCACHE"):
         return Path(named)
     first = os.environ.get("GOPATH", "").split(os.pathsep)[0]

@@ -63,7 +63,7 @@ class _CommandProcess(LockedProcess):
 
 
 def folder_use(folder: str) -> tuple[int, int]:
-    """Count the files and bytes in a folder, up to just above ``FOLDER_FILES``. An unreadable part counts as too many."""
+    """Count a folder's files and bytes, up to just above ``FOLDER_FILES``. An unreadable part counts as too many."""
     files, size, waiting = 0, 0, [folder]
     while waiting:
         try:

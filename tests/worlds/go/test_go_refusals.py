@@ -112,7 +112,7 @@ def test_without_a_toolchain_it_says_where_to_get_one(monkeypatch: pytest.Monkey
 
 
 @needs_go
-@pytest.mark.parametrize("option", ["--race", "--preempt", "--isolate"])
+@pytest.mark.parametrize("option", ["--race", "--preempt"])
 def test_ways_to_run_that_need_python_are_refused(option: str, tmp_path: Path) -> None:
     """A sentence and exit code 4, and not a test that ends in a riddle."""
     done = run_raftkit("test", "TestInitialElection2A", "--impl", LAB, option, cwd=tmp_path)
