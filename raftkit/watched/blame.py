@@ -60,7 +60,7 @@ def blame(
         )
         code = code_of(history, finding.step, finding.breach.about or finding.step.value)
         return replace(failure, explanation=explanation, advice=finding.breach.advice, code=code), states
-    last = _own_step(history, failure)
+    last = _own_step(history, failure) if failure.kind != "DataRace" else None  # which names both its lines
     return replace(failure, code=code_of(history, Taken(last), "") if last else None), states
 
 

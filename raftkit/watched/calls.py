@@ -73,9 +73,9 @@ def _read(sent: RpcSent) -> Call | None:
     if kind is SNAPSHOT and _is_piece(sent.args):
         return None
     if kind is APPEND:
-        if messages.hides_something(sent.method, sent.args, is_reply=False) or not (
-            ends := entry_range(sent)
-        ):
+        has_entries = messages.key_of(sent.args, "entries") is not None
+        ends = entry_range(sent)
+        if not ends or (not has_entries and messages.hides_something(sent.method, sent.args, is_reply=False)):
             return None
         call.last = ends[1]
         shown = messages.field(sent.args, "entries") or []

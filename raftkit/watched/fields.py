@@ -1,7 +1,7 @@
 """Finds Figure 2's variables among a server's fields: by name and shape, and only if they agree with the trace."""
 
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
@@ -123,9 +123,19 @@ class Layout:
     """
 
     def __init__(
-        self, samples: Sequence[Sample], shapes: Mapping[str, set[type]], snapshots: set[int]
+        self,
+        samples: Sequence[Sample],
+        shapes: Mapping[str, set[type]],
+        snapshots: set[int],
+        constants: Mapping[object, str],
     ) -> None:
-        """``shapes`` has the types that each path has had, ``snapshots`` the indexes of all snapshots of the run."""
+        """Choose the fields.
+
+        Args:
+            shapes: The types that each path has had.
+            snapshots: The indexes at which a log may begin.
+            constants: The roles that numbers stand for, as far as the source has names for them.
+        """
         self._samples, self._shapes = samples, shapes
         self.paths: dict[Field, str] = {}
         self._roles: dict[object, str] = {}
@@ -135,13 +145,13 @@ class Layout:
         self._choose(Field.APPLIED, int, _applied_agrees)
         self._choose(Field.NEXT, dict, _next_agrees)
         self._choose(Field.MATCH, dict, _match_agrees)
-        self._choose_role()
+        self._choose_role(constants)
         self._numbering = self._choose_log(snapshots)
         self.counts_commands = self._numbering is not None and self._share(self._start_agrees) >= AGREEMENT
 
     def name(self, variable: Field) -> str:
         """Return what the source calls a variable."""
-        return self.paths.get(variable, variable.value).rpartition(".")[2].removesuffix("[]")
+        return self.paths.get(variable, variable.value).rpartition(".")[2].partition("[")[0]
 
     def state(self, values: Mapping[str, Any]) -> State:
         """Return the variables, given the values of all fields."""
@@ -151,7 +161,7 @@ class Layout:
         return State(
             term=found.get(Field.TERM),
             vote=None if Field.VOTE not in found else NOBODY if vote is None or vote < 0 else vote,
-            role=_role_named(role) or self._roles.get(role, unnamed),
+            role=role_named(role) or self._roles.get(role, unnamed),
             log=self._numbering.read(values, found.get(Field.BASE_TERM)) if self._numbering else None,
             commit=found.get(Field.COMMIT),
             applied=found.get(Field.APPLIED),
@@ -183,20 +193,21 @@ class Layout:
         if best is not None and share(best) >= AGREEMENT:
             self.paths[variable] = best
 
-    def _choose_role(self) -> None:
+    def _choose_role(self, constants: Mapping[object, str]) -> None:
         """A role is known by its name, or else by what the server sends while it has this value."""
         for path in [each for shape in (str, int, bool) for each in self._candidates(Field.ROLE, shape)]:
-            seen: dict[str, Counter[object]] = {FOLLOWER: Counter(), CANDIDATE: Counter(), LEADER: Counter()}
+            seen: dict[str, Counter[object]] = defaultdict(Counter)
             for sample in self._samples:
                 if (role := _role_shown(sample)) and path in sample.values:
                     seen[role][sample.values[path]] += 1
-            usual = {role: counts.most_common(1)[0][0] for role, counts in seen.items() if counts}
-            is_named = any(map(_role_named, usual.values()))
-            leader = usual.get(LEADER)
-            if is_named and (leader is None or _role_named(leader) == LEADER):
+            usual = {role: counts.most_common(1)[0][0] for role, counts in seen.items()}
+            names = constants if self._shapes[path] == {int} else {}
+            agreeing = sum((role_named(value) or names.get(value)) == role for role, value in usual.items())
+            if agreeing and agreeing >= AGREEMENT * len(usual):
                 self.paths[Field.ROLE] = path
+                self._roles = {**{value: role for role, value in usual.items() if names}, **names}
                 return
-            if not is_named and Field.ROLE not in self.paths and len(set(usual.values())) == len(usual) > 1:
+            if Field.ROLE not in self.paths and len(set(usual.values())) == len(usual) > 1:
                 self.paths[Field.ROLE] = path
                 self._roles = {value: role for role, value in usual.items()}
 
@@ -245,7 +256,8 @@ def _stem(path: str) -> str:
     return re.sub("(index|term)$", "", normalize_name(path))
 
 
-def _role_named(value: object) -> str | None:
+def role_named(value: object) -> str | None:
+    """Return the role that a value or a constant is named after, if any."""
     name = value.lower() if type(value) is str else ""
     if "cand" in name:
         return OTHER_ROLE if "pre" in name else CANDIDATE

@@ -38,6 +38,7 @@ class Omitted:
         value: A regular expression for its text, if there are several such statements.
         event: The type of event that it causes. Statements that have caused such events are meant, too.
         within_ns: For how long other threads may take the step; 0 if it is due in the thread of ``place``.
+        otherwise: What to blame if the statement has run after all.
     """
 
     place: Place
@@ -45,6 +46,7 @@ class Omitted:
     value: str = ""
     event: type | None = None
     within_ns: int = 0
+    otherwise: Place | None = None
 
 
 @dataclass(frozen=True, slots=True)

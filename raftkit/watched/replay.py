@@ -8,8 +8,8 @@ from typing import Any
 
 from raftkit.model import MS
 from raftkit.trace import Event, RpcDelivered, RpcReplied, ServerCrashed, ServerCreated, SnapshotTaken
-from raftkit.watched.calls import SNAPSHOT, Call
-from raftkit.watched.fields import OF_THE_LOG, Layout, Sample, may_be_watched
+from raftkit.watched.calls import Call
+from raftkit.watched.fields import OF_THE_LOG, Layout, Sample, may_be_watched, role_named
 from raftkit.watched.life import Change, Life, Message, Write
 from raftkit.watched.log import Entries
 from raftkit.watched.records import (
@@ -26,6 +26,8 @@ from raftkit.watched.records import (
 
 SAMPLES = 1500
 """About how many events decide which field is which variable."""
+CONSTANTS_WITHIN = 20_000
+"""How many records are searched for the names of roles."""
 MOST_FIELDS = 60
 """How many fields with a fitting name or shape are considered."""
 ONE_UPDATE_NS = 5 * MS
@@ -76,10 +78,17 @@ def find_layout(recording: Recording, events: Sequence[Event], calls: Mapping[in
             event = events[record.line - 1]
             if position % every == 0 or type(event) is ServerCreated:
                 samples.append(Sample(turn.server, event, calls.get(getattr(event, "call", -1)), dict(own)))
-    snapshots = {each.index for each in events if type(each) is SnapshotTaken}
-    return Layout(
-        samples, shapes, snapshots | {call.index for call in calls.values() if call.kind is SNAPSHOT}
+    snapshots = {each.index + slip for each in events if type(each) is SnapshotTaken for slip in (-1, 0, 1)}
+    return Layout(samples, shapes, snapshots, _role_constants(recording))
+
+
+def _role_constants(recording: Recording) -> dict[object, str]:
+    """The numbers that the code has compared under names such as ``LEADER``."""
+    values = (
+        pair for each in recording.records[:CONSTANTS_WITHIN] if type(each) is Ran for pair in each.values
     )
+    named = ((value, role_named(text)) for text, value in values if type(value) is int and text.isupper())
+    return {value: role for value, role in named if role}
 
 
 @dataclass

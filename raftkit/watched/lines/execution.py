@@ -61,26 +61,45 @@ class Execution:
                     break
         return found
 
+    def callers_of(self, statement: Statement) -> list[Statement]:
+        """Return the calls that led to a statement, from the inside."""
+        depth = statement.ran.depth if statement.ran else 0
+        later = self.under_way(statement.position, statement.thread)
+        return [each for each in later if each.ran and each.ran.depth < depth]
+
+    def place_of(self, statement: Statement) -> Place:
+        """Return the place just before the end of a statement."""
+        stack = tuple(each.number for each in (statement, *self.callers_of(statement)))
+        return Place(self.life, statement.thread, statement.position - 1, statement.at_ns, 0, stack)
+
+    def unrecorded(self, number: int, place: Place) -> Statement:
+        """Return a statement without values."""
+        return Statement(number, self._sites[number], place.thread, place.position, -1)
+
     def stack(self, place: Place) -> list[Statement]:
         """Return the statements of a place's stack, with their values where they have ended."""
-        near = [*islice(self.before(place.position, place.thread), 8)][::-1] if place.stack else []
+        near = [*islice(self._before(place.position, place.thread), 8)][::-1] if place.stack else []
         later = self.under_way(place.position, place.thread) if place.stack else []
         ended = {each.number: each for each in (*near, *reversed(later))}
+        return [ended.get(number) or self.unrecorded(number, place) for number in place.stack]
+
+    def recent(self, place: Place, thread: int | None) -> list[Statement]:
+        """Return the last statements before a place, the latest first; after the constructor, none of its own."""
+        born = self.life.born
+        first = born.position if born and born.position < place.position else -1
         return [
-            ended.get(number)
-            or Statement(number, self._sites[number], place.thread, place.position, place.at_ns)
-            for number in place.stack
+            each for each in islice(self._before(place.position, thread), LONGEST) if each.position > first
         ]
 
-    def before(self, position: int, thread: int) -> Iterator[Statement]:
-        """Yield a thread's statements backwards, and then those of the threads that started it."""
+    def _before(self, position: int, thread: int | None) -> Iterator[Statement]:
+        """Yield backwards the statements of all threads; or of one, and then of the threads that started it."""
         for at in range(self._turn_at(position), -1, -1):
             start, turn = self.life.turns[at]
-            if turn.thread != thread:
+            if thread is not None and turn.thread != thread:
                 parent, spawned = self.life.parents.get(thread, (thread, -1))
                 if spawned < start:
                     continue
                 thread, position = parent, spawned
                 yield from self.under_way(spawned, thread)
-            if turn.thread == thread:
+            if thread in (None, turn.thread):
                 yield from reversed([each for each in self._of_turn(start, turn) if each.position < position])

@@ -1,7 +1,6 @@
 """What the source says about its statements, whether they ran or not."""
 
 import re
-from collections import defaultdict
 from collections.abc import Iterable, Iterator
 
 from raftkit.trace.messages import normalize_name
@@ -9,7 +8,7 @@ from raftkit.watched.records import NO_SITE, Kind, Recording, Site
 
 DEEPEST = 50
 """How many conditions around a statement are followed."""
-FARTHEST = 3
+FARTHEST = 2
 """How many calls away a statement may be, to count as one that a function leads to."""
 _PRINTS = re.compile(r"""\s*[\w.]+\(\s*([\w.]+,\s*){0,2}(fmt\.Sprintf\()?f?["'`]""")
 
@@ -28,10 +27,10 @@ class Program:
 
     def __init__(self, recording: Recording) -> None:
         self.sites, self.sources = recording.sites, recording.sources
-        self.functions: dict[str, list[int]] = defaultdict(list)
+        self.functions: dict[str, list[int]] = {}
         self.guards: set[int] = set()
         for number, site in enumerate(self.sites):
-            self.functions[site.function].append(number)
+            self.functions.setdefault(site.function, []).append(number)
             if site.kind in (Kind.RETURN, Kind.JUMP):
                 self.guards.update(condition for condition, _ in self.conditions_of(number))
 
@@ -47,6 +46,30 @@ class Program:
     def only_prints(self, site: Site) -> bool:
         """Whether a statement is a call with a text among its first arguments, as those of loggers are."""
         return site.kind is Kind.PLAIN and bool(_PRINTS.match(self.text(site)))
+
+    def is_decided(self, site: Site) -> bool:
+        """Whether a condition comes before a statement in its function."""
+        others = (self.sites[number] for number in self.functions[site.function])
+        return any(
+            each.kind is Kind.CONDITION and each.file == site.file and each.line < site.line
+            for each in others
+        )
+
+    def parameters(self, site: Site) -> set[str]:
+        """Return the words in the declaration of a statement's function, other than the receiver."""
+        declares = re.compile(rf"\s*(async def|def|func)\b.*?\b{re.escape(site.function)}\((self\b)?(.*)")
+        lines = reversed(self.sources.get(site.file, [])[: site.line])
+        found = next(filter(None, map(declares.match, lines)), None)
+        return set(re.findall(r"\w+", found[3])) if found else set()
+
+    def sets_own(self, site: Site, name: str) -> bool:
+        """Whether a statement sets the server's field of this name, and not a field of a message."""
+        if not any(part.name == name and not part.is_local for part in site.assigns):
+            return False
+        before, found, _ = self.text(site).partition(f".{name}")
+        return (
+            bool(found) and "=" not in before and not mentions("reply|args|resp|req|msg", before.split()[-1:])
+        )
 
     def conditions_of(self, number: int) -> Iterator[tuple[int, bool]]:
         """Yield the conditions around a statement from the inside, each with the outcome that it needs."""

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from raftkit.watched.lines.execution import Statement
-from raftkit.watched.lines.program import Program
+from raftkit.watched.lines.program import Program, mentions
 from raftkit.watched.records import NO_SITE, Assignment, Kind
 
 VALUE, CONDITION, FIELD, CALLER, GUARD, BYSTANDER = 0.6, 1.0, 1.3, 1.5, 1.8, 3.0
@@ -74,6 +74,15 @@ class Slice:
             if steps:
                 cost, step, part = min(steps, key=lambda one: one[0] + one[1])
                 self.add(each, cost + step * self._weight(each), part if len(steps) == 1 else None)
+
+    def follow_fields(self, earlier: Iterable[Statement]) -> Iterator[Statement]:
+        """Read the statements of all threads backwards; add and yield the last writes of fields on the topic."""
+        for each in earlier:
+            for part in each.site.assigns:
+                if not part.is_local and part.name in self._wanted and mentions(self._about, [part.name]):
+                    self.add(each, self._wanted.pop(part.name) + BYSTANDER * ON_TOPIC, part)
+                    self._wanted.pop(part.name, None)
+                    yield from [each] if each.number in self.links else []
 
     def _steps(
         self, statement: Statement, is_recent: bool

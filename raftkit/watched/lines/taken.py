@@ -1,10 +1,12 @@
 """Finds the line to blame for a step that was taken: the one that made its value, or that decided for it."""
 
+import re
 from itertools import islice
 
-from raftkit.trace import RpcSent
+from raftkit.trace import Raised, RpcSent
+from raftkit.watched.fields import Field
 from raftkit.watched.finding import Taken
-from raftkit.watched.life import Message
+from raftkit.watched.life import Message, Place, Write
 from raftkit.watched.lines.execution import LONGEST, Execution, Statement
 from raftkit.watched.lines.program import Program, mentions
 from raftkit.watched.lines.slice import Link, Slice
@@ -18,70 +20,55 @@ def slice_of_taken(
     program: Program, execution: Execution, step: Taken, about: str
 ) -> tuple[Link, Slice] | None:
     """Return the line to blame, and its slice."""
-    place = step.place
-    stack = execution.stack(place)
-    earlier = [*islice(execution.before(place.position, place.thread), LONGEST)]
-    if (born := place.life.born) and born.position < place.position:
-        earlier = [each for each in earlier if each.position > born.position]
+    place, life = step.place, step.place.life
+    event = place.event if isinstance(place, Message) else None
+    got = place.request if isinstance(place, Message) and place.request else life.last_received(place)
+    stack, earlier = execution.stack(place), execution.recent(place, place.thread)
+    if (spawn := life.parents.get(place.thread)) and (not stack or (type(event) is RpcSent and got is None)):
+        stack += execution.under_way(spawn[1], spawn[0])  # a thread that only sends what its parent has built
     if not stack:
         return None
-    got = place.request if isinstance(place, Message) and place.request else place.life.last_received(place)
-    is_request = isinstance(place, Message) and type(place.event) is RpcSent
-    begun = (
-        got.position
-        if got and not is_request
-        else min((each.position for each in earlier[:RECENT]), default=0)
-    )
-    if is_request and (spawn := place.life.parents.get(place.thread)) and got is None:
-        stack += execution.under_way(spawn[1], spawn[0])
     found = Slice(program, about, stack)
-    source = _source(step.value, [*stack, *earlier])
-    part: Assignment | None
-    if source and source[0] not in stack:
-        statement, part = source
-        earlier = earlier[earlier.index(statement) + 1 :] if is_request else earlier
-        found.add(statement, 0, part)
-        if is_request:
-            found.add_callers(execution.under_way(statement.position, statement.thread)[1:2], 1)
-        else:
-            found.add(stack[0], 0.5)
-    else:
-        statement, part = source or (stack[0], None)
-        found.add(statement, 0, part)
+    statement, part = _source(step.value, [*stack, *earlier]) or (stack[0], None)
+    found.add(statement, 0, part)
+    if statement in stack:
         callers = stack[stack.index(statement) + 1 :]
-        while callers and _only_stores(program, statement, part):
-            statement, part = callers.pop(0), None
+        while callers and part is None and _is_told(program, statement, place):
+            statement = callers.pop(0)
             found.add(statement, 0)
         found.add_callers(callers, 0)
+    elif type(event) is RpcSent:
+        earlier = earlier[earlier.index(statement) + 1 :]
+        found.add_callers(execution.callers_of(statement)[:1], 0)
+    else:
+        found.add(stack[0], 0.5)
     for other in step.also:
         for depth, number in enumerate(other[:2]):
-            found.add(
-                Statement(number, program.sites[number], place.thread, place.position + 1, place.at_ns),
-                depth + 0.1,
-            )
-    found.follow(earlier, begun)
+            found.add(execution.unrecorded(number, place), depth + 0.1)
+    recent = min((each.position for each in earlier[:RECENT]), default=0)
+    found.follow(earlier, got.position if got and type(event) is not RpcSent else recent)
+    for writer in found.follow_fields(execution.recent(place, None)):
+        found.add_callers(execution.callers_of(writer)[:1], found.links[writer.number].cost)
     return _origin(program, [*found.links.values()], found.links[statement.number], about), found
 
 
-def _source(value: str, statements: list[Statement]) -> tuple[Statement, Assignment] | None:
+def _source(value: str, statements: list[Statement]) -> tuple[Statement, Assignment | None] | None:
     """The last statement that has set a field of this name."""
-    for each in statements if value else ():
+    for each in islice(statements, LONGEST if value else 0):
         for part in each.site.assigns:
             if not part.is_local and mentions(value, [part.name]):
                 return each, part
     return None
 
 
-def _only_stores(program: Program, statement: Statement, part: Assignment | None) -> bool:
-    """Whether a statement stores or sends what its caller has decided: its function has no condition and no sum."""
-    sites = [program.sites[number] for number in program.functions[statement.site.function]]
-    is_plain = not any(
-        sign in program.text(statement.site).replace("+=", "").replace("<-", "") for sign in "+-"
-    )
-    return (
-        is_plain
-        and part is None
-        and not any(site.kind is Kind.CONDITION and site.line <= statement.site.line for site in sites)
+def _is_told(program: Program, statement: Statement, place: Place) -> bool:
+    """Whether a statement only does what its caller has decided, or fails on what its caller has passed."""
+    site = statement.site
+    if isinstance(place, Message) and type(place.event) is Raised:
+        return bool(program.parameters(site) & set(site.reads)) and not program.is_decided(site)
+    computes = re.search(r"\w\)?\s*[-+]\s*\w|\.\w+\.\w", program.text(site).partition("=")[2])
+    return not program.is_decided(site) and (
+        not computes or (isinstance(place, Write) and place.variable is Field.LOG)
     )
 
 

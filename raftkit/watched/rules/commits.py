@@ -50,6 +50,12 @@ def _reply(write: Write) -> str:
 
 def commits(history: History) -> Iterator[Finding]:
     """A leader commits an entry of its term that a majority has; a follower only what a leader has committed."""
+    for life in history.lives:
+        index, log = life.first.commit, life.first.log
+        write = life.last_write(Field.COMMIT, life.born.position) if life.born else None
+        if write and index is not None and log and index > max(log.base, 0):
+            did = f"{write.who} started {write.when} with index {index} as committed, but"
+            yield from _by_follower(history, write, log, index, did)
     for change in history.changes:
         state, write = change.after, change.write_of(Field.COMMIT)
         index, log = state.commit, state.log
@@ -68,7 +74,7 @@ def _by_follower(history: History, write: Write, log: Log, index: int, did: str)
         yield Finding(breach, f"{did} it does not lead, and no leader has committed that index", Taken(write))
     elif index > log.last:
         yield Finding(breach, f"{did} its log ends at index {log.last}", Taken(write), only=APPLYING)
-    elif known is not None:
+    elif known not in (None, log.term_at(index)):
         yield Finding(
             breach, f"{did} its log {log.at(index)}, and the committed entry has term {known}", Taken(write)
         )

@@ -90,8 +90,17 @@ def due_leaders(history: History) -> Iterator[Finding]:
 
 def terms_in_requests(history: History) -> Iterator[Finding]:
     """A server adopts the term of a leader and follows it, and tells a leader of an earlier term its own."""
-    for reply in history.replies(APPEND, SNAPSHOT):
-        yield from _followed(reply)
+    for reply in history.replies(VOTE, APPEND, SNAPSHOT):
+        place, told = reply.place, number(reply.fields, "term")
+        terms = {state.term for state in place.life.states_between(reply.request, place)}
+        if told and told > 0 and terms.isdisjoint({told, None}) and told != reply.call.term:
+            text = (
+                f"{place.who} answered {place.named} {place.when} with term {told}, but its term is "
+                f"{place.state.term}"
+            )
+            yield Finding(Breach.WRONG_REPLY_TERM, text, Taken(place, "^term$"), only=SAFETY)
+        elif reply.call.kind is not VOTE:
+            yield from _followed(reply)
 
 
 def _followed(reply: Reply) -> Iterator[Finding]:

@@ -1,6 +1,7 @@
 """A log changes only as the paper says: by a command, by a leader's entries, or by a snapshot (§5.3, §7)."""
 
 from collections.abc import Iterator
+from itertools import pairwise
 
 from raftkit.trace import RpcDelivered, SnapshotTaken
 from raftkit.watched.breaches import Breach
@@ -55,6 +56,13 @@ def entries(history: History) -> Iterator[Finding]:
             cut = _shortest(change)
             text = f"{cut.who} deleted index {needed[0]} from its log {cut.when}{_occasion(cut)}. {needed[1]}"
             yield Finding(Breach.ENTRY_DELETED, text, Taken(cut))
+        for (index, term), (_, lower) in pairwise(new.runs):
+            if lower < term and old.term_at(index + 1) == lower and old.term_at(index) != term:
+                text = (
+                    f"{write.who} replaced index {index} by an entry of term {term} {write.when}{_occasion(write)}, "
+                    f"and kept its old entry of term {lower} behind it"
+                )
+                yield Finding(Breach.ENTRIES_NOT_STORED, text, Taken(write))
         for index, term in new.lacking_in(old):
             did = f"{write.who} put an entry of term {term} at index {index} {write.when}"
             if leads and term != change.after.term:

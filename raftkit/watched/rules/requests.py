@@ -66,6 +66,8 @@ def _of_entries(history: History, call: Call, state: State, log: Log) -> _Wrong:
             PREV_TERM,
             f"it names term {call.index_term} for index {call.index}, and its log {log.at(call.index)}",
         )
+    if call.last > log.last:
+        return ENTRIES, f"its entries reach index {call.last}, and its log ends at index {log.last}"
     for index, (term, command) in call.entries.items():
         if not log.has(index, term):
             return ENTRIES, f"it has an entry of term {term} for index {index}, and its log {log.at(index)}"

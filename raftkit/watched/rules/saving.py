@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from raftkit.trace import Persisted, RpcReplied
+from raftkit.trace import Applied, Persisted, RpcReplied, SnapshotApplied
 from raftkit.watched.breaches import SAVES, Breach, Harm
 from raftkit.watched.calls import VOTE, Call
 from raftkit.watched.fields import NOBODY, Field, State
@@ -21,6 +21,16 @@ def promised_unsaved(history: History) -> Iterator[Finding]:
         for place in life.emitted:
             saved = place.state if type(place.event) is Persisted else saved
             yield from _unsaved(place, saved)
+        save = next((each for each in reversed(life.emitted) if type(each.event) is Persisted), None)
+        for variable, harm in _HARMS.items():
+            if (
+                save
+                and save.stack
+                and variable in history.layout.paths
+                and not _saving(history, save, variable)
+            ):
+                text = f"{save.who} saved {save.when}, and the code that saves does not read {history.name(variable)}"
+                yield Finding(Breach.NOT_RESTORED, text, Taken(save), only=harm)
 
 
 def _unsaved(place: Message, saved: State) -> Iterator[Finding]:
@@ -31,7 +41,10 @@ def _unsaved(place: Message, saved: State) -> Iterator[Finding]:
             left = f"{'sent' if place.sent else 'answered'} {call.kind.value} {place.when}"
             text = f"{write.who} wrote {what} {write.when}, and had not saved it when it {left}"
             yield Finding(
-                Breach.NOT_SAVED, text, Omitted(write, SAVES, event=Persisted), only=_HARMS[variable]
+                Breach.NOT_SAVED,
+                text,
+                Omitted(write, SAVES, event=Persisted, otherwise=write),
+                only=_HARMS[variable],
             )
 
 
@@ -93,21 +106,56 @@ def _not_restored(history: History, saved: State, now: State) -> tuple[Field, st
     return None
 
 
+def _saving(history: History, save: Message, variable: Field) -> list[int]:
+    """The statements of a save that read a variable."""
+    sites, names = history.recording.sites, set(history.layout.paths.get(variable, "").split("."))
+    savers = {sites[number].function for number in save.stack[:1]}
+    for _ in range(2):
+        savers |= {called for site in sites if site.function in savers for called in site.calls}
+    return [
+        number for number, site in enumerate(sites) if site.function in savers and names & set(site.reads)
+    ]
+
+
 def _restoring(history: History, save: Message | None, born: Message, variable: Field) -> Taken | Omitted:
     """The save, if it never reads a variable; or else the line that restores it wrongly, or where it is left out."""
-    sites, path = history.recording.sites, history.layout.paths.get(variable, "")
-    if save and save.stack:
-        savers = {sites[save.stack[0]].function}
-        for _ in range(2):
-            savers |= {called for site in sites if site.function in savers for called in site.calls}
-        if not any(site.function in savers and set(path.split(".")) & set(site.reads) for site in sites):
-            return Taken(save)
+    saving = _saving(history, save, variable) if save else []
+    if save and not saving:
+        return Taken(save)
     fresh = {write.stack for write in _constructed(history.lives[0])}
     restoring = [write for write in _constructed(born.life) if write.stack not in fresh]
     write = born.life.last_write(variable, born.position)
     if write and restoring and write.position >= restoring[0].position:
-        return Taken(write)
-    return Omitted(restoring[-1] if restoring else born, (variable,), "decode|load|read|state|data")
+        return Taken(write, also=(tuple(saving[:2]),))
+    return Taken(restoring[-1]) if restoring else Omitted(born, "^decode|^loads$")
+
+
+def lost_snapshots(history: History) -> Iterator[Finding]:
+    """A log is saved without its first entries only together with the snapshot that replaces them."""
+    for life in history.lives:
+        born, log, loaded = life.born, life.first.log, history.restored(life)
+        applied = next(
+            (each.event for each in life.emitted if isinstance(each.event, Applied | SnapshotApplied)), None
+        )
+        if born is None or log is None or log.base <= loaded or type(applied) is not Applied:
+            continue
+        saves = [
+            each for each in history.emitted if each.server == life.server and type(each.event) is Persisted
+        ]
+        saves = [
+            each
+            for each in saves
+            if each.position < born.position and each.state.log and each.state.log.base == log.base
+        ]
+        with_snapshot = [each for each in saves if getattr(each.event, "snapshot_bytes", None)]
+        if saves and (loaded or not with_snapshot):
+            text = (
+                f"{born.who} restarted {born.when} with a log that begins after index {log.base}, "
+                f"but its saved snapshot {f'ends at index {loaded}' if loaded else 'is missing'}"
+            )
+            yield Finding(
+                Breach.SNAPSHOT_NOT_SAVED, text, Taken(with_snapshot[-1] if with_snapshot else saves[0])
+            )
 
 
 def _constructed(life: Life) -> list[Write]:

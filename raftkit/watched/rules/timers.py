@@ -110,7 +110,7 @@ def early_elections(history: History) -> Iterator[Finding]:
                     f"{stood.who} began an election {stood.when}, only {(stood.at_ns - request.at_ns) // MS} ms "
                     "after a request of its leader"
                 )
-                yield Finding(Breach.EARLY_ELECTION, text, Omitted(request, TIMER), STALL_NS)
+                yield Finding(Breach.EARLY_ELECTION, text, Omitted(request, TIMER, otherwise=stood), STALL_NS)
 
 
 def due_elections(history: History) -> Iterator[Finding]:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import takewhile
 from typing import NamedTuple
 
 from raftkit.model import SECOND
@@ -71,11 +72,11 @@ def _granted(history: History, reply: Reply, rival: _Vote | None) -> Iterator[Fi
         yield Finding(Breach.OLD_TERM_ACCEPTED, f"{did}, but its own term was {own.term}", step)
     elif True not in is_new:
         yield Finding(Breach.VOTE_FOR_OLD_LOG, f"{did}, but {logs}", step)
-    elif rival and own.term == call.term and own.vote == rival.candidate:
-        text = f"{did}, although {history.name(Field.VOTE)} was {own.vote} in that term"
-        yield Finding(Breach.SECOND_VOTE, text, step)
-    elif rival and rival.place.life is place.life:
-        yield from _forgotten(history, rival, reply.request.position)
+    elif rival and rival.place.life is place.life and own.vote is not None:
+        text = f"{did}, although it had voted for S{rival.candidate} in that term {rival.place.when}"
+        yield next(
+            _forgotten(history, rival, reply.request.position), Finding(Breach.SECOND_VOTE, text, step)
+        )
     elif own.term is not None and place.state.term == own.term < call.term:
         text = f"{did}, and stayed in term {own.term}"
         yield Finding(
@@ -92,8 +93,9 @@ def _forgotten(history: History, vote: _Vote, until: int) -> Iterator[Finding]:
     whom = "itself" if vote.candidate == place.server else f"S{vote.candidate}"
     did = f"{place.who} voted for {whom} in term {vote.term} {place.when}"
     start = place.request or place.life.last_write(Field.TERM, place.position) or place
-    later = (each for each in place.life.changes_after(start.position) if each.position <= until)
-    undone = next((each for each in later if each.before.vote == vote.candidate != each.after.vote), None)
+    later = takewhile(lambda each: each.position <= until, place.life.changes_after(start.position))
+    held = (each for each in later if (each.before.term or 0) >= vote.term)
+    undone = next((each for each in held if each.before.vote == vote.candidate != each.after.vote), None)
     if undone and undone.after.term == vote.term:
         write = undone.write_of(Field.VOTE)
         yield Finding(
