@@ -13,13 +13,13 @@ from raftkit.model import Explanation, Failure
 from raftkit.trace import Event, Raised, RpcSent, StepBegan
 from raftkit.trace.causality import past, server_of
 from raftkit.watched.breaches import SAFETY, Breach, Harm
-from raftkit.watched.fields import LEADER, OTHER_ROLE, State
+from raftkit.watched.fields import LEADER, OTHER_ROLE, Field, State
 from raftkit.watched.finding import STALL_NS, Finding, Taken
 from raftkit.watched.history import History
-from raftkit.watched.life import Message
+from raftkit.watched.life import END, Message, Place
 from raftkit.watched.lines import code_of
 from raftkit.watched.records import Recording
-from raftkit.watched.rules import RULES
+from raftkit.watched.rules import RULES, RULES_OF_THREADS
 from raftkit.watched.states import ServerState, cut_off
 
 MOST_FINDINGS = 2000
@@ -44,33 +44,45 @@ def blame(
     history = History(recording, events)
     states = _states(history) if recording.is_complete else cut_off(_states(history))
     if finding := first_finding(history, failure):
-        known = failure.explanation or Explanation(source="", rule="")
-        line = max(finding.at.line, 1)
+        breach, known = finding.breach, failure.explanation or Explanation(source="", rule="")
         explanation = replace(
             known,
-            source=finding.breach.rule.source,
-            rule=finding.breach.rule.text,
+            source=breach.rule.source,
+            rule=breach.rule.text,
             broken_by=finding.text,
-            cause=finding.breach.name.lower(),
+            cause=breach.name.lower(),
             servers=(finding.at.server,),
             look="",
-            cause_line=line,
-            key_lines=tuple(sorted({line, *known.evidence[-1:]})),
+            cause_line=max(finding.step.place.line, 1),
+            key_lines=tuple(sorted({*_key_lines(history, finding.step.place), *known.evidence[-1:]})),
             bare_cause=None,
         )
-        code = code_of(history, finding.step, finding.breach.about or finding.step.value)
-        return replace(failure, explanation=explanation, advice=finding.breach.advice, code=code), states
-    last = _own_step(history, failure) if failure.kind != "DataRace" else None  # which names both its lines
-    return replace(failure, code=code_of(history, Taken(last), "") if last else None), states
+        code = code_of(history, finding.step, breach.about or finding.step.value)
+        return replace(failure, explanation=explanation, advice=breach.advice, code=code), states
+    last = _own_step(history, failure)
+    return replace(failure, code=code_of(history, last, "") if last else None), states
 
 
-def _own_step(history: History, failure: Failure) -> Message | None:
+def _key_lines(history: History, place: Place) -> set[int]:
+    """The lines of the trace for a step, and for the call that its thread was handling."""
+    got = place if place in place.life.received else place.life.last_received(place)
+    call = got.call if isinstance(got, Message) else None
+    messages = (each for each in (*history.emitted, *history.received) if call and each.call is call)
+    return {max(place.line, 1), *(each.line for each in messages if each.at_ns <= place.at_ns)}
+
+
+def _own_step(history: History, failure: Failure) -> Taken | None:
     """The step that is the failure itself: an exception, or a request too many."""
     is_flood = has_trait(failure.kind, Trait.TRAFFIC) and has_trait(failure.kind, Trait.OWN_STEP)
-    wanted = (
-        each for each in reversed(history.emitted) if type(each.event) is (RpcSent if is_flood else Raised)
+    life = history.life_of(failure.servers[0], END, is_born=False) if failure.servers else None
+    if life is None or failure.kind == "DataRace":  # which names both its lines
+        return None
+    last = next(
+        (each for each in reversed(life.emitted) if type(each.event) is (RpcSent if is_flood else Raised)),
+        None,
     )
-    return next((each for each in wanted if each.server in failure.servers[:1] or not failure.servers), None)
+    place = last or (life.untraced if has_trait(failure.kind, Trait.RAISED) else None)
+    return Taken(place, has_raised=not is_flood) if place else None
 
 
 def _harm_of(failure: Failure) -> Harm:
@@ -80,7 +92,11 @@ def _harm_of(failure: Failure) -> Harm:
         return _OF_KINDS[kind]
     if has_trait(kind, Trait.TRAFFIC):
         return Harm.TRAFFIC | Harm.LOGS
-    if rule in (paper.ONE_LEADER, paper.MAJORITY_OF_VOTES, paper.GROWING_TERM):
+    if has_trait(kind, Trait.SAFETY) and rule in (
+        paper.ONE_LEADER,
+        paper.MAJORITY_OF_VOTES,
+        paper.GROWING_TERM,
+    ):
         return Harm.VOTES
     if rule in (paper.ORDER, paper.SNAPSHOT) or has_trait(kind, Trait.RAISED):
         return Harm.LOGS | Harm.APPLYING
@@ -90,7 +106,12 @@ def _harm_of(failure: Failure) -> Harm:
 def first_finding(history: History, failure: Failure) -> Finding | None:
     """Return the first forbidden step in the causal past of a failure; or else the step whose delays explain it."""
     harm, events = _harm_of(failure), history.events
-    by_rule = [[each for each in islice(rule(history), MOST_FINDINGS) if each.harm & harm] for rule in RULES]
+    rules = (
+        RULES if Field.TERM in history.layout.paths else RULES_OF_THREADS
+    )  # every other rule needs the term
+    by_rule = [
+        [*islice((each for each in rule(history) if each.harm & harm), MOST_FINDINGS)] for rule in rules
+    ]
     lines = _last_lines(events, failure)
     forbidden = [
         each

@@ -128,8 +128,10 @@ class Breach(Enum):
 
     NOT_SAVED = SAFETY, paper.PERSISTENCE, SAVES, (
         "save after every change of current_term, voted_for or the log, before you release the lock")
-    NOT_RESTORED = SAFETY | APPLYING, paper.PERSISTENCE, "decode|load|read", (
+    NOT_RESTORED = SAFETY | APPLYING, paper.PERSISTENCE, "decode|load|^read", (
         "save current_term, voted_for, the log, and the snapshot's index and term; read them back in the same order")
+    SNAPSHOT_NOT_SAVED = APPLYING, paper.SNAPSHOT, "snap", (
+        "save the shortened log and its snapshot in one call, and let no later save replace that snapshot")
     LOCK_NOT_RELEASED = Harm.THREADS | DELAY, paper.LOCKS, "lock", (
         "release the lock on every way out of the function")
     LOCK_HELD = Harm.THREADS | DELAY, paper.LOCKS, "lock", (

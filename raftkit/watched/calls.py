@@ -41,7 +41,9 @@ class Call:
         """Return the last index that a successful reply answers for."""
         if self.kind is SNAPSHOT:
             return self.last
-        return min([self.last, *(end for end in messages.conflict_hints(reply, accepted=True) if end >= 0)])
+        ends = messages.conflict_hints(reply, accepted=True)
+        is_match = any("match" in messages.normalize_name(key) for key in reply)
+        return min([self.last, *(end for end in ends if end > self.index or (is_match and end >= 0))])
 
 
 _PLACES = {

@@ -5,6 +5,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
+from statistics import fmean
 from typing import Any
 
 from raftkit.trace import Applied, Event, RpcReplied, RpcSent, ServerCreated, Started, StateRead
@@ -65,10 +66,10 @@ class Sample:
 
 _SNAPSHOT = "includ|snap|base|offset|first|start|compact|dummy|trim|trunc"
 _NAMES = {
-    Field.TERM: r"(term|epoch)$",
+    Field.TERM: rf"^(?!.*({_SNAPSHOT}|last|vote)).*(term|epoch)$",
     Field.VOTE: r"vote(?!s|.*(count|num|cnt|granted|receiv|term|time))[^.]*$",
     Field.ROLE: r"(role|state|status|identity|type|mode|isleader)$",
-    Field.BASE: rf"({_SNAPSHOT})(?!.*term$)",
+    Field.BASE: rf"({_SNAPSHOT})(.*(index|offset|ed))?$",
     Field.BASE_TERM: rf"({_SNAPSHOT}).*term$",
     Field.COMMIT: r"commit[^.]*$",
     Field.APPLIED: r"appl[^.]*$",
@@ -90,25 +91,30 @@ class _Numbering:
     Attributes:
         source: The path of the number that position 0 is counted from. It is the sequence's own path if its entries
             carry their indexes, and empty if the count begins at 0.
-        has_dummy: Whether position 0 stands for the snapshot, and is no entry.
+        has_dummy: Whether position 0 of a new log is no entry.
+        keeps_dummy: Whether position 0 stands for the snapshot, once there is one.
     """
 
     path: str
     source: str
     shift: int
-    has_dummy: bool
+    has_dummy: bool = False
+    keeps_dummy: bool = False
 
     def read(self, values: Mapping[str, Any], base_term: object = None) -> Log | None:
         entries = values.get(self.path) or Entries()  # a recorder cannot tell what an empty list is for
         if type(entries) is not Entries:
             return None
         origin = entries.first_index if self.source == self.path else values.get(self.source, 0)
-        if type(origin) is not int or (self.has_dummy and not entries.runs):
+        if type(origin) is not int:
             return None
         first = origin + self.shift
-        base = first if self.has_dummy else first - 1
+        is_dummy = self.keeps_dummy if first > (not self.has_dummy) else self.has_dummy
+        if is_dummy and not entries.runs:
+            return None
+        base = first if is_dummy else first - 1
         if type(base_term) is not int:
-            base_term = entries.runs[0][1] if self.has_dummy else None
+            base_term = entries.runs[0][1] if is_dummy else None
         return Log(
             base, base_term, tuple((first + at, term) for at, term in entries.runs if first + at > base)
         )
@@ -179,9 +185,13 @@ class Layout:
         named = [path for path in fits if re.search(_NAMES[variable], normalize_name(path))]
         return sorted(named, key=lambda path: (path.count("."), len(path), path))
 
-    def _share(self, agrees: Callable[[Sample], bool | None]) -> float:
-        facts = [fact for fact in map(agrees, self._samples) if fact is not None]
-        return sum(facts) / len(facts) if facts else AGREEMENT
+    def _share(self, agrees: Callable[[Sample], float | None]) -> float:
+        """How well the samples agree. Each sort of event counts the same, as a bug may spoil all of one sort."""
+        facts: dict[object, list[float]] = defaultdict(list)
+        for sample in self._samples:
+            if (fact := agrees(sample)) is not None:
+                facts[type(sample.event), sample.call and sample.call.kind].append(fact)
+        return fmean(map(fmean, facts.values())) if facts else AGREEMENT
 
     def _choose(self, variable: Field, shape: type, agrees: Callable[[Sample, Any], bool | None]) -> None:
         def share(path: str) -> float:
@@ -213,12 +223,15 @@ class Layout:
 
     def _choose_log(self, snapshots: set[int]) -> _Numbering | None:
         numberings = [
-            _Numbering(path, source, shift, has_dummy)
+            _Numbering(path, source, shift, has_dummy, keeps_dummy)
             for path, had in self._shapes.items()
             if Entries in had
             for has_dummy in [self._has_dummy(path)]
             for source in [*self._candidates(Field.BASE, int), path, ""]
             for shift in (0, 1)
+            for keeps_dummy in (
+                [has_dummy, not has_dummy] if snapshots and (has_dummy or source == path) else [has_dummy]
+            )
         ]
 
         def share(numbering: _Numbering, slack: int = 0) -> float:
@@ -227,7 +240,7 @@ class Layout:
         if (best := max(numberings, key=share, default=None)) is None:
             has_entries = any(each.call and each.call.last > 0 for each in self._samples)
             is_started = any(type(each.event) is Started and each.event.accepted for each in self._samples)
-            return None if has_entries or is_started else _Numbering("", "[]", 1, has_dummy=False)
+            return None if has_entries or is_started else _Numbering("", "[]", 1)
         has_moved = any((log := best.read(each.values)) and log.base > 0 for each in self._samples)
         if share(best, slack=1) < (AGREEMENT if has_moved or not snapshots else ALMOST_ALL):
             return None
@@ -302,8 +315,8 @@ def _commit_agrees(sample: Sample, value: int) -> bool | None:
 
 
 def _applied_agrees(sample: Sample, value: int) -> bool | None:
-    """Some servers count an entry before they apply it, some afterwards, and some a whole batch at once."""
-    return value > 0 or sample.event.index == 1 if type(sample.event) is Applied else None
+    """Some servers count a batch of entries only after the last of them, so no value contradicts the trace."""
+    return True if type(sample.event) is Applied and value >= sample.event.index - 1 > 0 else None
 
 
 def _next_agrees(sample: Sample, value: Mapping[int, int]) -> bool | None:
@@ -316,18 +329,18 @@ def _match_agrees(sample: Sample, value: Mapping[int, int]) -> bool | None:
     return 0 <= value.get(call.sent.target, -2) + 1 <= call.last + 2 if call else None
 
 
-def _log_agrees(sample: Sample, log: Log | None, snapshots: set[int], slack: int) -> bool | None:
-    """Whether a log ends where the event says, and begins after a snapshot. With slack, it need only reach there."""
+def _log_agrees(sample: Sample, log: Log | None, snapshots: set[int], slack: int) -> float | None:
+    """How well a log ends where the event says, and begins after a snapshot. With slack, it need only reach there."""
     event, call = sample.event, sample.call
     if type(event) is Started and event.accepted:
         last = event.index
     elif call and (_sent(sample, (VOTE, APPEND)) or (call.kind is APPEND and _is_success(event, call))):
         last = call.last
     else:
-        return None if log is None or log.base <= 0 or slack else log.base in snapshots
-    if log is not None and slack:
-        return log.last + slack >= last
-    return log is not None and log.last == last and (log.base <= 0 or log.base in snapshots)
+        return None
+    if log is None or slack:
+        return log is not None and log.last + slack >= last
+    return (log.last == last) * (1 if log.base <= 0 or log.base in snapshots else AGREEMENT)
 
 
 def _is_success(event: Event, call: Call) -> bool:

@@ -27,6 +27,7 @@ class Taken:
     place: Place
     value: str = ""
     also: tuple[tuple[int, ...], ...] = ()
+    has_raised: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,17 +37,23 @@ class Omitted:
     Attributes:
         what: The variables that it writes, or a regular expression for the names that it calls or writes.
         value: A regular expression for its text, if there are several such statements.
-        event: The type of event that it causes. Statements that have caused such events are meant, too.
+        shown_by: Whether an event shows such a step. Statements that have caused these events are meant.
         within_ns: For how long other threads may take the step; 0 if it is due in the thread of ``place``.
         otherwise: What to blame if the statement has run after all.
+        may_sleep: Whether a sleep that is too long is to blame, if no condition is.
     """
 
     place: Place
     what: tuple[Field, ...] | str
     value: str = ""
-    event: type | None = None
+    shown_by: Callable[[Message], bool] | None = None
     within_ns: int = 0
     otherwise: Place | None = None
+    may_sleep: bool = False
+
+    @property
+    def variables(self) -> tuple[Field, ...]:
+        return () if isinstance(self.what, str) else self.what
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,7 +6,7 @@ from operator import attrgetter
 from typing import Any, NamedTuple
 
 from raftkit.model import Quorum
-from raftkit.trace import Event, RpcReplied, ServerCreated, Started
+from raftkit.trace import Event, Restored, RpcReplied, ServerCreated, Started
 from raftkit.trace.messages import MessageKind
 from raftkit.watched.calls import VOTE, Call, read_calls
 from raftkit.watched.fields import LEADER, State
@@ -48,11 +48,18 @@ class History:
         started = [each for each in events if type(each) is Started and each.accepted]
         self._commands = {(each.index, each.term): repr(each.command) for each in started}
         self._known_commands = set(self._commands.values()) if self.layout.counts_commands else set()
+        self._restored = {
+            (each.server, each.incarnation): each.index for each in events if type(each) is Restored
+        }
         self._votes: dict[tuple[int, int], dict[int, int]] = defaultdict(dict)
         for place, _, call, _, is_granted in self.replies(VOTE):
             if is_granted:
                 self._votes[call.term, call.sent.source].setdefault(place.server, place.position)
-        self.reads_votes = any(self.replies(VOTE)) or not any(each.call for each in self.emitted)
+        replies = sum(type(each.event) is RpcReplied for each in self.emitted)
+        self.reads_votes = any(self.replies(VOTE)) or replies == len([*self.replies(*MessageKind)])
+        for place in self.emitted:
+            if (call := place.sent) and call.last > call.index and not call.entries:
+                call.entries = _entries_meant(place, call)
         self._had: dict[tuple[int, int, int | None], int] = {}
         self._committed: dict[int, tuple[int | None, int]] = {}
         for change in self.changes:
@@ -85,10 +92,16 @@ class History:
             if (call := got.answered) and call.kind in kinds and call.term == got.state.term:
                 yield got, call
 
-    def life_of(self, server: int, position: int) -> Life | None:
-        """Return the last incarnation of a server that has begun by a position."""
+    def life_of(self, server: int, position: int, *, is_born: bool = True) -> Life | None:
+        """Return the last incarnation of a server whose constructor has returned by a position, or else begun."""
         lives = (each for each in reversed(self.lives) if each.server == server)
-        return next((each for each in lives if each.born and each.born.position < position), None)
+        return next(
+            (each for each in lives if not is_born or (each.born and each.born.position < position)), None
+        )
+
+    def restored(self, life: Life) -> int:
+        """Return the index of the snapshot that the service of a life has loaded by itself; 0 for none."""
+        return self._restored.get((life.server, life.incarnation), 0)
 
     def is_misplaced(self, command: Any, index: int, term: int) -> bool:
         """Whether ``start`` has accepted this command, but another one for this index and term."""
@@ -122,3 +135,10 @@ class History:
     def committed_term(self, index: int, position: int) -> int | None:
         """Return the term of the entry that a leader has committed at an index before a position."""
         return self._committed[index][0] if index > 0 and self.is_committed(index, position) else None
+
+
+def _entries_meant(place: Message, call: Call) -> dict[int, tuple[int, Any]]:
+    """The first and the last entry of a request whose entries cannot be read, from its sender's log."""
+    log = next((each.log for each in place.life.states_in(call.term, place.position)), None)
+    ends = call.index + 1, call.last
+    return {index: (term, None) for index in ends if log and (term := log.term_at(index)) is not None}

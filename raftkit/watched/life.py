@@ -118,6 +118,7 @@ class Life:
     Attributes:
         end_ns: When it crashed, or when the record ends.
         born: Where its constructor returned, with the variables ``first``.
+        untraced: Its last output that the trace does not show, such as the panic that ended its process.
         turns: Each turn of its threads, with its position.
         parents: By thread: the thread that started it, and the position where it did.
     """
@@ -126,6 +127,7 @@ class Life:
     incarnation: int
     end_ns: int
     born: Message | None = None
+    untraced: Place | None = None
     first: State = field(default_factory=State)
     changes: list[Change] = field(default_factory=list)
     writes: dict[Field, list[Write]] = field(default_factory=lambda: defaultdict(list))

@@ -10,7 +10,7 @@ from raftkit.model import MS
 from raftkit.trace import Event, RpcDelivered, RpcReplied, ServerCrashed, ServerCreated, SnapshotTaken
 from raftkit.watched.calls import Call
 from raftkit.watched.fields import OF_THE_LOG, Layout, Sample, may_be_watched, role_named
-from raftkit.watched.life import Change, Life, Message, Write
+from raftkit.watched.life import Change, Life, Message, Place, Write
 from raftkit.watched.log import Entries
 from raftkit.watched.records import (
     Changed,
@@ -26,8 +26,6 @@ from raftkit.watched.records import (
 
 SAMPLES = 1500
 """About how many events decide which field is which variable."""
-CONSTANTS_WITHIN = 20_000
-"""How many records are searched for the names of roles."""
 MOST_FIELDS = 60
 """How many fields with a fitting name or shape are considered."""
 ONE_UPDATE_NS = 5 * MS
@@ -78,17 +76,25 @@ def find_layout(recording: Recording, events: Sequence[Event], calls: Mapping[in
             event = events[record.line - 1]
             if position % every == 0 or type(event) is ServerCreated:
                 samples.append(Sample(turn.server, event, calls.get(getattr(event, "call", -1)), dict(own)))
-    snapshots = {each.index + slip for each in events if type(each) is SnapshotTaken for slip in (-1, 0, 1)}
+    snapshots = {each.index for each in events if type(each) is SnapshotTaken}
     return Layout(samples, shapes, snapshots, _role_constants(recording))
 
 
 def _role_constants(recording: Recording) -> dict[object, str]:
-    """The numbers that the code has compared under names such as ``LEADER``."""
-    values = (
-        pair for each in recording.records[:CONSTANTS_WITHIN] if type(each) is Ran for pair in each.values
-    )
-    named = ((value, role_named(text)) for text, value in values if type(value) is int and text.isupper())
-    return {value: role for value, role in named if role}
+    """The numbers that statements such as ``self.state = LEADER`` have written."""
+    constants: dict[object, str] = {}
+    for record in recording.records:
+        if type(record) is Changed and type(record.value) is int and record.stack:
+            name = record.path.rpartition(".")[2]
+            reads = [
+                read
+                for part in recording.sites[record.stack[0]].assigns
+                if part.name == name
+                for read in part.reads
+            ]
+            if len(reads) == 1 and (role := role_named(reads[0])) and reads[0].isupper():
+                constants[record.value] = role
+    return constants
 
 
 @dataclass
@@ -145,6 +151,8 @@ def read_lives(
             )
             replay.writes.append(write)
             life.writes[variable].append(write)
+        elif isinstance(record, Emitted) and not record.line:
+            life.untraced = Place(life, turn.thread, position, turn.at_ns, turn.line, record.stack)
         elif isinstance(record, Received | Emitted) and 0 < record.line <= len(events):
             replay.settle(layout, unfinished)
             event = events[record.line - 1]

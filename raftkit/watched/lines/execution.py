@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from itertools import islice
 
 from raftkit.watched.life import Life, Place
-from raftkit.watched.records import Ran, Recording, Site, Turn
+from raftkit.watched.records import Ran, Recording, Scalar, Site, Turn
 
 LONGEST = 3000
 """How many statements are read in one direction."""
@@ -22,6 +22,10 @@ class Statement:
     position: int
     at_ns: int
     ran: Ran | None = None
+
+    @property
+    def values(self) -> tuple[tuple[str, Scalar], ...]:
+        return self.ran.values if self.ran else ()
 
 
 class Execution:
@@ -102,4 +106,6 @@ class Execution:
                 thread, position = parent, spawned
                 yield from self.under_way(spawned, thread)
             if thread in (None, turn.thread):
-                yield from reversed([each for each in self._of_turn(start, turn) if each.position < position])
+                yield from reversed(
+                    [each for each in self._of_turn(start, turn) if each.position <= position]
+                )

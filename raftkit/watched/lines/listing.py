@@ -1,5 +1,7 @@
 """Chooses the lines that are shown, and writes their values beside them."""
 
+import re
+
 from raftkit.model import Code, SourceLine
 from raftkit.watched.fields import Field
 from raftkit.watched.finding import Omitted, Taken
@@ -17,6 +19,7 @@ MOST_LINES = 7
 LINES_OF_A_STATEMENT = 3
 LONGEST_LINE = 200
 MOST_VALUES = 4
+_GO = {"True": "true", "False": "false", "None": "nil"}
 
 
 def code_of(history: History, step: Taken | Omitted, about: str) -> Code | None:
@@ -49,6 +52,11 @@ def code_of(history: History, step: Taken | Omitted, about: str) -> Code | None:
         for file, number, function in new:
             text = "".join(program.sources.get(file, [])[number - 1 : number])[:LONGEST_LINE]
             values = _values(life, link.statement) if function and number == numbers[0] else ""
+            values = (
+                re.sub(r"\b(True|False|None)\b", lambda word: _GO[word[0]], values)
+                if file.endswith(".go")
+                else values
+            )
             shown[file, number] = SourceLine(
                 file=file, line=number, function=function, text=text, values=values
             )

@@ -6,6 +6,7 @@ which it is missing.
 """
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from itertools import islice, takewhile
 
 from raftkit.model import LATE_INDEX_NS
@@ -39,7 +40,13 @@ def instead_of(
     if ran and step.otherwise:
         return Taken(step.otherwise, also=((ran.number,),))
     if ran:
-        return Taken(execution.place_of(ran))
+        writes = [
+            each
+            for variable in step.variables
+            for each in own
+            if program.sets_own(each.site, history.name(variable))
+        ]
+        return Taken(execution.place_of(ran), also=tuple((each.number,) for each in writes[-1:]))
     since_ns = place.at_ns + (LATE_INDEX_NS // 2 if is_send else 0)  # what its reply leads to is no heartbeat
     anywhere = (
         each for each in execution.after(place.position, None, place.life.end_ns) if each.at_ns >= since_ns
@@ -51,9 +58,11 @@ def instead_of(
         return Taken(execution.place_of(blocked[0]), also=((blocked[1],),))
     leading = {program.sites[number].function for number in distances}
     waits = (each for each in others if each.site.function in leading and mentions(WAITS, each.site.calls))
-    last = next(waits, None) if step.event is RpcSent else None
+    last = next(waits, None) if step.may_sleep else None
     last = last or _last_related(program, step, own, about)
-    return Taken(execution.place_of(last)) if last else Taken(place) if isinstance(place, Write) else None
+    if last is None:
+        return Taken(place) if isinstance(place, Write) else None
+    return Taken(replace(execution.place_of(last), stack=(last.number,)))  # no caller is to blame for a gap
 
 
 def _last_related(program: Program, step: Omitted, own: list[Statement], about: str) -> Statement | None:
@@ -71,8 +80,10 @@ def _targets(history: History, program: Program, step: Omitted) -> set[int]:
     """The statements that would take the step."""
     sites = list(enumerate(program.sites))
     if isinstance(step.what, str):
-        seen = {each.stack[0] for each in history.emitted if each.stack and type(each.event) is step.event}
-        return seen or {number for number, site in sites if mentions(step.what, _effects(program, site))}
+        emitted = [each for each in history.emitted if each.stack]
+        seen = {each.stack[0] for each in emitted if step.shown_by and step.shown_by(each)}
+        named = {number for number, site in sites if mentions(step.what, _effects(program, site))}
+        return seen or named - {each.stack[0] for each in emitted}
     names = {history.name(variable) for variable in step.what if variable in history.layout.paths}
     writes = [write for life in history.lives for variable in step.what for write in life.writes[variable]]
     targets = {

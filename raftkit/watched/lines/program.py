@@ -8,7 +8,7 @@ from raftkit.watched.records import NO_SITE, Kind, Recording, Site
 
 DEEPEST = 50
 """How many conditions around a statement are followed."""
-FARTHEST = 2
+FARTHEST = 3
 """How many calls away a statement may be, to count as one that a function leads to."""
 _PRINTS = re.compile(r"""\s*[\w.]+\(\s*([\w.]+,\s*){0,2}(fmt\.Sprintf\()?f?["'`]""")
 

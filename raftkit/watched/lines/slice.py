@@ -13,6 +13,8 @@ from raftkit.watched.records import NO_SITE, Assignment, Kind
 VALUE, CONDITION, FIELD, CALLER, GUARD, BYSTANDER = 0.6, 1.0, 1.3, 1.5, 1.8, 3.0
 """What one step costs: to a variable's value, to the condition around, to the value of a field or a call, to the
 caller, to an early exit that was not taken, and to any other condition or to an earlier event."""
+GETTER = 1.0
+"""What a function costs in addition if it only reads a value."""
 ON_TOPIC = 0.5
 """A step to a line that the finding is about costs this share."""
 ROUTINE = "^(killed|isdead|dead|ok|done|running|stopped)$"
@@ -36,7 +38,9 @@ class Slice:
         stack: The functions that were under way at the step, from the inside.
     """
 
-    def __init__(self, program: Program, about: str, stack: Sequence[Statement]) -> None:
+    def __init__(self, program: Program, about: str, stack: Sequence[Statement], *, is_stopped: bool) -> None:
+        """``is_stopped``: the step is a condition that went the other way, so other early exits are minor."""
+        self._is_stopped = is_stopped
         self._program, self._about = program, about
         self.stack = [each.site.function for each in stack]
         self.links: dict[int, Link] = {}
@@ -79,7 +83,11 @@ class Slice:
         """Read the statements of all threads backwards; add and yield the last writes of fields on the topic."""
         for each in earlier:
             for part in each.site.assigns:
-                if not part.is_local and part.name in self._wanted and mentions(self._about, [part.name]):
+                if (
+                    part.name in self._wanted
+                    and mentions(self._about, [part.name])
+                    and self._program.sets_own(each.site, part.name)
+                ):
                     self.add(each, self._wanted.pop(part.name) + BYSTANDER * ON_TOPIC, part)
                     self._wanted.pop(part.name, None)
                     yield from [each] if each.number in self.links else []
@@ -91,16 +99,29 @@ class Slice:
         site, field = statement.site, FIELD if is_recent else BYSTANDER
         for part in site.assigns:
             key = (site.function, part.name) if part.is_local else part.name
-            if key in self._wanted:
+            is_outdated = not is_recent and self._program.sets_own(
+                site, part.name
+            )  # by another thread, perhaps
+            if key in self._wanted and not is_outdated:
                 yield self._wanted.pop(key), VALUE if part.is_local else field, part
         if site.kind is Kind.RETURN and ("()", site.function) in self._wanted:
-            yield self._wanted.pop(("()", site.function)), field, None
+            decides = self._program.is_decided(site) or any(
+                type(value) is bool for _, value in statement.values
+            )
+            yield (
+                self._wanted.pop(("()", site.function)),
+                VALUE if decides and is_recent else field + GETTER,
+                None,
+            )
         if statement.number in self._wanted:
             yield self._wanted.pop(statement.number), CONDITION, None
         elif site.kind is Kind.CONDITION and is_recent and site.function in self._open:
+            is_minor = statement.number not in self._program.guards or (
+                self._is_stopped and site.function in self.stack
+            )
             yield (
                 self._open[site.function],
-                GUARD if statement.number in self._program.guards else BYSTANDER,
+                BYSTANDER if is_minor else GUARD if site.function in self.stack else CONDITION,
                 None,
             )
 

@@ -3,10 +3,10 @@
 import re
 from itertools import islice
 
-from raftkit.trace import Raised, RpcSent
+from raftkit.trace import RpcSent
 from raftkit.watched.fields import Field
 from raftkit.watched.finding import Taken
-from raftkit.watched.life import Message, Place, Write
+from raftkit.watched.life import Message, Write
 from raftkit.watched.lines.execution import LONGEST, Execution, Statement
 from raftkit.watched.lines.program import Program, mentions
 from raftkit.watched.lines.slice import Link, Slice
@@ -28,12 +28,14 @@ def slice_of_taken(
         stack += execution.under_way(spawn[1], spawn[0])  # a thread that only sends what its parent has built
     if not stack:
         return None
-    found = Slice(program, about, stack)
+    found = Slice(
+        program, about, stack, is_stopped=stack[0].site.kind is Kind.CONDITION and not step.has_raised
+    )
     statement, part = _source(step.value, [*stack, *earlier]) or (stack[0], None)
     found.add(statement, 0, part)
     if statement in stack:
         callers = stack[stack.index(statement) + 1 :]
-        while callers and part is None and _is_told(program, statement, place):
+        while callers and part is None and _is_told(program, statement, step):
             statement = callers.pop(0)
             found.add(statement, 0)
         found.add_callers(callers, 0)
@@ -61,11 +63,13 @@ def _source(value: str, statements: list[Statement]) -> tuple[Statement, Assignm
     return None
 
 
-def _is_told(program: Program, statement: Statement, place: Place) -> bool:
+def _is_told(program: Program, statement: Statement, step: Taken) -> bool:
     """Whether a statement only does what its caller has decided, or fails on what its caller has passed."""
-    site = statement.site
-    if isinstance(place, Message) and type(place.event) is Raised:
+    site, place = statement.site, step.place
+    if step.has_raised:
         return bool(program.parameters(site) & set(site.reads)) and not program.is_decided(site)
+    if site.kind is Kind.CONDITION:
+        return False
     computes = re.search(r"\w\)?\s*[-+]\s*\w|\.\w+\.\w", program.text(site).partition("=")[2])
     return not program.is_decided(site) and (
         not computes or (isinstance(place, Write) and place.variable is Field.LOG)
@@ -73,8 +77,17 @@ def _is_told(program: Program, statement: Statement, place: Place) -> bool:
 
 
 def _origin(program: Program, links: list[Link], link: Link, about: str) -> Link:
-    """Go back from a copy of a variable to its value, and from a constant to the condition that chose it."""
+    """Go from a copy to its value, from a constant to its condition, and from a test into its function."""
     others = [each for each in links if each is not link]
+    site = link.statement.site
+    if site.kind is Kind.CONDITION and len(site.calls) == 1 and not link.statement.values:
+        asked = [each for each in others if each.statement.site.function == site.calls[0]]
+        computed = [
+            each
+            for each in asked
+            if each.statement.site.reads and program.is_about(each.statement.site, about + "|term")
+        ]
+        return max(computed, key=lambda each: each.statement.position, default=link)
     if link.part is None:
         return link
     reads = set(link.part.reads) - {"true", "false"}

@@ -19,10 +19,11 @@ from raftkit.watched.rules import (
     votes,
 )
 
+RULES_OF_THREADS = threads.held_locks, threads.swallowed_errors
 RULES: tuple[Callable[[History], Iterator[Finding]], ...] = (
-    threads.held_locks,
-    threads.swallowed_errors,
+    *RULES_OF_THREADS,
     saving.lost_at_restart,
+    saving.lost_snapshots,
     saving.promised_unsaved,
     logs.snapshots,
     logs.entries,
@@ -37,16 +38,17 @@ RULES: tuple[Callable[[History], Iterator[Finding]], ...] = (
     timers.silent_senders,
     timers.early_elections,
     answers.to_snapshots,
+    repairs.successes,
     requests.withheld,
     repairs.refusals,
     commits.matches,
     commits.commits,
     commits.due_on_leaders,
     commits.due_on_followers,
+    applying.counters,
     applying.order,
     applying.due,
     elections.terms_in_replies,
     timers.due_elections,
-    repairs.successes,
 )
 """Among steps that only delay, those of an earlier rule are blamed first: they can cause those of a later rule."""

@@ -2,21 +2,13 @@
 
 from collections.abc import Iterator
 
-from raftkit.trace import Applied, Restored, SnapshotApplied
-from raftkit.watched.breaches import Breach
+from raftkit.trace import Applied, SnapshotApplied
+from raftkit.watched.breaches import APPLYING, Breach
+from raftkit.watched.calls import SNAPSHOT
 from raftkit.watched.fields import Field
 from raftkit.watched.finding import STALL_NS, Finding, Omitted, Taken
 from raftkit.watched.history import History
 from raftkit.watched.life import Life, Message
-
-
-def _restored(history: History, life: Life) -> int:
-    """The index of the snapshot that the service has loaded by itself."""
-    events = (each for each in history.events if type(each) is Restored)
-    return next(
-        (each.index for each in events if (each.server, each.incarnation) == (life.server, life.incarnation)),
-        0,
-    )
 
 
 def _given(life: Life) -> Iterator[tuple[Message, Applied | SnapshotApplied]]:
@@ -26,7 +18,7 @@ def _given(life: Life) -> Iterator[tuple[Message, Applied | SnapshotApplied]]:
 def order(history: History) -> Iterator[Finding]:
     """An entry is applied if it is committed and follows the last one; a snapshot, if it is not behind that."""
     for life in history.lives:
-        reached = _restored(history, life)
+        reached = history.restored(life)
         jump = life.born if reached else None
         for place, event in _given(life):
             if isinstance(event, Applied):
@@ -36,8 +28,21 @@ def order(history: History) -> Iterator[Finding]:
                     f"{place.who} gave its service a snapshot up to index {event.index} {place.when}, after "
                     f"index {reached}"
                 )
-                yield Finding(Breach.OLD_SNAPSHOT_APPLIED, text, Taken(place))
+                yield Finding(Breach.OLD_SNAPSHOT_APPLIED, text, _accepting(history, place, event.index))
             reached, jump = event.index, place if isinstance(event, SnapshotApplied) else None
+
+
+def _accepting(history: History, place: Message, index: int) -> Taken:
+    """The handler that took an old snapshot, if it was old by then; or else the thread that was overtaken."""
+    replies = [
+        each
+        for each in history.replies(SNAPSHOT)
+        if each.place.life is place.life and each.call.index == index
+    ]
+    for reply in reversed(replies):
+        if reply.request.position < place.position and (reply.request.state.applied or 0) > index:
+            return Taken(reply.place, "snapshot|^data$")
+    return Taken(place, "^snapshotindex$")
 
 
 def _entry(
@@ -49,7 +54,7 @@ def _entry(
     if event.index != reached + 1:
         text = f"{did}, but its service is at index {reached}"
         counts = {each.applied for each in place.life.states_between(place.life.born or place, place)}
-        if jump and counts.isdisjoint({None, reached}):
+        if jump and event.index <= reached and counts.isdisjoint({None, reached}):
             text += f". {history.name(Field.APPLIED)} has not followed the snapshot that the service got {jump.when}"
             yield Finding(
                 Breach.SNAPSHOT_NOT_COUNTED, text, Omitted(jump, (Field.APPLIED,), "snap|includ|base")
@@ -70,14 +75,28 @@ def _entry(
         yield Finding(Breach.WRONG_APPLY, text, Taken(place, "command$|cmd$"))
 
 
+def counters(history: History) -> Iterator[Finding]:
+    """The index of the last applied entry never decreases."""
+    for change in history.changes:
+        old, new, write = change.before.applied, change.after.applied, change.write_of(Field.APPLIED)
+        if old is not None and new is not None and new < old:
+            text = f"{write.who} lowered {history.name(Field.APPLIED)} from {old} to {new} {write.when}"
+            yield Finding(Breach.WRONG_APPLY, text, Taken(write), only=APPLYING)
+
+
 def due(history: History) -> Iterator[Finding]:
     """What a server has committed reaches its service."""
     for life in history.lives if history.layout.counts_commands else ():
-        reached = max([_restored(history, life), *(event.index for _, event in _given(life))])
+        reached = max([history.restored(life), *(event.index for _, event in _given(life))])
         for change in life.changes:
             state, write = change.after, change.write_of(Field.COMMIT, Field.BASE)
             if state.log and (index := max(min(state.commit or 0, state.log.last), state.log.base)) > reached:
                 text = f"{write.who} committed index {index} {write.when}, but its service stays at index {reached}"
-                step = Omitted(write, "^put|applych", event=Applied, within_ns=STALL_NS)
+                step = Omitted(
+                    write,
+                    "^put|applych",
+                    shown_by=lambda each: type(each.event) is Applied,
+                    within_ns=STALL_NS,
+                )
                 yield Finding(Breach.NOT_APPLIED, text, step, life.end_ns - write.at_ns)
                 break

@@ -67,7 +67,8 @@ def _miscounted(place: Place, term: int) -> str:
         return ""
     if call.term != term:
         return f". The last reply answers a request of term {call.term}"
-    return "" if call.verdict(call.reply) else f". The last reply, from S{call.sent.target}, is a refusal"
+    is_refusal = call.verdict(call.reply) is False
+    return f". The last reply, from S{call.sent.target}, is a refusal" if is_refusal else ""
 
 
 def due_leaders(history: History) -> Iterator[Finding]:

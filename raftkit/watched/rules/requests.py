@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace.messages import number
-from raftkit.watched.breaches import Breach
+from raftkit.watched.breaches import SAFETY, Breach
 from raftkit.watched.calls import APPEND, SNAPSHOT, VOTE, Call
 from raftkit.watched.fields import Field, State
 from raftkit.watched.finding import Finding, Taken
@@ -13,6 +13,7 @@ from raftkit.watched.life import Life, Message
 from raftkit.watched.log import Log
 
 PREV_INDEX, PREV_TERM, ENTRIES, COMMIT = "^prev?.*index$", "^prev?.*term$", "entries$|^logs?$", "commit"
+TERM = "^term$"
 _Wrong = tuple[str, str] | None
 """The names that the wrong field may have, and what is wrong."""
 
@@ -24,13 +25,14 @@ def contradictions(history: History) -> Iterator[Finding]:
             did = (
                 f"{place.who} sent {call.kind.value} of term {call.term} to S{call.sent.target} {place.when}"
             )
-            yield Finding(Breach.WRONG_REQUEST, f"{did}, but {wrong[1]}", Taken(place, wrong[0]))
+            harm = SAFETY if wrong[0] == TERM else None
+            yield Finding(Breach.WRONG_REQUEST, f"{did}, but {wrong[1]}", Taken(place, wrong[0]), only=harm)
 
 
 def _contradiction(history: History, place: Message, call: Call) -> _Wrong:
     states = place.life.states_in(call.term, place.position)
     if (state := next(states, None)) is None:
-        return None if place.state.term is None else ("^term$", f"its own term is {place.state.term}")
+        return None if place.state.term is None else (TERM, f"its own term is {place.state.term}")
     if state.log is None:
         return None
     if call.kind is VOTE:

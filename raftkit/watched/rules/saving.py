@@ -14,14 +14,18 @@ from raftkit.watched.life import Life, Message, Write
 _HARMS = {Field.TERM: Harm.SAVED_TERM, Field.VOTE: Harm.SAVED_VOTE, Field.LOG: Harm.SAVED_ENTRIES}
 
 
+def _is_save(place: Message) -> bool:
+    return type(place.event) is Persisted
+
+
 def promised_unsaved(history: History) -> Iterator[Finding]:
     """A crash would break these promises. They explain a failure only if a check has restarted a copy."""
     for life in history.lives:
         saved = life.first
         for place in life.emitted:
-            saved = place.state if type(place.event) is Persisted else saved
+            saved = place.state if _is_save(place) else saved
             yield from _unsaved(place, saved)
-        save = next((each for each in reversed(life.emitted) if type(each.event) is Persisted), None)
+        save = next((each for each in reversed(life.emitted) if _is_save(each)), None)
         for variable, harm in _HARMS.items():
             if (
                 save
@@ -43,7 +47,7 @@ def _unsaved(place: Message, saved: State) -> Iterator[Finding]:
             yield Finding(
                 Breach.NOT_SAVED,
                 text,
-                Omitted(write, SAVES, event=Persisted, otherwise=write),
+                Omitted(write, SAVES, shown_by=_is_save, otherwise=write),
                 only=_HARMS[variable],
             )
 
@@ -74,7 +78,7 @@ def lost_at_restart(history: History) -> Iterator[Finding]:
         previous[life.server] = life
         if before is None:
             continue
-        save = next((each for each in reversed(before.emitted) if type(each.event) is Persisted), None)
+        save = next((each for each in reversed(before.emitted) if _is_save(each)), None)
         saved = save.state if save else before.first
         if lost := _not_restored(history, saved, life.first):
             text = f"{born.who} restarted {born.when} with {lost[1]} when it saved last"
@@ -99,10 +103,9 @@ def _not_restored(history: History, saved: State, now: State) -> tuple[Field, st
         text = f"term {new.base_term} for the last entry of its snapshot, but it had term {old.base_term}"
         return Field.BASE_TERM if Field.BASE_TERM in paths else Field.LOG, text
     if old and new and old.runs != new.runs:
-        return (
-            Field.LOG,
-            f"another log, up to index {new.last}, than the one up to index {old.last} that it had",
-        )
+        index = min(index for index, _ in (*old.lacking_in(new), *new.lacking_in(old)))
+        had = "no entry" if (term := old.term_at(index)) is None else f"term {term}"
+        return Field.LOG, f"a log that {new.at(index)}, but it had {had} at index {index}"
     return None
 
 
@@ -139,9 +142,7 @@ def lost_snapshots(history: History) -> Iterator[Finding]:
         )
         if born is None or log is None or log.base <= loaded or type(applied) is not Applied:
             continue
-        saves = [
-            each for each in history.emitted if each.server == life.server and type(each.event) is Persisted
-        ]
+        saves = [each for each in history.emitted if each.server == life.server and _is_save(each)]
         saves = [
             each
             for each in saves

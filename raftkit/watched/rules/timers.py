@@ -6,7 +6,7 @@ from itertools import pairwise
 from raftkit.model import MS, SECOND, seconds
 from raftkit.trace import FaultBegan, RpcAnswered, RpcDelivered, RpcFailed, RpcReplied, RpcSent
 from raftkit.watched.breaches import TIMER, Breach
-from raftkit.watched.calls import VOTE
+from raftkit.watched.calls import APPEND, VOTE
 from raftkit.watched.fields import CANDIDATE, LEADER, Field
 from raftkit.watched.finding import STALL_NS, Finding, Omitted
 from raftkit.watched.history import History
@@ -76,9 +76,15 @@ def _silence(place: Place, peer: int, until_ns: int) -> Finding:
         f"{place.who} is the {state.role} of term {state.term}, but sent S{peer} nothing "
         f"between t={seconds(place.at_ns)} and t={seconds(until_ns)}"
     )
-    return Finding(
-        Breach.SILENCE, text, Omitted(place, "^call$", event=RpcSent, within_ns=delay - RACE_NS), delay
+    kind = VOTE if state.role == CANDIDATE else APPEND
+    step = Omitted(
+        place,
+        "^call$",
+        shown_by=lambda each: each.sent is not None and each.sent.kind is kind,
+        within_ns=delay - RACE_NS,
+        may_sleep=True,
     )
+    return Finding(Breach.SILENCE, text, step, delay)
 
 
 def _is_from_leader(reply: Message, term: int | None) -> bool:
@@ -96,16 +102,11 @@ def early_elections(history: History) -> Iterator[Finding]:
             if change.after.role != CANDIDATE or change.after.term == term:
                 continue
             since_ns = stood.at_ns - SHORTEST_TIMEOUT_NS
-            heard = [
-                each
-                for each in life.emitted_between(since_ns, stood.at_ns - RACE_NS)
-                if _is_from_leader(each, term)
-            ]
+            replies = life.emitted_between(since_ns, stood.at_ns - RACE_NS)
+            request = next((each.request for each in reversed(replies) if _is_from_leader(each, term)), None)
             others = (each for each in life.received_between(since_ns, stood.at_ns) if each.call is None)
-            is_told = any(
-                type(each.event) is RpcDelivered for each in others
-            )  # a leader may hand over its office
-            if heard and (request := heard[-1].request) and not is_told:
+            is_handed_over = any(type(each.event) is RpcDelivered for each in others)
+            if request and request.at_ns > since_ns and not is_handed_over:
                 text = (
                     f"{stood.who} began an election {stood.when}, only {(stood.at_ns - request.at_ns) // MS} ms "
                     "after a request of its leader"
@@ -136,7 +137,7 @@ def _postpones(place: Message, term: int | None) -> bool:
     """Whether a message shows a reason to wait. One that is not the paper's may be any reason."""
     event, call = place.event, place.call
     if type(event) is RpcReplied and call and call.kind is VOTE:
-        return bool(call.verdict(event.reply))
+        return call.verdict(event.reply) is not False
     return (
         type(event) is RpcSent or _is_from_leader(place, term) or (type(event) is RpcReplied and call is None)
     )

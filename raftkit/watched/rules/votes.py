@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
-from itertools import takewhile
 from typing import NamedTuple
 
 from raftkit.model import SECOND
@@ -12,7 +11,7 @@ from raftkit.watched.calls import VOTE
 from raftkit.watched.fields import CANDIDATE, FOLLOWER, LEADER, NOBODY, Field
 from raftkit.watched.finding import ONCE_NS, Finding, Omitted, Taken
 from raftkit.watched.history import History, Reply
-from raftkit.watched.life import END, Message
+from raftkit.watched.life import END, Message, Write
 
 LEASE_NS = 2 * SECOND
 """For so long after a leader's request, or after a restart, a server may ignore candidates (thesis §4.2.3)."""
@@ -36,6 +35,14 @@ def votes(history: History) -> Iterator[Finding]:
         earlier = given.get((place.server, call.term))
         rival = earlier if earlier and earlier.candidate != vote.candidate else None
         if reply and reply.is_yes:
+            has_won = history.quorum.is_majority(history.voters(place.server, call.term, END))
+            if (
+                rival
+                and rival.candidate == place.server
+                and reply.request.state.role == FOLLOWER
+                and not has_won
+            ):
+                rival = None  # a candidate that has given up does no harm by voting for another
             yield from _granted(history, reply, rival)
         elif reply and not rival:
             yield from _refused(history, reply)
@@ -43,7 +50,7 @@ def votes(history: History) -> Iterator[Finding]:
         if reply.is_yes if reply else place.sent and any(each.role == CANDIDATE for each in states):
             given.setdefault((place.server, call.term), vote)
     for vote in given.values():
-        yield from (replace(each, only=Harm.SAVED_VOTE) for each in _forgotten(history, vote, END))
+        yield from (replace(each, only=Harm.SAVED_VOTE) for each in _forgotten(history, vote))
 
 
 def _compared(reply: Reply) -> tuple[set[bool], str]:
@@ -75,7 +82,8 @@ def _granted(history: History, reply: Reply, rival: _Vote | None) -> Iterator[Fi
     elif rival and rival.place.life is place.life and own.vote is not None:
         text = f"{did}, although it had voted for S{rival.candidate} in that term {rival.place.when}"
         yield next(
-            _forgotten(history, rival, reply.request.position), Finding(Breach.SECOND_VOTE, text, step)
+            _forgotten(history, rival, place.position, call.sent.source),
+            Finding(Breach.SECOND_VOTE, text, step),
         )
     elif own.term is not None and place.state.term == own.term < call.term:
         text = f"{did}, and stayed in term {own.term}"
@@ -87,25 +95,37 @@ def _granted(history: History, reply: Reply, rival: _Vote | None) -> Iterator[Fi
         )
 
 
-def _forgotten(history: History, vote: _Vote, until: int) -> Iterator[Finding]:
-    """Yield the write that undid a vote, or the missing write that should have noted it."""
+def _forgotten(
+    history: History, vote: _Vote, until: int = END, rival: int | None = None
+) -> Iterator[Finding]:
+    """Yield the write that undid a vote, other than by a vote for ``rival``; or the missing write that notes it."""
     place, name = vote.place, history.name(Field.VOTE)
     whom = "itself" if vote.candidate == place.server else f"S{vote.candidate}"
     did = f"{place.who} voted for {whom} in term {vote.term} {place.when}"
     start = place.request or place.life.last_write(Field.TERM, place.position) or place
-    later = takewhile(lambda each: each.position <= until, place.life.changes_after(start.position))
-    held = (each for each in later if (each.before.term or 0) >= vote.term)
-    undone = next((each for each in held if each.before.vote == vote.candidate != each.after.vote), None)
-    if undone and undone.after.term == vote.term:
-        write = undone.write_of(Field.VOTE)
-        yield Finding(
-            Breach.VOTE_CLEARED, f"{did}, and changed {name} {write.when}, in the same term", Taken(write)
-        )
-    elif {None, vote.candidate}.isdisjoint(
-        noted := {each.vote for each in place.life.states_in(vote.term, place.position)}
-    ) and noted:
+    later = (each for each in place.life.writes[Field.VOTE] if start.position < each.position <= until)
+    undone = next(
+        (each for each in later if each.old == vote.candidate and (each.state.term or 0) >= vote.term), None
+    )
+    noted = {each.vote for each in place.life.states_in(vote.term, place.position)}
+    if (
+        undone
+        and _term_meant(undone) == vote.term
+        and undone.position > place.position
+        and (rival is None or undone.new != rival)
+    ):
+        text = f"{did}, and changed {name} {undone.when}, in the same term"
+        yield Finding(Breach.VOTE_CLEARED, text, Taken(undone))
+    elif noted and noted.isdisjoint({None, vote.candidate}):
         step = Omitted(start, (Field.VOTE,), "cand|^me$|id$")
         yield Finding(Breach.VOTE_NOT_NOTED, f"{did}, but did not set {name} to {vote.candidate}", step)
+
+
+def _term_meant(write: Write) -> int | None:
+    """The term of a write, or the later one of the request that its thread is about to adopt."""
+    got = write.life.last_received(write)
+    is_request = got is not None and type(got.event) is RpcDelivered
+    return max(write.state.term or 0, got.call.term) if got and got.call and is_request else write.state.term
 
 
 def _refused(history: History, reply: Reply) -> Iterator[Finding]:
