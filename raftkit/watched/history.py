@@ -58,8 +58,8 @@ class History:
         replies = sum(type(each.event) is RpcReplied for each in self.emitted)
         self.reads_votes = any(self.replies(VOTE)) or replies == len([*self.replies(*MessageKind)])
         for place in self.emitted:
-            if (call := place.sent) and call.last > call.index and not call.entries:
-                call.entries = _entries_meant(place, call)
+            if (sent := place.sent) and sent.last > sent.index and not sent.entries:
+                sent.entries = _entries_meant(place, sent)
         self._had: dict[tuple[int, int, int | None], int] = {}
         self._committed: dict[int, tuple[int | None, int]] = {}
         for change in self.changes:

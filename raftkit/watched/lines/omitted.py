@@ -73,7 +73,7 @@ def _last_related(program: Program, step: Omitted, own: list[Statement], about: 
     deeds = [each for each in own if each.site.kind is Kind.CONDITION or each.site.assigns]
     deeds = [each for each in deeds if not program.only_prints(each.site)]
     on_topic = [each for each in deeds if program.is_about(each.site, about)]
-    return (on_topic or deeds or [None])[-1]
+    return next(reversed(on_topic or deeds), None)
 
 
 def _targets(history: History, program: Program, step: Omitted) -> set[int]:
