@@ -162,7 +162,7 @@ class _Arrows:
     def __init__(self) -> None:
         self._messages: InFlight[int] = InFlight()
         self._duplicates: dict[tuple[int, int], int] = {}  # the arrows, by call and time of arrival
-        self._numbers = count(_FIRST_DUPLICATE, 2)
+        self._numbers = count(_FIRST_DUPLICATE)
 
     def duplicate(self, event: RpcDuplicated) -> Slice:
         """Return the beginning of a duplicate's arrow, which is where its original was sent."""
@@ -185,7 +185,7 @@ class _Arrows:
 
 
 def _end(phase: str, number: int, track: int, event: Event) -> Slice:
-    what = "reply" if number % 2 else "request"
+    what = "duplicate" if number >= _FIRST_DUPLICATE else "reply" if number % 2 else "request"
     return {"ph": phase, "cat": what, "id": number, "name": what, "tid": track, "ts": event.at_ns / 1000}
 
 

@@ -84,6 +84,8 @@ def test_a_trace_is_drawn_and_exported(lab: Path, said: Command) -> None:
     assert "--seed 13 --schedule=1" in page
     chrome = json.loads(said("export", "--chrome-trace", "last/TestStorm-13"))["traceEvents"]
     assert sum(event.get("cat") == "request" and event["ph"] == "s" for event in chrome) == len(sent)
+    duplicates = [event for event in events if type(event).__name__ == "RpcDuplicated"]
+    assert sum(event.get("cat") == "duplicate" and event["ph"] == "s" for event in chrome) == len(duplicates)
     shiviz = said("export", "--shiviz", "last/TestStorm-13")
     assert len(re.findall(r"^S\d \{", shiviz, re.MULTILINE)) > len(sent)
 

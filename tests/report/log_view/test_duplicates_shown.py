@@ -36,11 +36,15 @@ def test_logs_give_a_duplicate_its_own_line_where_it_arrives() -> None:
 
 def test_exports_name_a_duplicate_and_draw_its_request_but_no_reply() -> None:
     assert f"0.090s  from S0 {DUPLICATE}" in shiviz_log(EVENTS)
-    arrows: dict[int, list[tuple[int, float]]] = {}
+    arrows: dict[tuple[str, int], list[tuple[int, float]]] = {}
     for part in json.loads("".join(chrome_trace(EVENTS, "x")))["traceEvents"]:
         if part["ph"] in "sf":
-            arrows.setdefault(part["id"], []).append((part["tid"] - 1, part["ts"] / 1000))
-    assert sorted(arrows.values()) == [[(0, 1), (1, 2)], [(0, 1), (1, 90)], [(1, 2), (0, 95)]]
+            arrows.setdefault((part["cat"], part["id"]), []).append((part["tid"] - 1, part["ts"] / 1000))
+    assert sorted((category, ends) for (category, _), ends in arrows.items()) == [
+        ("duplicate", [(0, 1), (1, 90)]),
+        ("reply", [(1, 2), (0, 95)]),
+        ("request", [(0, 1), (1, 2)]),
+    ]
 
 
 def test_a_duplicate_follows_from_its_sending_and_no_answer_follows_from_it() -> None:
