@@ -1,7 +1,7 @@
 """Lets messages, loops and searches take virtual time, by adding calls of ``source/timing`` to what the build sees.
 
-Each call is added within a line, so stacks keep their line numbers. The calls depend on Go's syntax, and on four
-functions of ``labrpc`` and Porcupine that all editions share. They do not depend on the text of a test.
+Each call is added within a line, so stacks keep their line numbers. The calls depend on Go's syntax, and on a few
+functions of ``labrpc``, ``Persister`` and Porcupine that all editions share. They do not depend on the text of a test.
 """
 
 import json
@@ -48,7 +48,7 @@ def add_timing(
         else:
             insertions = _in_own_file(text, code, file.relative_to(root))
             own_files.append(json.dumps(f"/{file.relative_to(root).as_posix()}", ensure_ascii=False))
-        if (found := list(insertions)) and (clause := _PACKAGE_CLAUSE.match(code)):
+        if (found := [*insertions, *_in_persister(code)]) and (clause := _PACKAGE_CLAUSE.match(code)):
             seen.put(file, _inserted(text, [(clause.end(), f'; import "{module}/{_PACKAGE}"'), *found]))
     for source in (SOURCE / "timing").glob("*.go"):
         seen.put(root / _PACKAGE / source.name, source.read_text("utf-8"))
@@ -95,6 +95,13 @@ def _in_network(code: str, has_daemons: bool) -> Iterator[_Insertion]:
         yield reply.end(), f"; {_PACKAGE}.Travel()"
     if not has_daemons:  # there, the tester's own calls come this way, too; see sockrpc.go
         yield from _at_start_of(r"Service\) dispatch", code, f"{_PACKAGE}.Serve();")
+
+
+def _in_persister(code: str) -> Iterator[_Insertion]:
+    for save in re.finditer(
+        r"^func \(\w+ \*Persister\) Save\w*\(([a-zA-Z]\w*) \[\]byte[^{\n]*\{", code, re.MULTILINE
+    ):
+        yield save.end(), f"{_PACKAGE}.Saved(len({save[1]}));"
 
 
 def _in_search(code: str) -> Iterator[_Insertion]:

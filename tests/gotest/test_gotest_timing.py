@@ -114,6 +114,17 @@ def test_the_load_differs_by_seed_and_each_fault_meets_all_clients(service: Serv
     assert min(run["met_by_faults"] for run in runs) >= 45  # of 5 clients at 10 faults
 
 
+def test_clients_rest_longer_if_the_saved_state_is_large(
+    service: Service, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Else a long test with a growing log would exceed the limit of processor time."""
+    usual = [service.figures("TestLoad", seed)["operations"] for seed in range(6)]
+    monkeypatch.setenv("SAVED", "10000000")
+    large = [service.figures("TestLoad", seed)["operations"] for seed in range(6)]
+    assert min(large) > 500
+    assert sum(large) < 0.9 * sum(usual)
+
+
 def test_collecting_garbage_does_not_change_a_run(service: Service, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("GARBAGE", "1")
     little = service.figures("TestGarbage")

@@ -105,6 +105,10 @@ func StartDelay() time.Duration {
 	return <-delay
 }
 
+type Persister struct{}
+
+func (ps *Persister) Save(raftstate []byte, snapshot []byte) {}
+
 type Clerk struct{ end *labrpc.ClientEnd }
 
 func MakeClerk() *Clerk { return &Clerk{&labrpc.ClientEnd{Network: &labrpc.Network{}}} }

@@ -95,12 +95,14 @@ func TestReadings(t *testing.T) {
 
 func TestLoad(t *testing.T) {
 	var done int32
+	size, _ := strconv.Atoi(os.Getenv("SAVED"))
+	state := make([]byte, size)
 	operations, open, met := 0, 0, 0
 	for client := 0; client < 5; client++ {
 		go func() {
 			for ck := MakeClerk(); atomic.LoadInt32(&done) == 0; operations++ {
 				open++
-				ck.Ask(agree)
+				ck.Ask(func() bool { new(Persister).Save(state, nil); return true })
 				open--
 			}
 		}()

@@ -12,40 +12,58 @@ import (
 )
 
 const (
-	// An operation that takes so long costs little processor time per second, and is never held back.
-	slowOperation = 25 * time.Millisecond
-	// After so many operations the rate is halved: each save encodes the whole log, which grows.
-	halvingOperations = 400
-	longestRest       = 500 * time.Millisecond
+	// A slower operation is not counted against the rate: most take so long on an unreliable network.
+	fastOperation = 25 * time.Millisecond
+	// A loop with longer turns is no client's, or it waits for a fault to end. It never rests.
+	longestOperation = 200 * time.Millisecond
+	longestRest      = 500 * time.Millisecond
 	// A shorter sleep of the tester is taken for polling.
 	longSleep = 100 * time.Millisecond
 )
 
+var (
+	// Fast operations a second, of all clients together: 20 to 320, more often low.
+	rate = 20 * math.Pow(16, chance.Float64()*chance.Float64())
+	// Each save encodes the whole log, at about 10 ns a byte. The clients rest 3 to 10 times as long.
+	restPerSavedByte = time.Duration(500 / math.Sqrt(rate))
+	// Saves count only after 500 to 1,500 operations, so that a test keeps its strength however much a lab saves.
+	operationsWithFreeSaves = int(500 * math.Pow(3, chance.Float64()))
+)
+
 var load = struct {
-	rate       float64 // operations a second at first, of all clients together: 20 to 320, more often low
 	operations int
-	paidUntil  time.Duration // when the operations so far would have been done, at that rate
+	paidUntil  time.Duration // when the work so far would have been done, at the seed's rate
 	restUntil  time.Duration
 	freeUntil  time.Duration // no client rests before this
 	resume     chan struct{} // closed to end a rest early
-}{rate: 20 * math.Pow(16, chance.Float64()*chance.Float64()), resume: make(chan struct{})}
+}{resume: make(chan struct{})}
 
-// ClientTurn begins each turn of a loop in the tester that may be a client's.
-func (l *Loop) ClientTurn(place string) {
-	if took := l.turn(place); shortTurn <= took && took < slowOperation && now() >= load.freeUntil {
-		payForOperation()
-		l.rest()
+func pay(price time.Duration) { load.paidUntil = max(load.paidUntil, now()) + price }
+
+// Saved is called with the size of each Raft state that a server saves.
+func Saved(bytes int) {
+	if load.operations > operationsWithFreeSaves {
+		pay(time.Duration(bytes) * restPerSavedByte)
 	}
 }
 
-// payForOperation begins a rest when the clients are far enough ahead of the rate.
-func payForOperation() {
+// ClientTurn begins each turn of a loop in the tester that may be a client's.
+func (l *Loop) ClientTurn(place string) {
+	took := l.turn(place)
+	if took < shortTurn || took >= longestOperation {
+		return
+	}
 	load.operations++
-	seconds := (1 + float64(load.operations)/halvingOperations) / load.rate
-	load.paidUntil = max(load.paidUntil, now()) + time.Duration(seconds*float64(time.Second))
+	if now() < load.freeUntil {
+		return
+	}
+	if took < fastOperation {
+		pay(time.Duration(float64(time.Second) / rate))
+	}
 	if load.restUntil <= now() && load.paidUntil-now() > between(longestRest/5, longestRest) {
 		load.restUntil = min(load.paidUntil, now()+longestRest)
 	}
+	l.rest()
 }
 
 func (l *Loop) rest() {
