@@ -125,6 +125,14 @@ def test_clients_rest_longer_if_the_saved_state_is_large(
     assert sum(large) < 0.9 * sum(usual)
 
 
+def test_debug_output_does_not_change_a_run(service: Service, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("VERBOSE", raising=False)
+    quiet = service.figures("TestDebugOutput")
+    monkeypatch.setenv("VERBOSE", "1")
+    assert "tick 199" in service.run("TestDebugOutput")[0]
+    assert service.figures("TestDebugOutput") == quiet
+
+
 def test_collecting_garbage_does_not_change_a_run(service: Service, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("GARBAGE", "1")
     little = service.figures("TestGarbage")

@@ -2,6 +2,8 @@
 package service
 
 import (
+	"log"
+	"math/rand"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -103,6 +105,20 @@ func StartDelay() time.Duration {
 	began, delay := time.Now(), make(chan time.Duration)
 	go func() { delay <- time.Since(began) }()
 	return <-delay
+}
+
+// Tick sleeps for random times, and prints with package log if it is told to.
+func (s *Server) Tick(isVerbose bool) {
+	for i := 0; i < 200; i++ {
+		s.mu.Lock()
+		if isVerbose {
+			log.Printf("tick %d", i)
+		}
+		timeout := rand.New(rand.NewSource(time.Now().UnixNano())).Intn(1000)
+		s.mu.Unlock()
+		time.Sleep(time.Duration(timeout) * time.Microsecond)
+	}
+	s.Stop()
 }
 
 type Persister struct{}

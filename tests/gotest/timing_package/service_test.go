@@ -87,6 +87,13 @@ func TestNoLeader(t *testing.T) {
 	show("calls", calls)
 }
 
+func TestDebugOutput(t *testing.T) {
+	began, done := time.Now(), make(chan bool)
+	new(Server).Start(func(s *Server) { s.Tick(os.Getenv("VERBOSE") != ""); done <- true })
+	<-done
+	show("ns", time.Since(began))
+}
+
 func TestReadings(t *testing.T) {
 	began := time.Now()
 	first := time.Since(began)
