@@ -10,6 +10,7 @@ from msgspec import structs
 from raftkit import paper_rules as paper
 from raftkit.failure_kinds import Trait, has_trait, rule_of
 from raftkit.model import Explanation, Failure
+from raftkit.stack_text import stack_frames
 from raftkit.trace import Event, Raised, RpcSent, StepBegan
 from raftkit.trace.causality import past, server_of
 from raftkit.watched.breaches import SAFETY, Breach, Harm
@@ -17,9 +18,9 @@ from raftkit.watched.fields import LEADER, OTHER_ROLE, Field, State
 from raftkit.watched.finding import STALL_NS, Finding, Taken
 from raftkit.watched.history import History
 from raftkit.watched.life import END, Message, Place
-from raftkit.watched.lines import code_of
+from raftkit.watched.lines import Program, code_of
 from raftkit.watched.records import Recording
-from raftkit.watched.rules import RULES, RULES_OF_THREADS
+from raftkit.watched.rules import RULES, WITHOUT_TERM
 from raftkit.watched.states import ServerState, cut_off
 
 MOST_FINDINGS = 2000
@@ -72,17 +73,25 @@ def _key_lines(history: History, place: Place) -> set[int]:
 
 
 def _own_step(history: History, failure: Failure) -> Taken | None:
-    """The step that is the failure itself: an exception, or a request too many."""
+    """The step that is the failure itself: an exception, a loop, or a request too many."""
     is_flood = has_trait(failure.kind, Trait.TRAFFIC) and has_trait(failure.kind, Trait.OWN_STEP)
-    life = history.life_of(failure.servers[0], END, is_born=False) if failure.servers else None
-    if life is None or failure.kind == "DataRace":  # which names both its lines
+    lives = [life for life in history.lives if life.server in failure.servers[:1] or not failure.servers]
+    if not lives or failure.kind == "DataRace":  # which names both its lines
         return None
-    last = next(
-        (each for each in reversed(life.emitted) if type(each.event) is (RpcSent if is_flood else Raised)),
-        None,
+    wanted = (
+        each for each in reversed(lives[-1].emitted) if type(each.event) is (RpcSent if is_flood else Raised)
     )
-    place = last or (life.untraced if has_trait(failure.kind, Trait.RAISED) else None)
-    return Taken(place, has_raised=not is_flood) if place else None
+    if last := next(wanted, None):
+        return Taken(last, has_raised=not is_flood)
+    if not has_trait(failure.kind, Trait.RAISED) and failure.kind != "BusyLoop":
+        return None
+    program = Program(history.recording)
+    frames = (each for each in stack_frames(failure.details) if each.is_caller and not each.function)
+    stack = tuple(site for each in frames if (site := program.site_at(each.file, int(each.line))) is not None)
+    place = lives[-1].untraced
+    if place is None or place.stack[:1] != stack[:1]:  # the process has ended before it could tell
+        place = Place(lives[-1], -1, END, lives[-1].end_ns, len(history.events), stack)
+    return Taken(place, has_raised=True) if stack else None
 
 
 def _harm_of(failure: Failure) -> Harm:
@@ -106,9 +115,7 @@ def _harm_of(failure: Failure) -> Harm:
 def first_finding(history: History, failure: Failure) -> Finding | None:
     """Return the first forbidden step in the causal past of a failure; or else the step whose delays explain it."""
     harm, events = _harm_of(failure), history.events
-    rules = (
-        RULES if Field.TERM in history.layout.paths else RULES_OF_THREADS
-    )  # every other rule needs the term
+    rules = RULES if Field.TERM in history.layout.paths else WITHOUT_TERM
     by_rule = [
         [*islice((each for each in rule(history) if each.harm & harm), MOST_FINDINGS)] for rule in rules
     ]

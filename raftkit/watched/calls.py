@@ -68,7 +68,7 @@ def _read(sent: RpcSent) -> Call | None:
     kind = kind_of(sent.method)
     if kind is None or (kind is VOTE and parse_vote_request(sent) is None):
         return None
-    term, index, index_term = (number(sent.args, name) for name in ("term", *_PLACES[kind]))
+    term, index, index_term = (_number(sent.args, name) for name in ("term", *_PLACES[kind]))
     if term is None or index is None or index_term is None:
         return None
     call = Call(sent, kind, term, index, index_term, index)
@@ -86,6 +86,16 @@ def _read(sent: RpcSent) -> Call | None:
                 command = messages.field(entry, "command")
                 call.entries[call.last if at == len(shown) else index + at] = entry_term, command
     return call
+
+
+def _number(args: Any, meaning: str) -> int | None:
+    """A field by its meaning, also if its name has a prefix, as in ``CandidateLastLogIndex``."""
+    if (value := number(args, meaning)) is not None or type(args) is not dict or meaning == "term":
+        return value
+    ends = (
+        each for key, each in args.items() if messages.normalize_name(key).endswith(meaning.replace("_", ""))
+    )
+    return next((each for each in ends if type(each) is int), None)
 
 
 def _is_piece(args: dict[str, Any]) -> bool:

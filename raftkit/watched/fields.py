@@ -228,7 +228,7 @@ class Layout:
             if Entries in had
             for has_dummy in [self._has_dummy(path)]
             for source in [*self._candidates(Field.BASE, int), path, ""]
-            for shift in (0, 1)
+            for shift in ((0, 1) if has_dummy else (1, 0))
             for keeps_dummy in (
                 [has_dummy, not has_dummy] if snapshots and (has_dummy or source == path) else [has_dummy]
             )

@@ -22,12 +22,14 @@ class Taken:
         value: The names under which a wrong value may have been put into a message, as a regular expression. The
             line that did so is blamed instead.
         also: Other statements to show, such as the one where the step has its effect.
+        is_exact: Whether this statement is to blame even if it only does what its caller says.
     """
 
     place: Place
     value: str = ""
     also: tuple[tuple[int, ...], ...] = ()
     has_raised: bool = False
+    is_exact: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,6 +39,7 @@ class Omitted:
     Attributes:
         what: The variables that it writes, or a regular expression for the names that it calls or writes.
         value: A regular expression for its text, if there are several such statements.
+        function: A regular expression for the names of functions in which it may be missing.
         shown_by: Whether an event shows such a step. Statements that have caused these events are meant.
         within_ns: For how long other threads may take the step; 0 if it is due in the thread of ``place``.
         otherwise: What to blame if the statement has run after all.
@@ -46,6 +49,7 @@ class Omitted:
     place: Place
     what: tuple[Field, ...] | str
     value: str = ""
+    function: str = ""
     shown_by: Callable[[Message], bool] | None = None
     within_ns: int = 0
     otherwise: Place | None = None

@@ -6,7 +6,7 @@ from operator import attrgetter
 from typing import Any, NamedTuple
 
 from raftkit.model import Quorum
-from raftkit.trace import Event, Restored, RpcReplied, ServerCreated, Started
+from raftkit.trace import Event, Restored, RpcReplied, ServerCreated, SnapshotTaken, Started
 from raftkit.trace.messages import MessageKind
 from raftkit.watched.calls import VOTE, Call, read_calls
 from raftkit.watched.fields import LEADER, State
@@ -51,6 +51,7 @@ class History:
         self._restored = {
             (each.server, each.incarnation): each.index for each in events if type(each) is Restored
         }
+        self.snapshots = {each.index for each in events if type(each) is SnapshotTaken}
         self._votes: dict[tuple[int, int], dict[int, int]] = defaultdict(dict)
         for place, _, call, _, is_granted in self.replies(VOTE):
             if is_granted:
@@ -92,12 +93,10 @@ class History:
             if (call := got.answered) and call.kind in kinds and call.term == got.state.term:
                 yield got, call
 
-    def life_of(self, server: int, position: int, *, is_born: bool = True) -> Life | None:
-        """Return the last incarnation of a server whose constructor has returned by a position, or else begun."""
+    def life_of(self, server: int, position: int) -> Life | None:
+        """Return the last incarnation of a server that has begun by a position."""
         lives = (each for each in reversed(self.lives) if each.server == server)
-        return next(
-            (each for each in lives if not is_born or (each.born and each.born.position < position)), None
-        )
+        return next((each for each in lives if each.born and each.born.position < position), None)
 
     def restored(self, life: Life) -> int:
         """Return the index of the snapshot that the service of a life has loaded by itself; 0 for none."""

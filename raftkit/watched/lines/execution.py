@@ -24,6 +24,10 @@ class Statement:
     ran: Ran | None = None
 
     @property
+    def depth(self) -> int:
+        return self.ran.depth if self.ran else 0
+
+    @property
     def values(self) -> tuple[tuple[str, Scalar], ...]:
         return self.ran.values if self.ran else ()
 
@@ -59,17 +63,16 @@ class Execution:
         """Return the statements that had begun at a position, from the inside, as far as they ever ended."""
         found: list[Statement] = []
         for each in islice(self.after(position, thread, self.life.end_ns), LONGEST):
-            if each.ran and (not found or (found[-1].ran and each.ran.depth < found[-1].ran.depth)):
+            if not found or each.depth < found[-1].depth:
                 found.append(each)
-                if each.ran.depth <= 1:
+                if each.depth <= 1:
                     break
         return found
 
     def callers_of(self, statement: Statement) -> list[Statement]:
         """Return the calls that led to a statement, from the inside."""
-        depth = statement.ran.depth if statement.ran else 0
         later = self.under_way(statement.position, statement.thread)
-        return [each for each in later if each.ran and each.ran.depth < depth]
+        return [each for each in later if each.depth < statement.depth]
 
     def place_of(self, statement: Statement) -> Place:
         """Return the place just before the end of a statement."""

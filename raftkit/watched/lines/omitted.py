@@ -6,8 +6,7 @@ which it is missing.
 """
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
-from itertools import islice, takewhile
+from itertools import islice, pairwise, takewhile
 
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import RpcReplied, RpcSent, Started
@@ -52,28 +51,53 @@ def instead_of(
         each for each in execution.after(place.position, None, place.life.end_ns) if each.at_ns >= since_ns
     )
     others = [*islice(anywhere, LONGEST)] if step.within_ns else []
-    if blocked := _blocked(
-        program, distances, [each for each in others if each.at_ns < place.at_ns + step.within_ns]
-    ):
+    in_time = [each for each in others if each.at_ns < place.at_ns + step.within_ns]
+    if blocked := _blocked(program, distances, in_time):
         return Taken(execution.place_of(blocked[0]), also=((blocked[1],),))
     leading = {program.sites[number].function for number in distances}
     waits = (each for each in others if each.site.function in leading and mentions(WAITS, each.site.calls))
     last = next(waits, None) if step.may_sleep else None
-    last = last or _last_related(program, step, own, about)
+    last = last or _last_related(program, step, own, in_time, about)
     if last is None:
-        return Taken(place) if isinstance(place, Write) else None
-    return Taken(replace(execution.place_of(last), stack=(last.number,)))  # no caller is to blame for a gap
+        return Taken(place, is_exact=bool(step.variables)) if isinstance(place, Write) else None
+    return Taken(execution.place_of(last), is_exact=True)
 
 
-def _last_related(program: Program, step: Omitted, own: list[Statement], about: str) -> Statement | None:
+def _last_related(
+    program: Program, step: Omitted, own: list[Statement], others: list[Statement], about: str
+) -> Statement | None:
     """The statement after which the step is missing: in a function that is named after it, or else on its topic."""
-    named = [each for each in own if isinstance(step.what, str) and mentions(step.what, [each.site.function])]
-    if named or isinstance(step.place, Write):
-        return named[-1] if named else None
-    deeds = [each for each in own if each.site.kind is Kind.CONDITION or each.site.assigns]
-    deeds = [each for each in deeds if not program.only_prints(each.site)]
-    on_topic = [each for each in deeds if program.is_about(each.site, about)]
-    return next(reversed(on_topic or deeds), None)
+    callers = {
+        each.position
+        for last, each in pairwise(own)
+        if each.site.kind is Kind.PLAIN and last.depth > each.depth
+    }
+    tests = {
+        each.site.function
+        for each in own
+        if any(type(value) is bool for text, value in each.values if text == "return")
+    }
+    own = [each for each in own if each.position not in callers and each.site.function not in tests] or own
+    own, others = ([each for each in some if _is_deed(program, each)] for some in (own, others))
+    for statements in (own, others):
+        if named := [each for each in statements if mentions(step.function, [each.site.function])]:
+            first_round = [each for each in named if each.at_ns - named[0].at_ns < LATE_INDEX_NS // 10]
+            return max(first_round, key=lambda each: (each.depth, each.site.line))
+    if step.may_sleep:  # a thread that has woken up, and has found that the step is due
+        awake = (
+            each for each in others if each.ran and each.ran.outcome and program.is_about(each.site, about)
+        )
+        return max(awake, key=lambda each: len([*program.conditions_of(each.number)]), default=None)
+    if isinstance(step.place, Write):
+        return None
+    return next(reversed([each for each in own if program.is_about(each.site, about)] or own), None)
+
+
+def _is_deed(program: Program, statement: Statement) -> bool:
+    site = statement.site
+    return site.kind in (Kind.CONDITION, Kind.PLAIN) and not (
+        program.only_prints(site) or program.is_about(site, "^(un)?lock$")
+    )
 
 
 def _targets(history: History, program: Program, step: Omitted) -> set[int]:

@@ -47,6 +47,10 @@ class Program:
         """Whether a statement is a call with a text among its first arguments, as those of loggers are."""
         return site.kind is Kind.PLAIN and bool(_PRINTS.match(self.text(site)))
 
+    def only_mutates(self, site: Site) -> bool:
+        """Whether a statement changes a value in place, as ``votes.add(peer)`` does."""
+        return "=" not in self.text(site).partition("(")[0]
+
     def is_decided(self, site: Site) -> bool:
         """Whether a condition comes before a statement in its function."""
         others = (self.sites[number] for number in self.functions[site.function])
@@ -54,6 +58,15 @@ class Program:
             each.kind is Kind.CONDITION and each.file == site.file and each.line < site.line
             for each in others
         )
+
+    def site_at(self, path: str, line: int) -> int | None:
+        """Return the innermost statement at a line of a file, whose path may begin anywhere."""
+        here = [
+            number
+            for number, site in enumerate(self.sites)
+            if site.line <= line <= site.last_line and f"/{path}".endswith(f"/{site.file}")
+        ]
+        return max(here, key=lambda number: self.sites[number].line, default=None)
 
     def parameters(self, site: Site) -> set[str]:
         """Return the words in the declaration of a statement's function, other than the receiver."""
@@ -93,7 +106,11 @@ class Program:
     def definition(self, name: str, file: str) -> tuple[str, int] | None:
         """Return file and line that give a constant its value, outside all functions."""
         defines = re.compile(rf"\s*(const |var )?{re.escape(name)}\b[\w.: ]*=[^=]")
-        inside = {(site.file, line) for site in self.sites for line in (site.line, site.last_line)}
+        inside = {
+            (site.file, line)
+            for site in self.sites
+            for line in range(site.line, site.last_line + 1)[:DEEPEST]
+        }
         for each in sorted(self.sources, key=lambda other: other != file):
             for line, text in enumerate(self.sources[each], 1):
                 if name in text and defines.match(text) and (each, line) not in inside:

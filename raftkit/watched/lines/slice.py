@@ -5,6 +5,7 @@ Each gets a cost, which is its distance from the start. A listing shows the chea
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import pairwise
 
 from raftkit.watched.lines.execution import Statement
 from raftkit.watched.lines.program import Program, mentions
@@ -54,6 +55,8 @@ class Slice:
             return
         self.links[statement.number] = Link(statement, cost, part)
         names = part.reads if part else (*site.reads, *site.calls)
+        if part and self._program.only_mutates(site):
+            names = *names, part.name
         wants: list[object] = [
             *names,
             *((site.function, name) for name in names),
@@ -63,10 +66,12 @@ class Slice:
             self._wanted[key] = min(self._wanted.get(key, cost), cost)
         self._open[site.function] = min(self._open.get(site.function, cost), cost)
 
-    def add_callers(self, callers: Sequence[Statement], cost: float) -> None:
-        """Add the calls that led to a statement of this cost."""
-        for caller in callers:
-            cost += CALLER * self._weight(caller)
+    def add_callers(self, statement: Statement, callers: Sequence[Statement]) -> None:
+        """Add the calls that led to a statement of the slice."""
+        cost = self.links[statement.number].cost
+        for callee, caller in pairwise([statement, *callers]):
+            is_passed = self._program.parameters(callee.site) & set(callee.site.reads)
+            cost += (VALUE if is_passed else CALLER) * self._weight(caller)
             self.add(caller, cost)
 
     def follow(self, earlier: Iterable[Statement], begun: int) -> None:
@@ -87,6 +92,7 @@ class Slice:
                     part.name in self._wanted
                     and mentions(self._about, [part.name])
                     and self._program.sets_own(each.site, part.name)
+                    and not (self._program.only_mutates(each.site) and mentions("log|entries", [part.name]))
                 ):
                     self.add(each, self._wanted.pop(part.name) + BYSTANDER * ON_TOPIC, part)
                     self._wanted.pop(part.name, None)

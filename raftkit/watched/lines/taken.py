@@ -35,13 +35,13 @@ def slice_of_taken(
     found.add(statement, 0, part)
     if statement in stack:
         callers = stack[stack.index(statement) + 1 :]
-        while callers and part is None and _is_told(program, statement, step):
+        while callers and part is None and not step.is_exact and _is_told(program, statement, step):
             statement = callers.pop(0)
             found.add(statement, 0)
-        found.add_callers(callers, 0)
+        found.add_callers(statement, callers)
     elif type(event) is RpcSent:
         earlier = earlier[earlier.index(statement) + 1 :]
-        found.add_callers(execution.callers_of(statement)[:1], 0)
+        found.add_callers(statement, execution.callers_of(statement)[:1])
     else:
         found.add(stack[0], 0.5)
     for other in step.also:
@@ -50,8 +50,9 @@ def slice_of_taken(
     recent = min((each.position for each in earlier[:RECENT]), default=0)
     found.follow(earlier, got.position if got and type(event) is not RpcSent else recent)
     for writer in found.follow_fields(execution.recent(place, None)):
-        found.add_callers(execution.callers_of(writer)[:1], found.links[writer.number].cost)
-    return _origin(program, [*found.links.values()], found.links[statement.number], about), found
+        found.add_callers(writer, execution.callers_of(writer)[:1])
+    link = found.links[statement.number]
+    return link if step.is_exact else _origin(program, [*found.links.values()], link, about), found
 
 
 def _source(value: str, statements: list[Statement]) -> tuple[Statement, Assignment | None] | None:

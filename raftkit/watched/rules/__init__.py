@@ -19,13 +19,17 @@ from raftkit.watched.rules import (
     votes,
 )
 
-RULES_OF_THREADS = threads.held_locks, threads.swallowed_errors
-RULES: tuple[Callable[[History], Iterator[Finding]], ...] = (
-    *RULES_OF_THREADS,
+WITHOUT_TERM = (
+    threads.held_locks,
+    threads.swallowed_errors,
     saving.lost_at_restart,
     saving.lost_snapshots,
-    saving.promised_unsaved,
     logs.snapshots,
+)
+"""The rules that can judge a server whose term was not found."""
+RULES: tuple[Callable[[History], Iterator[Finding]], ...] = (
+    *WITHOUT_TERM,
+    saving.promised_unsaved,
     logs.entries,
     requests.contradictions,
     elections.lowered_terms,

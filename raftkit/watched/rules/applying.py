@@ -95,6 +95,7 @@ def due(history: History) -> Iterator[Finding]:
                 step = Omitted(
                     write,
                     "^put|applych",
+                    function="appl",
                     shown_by=lambda each: type(each.event) is Applied,
                     within_ns=STALL_NS,
                 )

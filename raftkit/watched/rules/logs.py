@@ -22,7 +22,6 @@ def _changes(history: History) -> Iterator[tuple[Change, Log, Log]]:
 
 def snapshots(history: History) -> Iterator[Finding]:
     """A snapshot replaces the entries up to its index, and keeps the term of that entry."""
-    indexes = {each.index for each in history.events if type(each) is SnapshotTaken}
     for change, old, new in _changes(history):
         if (old.base, old.base_term) == (new.base, new.base_term) or max(old.base, new.base) <= 0:
             continue
@@ -30,8 +29,8 @@ def snapshots(history: History) -> Iterator[Finding]:
         did = f"{write.who} moved the start of its log from index {old.base} to {new.base} {write.when}"
         term = history.committed_term(new.base, change.position)
         if new.base < old.base:
-            yield Finding(Breach.WRONG_COMPACTION, f"{did}, backwards", Taken(write))
-        elif new.base not in indexes:
+            yield Finding(Breach.WRONG_COMPACTION, f"{did}, backwards", Taken(write, is_exact=True))
+        elif new.base not in history.snapshots:
             yield Finding(Breach.WRONG_COMPACTION, f"{did}, but no snapshot ends there", Taken(write))
         elif new.last > max(old.last, new.base):
             text = f"{did}, and its entries moved, too: its last index grew from {old.last} to {new.last}"
@@ -52,10 +51,24 @@ def entries(history: History) -> Iterator[Finding]:
     for change, old, new in _changes(history):
         write = change.write_of(Field.LOG)
         leads = history.leads(write, change.before) and change.before.term == change.after.term
-        if needed := _needed(history, change, old, new, leads):
+        if new.base != old.base and new.base not in history.snapshots:
+            continue  # all its indexes are wrong, which ``snapshots`` reports
+        got = write.life.last_received(write)
+        if (
+            got
+            and type(got.event) is SnapshotTaken
+            and new.base == old.base < got.event.index
+            and new.last < old.last
+        ):
+            text = (
+                f"{write.who} cut its log for a snapshot up to index {got.event.index} {write.when}, but the "
+                f"log still begins after index {old.base}"
+            )
+            yield Finding(Breach.WRONG_COMPACTION, text, Omitted(write, (Field.BASE,)))
+        elif needed := _needed(history, change, old, new, leads):
             cut = _shortest(change)
             text = f"{cut.who} deleted index {needed[0]} from its log {cut.when}{_occasion(cut)}. {needed[1]}"
-            yield Finding(Breach.ENTRY_DELETED, text, Taken(cut))
+            yield Finding(Breach.ENTRY_DELETED, text, Taken(cut, is_exact=new.base != old.base))
         for (index, term), (_, lower) in pairwise(new.runs):
             if lower < term and old.term_at(index + 1) == lower and old.term_at(index) != term:
                 text = (

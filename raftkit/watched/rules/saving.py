@@ -47,7 +47,7 @@ def _unsaved(place: Message, saved: State) -> Iterator[Finding]:
             yield Finding(
                 Breach.NOT_SAVED,
                 text,
-                Omitted(write, SAVES, shown_by=_is_save, otherwise=write),
+                Omitted(write, SAVES, function=SAVES, shown_by=_is_save, otherwise=write),
                 only=_HARMS[variable],
             )
 

@@ -80,6 +80,7 @@ def _silence(place: Place, peer: int, until_ns: int) -> Finding:
     step = Omitted(
         place,
         "^call$",
+        function="elect|vote" if kind is VOTE else "^(?!reset|.*time).*(heartbeat|broadcast|replicat|sync)",
         shown_by=lambda each: each.sent is not None and each.sent.kind is kind,
         within_ns=delay - RACE_NS,
         may_sleep=True,
