@@ -32,7 +32,7 @@ def run(child: RunnerClient, tmp_path: Path) -> Run:
         request = RunRequest(
             suite=str(ROOT / "suites" / f"{test[-2:]}.yaml"),
             test=test,
-            implementation=child.check(str(lab)),
+            implementation=child.check(str(lab), isolate=bool(mode and mode.isolate)),
             seed=seed,
             limits=limits,
             trace_file=str(tmp_path / "trace.jsonl"),

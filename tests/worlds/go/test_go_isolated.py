@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 from go_runs import Run
-from variants import LAB, LIMITS, needs_go
+from variants import LAB, LIMITS, VARIANTS, make_variant, needs_go
 
 from raftkit.contract import Location, locate
 from raftkit.errors import ContractError, RunFailed
@@ -145,6 +145,14 @@ def test_a_seed_gives_the_same_run(apart: bool, run: Run) -> None:
     modes = [replace(USUAL_MODE, apart=apart, isolate=isolate) for isolate in (False, True)]
     usual, isolated = (run(LAB, "TestPersist12C", mode=mode) for mode in modes)
     assert (isolated.verdict, isolated.trace_digest) == (Verdict.PASSED, usual.trace_digest)
+
+
+@pytest.mark.parametrize("name", ["panics", "loops-without-waiting"])
+def test_a_process_that_ends_badly_is_reported_as_usual(name: str, run: Run, tmp_path: Path) -> None:
+    variant = VARIANTS[name]
+    result = run(make_variant(variant, tmp_path), variant.test, mode=replace(USUAL_MODE, isolate=True))
+    assert result.verdict == variant.verdict
+    assert variant.phrase in str(result.failure)
 
 
 # -- When it is built
