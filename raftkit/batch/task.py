@@ -78,6 +78,7 @@ class TaskOutcome(msgspec.Struct, Generic[TaskT], frozen=True, kw_only=True):
         tries: How often the worker made the run.
         memory_mb: The size of the runner child after the run, in MiB; 0 if it was not measured.
         is_lost: Whether Dask workers died repeatedly while they had only this task.
+        is_claim: Whether the implementation could have forged the result; see ``raftkit.runner.claims``.
     """
 
     task: TaskT
@@ -88,6 +89,7 @@ class TaskOutcome(msgspec.Struct, Generic[TaskT], frozen=True, kw_only=True):
     tries: int = 1
     memory_mb: int = 0
     is_lost: bool = False
+    is_claim: bool = False
 
 
 class TaskWorker(Protocol[TaskT]):

@@ -1,6 +1,7 @@
 """``raftkit grade``: a class of submissions, by a rubric."""
 
 import re
+from fractions import Fraction
 from pathlib import Path
 from typing import Annotated
 
@@ -82,11 +83,24 @@ def grade(
             help="Run Go labs without isolation. Other submissions are isolated.",
         ),
     ] = False,
+    audit: Annotated[
+        str,
+        typer.Option(
+            metavar="PERCENT",
+            help="Grade faster: let Python submissions report their own passes, and repeat a secret sample of "
+            "this size, such as 10%. A cheat that is not in the sample gains points.",
+            show_default=False,
+        ),
+    ] = "",
     fail_on_remarks: RemarksOption = False,
     quiet: Annotated[bool, typer.Option("--quiet", "-q", help="Print only the summary at the end.")] = False,
     page: PageOption = False,
     dry_run: Annotated[
-        bool, typer.Option("--dry-run", help="Show which submissions were found, and run nothing.")
+        bool,
+        typer.Option(
+            "--dry-run",
+            help="Show which submissions were found, and estimate the time. No submission is run.",
+        ),
     ] = False,
 ) -> int:
     """Grade the submissions of a class.
@@ -100,6 +114,8 @@ def grade(
     refuse_jobs_with(dask, jobs)
     if again and not resume:
         raise typer.BadParameter("this option works only together with --resume", param_hint="--again")
+    if audit and trust:
+        raise typer.BadParameter("this option needs isolation: leave out --trust", param_hint="--audit")
     return run_grade(
         GradeOptions(
             submissions=submissions,
@@ -118,8 +134,16 @@ def grade(
             roster=roster,
             share=parse_option("--share", _share, share) or (1, 1),
             join=tuple(join or ()),
+            audit=parse_option("--audit", _percent, audit) or Fraction(0),
         )
     )
+
+
+def _percent(text: str) -> Fraction:
+    match = re.fullmatch(r"(\d{1,3}(?:\.\d{1,2})?) ?%", text, re.ASCII)
+    if not match or not 0 < Fraction(match[1]) <= 100:
+        raise ValueError(f"{text!r} is not a size for the sample: write 10%, or anything above 0% up to 100%")
+    return Fraction(match[1]) / 100
 
 
 def _share(text: str) -> tuple[int, int]:

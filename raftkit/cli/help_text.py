@@ -29,7 +29,7 @@ FULL_HELP_ROWS = 44
 
 OPTION_GROUPS = {
     "What to run": "--impl -k -run --profile --no-storm --seed --seeds --runs --neighbourhood --columns --mutants "
-    "--rubric --roster --share --join --resume --again --dry-run",
+    "--rubric --roster --share --join --resume --again --audit --dry-run",
     "Cluster and faults": "--servers --workload --service --nemesis --without --harsh --commands --faults --only "
     "--all-timeouts --later-timeouts",
     "Which lines to show": "--just --ignore --server --term --from --to --around-failure --grep",

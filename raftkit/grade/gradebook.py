@@ -56,6 +56,7 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         tries: How many times it was run: twice where the host may have been at fault.
         instead_of: The rubric's seed in whose place it counts, since what the test is about never happened there.
         not_judged: What checks could not see in this run, since they did not understand the messages.
+        is_claim: Whether it passed only by the submission's own claim, which the audit did not repeat.
     """
 
     seed: int
@@ -70,6 +71,7 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     tries: int = 1
     instead_of: int | None = None
     not_judged: tuple[NotJudged, ...] = ()
+    is_claim: bool = False
 
     @property
     def has_passed(self) -> bool:
@@ -173,6 +175,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         decision: What the staff has decided, which ``points`` follow; empty where nothing was.
         is_by_hand: Whether ``points`` are the staff's, whatever the tests say.
         ran_without_isolation: Whether it was run with the grader's rights, so that it could have faked its results.
+        audit_difference: The first run that differed from its claim; if there is one, no claim counts.
     """
 
     student: str
@@ -194,6 +197,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     decision: str = ""
     is_by_hand: bool = False
     ran_without_isolation: bool = False
+    audit_difference: str = ""
 
     @property
     def blind_checks(self) -> list[str]:
@@ -230,6 +234,27 @@ def sum_points(points: list[float | None]) -> float | None:
     return round(sum(known), 2) if len(known) == len(points) else None
 
 
+class CheatOdds(msgspec.Struct, frozen=True):
+    """A submission that forges so many runs gains at most these points, and is caught with at least this chance."""
+
+    forged_runs: int
+    most_points: float
+    least_chance: float
+
+
+class AuditSummary(msgspec.Struct, frozen=True, kw_only=True):
+    """What ``--audit`` means with a rubric.
+
+    Attributes:
+        share: Of each submission's claims, how many are repeated; from 0 to 1.
+        claimable_runs: How many runs of one submission may be claims.
+    """
+
+    share: float
+    claimable_runs: int
+    odds: tuple[CheatOdds, ...]
+
+
 class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
     """A class.
 
@@ -245,6 +270,7 @@ class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
         schedule: What seeds were turned into; 1 in books that do not say it.
         checks: By which checks runs were judged; as above.
         system: The course system that delivered the class; empty for a folder or a file a person.
+        audit: None if all runs were made in the usual way.
     """
 
     title: str
@@ -260,6 +286,7 @@ class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
     schedule: int = 1
     checks: int = 1
     system: str = ""
+    audit: AuditSummary | None = None
     schema_version: int = SCHEMA_VERSION
 
     def save(self, folder: Path) -> None:

@@ -4,6 +4,7 @@ import platform
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from fractions import Fraction
 from pathlib import Path
 
 import msgspec
@@ -12,6 +13,7 @@ import raftkit
 from raftkit.batch.pool import Pool
 from raftkit.batch.run_folder import remove_run_folder
 from raftkit.batch.task import Sources
+from raftkit.grade.audit import audit_summary, claimable_seeds, draw_sample
 from raftkit.grade.execution.evidence import TRACES, Evidence, evidence_folder, trace_folder
 from raftkit.grade.execution.fingerprint import resume_fingerprint
 from raftkit.grade.execution.joined_gradings import join_gradings
@@ -40,6 +42,7 @@ class Grading:
         isolation: How submissions are locked in: a level of isolation, or ``trusted`` for not at all.
         trust_go: Whether Go labs are run without isolation.
         fail_on_remarks: Whether a remark fails the run in which it is made.
+        audit: The share of each submission's claims that is repeated; 0 if no run may be a claim.
     """
 
     def __init__(
@@ -53,6 +56,7 @@ class Grading:
         fail_on_remarks: bool = False,
         decisions: Decisions | None = None,
         system: str = "",
+        audit: Fraction = Fraction(0),
     ) -> None:
         self.rubric = rubric
         self.folder = folder
@@ -68,6 +72,12 @@ class Grading:
         """Tests that do something else than in sessions before, and are run again."""
         self.warnings: tuple[str, ...] = ()
         """What the staff should know about the submissions."""
+        self.audit = audit_summary(rubric, audit) if audit else None
+        self._share = audit
+        self._claimable = {
+            key_of(test.test): seeds if audit else ()
+            for test, seeds in zip(rubric.tests, claimable_seeds(rubric), strict=True)
+        }
         self._submissions = submissions
         self.decisions = decisions or Decisions()
         self._system = system
@@ -108,7 +118,9 @@ class Grading:
             unpacked = prepare(submission, folder / SUBMISSION)
             self._prepared[submission.key] = with_go_checked(unpacked, trust_go=self._trust_go)
         trusted = [key for key, prepared in self._prepared.items() if prepared.is_trusted]
-        self._journal = GradingJournal(self.folder, terms, again=again, trusted=trusted)
+        self._journal = GradingJournal(
+            self.folder, terms, again=again, trusted=trusted, audit=float(self._share)
+        )
         self.older = self._journal.older
         self._marks = Grader(self.rubric, self._journal, self.folder, self._mode)
         for key, prepared in self._prepared.items():
@@ -116,7 +128,7 @@ class Grading:
                 remove_run_folder(evidence_folder(self.folder, key) / TRACES)  # of what was handed in before
         self.warnings = tuple(same_code(self.prepared))
         for key, prepared in self._prepared.items():
-            missing = list(self._missing(prepared))
+            missing = self._remaining(prepared)
             self._left[key] = len(missing)
             if self.older or self.changed:
                 for test, seed in missing:  # what an older run left says nothing about today's
@@ -185,7 +197,14 @@ class Grading:
             for test, seed in self._needed(prepared):
                 task = self._task(prepared)
                 folder = trace_folder(evidence_folder(self.folder, key), test, seed)
-                yield msgspec.structs.replace(task, test=test.test, seed=seed, folder=str(folder))
+                may_claim = (
+                    prepared.is_python
+                    and seed in self._claimable[key_of(test.test)]
+                    and self._journal.may_claim(key, prepared.digest, key_of(test.test), seed)
+                )
+                yield msgspec.structs.replace(
+                    task, test=test.test, seed=seed, folder=str(folder), may_claim=may_claim
+                )
 
     def _needed(self, prepared: UnpackedSubmission) -> Iterator[tuple[GradedTest, int]]:
         """Missing runs, but not those that wait for others. These get a second look when all others have begun."""
@@ -206,6 +225,15 @@ class Grading:
                 if refusal(prepared, self._journal) or prepared.unreadable:
                     return
                 yield test, seed
+
+    def _remaining(self, prepared: UnpackedSubmission) -> list[tuple[GradedTest, int]]:
+        """Return the missing runs. If there are none, all claims are in: draw their sample, which is then missing."""
+        if (missing := list(self._missing(prepared))) or not self._share:
+            return missing
+        lines = (line for test in self.rubric.tests for line in self._marks.counted(prepared, test).lines)
+        claims = list(filter(self._journal.awaits_sample, lines))
+        self._journal.note_sample(claims, draw_sample(claims, self._share))
+        return list(self._missing(prepared))
 
     def _task(self, prepared: UnpackedSubmission) -> GradingTask:
         implementation = str(prepared.folder / prepared.implementation)
@@ -236,9 +264,13 @@ class Grading:
             if result.verdict is not Verdict.PASSED:
                 settle = self._evidence.set_aside if outcome.unjudged else self._evidence.keep
                 settle(evidence_folder(self.folder, task.student), test, prepared, result)
-            self._journal.note(outcome, prepared.digest, key_of(test.test))
-            if left <= 1 or (test.deciding_seeds and self._marks.counted(prepared, test).is_lost):
-                more = len(list(self._missing(prepared))) - max(0, left - 1)  # below 0 if runs are not needed
+            line = self._journal.note(outcome, prepared.digest, key_of(test.test))
+            if (
+                left <= 1
+                or line.difference
+                or (test.deciding_seeds and self._marks.counted(prepared, test).is_lost)
+            ):
+                more = len(self._remaining(prepared)) - max(0, left - 1)  # below 0 if runs are not needed
             self._left[task.student] = max(0, left - 1) + more
             self.total += more
         self.done += left + more - self._left[task.student]
@@ -267,6 +299,7 @@ class Grading:
             checks=CHECKS,
             system=self._system,
             warnings=self.warnings,
+            audit=self.audit,
         )
 
     def students(self, key: str) -> tuple[StudentGrade, ...]:

@@ -112,6 +112,11 @@ class Grader:
     def _student(self, prepared: UnpackedSubmission, person: Person) -> StudentGrade:
         tests, refused = self._rubric.tests, refusal(prepared, self._journal)
         counted = [CountedRuns() if refused else self.counted(prepared, test) for test in tests]
+        if any(each.missing or any(map(self._journal.awaits_sample, each.lines)) for each in counted):
+            # Claims earn nothing before their audit has ended.
+            counted = [
+                replace(each, lines=[line for line in each.lines if not line.claim]) for each in counted
+            ]
         every = [tuple(self._runs(prepared, *each)) for each in zip(tests, counted, strict=True)]
         is_zero = refused and has_cost_all(prepared, self._journal)
         points = [
@@ -132,6 +137,7 @@ class Grader:
             digest=prepared.digest,
             handed_in=prepared.handed_in,
             ran_without_isolation=any(every) and not prepared.mode(self._mode).isolate,
+            audit_difference=self._journal.difference(prepared.submission.key, prepared.digest),
             **_identity(person),
         )
 
@@ -164,6 +170,7 @@ class Grader:
             cpu_seconds=line.cpu_seconds,
             tries=line.tries,
             not_judged=line.not_judged,
+            is_claim=line.claim is not None,
         )
 
     def _repeat(self, prepared: UnpackedSubmission, test: GradedTest, seed: int) -> str:

@@ -7,16 +7,18 @@ import time
 from collections.abc import Iterator
 from contextlib import ExitStack, closing
 from dataclasses import dataclass, replace
+from fractions import Fraction
 from functools import partial
 from pathlib import Path
 
-from raftkit.batch.cores_and_signals import interrupt_on_signals
+from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
 from raftkit.batch.dask import ClusterError
 from raftkit.batch.live_page import LivePage, open_page
 from raftkit.batch.pool import Pool, open_pool
 from raftkit.course_names import OWN_NAMING, choose_naming, naming_in
 from raftkit.exit_codes import Exit
 from raftkit.files import AtomicFile
+from raftkit.grade.audit import USUAL_SHARE
 from raftkit.grade.execution.fingerprint import GradeError, lock_results
 from raftkit.grade.execution.progress import progress_of
 from raftkit.grade.execution.worker import GradingTask, GradingWorker
@@ -36,6 +38,8 @@ from raftkit.grade.submissions.go_submissions import with_go_checked
 from raftkit.grade.submissions.same_code import same_code
 from raftkit.grade.submissions.submission import prepare
 from raftkit.grade.tables import FORMULA
+from raftkit.grade.time_estimate import estimate_lines
+from raftkit.model import USUAL_MODE
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.terminal import Screen, open_screen
 from raftkit.text import pluralize, sanitize_line, sanitize_lines
@@ -67,6 +71,7 @@ class GradeOptions:
     roster: Path | None = None
     share: tuple[int, int] = (1, 1)
     join: tuple[Path, ...] = ()
+    audit: Fraction = Fraction(0)
 
 
 def run_grade(options: GradeOptions) -> int:
@@ -95,9 +100,7 @@ def run_grade(options: GradeOptions) -> int:
         first, shares = options.share
         delivery = replace(delivery, submissions=delivery.submissions[first - 1 :: shares])
         if options.dry_run:
-            return _look(
-                delivery, roster, rubric, decisions, screen, trust_go=options.trust or options.trust_go
-            )
+            return _look(delivery, roster, rubric, decisions, screen, options)
         isolation, warning = (TRUSTED, "") if options.trust else isolation_line()
         grading = Grading(
             rubric,
@@ -108,6 +111,7 @@ def run_grade(options: GradeOptions) -> int:
             fail_on_remarks=options.fail_on_remarks,
             decisions=decisions,
             system=delivery.system,
+            audit=options.audit,
         )
         with interrupt_on_signals():
             try:
@@ -154,20 +158,22 @@ def _look(
     rubric: Rubric,
     decisions: Decisions,
     screen: Screen,
-    *,
-    trust_go: bool,
+    options: GradeOptions,
 ) -> int:
-    """Say what would be graded; nothing is run, and nothing stays."""
+    """Say what would be graded, and how long that takes; no submission is run, and nothing stays."""
     with tempfile.TemporaryDirectory(prefix="raftkit-grade-") as folder:
         prepared = [prepare(one, Path(folder) / one.key) for one in delivery.submissions]
         alike = list(same_code(prepared))
-        if not trust_go:
+        if not (options.trust or options.trust_go):
             prepared = [with_go_checked(one, trust_go=False) for one in prepared]
     for text, style in preview(delivery, prepared, decisions.has_points):
         screen.line(text, style)
     for text in (*alike, *delivery_warnings(roster, delivery, rubric, decisions)):
         screen.line(text, "yellow")
-    screen.line("nothing was run; to grade, use the same command without --dry-run")
+    mode = replace(USUAL_MODE, isolate=not options.trust and _can_isolate(), apart=rubric.apart)
+    for text in estimate_lines(rubric, prepared, mode, options.audit or USUAL_SHARE, options.jobs or cores()):
+        screen.line(text)
+    screen.line("no submission was run; to grade, use the same command without --dry-run")
     return Exit.INTERRUPTED if screen.is_broken else Exit.PASSED
 
 
@@ -184,6 +190,14 @@ def _delivery(options: GradeOptions, out: Path, stack: ExitStack) -> Delivery:
             f"{relative_path(str(options.submissions))} cannot be read: {error.strerror}\n"
             "  try: the folder or archive from the course system, or a folder with one folder or file for each student"
         ) from None
+
+
+def _can_isolate() -> bool:
+    try:
+        isolation_line()
+    except GradeError:
+        return False
+    return True
 
 
 def isolation_line() -> tuple[str, str]:
@@ -252,6 +266,11 @@ class _Session:
             f"{pluralize(grading.total, 'run')}{known}, {jobs} at a time",
             "bold",
         )
+        if audit := grading.audit:
+            self._screen.line(
+                f"audit: {audit.claimable_runs:,} of the {pluralize(grading.rubric.runs, 'run')} of a Python "
+                f"submission may be claims, and {100 * audit.share:g} % of its claims are repeated"
+            )
         if grading.changed:
             names = ", ".join(key.rpartition("::")[2] for key in grading.changed)
             self._screen.line(

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 from contextlib import ExitStack
+from fractions import Fraction
 from pathlib import Path
 
 from raftkit.errors import Refusal
@@ -111,6 +112,7 @@ def graded(
     trust_go: bool = False,
     share: slice = slice(None),
     join: tuple[Path, ...] = (),
+    audit: Fraction = Fraction(0),
 ) -> Gradebook:
     """Grade what was handed in."""
     with ExitStack() as stack:
@@ -121,6 +123,7 @@ def graded(
             folder / out,
             isolation=isolation,
             trust_go=trust_go,
+            audit=audit,
         )
         grading.open(resume=resume, again=again, join=join)
     grading.run(pool, lambda grade: None)

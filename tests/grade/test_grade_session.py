@@ -5,9 +5,15 @@ from pathlib import Path
 import pytest
 
 from raftkit.cli.commands import run
+from raftkit.exit_codes import Exit
 
 RAFT = "class Raft:\n    def start(self, command): ...\n    def get_state(self): ...\n"
 ROSTER = 'Student,ID,SIS Login ID,Section,Lab 2 (78)\n    Points Possible,,,,5\n"One, S",1001,one,A,\n"Six, S",1006,six,A,\n'
+
+
+@pytest.fixture(autouse=True)
+def known_speed(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("raftkit.grade.time_estimate.seconds_per_cost", lambda mode: (100.0, 20.0))
 
 
 @pytest.fixture
@@ -39,6 +45,25 @@ def test_a_look_tells_who_handed_in_what_and_leaves_nothing(
     assert "Lab 2 (78) allows up to 5 points, but the rubric gives up to 10" in told
     assert "the dates of submissions are unknown; these submissions count as not late, unless" in told
     assert not (folder / "grades").exists()
+
+
+def test_a_look_estimates_the_time_of_both_ways(
+    folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Two runs of cost 3 on two cores; with the audit, each costs a claim and half a usual run."""
+    monkeypatch.setattr("raftkit.grade.session.isolation_line", lambda: ("sealed", ""))
+    assert look(folder, "-j", "2", "--audit", "50%") == 0
+    assert "     5 min   by default\n     4 min   with --audit 50%\n" in capsys.readouterr().out
+    assert look(folder, "--trust") == 0
+    assert "--audit" not in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("options", ["10", "0%", "101%", "ten%", "10% --trust"])
+def test_an_audit_needs_a_percentage_and_isolation(
+    folder: Path, capsys: pytest.CaptureFixture[str], options: str
+) -> None:
+    assert look(folder, "--audit", *options.split()) == Exit.USAGE
+    assert "--audit" in capsys.readouterr().err
 
 
 def test_points_of_repositories_go_back_to_the_system_that_has_the_grades(

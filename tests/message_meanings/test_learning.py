@@ -8,6 +8,7 @@ from renamed import SHAPES, Shape, write
 
 from raftkit.model import USUAL_MODE, Limits, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
+from raftkit.runner.claims.client import claim_run
 from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import suites_dir
@@ -38,6 +39,17 @@ def run(file: Path, test: str, mode: RunMode = USUAL_MODE) -> Result:
 def test_a_sound_one_passes_with_every_check_on(tmp_path: Path, shape: Shape) -> None:
     result = run(write(tmp_path, shape), "TestPersist12C")
     assert (result.verdict, result.reason, result.not_judged) == (Verdict.PASSED, "", ())
+
+
+@pytest.mark.parametrize("shape", list(SHAPES)[:2])
+def test_the_process_of_a_claim_gets_the_lessons(tmp_path: Path, shape: str) -> None:
+    file, mode = write(tmp_path, SHAPES[shape]), replace(USUAL_MODE, isolate=True, apart=True)
+    suite, test = str(suites_dir() / "2B.yaml"), "TestBasicAgree2B"
+    claim = claim_run(
+        RunRequest(suite=suite, test=test, implementation=str(file), seed=1, limits=Limits(), mode=mode)
+    )
+    assert (claim.verdict, claim.not_judged) == (Verdict.PASSED, ())
+    assert claim.trace_digest == run(file, test, mode).trace_digest
 
 
 @pytest.mark.parametrize("shape", SHAPES.values(), ids=SHAPES)

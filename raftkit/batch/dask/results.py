@@ -40,6 +40,7 @@ class EncodedOutcome(msgspec.Struct, frozen=True, kw_only=True):
     unjudged: str = ""
     tries: int = 1
     memory_mb: int = 0
+    is_claim: bool = False
 
 
 class EncodedChunk(msgspec.Struct, frozen=True):
@@ -69,6 +70,7 @@ def encode_outcome(
         unjudged=folder.client_text(outcome.unjudged),
         tries=outcome.tries,
         memory_mb=outcome.memory_mb,
+        is_claim=outcome.is_claim,
     )
 
 
@@ -95,6 +97,7 @@ def receive_outcomes(data: bytes, tasks: Sequence[TaskT]) -> Iterator[TaskOutcom
             unjudged=encoded.unjudged,
             tries=encoded.tries,
             memory_mb=encoded.memory_mb,
+            is_claim=encoded.is_claim,
         )
 
 

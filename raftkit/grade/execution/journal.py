@@ -3,6 +3,7 @@
 import contextlib
 from collections import Counter
 from collections.abc import Collection, Iterator
+from enum import StrEnum
 from pathlib import Path
 
 import msgspec
@@ -15,6 +16,26 @@ from raftkit.grade.execution.run_conditions import RunConditions
 from raftkit.grade.execution.worker import GradingOutcome
 from raftkit.model import CHECKS, MISSING_PARTS, SCHEDULE, SECOND, NotJudged, Result, Verdict
 from raftkit.stored_texts import lacked_module
+
+
+class ClaimState(StrEnum):
+    """How far the audit of a claim is."""
+
+    OPEN = "open"  # the sample is not drawn yet
+    DRAWN = "drawn"  # it counts as not run, until the run in the usual way replaces it
+    ACCEPTED = "accepted"
+
+
+class Claim(msgspec.Struct, frozen=True):
+    """What the journal keeps of a pass that the submission could have forged.
+
+    Attributes:
+        share: The size of the sample that has left it out; 0 before there is one.
+    """
+
+    trace_digest: str
+    state: ClaimState = ClaimState.OPEN
+    share: float = 0.0
 
 
 class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -31,6 +52,8 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
         checks: By which checks it was judged; as above.
         terms: Under which it was made; None in journals that do not say it.
         not_judged: What checks could not see in this run.
+        claim: None if the run was made in the usual way.
+        difference: How the run differs from its claim; empty if it does not, or had none.
     """
 
     student: str
@@ -49,6 +72,8 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     checks: int = 1
     terms: RunConditions | None = None
     not_judged: tuple[NotJudged, ...] = ()
+    claim: Claim | None = None
+    difference: str = ""
 
     def change(self, now: RunConditions) -> str:
         """Say why this may end otherwise under today's terms; empty when it may not."""
@@ -76,7 +101,13 @@ class GradingJournal:
     """
 
     def __init__(
-        self, folder: Path, terms: RunConditions, *, again: bool, trusted: Collection[str] = ()
+        self,
+        folder: Path,
+        terms: RunConditions,
+        *,
+        again: bool,
+        trusted: Collection[str] = (),
+        audit: float = 0.0,
     ) -> None:
         """Open it.
 
@@ -84,19 +115,25 @@ class GradingJournal:
             terms: Under which runs are made now.
             again: Whether what could not be judged or loaded counts as not run.
             trusted: Students whose submissions are not isolated, whatever the terms say.
+            audit: The share of claims that is repeated; without one, claims count as not run.
 
         Raises:
             OSError: It cannot be written.
         """
         self._terms = terms
         self._lines: dict[tuple[str, str, str, int], JournalEntry] = {}
+        self._audit = audit
+        self._differences: dict[tuple[str, str], str] = {}
         older: dict[tuple[str, str, str, int], str] = {}
         for line in JournalReader(folder / JOURNAL_FILE, JournalEntry).new(to_the_end=True):
             if _needs_package(line):
                 continue
+            self._note_difference(line)
             if change := line.change(_without_isolation(terms) if line.student in trusted else terms):
                 older[_key(line)] = change
-            else:
+            elif line.claim and not audit:
+                older[_key(line)] = "with --audit"
+            elif not (line.claim and self._is_judged(line)):  # a joined grading may have both
                 self._lines[_key(line)] = line
         self.older = Counter(change for key, change in older.items() if key not in self._lines and key[2])
         if again:
@@ -107,7 +144,38 @@ class GradingJournal:
 
     def find(self, student: str, submission: str, test: str = "", seed: int = 0) -> JournalEntry | None:
         """Return the entry of a run, or without a test that of the check."""
-        return self._lines.get((student, submission, test, seed))
+        line = self._lines.get((student, submission, test, seed))
+        if line and line.claim and not self.may_claim(student, submission, test, seed):
+            return None
+        return line
+
+    def may_claim(self, student: str, submission: str, test: str, seed: int) -> bool:
+        """Whether a claim counts for this run: it is not in the sample, and no claim of the submission has differed."""
+        line = self._lines.get((student, submission, test, seed))
+        is_drawn = line and line.claim and line.claim.state is ClaimState.DRAWN
+        return not (is_drawn or self.difference(student, submission))
+
+    def difference(self, student: str, submission: str) -> str:
+        """Return the first difference that the audit has found in a submission; empty if there is none."""
+        return self._differences.get((student, submission), "")
+
+    def awaits_sample(self, line: JournalEntry) -> bool:
+        """Whether this is a claim, and no sample of today's size was drawn from it."""
+        return line.claim is not None and line.claim.share < self._audit
+
+    def note_sample(self, claims: list[JournalEntry], sample: list[JournalEntry]) -> None:
+        """Append which claims are repeated and, only then, which are accepted: a kill between them accepts none.
+
+        Raises:
+            OSError: The lines cannot be written.
+        """
+        drawn = set(map(_key, sample))
+        for line in sorted(claims, key=lambda line: _key(line) not in drawn):
+            assert line.claim is not None
+            state = ClaimState.DRAWN if _key(line) in drawn else ClaimState.ACCEPTED
+            self._append(
+                msgspec.structs.replace(line, claim=Claim(line.claim.trace_digest, state, self._audit))
+            )
 
     def knows(self, student: str, submission: str) -> bool:
         """Whether anything was ever run of what this student has handed in."""
@@ -120,6 +188,7 @@ class GradingJournal:
             OSError: The line cannot be written.
         """
         task, result = outcome.task, outcome.result
+        earlier = self._lines.get((task.student, submission, test, task.seed))
         line = JournalEntry(
             student=task.student,
             submission=submission,
@@ -137,10 +206,25 @@ class GradingJournal:
             schedule=SCHEDULE,
             checks=CHECKS,
             terms=self._terms if task.mode.isolate else _without_isolation(self._terms),
+            claim=Claim(result.trace_digest) if result and outcome.is_claim else None,
+            difference=_difference(earlier, result) if earlier and result else "",
         )
+        self._append(line)
+        return line
+
+    def _append(self, line: JournalEntry) -> None:
         self._journal.append(line)
         self._lines[_key(line)] = line
-        return line
+        self._note_difference(line)
+
+    def _note_difference(self, line: JournalEntry) -> None:
+        if line.difference:
+            self._differences.setdefault((line.student, line.submission), line.difference)
+
+    def _is_judged(self, line: JournalEntry) -> bool:
+        """Whether the same run has been judged in the usual way."""
+        known = self._lines.get(_key(line))
+        return known is not None and not (known.claim or known.unjudged)
 
     @contextlib.contextmanager
     def closing(self) -> Iterator[None]:
@@ -149,6 +233,19 @@ class GradingJournal:
             yield
         finally:
             self._journal.close()
+
+
+def _difference(earlier: JournalEntry, result: Result) -> str:
+    """Say how a run differs from the earlier entry, if that is a claim."""
+    if earlier.claim is None:
+        return ""
+    run = f"{result.id} with seed {result.seed} was claimed as passed"
+    if result.verdict is not Verdict.PASSED:
+        return f"{run}, but the audit's verdict is {result.verdict.value}"
+    claimed = earlier.claim.trace_digest, earlier.lab_ns, earlier.not_judged
+    if claimed != (result.trace_digest, result.lab_ns, result.not_judged):
+        return f"{run}; it passed in the audit too, but the two runs differ"
+    return ""
 
 
 def _needs_package(look: JournalEntry) -> bool:

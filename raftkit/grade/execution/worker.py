@@ -30,11 +30,13 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
         student: The student's key.
         mode: Submissions are isolated by default.
         is_watched: Whether the run repeats a failure to find its line; then it counts for nothing.
+        may_claim: Whether the submission's claim that the run passes is enough, until the audit.
     """
 
     student: str
     mode: RunMode = RunMode(isolate=True, apart=True, schedule=SCHEDULE)
     is_watched: bool = False
+    may_claim: bool = False
 
 
 GradingOutcome: TypeAlias = TaskOutcome[GradingTask]
@@ -90,9 +92,19 @@ class GradingWorker:
                 return GradingOutcome(task=task)
             if task.is_watched:
                 return GradingOutcome(task=task, result=self._run(task, task.test))
-            return self._judged(task, task.test)
+            return self._claimed(task, task.test) or self._judged(task, task.test)
         except ContractError as error:
             return GradingOutcome(task=task, refused=str(error), refusal=error.refusal)
+
+    def _claimed(self, task: GradingTask, test: PlannedTest) -> GradingOutcome | None:
+        """Only a pass can be claimed: every lost point, and its evidence, comes from a run in the usual way."""
+        if not task.may_claim:
+            return None
+        result = self._run(task, test, is_claim=True)
+        if result.verdict is not Verdict.PASSED:
+            return None
+        remove_run_folder(task.folder)
+        return GradingOutcome(task=task, result=result, is_claim=True)
 
     def _judged(self, task: GradingTask, test: PlannedTest) -> GradingOutcome:
         result = self._run(task, test)
@@ -107,7 +119,7 @@ class GradingWorker:
             remove_run_folder(task.folder)
         return GradingOutcome(task=task, result=result, unjudged=unjudged, tries=tries)
 
-    def _run(self, task: GradingTask, test: PlannedTest) -> Result:
+    def _run(self, task: GradingTask, test: PlannedTest, *, is_claim: bool = False) -> Result:
         folder = Path(task.folder)
         folder.mkdir(parents=True, exist_ok=True)
         request = RunRequest(
@@ -118,6 +130,7 @@ class GradingWorker:
             limits=task.limits,
             trace_file=str(folder / TRACE_FILE),
             mode=task.mode,
+            is_claim=is_claim,
         )
         result = self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
         return self._child.watch(request, result) if task.is_watched else result

@@ -60,6 +60,7 @@ def last_lines(book: Gradebook, folder: str, seconds: float) -> Iterator[Line]:
     yield from _open(book)
     yield from _doubtful(book)
     yield from _blind(book)
+    yield from _audit(book)
     took = f"{seconds // 60:.0f} min {seconds % 60:.0f} s" if seconds >= 60 else f"{seconds:.0f} s"
     files = "index.html, grades.csv, grades.json, and a folder for each student"
     yield f"results are in {sanitize_line(folder)}: {files}   {took}", ""
@@ -129,6 +130,20 @@ def _blind(book: Gradebook) -> Iterator[Line]:
         yield f"{pluralize(len(blind), 'student')} with checks that could not judge everything:", "yellow"
         for grade in blind:
             yield f"    {_name(grade)}: {sanitize_line(', '.join(grade.blind_checks))}", ""
+
+
+def _audit(book: Gradebook) -> Iterator[Line]:
+    differing = [grade for grade in book.students if grade.audit_difference]
+    if differing:
+        who = pluralize(len(differing), "student")
+        yield (
+            f"the audit found a difference for {who}; only their runs in the usual way count:",
+            "bold yellow",
+        )
+        for grade in differing:
+            yield f"    {_name(grade)}: {sanitize_line(grade.audit_difference)}", "yellow"
+    elif book.audit and book.is_complete:
+        yield "the audit found no difference; index.html says what a cheat could gain", ""
 
 
 def _why(grade: StudentGrade) -> str:

@@ -157,6 +157,10 @@ class UnpackedSubmission:
     def is_go(self) -> bool:
         return self.implementation.endswith(".go")
 
+    @property
+    def is_python(self) -> bool:
+        return self.implementation.partition(":")[0].endswith(".py")
+
     def mode(self, usual: RunMode) -> RunMode:
         """How it is run."""
         return replace(usual, isolate=usual.isolate and not self.is_trusted)

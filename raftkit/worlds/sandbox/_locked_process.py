@@ -13,7 +13,7 @@ from raftkit.processes.crash_output import CrashOutput, read_crash_output
 from raftkit.processes.frames import FrameReader
 from raftkit.worlds.sandbox._spawn_request import Exited, FromKeeper, Spawned, SpawnFailed, SpawnRequest
 from raftkit.worlds.sandbox._watched_process import LISTEN_MS, MakeWatch, WatchedProcess
-from raftkit.worlds.sandbox._zygote_client import zygote_client
+from raftkit.worlds.sandbox._zygote_client import ZygoteClient, zygote_client
 
 KEEPER_SECONDS = 20.0
 """How long a child's birth or its end may take; the first waits for the zygote's imports."""
@@ -27,9 +27,11 @@ class LockedProcess(WatchedProcess):
         limits: What it may use; the watch judges it, the reports name it.
     """
 
-    def __init__(self, order: SpawnRequest, limits: Limits, make_watch: MakeWatch) -> None:
+    def __init__(
+        self, order: SpawnRequest, limits: Limits, make_watch: MakeWatch, zygote: ZygoteClient | None = None
+    ) -> None:
         self._order = order
-        self._pipes = zygote_client.spawn(order)
+        self._pipes = (zygote or zygote_client).spawn(order)
         self._words = FrameReader(FromKeeper)
         self._status: int | None = None
         self._remains: CrashOutput | None = None

@@ -15,7 +15,7 @@ from raftkit.worlds.sandbox import _linux
 from raftkit.worlds.sandbox._lockdown import leave_namespaces, lock_down
 from raftkit.worlds.sandbox._messages import Broken, ToChild
 from raftkit.worlds.sandbox._spawn_request import Exited, FromKeeper, Spawned, SpawnFailed, SpawnRequest
-from raftkit.worlds.sandbox.child import serve
+from raftkit.worlds.sandbox.child import Serve
 from raftkit.worlds.sandbox.isolation import Isolation, Level
 
 REQUESTS, ANSWERS, FAULTS = 3, 4, 5
@@ -24,7 +24,7 @@ DUMP_SIGNAL = signal.SIGUSR1
 """Makes the world's process write down its stacks."""
 
 
-def supervise(order: SpawnRequest, isolation: Isolation, descriptors: list[int]) -> NoReturn:
+def supervise(order: SpawnRequest, isolation: Isolation, descriptors: list[int], serve: Serve) -> NoReturn:
     """Start the world's process, and report its start and its end."""
     requests, answers, teller, faults, output = descriptors
     try:
@@ -36,7 +36,7 @@ def supervise(order: SpawnRequest, isolation: Isolation, descriptors: list[int])
             leave_namespaces()
         pid = os.fork()
         if pid == 0:
-            _live(order, isolation, requests, answers, faults, output)
+            _live(order, isolation, serve, requests, answers, faults, output)
         for descriptor in (requests, answers, faults, output):
             os.close(descriptor)
         _tell(teller, Spawned(pid))
@@ -71,7 +71,13 @@ def _end_orphans() -> None:
 
 
 def _live(
-    order: SpawnRequest, isolation: Isolation, requests: int, answers: int, faults: int, output: int
+    order: SpawnRequest,
+    isolation: Isolation,
+    serve: Serve,
+    requests: int,
+    answers: int,
+    faults: int,
+    output: int,
 ) -> NoReturn:
     """Become the world's process."""
     if order.tools is not None:

@@ -75,9 +75,11 @@ class ZygoteClient:
 
     Args:
         at_most: The strongest isolation to try.
+        module: The zygote's main module.
     """
 
-    def __init__(self, at_most: Level = Level.SEALED) -> None:
+    def __init__(self, at_most: Level = Level.SEALED, module: str = ZYGOTE) -> None:
+        self._module = module
         self._at_most = at_most
         self._isolation: Isolation | None = None
         self.progress = 0
@@ -110,7 +112,7 @@ class ZygoteClient:
         ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_STREAM)
         with theirs:
             self._zygote = subprocess.Popen(
-                [sys.executable, "-P", "-m", ZYGOTE, str(theirs.fileno()), self._at_most.value],
+                [sys.executable, "-P", "-m", self._module, str(theirs.fileno()), self._at_most.value],
                 stdin=subprocess.DEVNULL,
                 pass_fds=(theirs.fileno(),),
                 env={"PYTHONHASHSEED": "0"}
@@ -169,17 +171,24 @@ class ZygoteClient:
 
 zygote_client = ZygoteClient()
 """This process's own."""
-atexit.register(zygote_client.close)
+_others: dict[str, ZygoteClient] = {}
+
+
+def zygote_for(module: str) -> ZygoteClient:
+    """Return this process's client for a zygote with another main module."""
+    return _others.setdefault(module, ZygoteClient(module=module))
 
 
 def startup_progress() -> int:
     """A number that grows while a caller waits for the zygote to start."""
-    return zygote_client.progress
+    return sum(client.progress for client in (zygote_client, *_others.values()))
 
 
+@atexit.register
 def close_zygote() -> None:
-    """End the zygote, if it runs."""
-    zygote_client.close()
+    """End the zygotes that run."""
+    for client in (zygote_client, *_others.values()):
+        client.close()
 
 
 def isolation_here() -> Isolation:

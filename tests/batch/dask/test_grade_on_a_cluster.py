@@ -11,6 +11,7 @@ from dask_cluster import LocalDaskCluster, wait_for
 
 from raftkit.batch.dask import ClusterError
 from raftkit.batch.dask.pool import DaskPool
+from raftkit.grade import read_gradebook
 from raftkit.grade.execution.worker import GradingTask, GradingWorker
 from raftkit.worlds.sandbox import Level, isolation_here
 
@@ -78,6 +79,11 @@ def test_the_grades_are_those_of_one_machine(
         assert told(far, str(trace.with_name("result.json"))) == told(
             near, str(trace.with_name("result.json"))
         )
+    audited = grade(tmp_path, "audited", "--dask", cluster.address, "--audit", "50%")
+    assert (audited / "grades.csv").read_text() == (near / "grades.csv").read_text()
+    students = read_gradebook(audited).students
+    assert [one.audit_difference for one in students] == [""] * len(CLASS)
+    assert sum(run.is_claim for test in students[0].tests for run in test.runs) == 2
     wait_for(lambda: not cluster.runner_children() and not cluster.worker_folders())
 
 

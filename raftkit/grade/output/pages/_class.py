@@ -75,6 +75,8 @@ def write_class_page(book: Gradebook, folder: Path) -> None:
         refused=[student for student in book.students if student.refused and not _is_decided(student)],
         blind=[student for student in book.students if student.blind_checks],
         not_isolated=[student for student in book.students if student.ran_without_isolation],
+        differing=[student for student in book.students if student.audit_difference],
+        claims=sum(run.is_claim for run in runs),
         has_refused=any(student.refused for student in book.students),
         namesakes={name for name, count in names.items() if count > 1},
         bins=_bins(known, book.max_points),

@@ -1,0 +1,64 @@
+"""The runner child's side: starts the process of a whole run, watches it, and checks the form of its claim."""
+
+import pickle
+from dataclasses import replace
+from functools import partial
+
+from raftkit.contract import locate
+from raftkit.errors import RunFailed
+from raftkit.model import Result, Verdict
+from raftkit.runner import progress
+from raftkit.runner.child.watchdog import Watchdog
+from raftkit.runner.claims.messages import Answer, Assignment, LessonMissing, NotPassed, Passed, read_answer
+from raftkit.runner.isolation import hidden_from
+from raftkit.runner.request import RunRequest
+from raftkit.runner.run_test import find_test
+from raftkit.runner.side_runs.learn_fields import Lessons
+from raftkit.suite import Test
+from raftkit.worlds.sandbox import Payload, SandboxProcess, spawn_request_for, startup_progress, zygote_for
+
+ZYGOTE = "raftkit.runner.claims.zygote"
+CPU_SHARE = 0.25
+"""Of the test's limit. Servers need more time in processes of their own, so a run near the limit must be made there."""
+
+
+def claim_run(request: RunRequest) -> Result:
+    """Return the claim that a run passes, or else the verdict *error*, which says nothing about the implementation."""
+    test = find_test(request)
+    lessons = Lessons(
+        request, snapshots=test.takes_snapshots, schedule=test.schedule_in(request.mode.schedule)
+    )
+    while isinstance(answer := _ask(request, test, lessons), LessonMissing) and lessons.missing:
+        lessons.learn(lessons.missing[0])
+    unclaimed = Result(id=test.id, part=test.part, title=test.title, verdict=Verdict.ERROR, seed=request.seed)
+    if not isinstance(answer, Passed) or answer.lab_ns > request.limits.test_ns:
+        return unclaimed
+    return replace(
+        unclaimed,
+        verdict=Verdict.PASSED,
+        trace_digest=answer.trace_digest,
+        lab_ns=answer.lab_ns,
+        not_judged=answer.not_judged,
+    )
+
+
+def _ask(request: RunRequest, test: Test, lessons: Lessons) -> Answer:
+    shares = test.servers if request.mode.apart else 1  # no more than one server may use in the usual way
+    limits = replace(
+        request.limits,
+        cpu_seconds=CPU_SHARE * request.limits.cpu_seconds,
+        memory_bytes=request.limits.memory_bytes // shares,
+    )
+    location, instrument = locate(request.implementation), request.mode.instrumentation
+    order = spawn_request_for(location, "", limits, hidden_from(request), instrument=instrument)
+    inside = replace(request, trace_file="", mode=replace(request.mode, isolate=False))
+    question = Payload(pickle.dumps(Assignment(inside, test, lessons.detached())))
+    progress.progress = startup_progress
+    process = SandboxProcess(order, limits, partial(Watchdog, limits), zygote_for(ZYGOTE))
+    progress.progress = lambda: process.progress + startup_progress()
+    try:
+        return read_answer(process.ask(question, (Payload,)).data)
+    except RunFailed:
+        return NotPassed()
+    finally:
+        process.end()

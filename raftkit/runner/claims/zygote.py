@@ -1,0 +1,39 @@
+"""The zygote for whole runs, which has imported the harness, and what each of its processes does."""
+
+import gc
+import pickle
+
+import msgspec
+
+from raftkit.model import Verdict
+from raftkit.processes.frames import ChildPipe
+from raftkit.runner import progress
+from raftkit.runner.claims.messages import Answer, Assignment, LessonMissing, NotPassed, Passed
+from raftkit.runner.run_test import run_once
+from raftkit.runner.server_output import ServerOutput
+from raftkit.runner.side_runs.learn_fields import NotLearned, script
+from raftkit.worlds.sandbox import Payload, SpawnRequest, child, forbid_processes, zygote
+
+
+def serve(order: SpawnRequest, link: ChildPipe) -> None:
+    """Make one run, and answer."""
+    gc.disable()
+    child.start_pulse(lambda: progress.progress(), link)
+    forbid_processes()
+    assignment = pickle.loads(link.receive().data)
+    link.send(Payload(msgspec.json.encode(_run(assignment))))
+
+
+def _run(assignment: Assignment) -> Answer:
+    try:
+        result = run_once(assignment.request, assignment.test, assignment.lessons, ServerOutput(None))
+    except NotLearned:
+        return LessonMissing()
+    if result.verdict is not Verdict.PASSED:
+        return NotPassed()
+    return Passed(result.trace_digest, result.lab_ns, result.not_judged)
+
+
+if __name__ == "__main__":
+    script()
+    zygote.main(serve)
