@@ -1,0 +1,1 @@
+collect_ignore = ["short.yaml"]  # raftkit's plugin would run it as a suite; here its tests are inputs

@@ -1,0 +1,95 @@
+# yaml-language-server: $schema=../../suites/schema.json
+part: short
+title: the shortest situations in which a wrong step leads to a failure
+
+shared:
+  commands:
+    parameters: [count, among]
+    steps:
+      - repeat: count
+        steps:
+          - agree: {command: random, servers: among, retry: true}
+  lagging_follower:
+    steps:
+      - {use: commands, with: {count: 2, among: n}}
+      - check_one_leader: {save: leader}
+      - disconnect: leader + 1
+      - {use: commands, with: {count: 11, among: n - 1}}
+      - connect: leader + 1
+      - {use: commands, with: {count: 2, among: n}}
+  restart_all:
+    steps:
+      - crash: all
+      - restart: all
+      - {use: commands, with: {count: 1, among: n}}
+
+tests:
+  TestAgree:
+    servers: 3
+    steps:
+      - check_one_leader
+      - {use: commands, with: {count: 3, among: n}}
+
+  TestRestart:
+    servers: 3
+    steps:
+      - {use: commands, with: {count: 2, among: n}}
+      - use: restart_all
+
+  TestOldLeader:
+    title: a leader that was cut off returns with entries that conflict
+    servers: 3
+    steps:
+      - {use: commands, with: {count: 1, among: n}}
+      - check_one_leader: {save: first}
+      - disconnect: first
+      - start: {server: first, command: random, times: 3}
+      - {use: commands, with: {count: 2, among: n - 1}}
+      - check_one_leader: {save: second}
+      - disconnect: second
+      - connect: first
+      - {use: commands, with: {count: 1, among: n - 1}}
+      - connect: second
+      - {use: commands, with: {count: 1, among: n}}
+
+  TestRepair:
+    title: a new leader must go back for a follower; the delay keeps an endless exchange short
+    servers: 3
+    background:
+      - delay: {by: 40ms}
+    steps:
+      - check_one_leader: {save: leader}
+      - crash: leader + 1
+      - {use: commands, with: {count: 2, among: n - 1}}
+      - crash: [leader, leader + 2]
+      - restart: all
+      - {use: commands, with: {count: 1, among: n}}
+
+  TestSnapshot:
+    title: a follower needs a snapshot, and then all servers restart from theirs
+    servers: 3
+    service: snapshotting
+    steps:
+      - use: lagging_follower
+      - use: restart_all
+
+  TestShortStorm:
+    servers: 3
+    service: staggered
+    must_bite: any
+    background:
+      - {partition: {shape: isolate, around: current_leader, for: 600ms..900ms}, pause: 400ms..700ms}
+      - {delay: {chance: 15%, by: 1ms..400ms}}
+      - {duplicate: {chance: 10%, after: 1ms..300ms}}
+    steps:
+      - repeat: 2
+        steps:
+          - repeat: 20
+            steps:
+              - start: {server: each_alive, command: random, times: 1..2}
+              - sleep: 20ms..150ms
+          - let: {victim: 0..2}
+          - crash: victim
+          - restart: victim
+      - heal
+      - check_liveness

@@ -1,0 +1,36 @@
+"""No rule objects to a step of a correct Raft, whatever its design."""
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+from watching import REFERENCE, accusations, watch
+
+from raftkit.model import Verdict
+from raftkit.paths import impls_dir
+from raftkit.watched.fields import Field
+
+pytestmark = pytest.mark.slow
+
+DESIGNS = sorted(file for file in (impls_dir() / "sound").glob("*.py") if file.name != "reference.py")
+GAPS = {
+    "reference_asyncio": "positions in a list of the other servers are read as the numbers of servers",
+    "fetches_its_entries": "a leader that only answers is taken for a silent one",
+}
+
+
+def case(path: Path) -> Any:
+    marks = [pytest.mark.xfail(reason=GAPS[path.stem], strict=True)] if path.stem in GAPS else []
+    return pytest.param(path, id=path.stem, marks=marks)
+
+
+@pytest.mark.parametrize(
+    "implementation", [case(each) for each in (REFERENCE.parent, impls_dir() / "reference_asyncio", *DESIGNS)]
+)
+def test_nothing_is_blamed_in_a_storm(implementation: Path, tmp_path: Path) -> None:
+    run = watch(implementation, "TestShortStorm", tmp_path)
+    history = run.history()
+    assert run.result.verdict is Verdict.PASSED
+    # A rule is silent anyway if its field is not found. The asyncio reference has no last_applied.
+    assert set(Field) - set(history.layout.paths) <= {Field.APPLIED}
+    assert accusations(history) == []
