@@ -3,6 +3,7 @@
 import json
 from contextlib import closing
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from grade_fakes import FakePool, graded, hand_in_texts
@@ -12,6 +13,7 @@ from raftkit.batch.task import Sources
 from raftkit.errors import ContractError
 from raftkit.grade.execution.worker import GradingTask, GradingWorker
 from raftkit.model import USUAL_MODE, Limits
+from raftkit.runner.child.client import RunnerClient
 from raftkit.worlds.go import _toolchain
 
 
@@ -70,6 +72,23 @@ def test_a_dask_worker_without_go_refuses_no_submission(without_go: None) -> Non
         pytest.raises(ClusterError, match="cannot build Go"),
     ):
         worker.make(task)
+
+
+def test_a_go_lab_is_built_before_the_time_of_its_run_is_measured(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A Dask worker builds it anew. If that counted, the failure would seem too slow to be watched."""
+    steps = []
+    monkeypatch.setattr(RunnerClient, "check", lambda _, spec, *, isolate: steps.append(("build", isolate)))
+    monkeypatch.setattr(GradingWorker, "_judged", lambda *_: steps.append("run") or Mock())
+    task = GradingTask(
+        student="gopher",
+        implementation="/lab/raft/raft.go",
+        sources=Sources((), ()),
+        limits=Limits(),
+        test=Mock(),
+    )
+    with closing(GradingWorker()) as worker:
+        worker.make(task)
+    assert steps == [("build", True), "run"]
 
 
 def test_who_trusts_them_has_them_run(folder: Path, with_go: None) -> None:

@@ -90,6 +90,9 @@ class GradingWorker:
             if task.test is None:
                 self._child.check(task.implementation, isolate=task.mode.isolate)
                 return GradingOutcome(task=task)
+            if task.implementation.endswith(".go"):
+                # Build it first if this machine has not: a run that seems slow is not watched.
+                self._child.check(task.implementation, isolate=task.mode.isolate)
             if task.is_watched:
                 return GradingOutcome(task=task, result=self._run(task, task.test))
             return self._claimed(task, task.test) or self._judged(task, task.test)

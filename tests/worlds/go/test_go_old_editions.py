@@ -221,16 +221,18 @@ def test_two_workers_build_a_lab_once(tmp_path: Path, monkeypatch: pytest.Monkey
     """The second one waits, and its progress shows that it does not hang."""
     built = []
 
-    def compile_slowly(program: Path, *_: object) -> None:
+    def compile_slowly(_location, _clock, _toolchain, _folder, program: Path, **_: object) -> list[str]:
         built.append(program)
         before = _build.build_progress()
         while len(built) == 1 and _build.build_progress() == before:
             time.sleep(0.01)
         program.touch()
+        return []
 
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
-    monkeypatch.setattr(_build, "_build_into", compile_slowly)
+    monkeypatch.setattr(_build, "_compile", compile_slowly)
+    monkeypatch.setattr(_build, "_compare_persister", lambda *_: [])
     location = locate(str(copy_lab(tmp_path)))
     with ThreadPoolExecutor(2) as workers:
         programs = set(workers.map(build, [location] * 2, [Clock.VIRTUAL] * 2))
-    assert built == list(programs)
+    assert len(built) == len(programs) == 1
