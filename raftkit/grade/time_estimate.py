@@ -54,7 +54,7 @@ def estimate_lines(
     saved = sum(one.is_python for one in runnable) * claimable * (usual - claim - share * usual)
     yield (
         f"estimated time for {pluralize(len(runnable), 'submission')} on this machine, {jobs} at a time, "
-        "if all are as fast as the reference Raft:"
+        "from runs of the reference Raft:"
     )
     yield f"  {_rounded(seconds / jobs):>8}   by default"
     if mode.isolate:

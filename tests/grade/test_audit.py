@@ -20,8 +20,10 @@ from raftkit.grade.grading import Grading
 from raftkit.grade.rubric import Rubric
 from raftkit.grade.rubric.reader import load_rubric
 from raftkit.grade.time_estimate import seconds_per_cost
-from raftkit.model import USUAL_MODE, NotJudged, Result, Verdict
+from raftkit.model import USUAL_MODE, Limits, NotJudged, Result, Verdict
 from raftkit.paths import impls_dir, suites_dir
+from raftkit.runner import RunRequest
+from raftkit.runner.claims.client import claim_run
 from raftkit.runner.claims.messages import MOST_ANSWER_BYTES, NotPassed, Passed, read_answer
 from raftkit.worlds.sandbox import Level, isolation_here
 
@@ -254,3 +256,30 @@ def test_a_full_audit_catches_a_submission_that_forges_its_results(
 def test_the_estimate_measures_that_claims_are_cheaper() -> None:
     usual, claim = seconds_per_cost(replace(USUAL_MODE, isolate=True, apart=True))
     assert 0 < claim < usual
+
+
+@pytest.mark.slow
+@needs_isolation
+@pytest.mark.parametrize(
+    ("old", "new", "verdict"),
+    [
+        pytest.param("", "", Verdict.PASSED, id="valid"),
+        pytest.param('"lab_ns": 1', '"lab_ns": 10**15', Verdict.ERROR, id="beyond-the-time-limit"),
+        pytest.param("write(4, frame)", "write(4, b'garbage')", Verdict.ERROR, id="garbage"),
+        pytest.param("write(4, frame)", "_exit(0)", Verdict.ERROR, id="exits"),
+        pytest.param('modules["posix"].write(4, frame)', "sum(range(10**12))", Verdict.ERROR, id="computes"),
+    ],
+)
+def test_a_process_that_misbehaves_claims_nothing(
+    tmp_path: Path, old: str, new: str, verdict: Verdict
+) -> None:
+    (tmp_path / "raft.py").write_text(FORGER.replace(old, new))
+    request = RunRequest(
+        suite=str(suites_dir() / "2A.yaml"),
+        test="TestInitialElection2A",
+        implementation=str(tmp_path / "raft.py"),
+        seed=1,
+        limits=Limits(cpu_seconds=4),
+        mode=replace(USUAL_MODE, isolate=True, apart=True),
+    )
+    assert claim_run(request).verdict is verdict

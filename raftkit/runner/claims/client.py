@@ -22,6 +22,15 @@ CPU_SHARE = 0.25
 """Of the test's limit. Servers need more time in processes of their own, so a run near the limit must be made there."""
 
 
+class _WholeRunProcess(SandboxProcess):
+    """Its only signs of life are beats, so they must count on a busy machine, too.
+
+    It has less processor time in the same proportion, so false beats delay a grading no longer than in the usual way.
+    """
+
+    busy_share = CPU_SHARE * SandboxProcess.busy_share
+
+
 def claim_run(request: RunRequest) -> Result:
     """Return the claim that a run passes, or else the verdict *error*, which says nothing about the implementation."""
     test = find_test(request)
@@ -54,7 +63,7 @@ def _ask(request: RunRequest, test: Test, lessons: Lessons) -> Answer:
     inside = replace(request, trace_file="", mode=replace(request.mode, isolate=False))
     question = Payload(pickle.dumps(Assignment(inside, test, lessons.detached())))
     progress.progress = startup_progress
-    process = SandboxProcess(order, limits, partial(Watchdog, limits), zygote_for(ZYGOTE))
+    process = _WholeRunProcess(order, limits, partial(Watchdog, limits), zygote_for(ZYGOTE))
     progress.progress = lambda: process.progress + startup_progress()
     try:
         return read_answer(process.ask(question, (Payload,)).data)
