@@ -74,7 +74,7 @@ class History:
             self._had.setdefault((write.server, index, term), change.position)
         for index in range(old.base + 1, log.base + 1):
             self._had.setdefault((write.server, index, None), change.position)
-        if self.leads(write) and change.after.commit is not None:
+        if self.has_won(write, change.after) and change.after.commit is not None:
             for index in range(len(self._committed) + 1, min(change.after.commit, log.last) + 1):
                 self._committed[index] = log.term_at(index), change.position
 
@@ -112,12 +112,15 @@ class History:
         given = self._votes.get((term, candidate), {})
         return {candidate, *(voter for voter, at in given.items() if at <= position)}
 
+    def has_won(self, place: Place, state: State) -> bool:
+        """Whether a server leads, or has led in this term: a leader may step down without a later term."""
+        voters = self.voters(place.server, state.term or 0, place.position)
+        return state.role == LEADER or self.quorum.is_majority(voters)
+
     def leads(self, place: Place, state: State | None = None) -> bool:
         """Whether a server takes itself for the leader; if its role was not found, whether it has won its term."""
         state = state or place.state
-        if state.role is not None or state.term is None:
-            return state.role == LEADER
-        return self.quorum.is_majority(self.voters(place.server, state.term, place.position))
+        return self.has_won(place, state) if state.role is None else state.role == LEADER
 
     def holders(self, index: int, term: int, position: int) -> set[int]:
         """Return the servers that have had an entry by a position, in their logs or in a snapshot."""

@@ -64,7 +64,7 @@ def commits(history: History) -> Iterator[Finding]:
         known = history.committed_term(index, change.position)
         if known is None or known != log.term_at(index):
             did = f"{write.who} set {history.name(Field.COMMIT)} to {index} {write.when}, but"
-            judge = _by_leader if history.leads(write, state) else _by_follower
+            judge = _by_leader if history.has_won(write, state) else _by_follower
             yield from judge(history, write, log, index, did)
 
 

@@ -29,7 +29,21 @@ def refusals(history: History) -> Iterator[Finding]:
             streak.clear()
         elif verdict is False and (number(call.reply, "term") or 0) <= call.term:
             streak.append((got, call))
-    yield from (_streak(history, streak) for streak in streaks.values() if len(streak) >= SEVERAL)
+    accepted = {
+        (each.call.sent.source, each.call.term, each.place.server): each.call
+        for each in history.replies(APPEND)
+        if each.is_yes
+    }
+    for (life, term, peer), streak in streaks.items():
+        last = accepted.get((life.server, term, peer))  # its reply may have been lost
+        if streak and (last is None or last.last < streak[-1][1].index) and _is_stuck(streak):
+            yield _streak(history, streak)
+
+
+def _is_stuck(streak: list[tuple[Message, Call]]) -> bool:
+    """Whether a leader has sent the same or more after a refusal, again and again; or goes back very slowly."""
+    got, _ = min(streak, key=lambda each: (each[1].index, each[0].position))
+    return len(streak) >= MANY or sum(call.sent.at_ns > got.at_ns for _, call in streak) >= SEVERAL - 1
 
 
 def _streak(history: History, streak: list[tuple[Message, Call]]) -> Finding:
