@@ -33,6 +33,10 @@ _OF_KINDS = {
     "EntriesNotSaved": Harm.SAVED_ENTRIES,
     "AnsweredBeforeSaving": Harm.SAVED_VOTE | Harm.SAVED_TERM | Harm.SAVED_ENTRIES,
     "Deadlock": Harm.THREADS,
+    "BusyLoop": Harm.LOGS | Harm.APPLYING,
+    "SavedStateTooLarge": Harm.COMPACTION,
+    "SavedStateGrows": Harm.COMPACTION,
+    "SnapshotCorrupt": Harm.COMPACTION | Harm.APPLYING,
     "EarlyElection": Harm.PROGRESS,
     "DataRace": Harm(0),
 }

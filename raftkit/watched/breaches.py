@@ -14,6 +14,7 @@ class Harm(Flag):
     PROGRESS = auto()
     TRAFFIC = auto()
     THREADS = auto()
+    COMPACTION = auto()
     SAVED_TERM = auto()
     SAVED_VOTE = auto()
     SAVED_ENTRIES = auto()

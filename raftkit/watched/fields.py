@@ -92,6 +92,7 @@ class _Numbering:
         source: The path of the number that position 0 is counted from. It is the sequence's own path if its entries
             carry their indexes, and empty if the count begins at 0.
         has_dummy: Whether position 0 of a new log is no entry.
+        later_shift: What is added to that number once there is a snapshot, in the place of ``shift``.
         keeps_dummy: Whether position 0 stands for the snapshot, once there is one.
     """
 
@@ -99,6 +100,7 @@ class _Numbering:
     source: str
     shift: int
     has_dummy: bool = False
+    later_shift: int = 0
     keeps_dummy: bool = False
 
     def read(self, values: Mapping[str, Any], base_term: object = None) -> Log | None:
@@ -108,8 +110,9 @@ class _Numbering:
         origin = entries.first_index if self.source == self.path else values.get(self.source, 0)
         if type(origin) is not int:
             return None
-        first = origin + self.shift
-        is_dummy = self.keeps_dummy if first > (not self.has_dummy) else self.has_dummy
+        is_new = origin + self.shift <= (not self.has_dummy)
+        first = origin + (self.shift if is_new else self.later_shift)
+        is_dummy = self.has_dummy if is_new else self.keeps_dummy
         if is_dummy and not entries.runs:
             return None
         base = first if is_dummy else first - 1
@@ -199,7 +202,15 @@ class Layout:
                 lambda each: None if each.values.get(path) is None else agrees(each, each.values[path])
             )
 
-        best = max(self._candidates(variable, shape), key=share, default=None)
+        new = [
+            each.values
+            for each in self._samples
+            if type(each.event) is ServerCreated and not each.event.state_bytes
+        ]
+        counters = (
+            path for path in self._candidates(variable, shape) if not _is_setting(path, new, variable)
+        )
+        best = max(counters, key=share, default=None)
         if best is not None and share(best) >= AGREEMENT:
             self.paths[variable] = best
 
@@ -223,15 +234,13 @@ class Layout:
 
     def _choose_log(self, snapshots: set[int]) -> _Numbering | None:
         numberings = [
-            _Numbering(path, source, shift, has_dummy, keeps_dummy)
+            _Numbering(path, source, shift, has_dummy, *later)
             for path, had in self._shapes.items()
             if Entries in had
             for has_dummy in [self._has_dummy(path)]
             for source in [*self._candidates(Field.BASE, int), path, ""]
             for shift in ((0, 1) if has_dummy else (1, 0))
-            for keeps_dummy in (
-                [has_dummy, not has_dummy] if snapshots and (has_dummy or source == path) else [has_dummy]
-            )
+            for later in _after_a_snapshot(source, shift, has_dummy)[: None if snapshots else 1]
         ]
 
         def share(numbering: _Numbering, slack: int = 0) -> float:
@@ -262,6 +271,23 @@ class Layout:
         if type(event) is Started and event.accepted and log:
             return abs(log.last - event.index) <= 1
         return None
+
+
+def _is_setting(path: str, new: Sequence[Mapping[str, Any]], variable: Field) -> bool:
+    """Whether a number is large in every new server, as ``commit_timeout_ms`` is."""
+    values = [each.get(path) for each in new]
+    return (
+        variable is not Field.VOTE and bool(values) and all(type(each) is int and each > 2 for each in values)
+    )
+
+
+def _after_a_snapshot(source: str, shift: int, has_dummy: bool) -> list[tuple[int, bool]]:
+    """How a log may be numbered after a snapshot: as before, or with a dummy entry gained or lost."""
+    is_the_snapshots = re.search("includ|snap|base", normalize_name(source))
+    return [
+        (shift, has_dummy),
+        (shift + (1 if has_dummy else -1) if is_the_snapshots else shift, not has_dummy),
+    ]
 
 
 def _stem(path: str) -> str:

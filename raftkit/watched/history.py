@@ -62,6 +62,7 @@ class History:
             if (sent := place.sent) and sent.last > sent.index and not sent.entries:
                 sent.entries = _entries_meant(place, sent)
         self._had: dict[tuple[int, int, int | None], int] = {}
+        self._covered: dict[int, int] = defaultdict(int)
         self._committed: dict[int, tuple[int | None, int]] = {}
         for change in self.changes:
             self._note(change)
@@ -72,7 +73,9 @@ class History:
             return
         for index, term in log.lacking_in(old):
             self._had.setdefault((write.server, index, term), change.position)
-        for index in range(old.base + 1, log.base + 1):
+        covered = self._covered[write.server]
+        self._covered[write.server] = max(covered, log.base)
+        for index in range(covered + 1, log.base + 1):
             self._had.setdefault((write.server, index, None), change.position)
         if self.has_won(write, change.after) and change.after.commit is not None:
             for index in range(len(self._committed) + 1, min(change.after.commit, log.last) + 1):

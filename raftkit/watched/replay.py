@@ -51,9 +51,16 @@ def living(recording: Recording, events: Sequence[Event]) -> Iterator[tuple[int,
             yield position, turn, record
 
 
-def _value(record: Changed | EntriesChanged, old: Any) -> Any:
+def _servers(events: Sequence[Event]) -> int:
+    return len({each.server for each in events if type(each) is ServerCreated})
+
+
+def _value(record: Changed | EntriesChanged, old: Any, turn: Turn, servers: int) -> Any:
     if isinstance(record, Changed):
-        return record.value
+        value = record.value
+        if isinstance(value, dict) and list(value) == [*range(servers - 1)]:  # a list of the other servers
+            return {at + (at >= turn.server): each for at, each in value.items()}
+        return value
     return (old if type(old) is Entries else Entries()).changed(record)
 
 
@@ -62,13 +69,14 @@ def find_layout(recording: Recording, events: Sequence[Event], calls: Mapping[in
     values: dict[tuple[int, int], dict[str, Any]] = defaultdict(dict)
     shapes: dict[str, set[type]] = {}
     samples: list[Sample] = []
+    servers = _servers(events)
     fits = cache(may_be_watched)
     every = len(events) // (3 * SAMPLES) + 1
     for position, turn, record in living(recording, events):
         own = values[turn.server, turn.incarnation]
         if isinstance(record, EntriesChanged) or (isinstance(record, Changed) and fits(record.path)):
             if record.path in shapes or len(shapes) < MOST_FIELDS:
-                own[record.path] = _value(record, own.get(record.path))
+                own[record.path] = _value(record, own.get(record.path), turn, servers)
                 shapes.setdefault(record.path, set())
                 if own[record.path] is not None:
                     shapes[record.path].add(type(own[record.path]))
@@ -131,6 +139,7 @@ def read_lives(
     last_turn = next((each for each in reversed(recording.records) if type(each) is Turn), None)
     end_ns = events[-1].at_ns if recording.is_complete or last_turn is None else last_turn.at_ns
     ends = {(each.server, each.incarnation): each.at_ns for each in events if type(each) is ServerCrashed}
+    servers = _servers(events)
     replays: dict[tuple[int, int], _Replay] = {}
     for position, turn, record in living(recording, events):
         key = turn.server, turn.incarnation
@@ -145,7 +154,7 @@ def read_lives(
             life.parents[record.thread] = turn.thread, position
         elif isinstance(record, Changed | EntriesChanged) and record.path in variables:
             old, variable = replay.values.get(record.path), variables[record.path]
-            new = replay.values[record.path] = _value(record, old)
+            new = replay.values[record.path] = _value(record, old, turn, servers)
             write = Write(
                 life, turn.thread, position, turn.at_ns, turn.line, record.stack, variable, old, new
             )

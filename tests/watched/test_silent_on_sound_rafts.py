@@ -13,15 +13,10 @@ from raftkit.watched.fields import Field
 pytestmark = pytest.mark.slow
 
 DESIGNS = sorted(file for file in (impls_dir() / "sound").glob("*.py") if file.name != "reference.py")
-GAPS = {
-    "reference_asyncio": "positions in a list of the other servers are read as the numbers of servers",
-    "fetches_its_entries": "a leader that only answers is taken for a silent one",
-}
 
 
 def case(path: Path) -> Any:
-    marks = [pytest.mark.xfail(reason=GAPS[path.stem], strict=True)] if path.stem in GAPS else []
-    return pytest.param(path, id=path.stem, marks=marks)
+    return pytest.param(path, id=path.stem)
 
 
 @pytest.mark.parametrize(

@@ -132,10 +132,8 @@ def check_logs(history: History) -> None:
         assert (log.last, log.term_at(log.last)) == (each.event.index, each.event.term)
 
 
-def log_case(name: str, dummy: str, *, gap: str = "") -> Any:
-    """``gap``: why the log is not read rightly yet."""
+def log_case(name: str, dummy: str) -> Any:
     marks = [] if dummy == "always" else [pytest.mark.slow]
-    marks += [pytest.mark.xfail(reason=gap, strict=True)] if gap else []
     return pytest.param(LOGS[name].format(has_dummy=DUMMIES[dummy]), id=f"{name}-{dummy}", marks=marks)
 
 
@@ -144,10 +142,10 @@ def log_case(name: str, dummy: str, *, gap: str = "") -> Any:
     [
         log_case("base", "always"),
         log_case("base", "never"),
-        log_case("base", "before", gap="a numbering has one shift, before and after a snapshot"),
-        log_case("base", "after", gap="a numbering has one shift, before and after a snapshot"),
+        log_case("base", "before"),
+        log_case("base", "after"),
         log_case("offset", "before"),
-        log_case("offset", "after", gap="a dummy that appears later is tried only for entries with indexes"),
+        log_case("offset", "after"),
         log_case("indexes", "always"),
         log_case("indexes", "after"),
     ],
@@ -221,11 +219,7 @@ def test_the_trace_decides_between_fields_whose_names_fit(tmp_path: Path) -> Non
     "decoy",
     [
         pytest.param("self.commit_errors = -9", id="too-low"),
-        pytest.param(
-            "self.commit_timeout_ms = 500",
-            id="too-high",
-            marks=pytest.mark.xfail(reason="it agrees with every applied entry, which is half", strict=True),
-        ),
+        pytest.param("self.commit_timeout_ms = 500", id="too-high"),
     ],
 )
 def test_the_only_field_whose_name_fits_is_not_used_if_it_contradicts_the_trace(

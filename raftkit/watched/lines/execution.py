@@ -8,6 +8,8 @@ from itertools import islice
 from raftkit.watched.life import Life, Place
 from raftkit.watched.records import Ran, Recording, Scalar, Site, Turn
 
+DEEPEST = 20
+"""How many calls of a stack are read."""
 LONGEST = 3000
 """How many statements are read in one direction."""
 
@@ -88,7 +90,7 @@ class Execution:
         near = [*islice(self._before(place.position, place.thread), 8)][::-1] if place.stack else []
         later = self.under_way(place.position, place.thread) if place.stack else []
         ended = {each.number: each for each in (*near, *reversed(later))}
-        return [ended.get(number) or self.unrecorded(number, place) for number in place.stack]
+        return [ended.get(number) or self.unrecorded(number, place) for number in place.stack[:DEEPEST]]
 
     def recent(self, place: Place, thread: int | None) -> list[Statement]:
         """Return the last statements before a place, the latest first; after the constructor, none of its own."""

@@ -31,7 +31,7 @@ def instead_of(
     ran = next((each for each in reversed(own) if each.number in targets), None)
     later = [each for each in own if ran is None or each.position > ran.position]
     if isinstance(place, Write) and not step.within_ns:  # the step belongs right behind the write
-        near = {program.sites[number].function for number in place.stack}
+        near = {program.sites[number].function for number in place.stack[:1]}
         later = [each for each in later if each.site.function in near]
     blocked = _blocked(program, distances, later)
     if blocked and (ran is None or (blocked[1] in targets and blocked[0].site.function == ran.site.function)):

@@ -52,7 +52,8 @@ def slice_of_taken(
     for writer in found.follow_fields(execution.recent(place, None)):
         found.add_callers(writer, execution.callers_of(writer)[:1])
     link = found.links[statement.number]
-    return link if step.is_exact else _origin(program, [*found.links.values()], link, about), found
+    is_final = step.is_exact or (link.part is None and not step.also)
+    return link if is_final else _origin(program, [*found.links.values()], link, about), found
 
 
 def _source(value: str, statements: list[Statement]) -> tuple[Statement, Assignment | None] | None:

@@ -2,24 +2,42 @@
 
 from collections.abc import Iterator
 
+from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import Started, StateRead
 from raftkit.trace.messages import number
 from raftkit.watched.breaches import SAFETY, Breach
 from raftkit.watched.calls import APPEND, SNAPSHOT, VOTE
-from raftkit.watched.fields import CANDIDATE, LEADER, Field
+from raftkit.watched.fields import CANDIDATE, FOLLOWER, LEADER, Field
 from raftkit.watched.finding import ONCE_NS, Finding, Omitted, Taken, listed, never
 from raftkit.watched.history import History, Reply
 from raftkit.watched.life import Life, Message, Place
 
 
-def lowered_terms(history: History) -> Iterator[Finding]:
-    """A term never decreases."""
+def new_terms(history: History) -> Iterator[Finding]:
+    """A term never decreases, and a follower takes it from a message."""
     for change in history.changes:
         old, new = change.before.term, change.after.term
         if old is not None and new is not None and new < old:
             write = change.write_of(Field.TERM)
             text = f"{write.who} lowered {history.name(Field.TERM)} from {old} to {new} {write.when}"
             yield Finding(Breach.TERM_LOWERED, text, Taken(write))
+        elif old is not None and new is not None and new > old and change.after.role == FOLLOWER:
+            write = change.write_of(Field.TERM)
+            got = write.life.last_received(write)
+            if got and (call := got.call) and got.at_ns > write.at_ns - LATE_INDEX_NS:
+                told = number(call.reply, "term") if got.answered else call.term
+                if told is not None and old < told < new and not _has_seen(write, new):
+                    text = (
+                        f"{write.who} got term {told} in a message, and set {history.name(Field.TERM)} to "
+                        f"{new} {write.when}"
+                    )
+                    yield Finding(Breach.TERM_IGNORED, text, Taken(write, is_exact=True), only=SAFETY)
+
+
+def _has_seen(place: Place, term: int) -> bool:
+    """Whether another thread may have brought this term."""
+    calls = (each.call for each in place.life.received_between(place.at_ns - LATE_INDEX_NS, place.at_ns))
+    return any(call is None or term in (call.term, number(call.reply, "term")) for call in calls)
 
 
 def unelected_leaders(history: History) -> Iterator[Finding]:

@@ -3,13 +3,14 @@
 from collections.abc import Iterator
 from itertools import pairwise
 
-from raftkit.trace import RpcDelivered, SnapshotTaken
-from raftkit.watched.breaches import Breach
+from raftkit.model import LATE_INDEX_NS
+from raftkit.trace import Persisted, RpcDelivered, SnapshotTaken
+from raftkit.watched.breaches import SAVES, Breach, Harm
 from raftkit.watched.calls import APPEND
 from raftkit.watched.fields import OF_THE_LOG, Field
-from raftkit.watched.finding import Finding, Omitted, Taken
+from raftkit.watched.finding import Finding, Omitted, Taken, never
 from raftkit.watched.history import MOST_ENTRIES, History
-from raftkit.watched.life import Change, Write
+from raftkit.watched.life import Change, Message, Write
 from raftkit.watched.log import Entries, Log
 
 
@@ -39,6 +40,27 @@ def snapshots(history: History) -> Iterator[Finding]:
             text = f"{did}, and has {new.base_term} as the term of that entry. Its term is {term}"
             source = Field.BASE_TERM if Field.BASE_TERM in history.layout.paths else Field.LOG
             yield Finding(Breach.WRONG_SNAPSHOT_TERM, text, _step(change, source, "term$"))
+
+
+def due_compactions(history: History) -> Iterator[Finding]:
+    """A snapshot of the service shortens the log, and every new snapshot is saved."""
+    for got in history.received:
+        if type(got.event) is SnapshotTaken and _never_compacted(got, got.event.index):
+            text = f"{got.who} got a snapshot up to index {got.event.index} {got.when}, and did not shorten its log"
+            yield Finding(Breach.WRONG_COMPACTION, text, Omitted(got, OF_THE_LOG), only=Harm.COMPACTION)
+    for change, old, new in _changes(history):
+        write = change.write_of(Field.BASE, Field.LOG)
+        soon = write.life.emitted_between(write.at_ns - LATE_INDEX_NS, write.at_ns + LATE_INDEX_NS)
+        saves = [each for each in soon if type(each.event) is Persisted]
+        if new.base > old.base and not any(getattr(each.event, "snapshot_bytes", None) for each in saves):
+            text = f"{write.who} shortened its log up to index {new.base} {write.when}, and saved no snapshot with it"
+            save = next((each for each in saves if each.position > write.position), None)
+            step = Taken(save) if save else Omitted(write, SAVES, function=SAVES)
+            yield Finding(Breach.SNAPSHOT_NOT_SAVED, text, step, only=Harm.COMPACTION)
+
+
+def _never_compacted(got: Message, index: int) -> int:
+    return never(got, lambda state: state.log is None or state.log.base >= index - 1)
 
 
 def _step(change: Change, variable: Field, value: str = "") -> Taken | Omitted:

@@ -41,9 +41,17 @@ def refusals(history: History) -> Iterator[Finding]:
 
 
 def _is_stuck(streak: list[tuple[Message, Call]]) -> bool:
-    """Whether a leader has sent the same or more after a refusal, again and again; or goes back very slowly."""
-    got, _ = min(streak, key=lambda each: (each[1].index, each[0].position))
-    return len(streak) >= MANY or sum(call.sent.at_ns > got.at_ns for _, call in streak) >= SEVERAL - 1
+    """Whether a leader goes back very slowly, or is refused again and again although no earlier request is lost."""
+    got, lowest = min(streak, key=lambda each: (each[1].index, each[0].position))
+    indexes = {call.index for _, call in streak}
+    if sum(index + 1 in indexes for index in indexes) >= MANY:
+        return True
+    later = (each.sent for each in got.life.emitted_between(got.at_ns, got.life.end_ns) if each.sent)
+    again = [each for each in later if (each.term, each.sent.target) == (lowest.term, lowest.sent.target)]
+    goes_back = any(
+        each.kind is APPEND and each.index < lowest.index and each.reply is None for each in again
+    )
+    return not goes_back and sum(call.sent.at_ns > got.at_ns for _, call in streak) >= SEVERAL - 1
 
 
 def _streak(history: History, streak: list[tuple[Message, Call]]) -> Finding:

@@ -41,7 +41,9 @@ def _contradiction(history: History, place: Message, call: Call) -> _Wrong:
     if not history.leads(place, state):
         return None
     return (
-        _of_entries(history, call, state, state.log) if call.kind is APPEND else _of_snapshot(call, state.log)
+        _of_entries(history, call, state, state.log)
+        if call.kind is APPEND
+        else _of_snapshot(history, call, state.log)
     )
 
 
@@ -84,7 +86,12 @@ def _of_entries(history: History, call: Call, state: State, log: Log) -> _Wrong:
     return None
 
 
-def _of_snapshot(call: Call, log: Log) -> _Wrong:
+def _of_snapshot(history: History, call: Call, log: Log) -> _Wrong:
+    if call.index not in history.snapshots and history.layout.counts_commands:
+        return (
+            "(includ|snap).*index$",
+            f"it names index {call.index}, and no service has made a snapshot there",
+        )
     if call.index > log.base:
         return (
             "(includ|snap).*index$",

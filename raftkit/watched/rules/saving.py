@@ -34,7 +34,7 @@ def promised_unsaved(history: History) -> Iterator[Finding]:
                 and not _saving(history, save, variable)
             ):
                 text = f"{save.who} saved {save.when}, and the code that saves does not read {history.name(variable)}"
-                yield Finding(Breach.NOT_RESTORED, text, Taken(save), only=harm)
+                yield Finding(Breach.NOT_RESTORED, text, Taken(save, is_exact=True), only=harm)
 
 
 def _unsaved(place: Message, saved: State) -> Iterator[Finding]:
@@ -124,7 +124,7 @@ def _restoring(history: History, save: Message | None, born: Message, variable: 
     """The save, if it never reads a variable; or else the line that restores it wrongly, or where it is left out."""
     saving = _saving(history, save, variable) if save else []
     if save and not saving:
-        return Taken(save)
+        return Taken(save, is_exact=True)
     fresh = {write.stack for write in _constructed(history.lives[0])}
     restoring = [write for write in _constructed(born.life) if write.stack not in fresh]
     write = born.life.last_write(variable, born.position)

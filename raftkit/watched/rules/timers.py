@@ -5,6 +5,7 @@ from itertools import pairwise
 
 from raftkit.model import MS, SECOND, seconds
 from raftkit.trace import FaultBegan, RpcAnswered, RpcDelivered, RpcFailed, RpcReplied, RpcSent
+from raftkit.trace.messages import kind_of
 from raftkit.watched.breaches import TIMER, Breach
 from raftkit.watched.calls import APPEND, VOTE
 from raftkit.watched.fields import CANDIDATE, LEADER, Field
@@ -42,7 +43,11 @@ def _roles(life: Life) -> Iterator[tuple[Write, int]]:
 
 def silent_senders(history: History) -> Iterator[Finding]:
     """A candidate asks every server for its vote, and a leader sends to every server again and again."""
-    for life in _lives(history):
+    requests = {
+        each.event.method for each in history.emitted if type(each.event) is RpcSent and not each.call
+    }
+    is_the_papers = not any("vote" not in name.lower() and kind_of(name) is None for name in requests)
+    for life in _lives(history) if is_the_papers else ():  # otherwise followers may fetch their entries
         ends = {
             each.event.call: each.at_ns
             for each in life.received

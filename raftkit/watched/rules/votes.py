@@ -35,14 +35,6 @@ def votes(history: History) -> Iterator[Finding]:
         earlier = given.get((place.server, call.term))
         rival = earlier if earlier and earlier.candidate != vote.candidate else None
         if reply and reply.is_yes:
-            has_won = history.quorum.is_majority(history.voters(place.server, call.term, END))
-            if (
-                rival
-                and rival.candidate == place.server
-                and reply.request.state.role == FOLLOWER
-                and not has_won
-            ):
-                rival = None  # a candidate that has given up does no harm by voting for another
             yield from _granted(history, reply, rival)
         elif reply and not rival:
             yield from _refused(history, reply)
@@ -81,10 +73,12 @@ def _granted(history: History, reply: Reply, rival: _Vote | None) -> Iterator[Fi
         yield Finding(Breach.VOTE_FOR_OLD_LOG, f"{did}, but {logs}", step)
     elif rival and rival.place.life is place.life and own.vote is not None:
         text = f"{did}, although it had voted for S{rival.candidate} in that term {rival.place.when}"
-        yield next(
+        found = next(
             _forgotten(history, rival, place.position, call.sent.source),
             Finding(Breach.SECOND_VOTE, text, step),
         )
+        has_given_up = rival.candidate == place.server and not history.has_won(place, own)
+        yield replace(found, only=Harm.VOTES) if has_given_up and own.role == FOLLOWER else found
     elif own.term is not None and place.state.term == own.term < call.term:
         text = f"{did}, and stayed in term {own.term}"
         yield Finding(
@@ -137,7 +131,10 @@ def _refused(history: History, reply: Reply) -> Iterator[Finding]:
         return
     did = f"{place.who} refused S{call.sent.source} its vote in term {call.term} {place.when}"
     began, voted = (life.last_write(variable, place.position) for variable in (Field.TERM, Field.VOTE))
-    if own.term < call.term or own.vote in (NOBODY, call.sent.source):
+    if own.term < call.term:
+        text = f"{did}, and stayed in term {own.term}"
+        yield Finding(Breach.TERM_IGNORED, text, Omitted(reply.request, (Field.TERM,)), ONCE_NS)
+    elif own.vote in (NOBODY, call.sent.source):
         text = f"{did}, although it had not voted for another server in that term; {logs}"
         yield Finding(Breach.VOTE_REFUSED, text, Taken(place, GRANTED), ONCE_NS)
     elif began and voted and voted.state.term != own.term and own.role == FOLLOWER:
