@@ -23,6 +23,8 @@ from raftkit.watched.records import Recording
 from raftkit.watched.rules import RULES, WITHOUT_TERM
 from raftkit.watched.states import ServerState, cut_off
 
+INDEXES = "^(next|match)"
+"""The fields whose last writes are shown with an exception: they are where most wrong indexes come from."""
 MOST_FINDINGS = 2000
 """How many findings of one rule are read."""
 
@@ -65,7 +67,7 @@ def blame(
         code = code_of(history, finding.step, breach.about or finding.step.value)
         return replace(failure, explanation=explanation, advice=breach.advice, code=code), states
     last = _own_step(history, failure)
-    return replace(failure, code=code_of(history, last, "") if last else None), states
+    return replace(failure, code=code_of(history, last, INDEXES) if last else None), states
 
 
 def _key_lines(history: History, place: Place) -> set[int]:

@@ -10,6 +10,7 @@ from itertools import islice, pairwise, takewhile
 
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import RpcReplied, RpcSent, Started
+from raftkit.watched.fields import Field
 from raftkit.watched.finding import Omitted, Taken
 from raftkit.watched.history import History
 from raftkit.watched.life import END, Message, Place, Write
@@ -37,7 +38,7 @@ def instead_of(
     if blocked and (ran is None or (blocked[1] in targets and blocked[0].site.function == ran.site.function)):
         return Taken(execution.place_of(blocked[0]), also=((blocked[1],),))
     if ran and step.otherwise:
-        return Taken(step.otherwise, also=((ran.number,),))
+        return Taken(step.otherwise, also=((ran.number,),), is_exact=_is_direct(history, place))
     if ran:
         writes = [
             each
@@ -59,8 +60,17 @@ def instead_of(
     last = next(waits, None) if step.may_sleep else None
     last = last or _last_related(program, step, own, in_time, about)
     if last is None:
-        return Taken(place, is_exact=bool(step.variables)) if isinstance(place, Write) else None
+        return (
+            Taken(place, is_exact=bool(step.variables) or _is_direct(history, place))
+            if isinstance(place, Write)
+            else None
+        )
     return Taken(execution.place_of(last), is_exact=True)
+
+
+def _is_direct(history: History, place: Place) -> bool:
+    """Whether a write is to a field of the server itself, so that its function could have taken the step, too."""
+    return isinstance(place, Write) and "." not in history.layout.paths[place.variable]
 
 
 def _last_related(
@@ -110,18 +120,18 @@ def _targets(history: History, program: Program, step: Omitted) -> set[int]:
         return seen or named - {each.stack[0] for each in emitted}
     names = {history.name(variable) for variable in step.what if variable in history.layout.paths}
     writes = [write for life in history.lives for variable in step.what for write in life.writes[variable]]
-    targets = {
+    seen = {
         each.stack[0]
         for each in writes
         if each.stack and each.life.born and each.position > each.life.born.position
     }
-    targets |= {number for number, site in sites if any(program.sets_own(site, name) for name in names)}
+    targets = seen | {number for number, site in sites if any(program.sets_own(site, name) for name in names)}
     distances = program.leading_to(targets)
     for distance in (0, 1):  # the value may be an argument of a function that sets the field
         near = (number for number, each in distances.items() if each == distance)
         if fitting := {number for number in near if program.is_about(program.sites[number], step.value)}:
             return fitting
-    return targets
+    return targets - seen if Field.ROLE in step.what else targets  # these have written other roles
 
 
 def _effects(program: Program, site: Site) -> Iterator[str]:

@@ -60,11 +60,11 @@ class Program:
         )
 
     def site_at(self, path: str, line: int) -> int | None:
-        """Return the innermost statement at a line of a file, whose path may begin anywhere."""
+        """Return the statement at a line of a file, or the last before it. The path may begin anywhere."""
         here = [
             number
             for number, site in enumerate(self.sites)
-            if site.line <= line <= site.last_line and f"/{path}".endswith(f"/{site.file}")
+            if site.line <= line and f"/{path}".endswith(f"/{site.file}")
         ]
         return max(here, key=lambda number: self.sites[number].line, default=None)
 

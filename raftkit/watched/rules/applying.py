@@ -1,6 +1,7 @@
 """The service gets every committed entry once and in order, or a snapshot in its place (Figure 2, all servers)."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from raftkit.trace import Applied, SnapshotApplied
 from raftkit.watched.breaches import APPLYING, Breach
@@ -8,7 +9,7 @@ from raftkit.watched.calls import SNAPSHOT
 from raftkit.watched.fields import Field
 from raftkit.watched.finding import STALL_NS, Finding, Omitted, Taken
 from raftkit.watched.history import History
-from raftkit.watched.life import Life, Message
+from raftkit.watched.life import END, Life, Message
 
 
 def _given(life: Life) -> Iterator[tuple[Message, Applied | SnapshotApplied]]:
@@ -99,5 +100,9 @@ def due(history: History) -> Iterator[Finding]:
                     shown_by=lambda each: type(each.event) is Applied,
                     within_ns=STALL_NS,
                 )
+                counted = life.last_write(Field.APPLIED, END)
+                if counted and counted.position > write.position and counted.new >= index:
+                    text += f", although it has set {history.name(Field.APPLIED)} to {counted.new}"
+                    step = replace(step, place=counted, within_ns=0)
                 yield Finding(Breach.NOT_APPLIED, text, step, life.end_ns - write.at_ns)
                 break

@@ -36,8 +36,10 @@ def new_terms(history: History) -> Iterator[Finding]:
 
 def _has_seen(place: Place, term: int) -> bool:
     """Whether another thread may have brought this term."""
-    calls = (each.call for each in place.life.received_between(place.at_ns - LATE_INDEX_NS, place.at_ns))
-    return any(call is None or term in (call.term, number(call.reply, "term")) for call in calls)
+    return any(
+        got.call is None or term == (number(got.call.reply, "term") if got.answered else got.call.term)
+        for got in place.life.received_between(place.at_ns - LATE_INDEX_NS, place.at_ns)
+    )
 
 
 def unelected_leaders(history: History) -> Iterator[Finding]:

@@ -82,7 +82,8 @@ def lost_at_restart(history: History) -> Iterator[Finding]:
         saved = save.state if save else before.first
         if lost := _not_restored(history, saved, life.first):
             text = f"{born.who} restarted {born.when} with {lost[1]} when it saved last"
-            yield Finding(Breach.NOT_RESTORED, text, _restoring(history, save, born, lost[0]))
+            harm = Breach.NOT_RESTORED.harm | _HARMS.get(lost[0], Harm.SAVED_ENTRIES)
+            yield Finding(Breach.NOT_RESTORED, text, _restoring(history, save, born, lost[0]), only=harm)
         for place in before.emitted[before.emitted.index(save) if save else 0 :]:
             for each in _unsaved(place, saved):
                 yield replace(each, text=f"{each.text}. It restarted {born.when} without it", only=None)
