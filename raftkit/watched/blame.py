@@ -5,8 +5,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import islice
 
-from msgspec import structs
-
 from raftkit import paper_rules as paper
 from raftkit.failure_kinds import Trait, has_trait, rule_of
 from raftkit.model import Explanation, Failure
@@ -14,14 +12,15 @@ from raftkit.stack_text import stack_frames
 from raftkit.trace import Event, Raised, RpcSent, StepBegan
 from raftkit.trace.causality import past, server_of
 from raftkit.watched.breaches import SAFETY, Breach, Harm
-from raftkit.watched.fields import LEADER, OTHER_ROLE, Field, State
+from raftkit.watched.fields import Field
 from raftkit.watched.finding import STALL_NS, Finding, Taken
 from raftkit.watched.history import History
 from raftkit.watched.life import END, Message, Place
 from raftkit.watched.lines import Program, code_of
 from raftkit.watched.records import Recording
 from raftkit.watched.rules import RULES, WITHOUT_TERM
-from raftkit.watched.states import ServerState, cut_off
+from raftkit.watched.server_states import states_of
+from raftkit.watched.states import ServerState
 
 INDEXES = "^(next|match)"
 """The fields whose last writes are shown with an exception: they are where most wrong indexes come from."""
@@ -49,7 +48,7 @@ def blame(
 ) -> tuple[Failure, list[ServerState]]:
     """Return the failure with the cause and the line that a watched run shows, and the servers' states."""
     history = History(recording, events)
-    states = _states(history) if recording.is_complete else cut_off(_states(history))
+    states = states_of(history)
     if finding := first_finding(history, failure):
         breach, known = finding.breach, failure.explanation or Explanation(source="", rule="")
         explanation = replace(
@@ -136,11 +135,7 @@ def first_finding(history: History, failure: Failure) -> Finding | None:
     if forbidden:
         return min(forbidden, key=lambda each: each.at.position)
     since_ns = next((each.at_ns for each in reversed(events) if type(each) is StepBegan), 0)
-    for begin_ns in (since_ns, 0):
-        for findings in by_rule:
-            if finding := next(_lasting(findings, begin_ns), None):
-                return finding
-    return None
+    return next((each for findings in by_rule for each in _lasting(findings, since_ns)), None)
 
 
 def _last_lines(events: Sequence[Event], failure: Failure) -> dict[int, int]:
@@ -166,36 +161,3 @@ def _lasting(findings: list[Finding], since_ns: int) -> Iterator[Finding]:
     return (
         each for each in sorted(recent, key=lambda each: each.at.position) if total[each.breach] >= STALL_NS
     )
-
-
-def _states(history: History) -> list[ServerState]:
-    """The last state of each server before each line of the trace."""
-    states: dict[tuple[int, int], ServerState] = {}
-    for life in history.lives if history.layout.paths else ():
-        if born := life.born:
-            for place, state in [
-                (born, life.first),
-                *((each.writes[-1], each.after) for each in life.changes),
-            ]:
-                line = max(place.line, born.line)
-                states[line, life.server] = _shown(ServerState(life.server, line, place.at_ns), state)
-    return [states[key] for key in sorted(states)]
-
-
-def _shown(moment: ServerState, state: State) -> ServerState:
-    leads = state.role == LEADER
-    shown = structs.replace(
-        moment,
-        term=state.term,
-        vote=state.vote,
-        role=None if state.role == OTHER_ROLE else state.role,
-        commit_index=state.commit,
-        last_applied=state.applied,
-        next_index=state.next if leads else None,
-        match_index=state.match if leads else None,
-    )
-    if (log := state.log) is None:
-        return shown
-    starts = [log.base, *(last for last, _ in log.runs)]
-    counts = tuple((term, last - start) for start, (last, term) in zip(starts, log.runs, strict=False))
-    return structs.replace(shown, snapshot_index=log.base, snapshot_term=log.term_at(log.base), log=counts)

@@ -256,10 +256,17 @@ class Layout:
         self.paths[Field.LOG] = best.path
         if best.source not in ("", best.path):
             self.paths[Field.BASE] = best.source
-        near = [path for path in self._candidates(Field.BASE_TERM, int) if _stem(path) == _stem(best.source)]
-        if near:
-            self.paths[Field.BASE_TERM] = near[0]
+        stems = {_stem(path) for path in self._candidates(Field.BASE, int) if self._is_base(best, path)}
+        terms = (path for path in self._candidates(Field.BASE_TERM, int) if _stem(path) in stems)
+        if path := next(terms, None):
+            self.paths[Field.BASE_TERM] = path
         return best
+
+    def _is_base(self, numbering: _Numbering, path: str) -> bool:
+        """Whether a field is the snapshot's last index whenever there is a snapshot."""
+        logs = ((numbering.read(each.values), each.values.get(path)) for each in self._samples)
+        agreements = [log.base == value for log, value in logs if log and log.base > 0]
+        return path == numbering.source or (bool(agreements) and fmean(agreements) >= ALMOST_ALL)
 
     def _has_dummy(self, path: str) -> bool:
         fresh = (each for each in self._samples if type(each.event) is ServerCreated)

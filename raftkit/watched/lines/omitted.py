@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from itertools import islice, pairwise, takewhile
 
 from raftkit.model import LATE_INDEX_NS
-from raftkit.trace import RpcReplied, RpcSent, Started
+from raftkit.trace import RpcDelivered, RpcReplied, RpcSent, Started
 from raftkit.watched.fields import Field
 from raftkit.watched.finding import Omitted, Taken
 from raftkit.watched.history import History
@@ -51,7 +51,12 @@ def instead_of(
     anywhere = (
         each for each in execution.after(place.position, None, place.life.end_ns) if each.at_ns >= since_ns
     )
-    others = [*islice(anywhere, LONGEST)] if step.within_ns else []
+    handlers = {each.thread for each in place.life.received if type(each.event) is RpcDelivered} - {
+        place.thread
+    }
+    others = [
+        *islice((each for each in anywhere if each.thread not in handlers), LONGEST if step.within_ns else 0)
+    ]
     in_time = [each for each in others if each.at_ns < place.at_ns + step.within_ns]
     if blocked := _blocked(program, distances, in_time):
         return Taken(execution.place_of(blocked[0]), also=((blocked[1],),))

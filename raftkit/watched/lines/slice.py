@@ -40,7 +40,7 @@ class Slice:
     """
 
     def __init__(self, program: Program, about: str, stack: Sequence[Statement], *, is_stopped: bool) -> None:
-        """``is_stopped``: the step is a condition that went the other way, so other early exits are minor."""
+        """``is_stopped``: the step is a condition that went the other way, so earlier ones do not matter."""
         self._is_stopped = is_stopped
         self._program, self._about = program, about
         self.stack = [each.site.function for each in stack]
@@ -92,7 +92,7 @@ class Slice:
                     part.name in self._wanted
                     and mentions(self._about, [part.name])
                     and self._program.sets_own(each.site, part.name)
-                    and not (self._program.only_mutates(each.site) and mentions("log|entries", [part.name]))
+                    and not mentions("logs?$|entries$", [part.name])
                 ):
                     self.add(each, self._wanted.pop(part.name) + BYSTANDER * ON_TOPIC, part)
                     self._wanted.pop(part.name, None)
@@ -102,34 +102,24 @@ class Slice:
         self, statement: Statement, is_recent: bool
     ) -> Iterator[tuple[float, float, Assignment | None]]:
         """Yield the ways to a statement: the cost so far, that of the step, and the assignment that is wanted."""
-        site, field = statement.site, FIELD if is_recent else BYSTANDER
+        site, program = statement.site, self._program
+        field = FIELD if is_recent else BYSTANDER
         for part in site.assigns:
             key = (site.function, part.name) if part.is_local else part.name
-            is_outdated = not is_recent and self._program.sets_own(
-                site, part.name
-            )  # by another thread, perhaps
-            if key in self._wanted and not is_outdated:
+            # An old write of the server's own field may have been overwritten by another thread.
+            if key in self._wanted and (is_recent or not program.sets_own(site, part.name)):
                 yield self._wanted.pop(key), VALUE if part.is_local else field, part
         if site.kind is Kind.RETURN and ("()", site.function) in self._wanted:
-            decides = self._program.is_decided(site) or any(
-                type(value) is bool for _, value in statement.values
-            )
-            yield (
-                self._wanted.pop(("()", site.function)),
-                VALUE if decides and is_recent else field + GETTER,
-                None,
-            )
+            decides = program.is_decided(site) or any(type(value) is bool for _, value in statement.values)
+            step = VALUE if decides and is_recent else field + GETTER
+            yield self._wanted.pop(("()", site.function)), step, None
         if statement.number in self._wanted:
             yield self._wanted.pop(statement.number), CONDITION, None
         elif site.kind is Kind.CONDITION and is_recent and site.function in self._open:
-            is_minor = statement.number not in self._program.guards or (
-                self._is_stopped and site.function in self.stack
-            )
-            yield (
-                self._open[site.function],
-                BYSTANDER if is_minor else GUARD if site.function in self.stack else CONDITION,
-                None,
-            )
+            is_caller, is_guard = site.function in self.stack, statement.number in program.guards
+            if not (self._is_stopped and is_caller):
+                step = BYSTANDER if not is_guard else GUARD if is_caller else CONDITION
+                yield self._open[site.function], step, None
 
     def _weight(self, statement: Statement) -> float:
         if self._program.is_about(statement.site, self._about):

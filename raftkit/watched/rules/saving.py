@@ -1,9 +1,11 @@
 """Term, vote and log are saved before a message depends on them, and are back after a restart (Figure 2)."""
 
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 
 from raftkit.trace import Applied, Persisted, RpcReplied, SnapshotApplied
+from raftkit.trace.messages import normalize_name
 from raftkit.watched.breaches import SAVES, Breach, Harm
 from raftkit.watched.calls import VOTE, Call
 from raftkit.watched.fields import NOBODY, Field, State
@@ -130,7 +132,9 @@ def _restoring(history: History, save: Message | None, born: Message, variable: 
     restoring = [write for write in _constructed(born.life) if write.stack not in fresh]
     write = born.life.last_write(variable, born.position)
     if write and restoring and write.position >= restoring[0].position:
-        return Taken(write, also=(tuple(saving[:2]),))
+        return Taken(
+            write, f"^{re.escape(normalize_name(history.name(variable)))}$", also=(tuple(saving[:2]),)
+        )
     return Taken(restoring[-1]) if restoring else Omitted(born, "^decode|^loads$")
 
 
