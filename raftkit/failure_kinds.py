@@ -178,6 +178,7 @@ KINDS = {
     "TotalLimit": FailureKind(rules.LIMITS),
     "CpuLimit": FailureKind(rules.LIMITS),
     "MemoryLimitExceeded": FailureKind(rules.LIMITS, _T.BROKEN_CODE),
+    "TooManyFiles": FailureKind(rules.LIMITS),
     # The implementation's code
     "ContractBroken": FailureKind(rules.CONTRACT, _T.BROKEN_CODE),
     "OutsideWorld": FailureKind(rules.PEERS_AND_PERSISTER, _T.BROKEN_CODE | _T.RAISED),

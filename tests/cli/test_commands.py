@@ -125,7 +125,7 @@ def test_windows_is_led_to_wsl() -> None:
 @pytest.mark.parametrize(
     ("arguments", "says"),
     [
-        (["test", "--resume"], "It is an option of raftkit stress, "),
+        (["test", "--resume"], "It is an option of raftkit gotest, raftkit stress, "),
         (["stress", "--seed", "5"], "Possible options: --keep, --seeds"),
         (["test", "mine"], "write --impl mine"),
         (["stress", "mine"], "write --impl mine"),

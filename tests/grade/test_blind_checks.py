@@ -33,7 +33,7 @@ def test_checks_that_could_not_judge_are_shown_everywhere(tmp_path: Path) -> Non
     assert f"1 student with {HEADING}" in (out / "index.html").read_text()
     assert ("    ada: commit_safety", "") in last_lines(book, "out", 1)
     ada, bob = reports(book, out)
-    assert "commit_safety" in ada
+    assert "1 check could not judge everything" in ada
     assert "&lt;b&gt;Reply(Err)" in ada
     assert "could not judge" not in bob
 
@@ -42,7 +42,7 @@ def test_a_report_says_nothing_about_hidden_runs(tmp_path: Path) -> None:
     """The class page still does."""
     hand_in_texts(tmp_path, {"ada": "a"}, RUBRIC + "students_see: points\n")
     book = graded(tmp_path, FakePool(NOT_UNDERSTOOD))
-    assert "commit_safety" not in reports(book, tmp_path / "out")[0]
+    assert "could not judge" not in reports(book, tmp_path / "out")[0]
     assert "commit_safety" in (tmp_path / "out/index.html").read_text()
 
 

@@ -56,7 +56,7 @@ def test_nothing_of_a_failure_names_the_machine():
         advice=path,
         details=f"{path}:1\n{path}:2",
     )
-    told = repr(own_failure(failure, FOLDER)) + repr(
+    told = repr(own_failure(failure, FOLDER, "raft.py")) + repr(
         localize_signature(FailureSignature(kind="K", shape=path, summary=path), FOLDER)
     )
     assert "/home" not in told

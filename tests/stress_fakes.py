@@ -16,7 +16,7 @@ from raftkit.batch.spec import BatchSpec, PlannedTest
 from raftkit.model import USUAL_MODE, Limits, Verdict
 from raftkit.runner.recipe import Implementation
 
-FAKES = Path(__file__).parents[1] / "pytest_plugin"  # the fake runner child
+FAKES = Path(__file__).parent / "pytest_plugin"  # the fake runner child
 SUITE = """\
 part: 2A
 title: leader election
