@@ -15,9 +15,9 @@ help:
 	@echo "make test-slow  the slow tests that CI runs after these"
 	@echo "make test-all   all tests, before a release"
 	@echo "make check   style, types and architecture"
-	@echo "make bench   speed, as a table (docs/bench.md)"
-	@echo "make bench-go  the same for Go labs; takes seven minutes"
-	@echo "make isolation  the same traces here and in locked processes, and what these cost"
+	@echo "make bench   the CPU time of whole commands; writes the tables of docs/bench.md"
+	@echo "make bench-go  only the table for Go labs"
+	@echo "make isolation  check that isolation changes no trace"
 	@echo "make repeats    how many runs of a Go lab are the same twice: make repeats SEEDS=1..100 IMPL=impls/go/2022"
 	@echo "make stress  many seeds, and a hundred failures repeated: make stress SEEDS=1..200 IMPL=my_raft.py"
 	@echo "make zoo     which suites convict which wrong Raft (impls/mutants/zoo.md); takes an hour or two"
@@ -52,7 +52,7 @@ bench: $(VENV)/.ready
 	$(BIN)/python bench/bench.py
 
 bench-go: $(VENV)/.ready
-	$(BIN)/python bench/golab.py
+	$(BIN)/python bench/bench.py go
 
 isolation: $(VENV)/.ready
 	$(BIN)/python bench/isolation.py --impl $(IMPL) --seeds $(SEEDS)

@@ -1,253 +1,244 @@
-"""Measure raftkit on its own reference implementation, and write the table of docs/bench.md.
+"""Measure whole raftkit commands, as users run them, and write the tables of docs/bench.md.
 
-    make bench                          everything, one seed
-    python bench/bench.py --seed 3 2C   some parts or tests
+    make bench                       all tables
+    python bench/bench.py go growth  some of them
 
-Two measurements. The first runs every test in this process, one after another, and samples
-whose code is running; the second runs the command itself, start-up included, as a user does.
-Machines differ and are busy: compare ratios within one table, not tables. Between tables only one figure can be
-compared: how long all tests take beside a fixed piece of work. It is held against that of the page.
+The page describes the method and the machine. If you measure on another machine, change that description.
 """
 
 import argparse
-import gc
+import csv
+import itertools
+import json
 import os
-import platform
 import re
+import shutil
 import signal
+import statistics
 import subprocess
 import sys
 import tempfile
-import time
-from collections import Counter
-from contextlib import closing
-from dataclasses import dataclass
+import uuid
+from collections.abc import Callable, Iterator
 from pathlib import Path
-from types import FrameType
 
-from page import write_section
+from cost import Cost, cost_of, cpu_seconds_so_far
 
-import raftkit
-from raftkit.cli.doctor import python_build
-from raftkit.model import Limits, Result
-from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
-from raftkit.suite import Test, find_tests, suites_dir
-from raftkit.trace.line_buffer import ChildLines, share_with_parent
-
-ROOT = Path(raftkit.__file__).parent
-SAMPLE_SECONDS = 0.001
-FEWEST_SAMPLES = 20
-"""Below this a share would be noise, and is left out."""
-SHARES = ("implementation", "kernel", "harness")
-
-
-@dataclass(frozen=True, slots=True)
-class Row:
-    """One test's figures."""
-
-    result: Result
-    cpu_seconds: float
-    events: int
-    shares: Counter[str]
+ROOT = Path(__file__).resolve().parents[1]
+RAFTKIT = (sys.executable, "-m", "raftkit")
+REFERENCE, ORDINARY, GO = "impls/reference/raft.py", "bench/ordinary_raft.py", "impls/go/2022"
+ONE_TEST, LAB = "test TestBasicAgree2B", "test 2A 2B 2C 2D"
+ROUNDS = 3
+"""How often a short command runs. The table has the median."""
+CLASS_SIZE, CLASS_SEEDS, CLASS_CORES = 200, 5, 2
+GROWING_SUITE = """
+part: growth
+tests:
+  TestGrowth:
+    servers: {servers}
+    steps:
+      - repeat: {entries}
+        steps:
+          - agree: {{command: random, servers: all, retry: true}}
+      - sleep: {seconds}s
+"""
+Table = Iterator[list[str]]
+"""The header, and then the rows."""
 
 
-class Sampler:
-    """Whose code runs: the implementation's, the kernel's (raftkit/simulator), or the rest of the harness.
+class Lab:
+    """A user's folder with a copy of a Raft."""
 
-    What a C library does (encoding, hashing, writing) counts for whoever called it.
-    """
+    def __init__(self, scratch: Path, raft: str) -> None:
+        self.root = Path(tempfile.mkdtemp(dir=scratch))
+        self.folder = self.root / "class" / "student"
+        if raft == GO:
+            shutil.copytree(ROOT / raft, self.folder)
+            self.source = self.folder / "src/raft/raft.go"
+        else:
+            self.folder.mkdir(parents=True)
+            self.source = shutil.copyfile(ROOT / raft, self.folder / "raft.py")
 
-    def __init__(self, implementation: Path) -> None:
-        self._implementation = str(implementation.resolve().parent)
-        self.samples: Counter[str] = Counter()
+    def edit(self) -> None:
+        """Save a version of the code that no cache has seen."""
+        keyword = "var " if self.source.suffix == ".go" else ""
+        with self.source.open("a") as file:
+            file.write(f"\n{keyword}edit{uuid.uuid4().hex} = 1\n")
 
-    def __enter__(self) -> "Sampler":
-        signal.signal(signal.SIGPROF, self._sample)
-        signal.setitimer(signal.ITIMER_PROF, SAMPLE_SECONDS, SAMPLE_SECONDS)
-        return self
+    def run(self, command: str) -> Cost:
+        """Run a raftkit command, which must succeed."""
+        return cost_of([*RAFTKIT, *command.split()], self.folder)
 
-    def __exit__(self, *_: object) -> None:
-        signal.setitimer(signal.ITIMER_PROF, 0)
+    def after_edit(self, command: str) -> float:
+        """Measure a short command, each time after an edit."""
+        seconds = []
+        for _ in range(ROUNDS):
+            self.edit()
+            seconds.append(self.run(f"{command} --seed 1").cpu_seconds)
+        return statistics.median(seconds)
 
-    def _sample(self, _: int, frame: FrameType | None) -> None:
-        kernel = str(ROOT / "simulator")
-        while frame is not None:
-            file = frame.f_code.co_filename
-            if file.startswith(self._implementation):
-                self.samples["implementation"] += 1
-                return
-            if file.startswith(kernel):
-                self.samples["kernel"] += 1
-                return
-            if file.startswith(str(ROOT)):
-                self.samples["harness"] += 1
-                return
-            frame = frame.f_back
+    def after_save(self, command: str) -> float:
+        """Measure what a running ``--watch`` spends on one save."""
+        words = [*RAFTKIT, *command.split(), "--seed", "1", "--watch"]
+        totals = []
+        with subprocess.Popen(words, cwd=self.folder, stdout=subprocess.PIPE, text=True) as process:
+            assert process.stdout is not None
+            has_passed = False
+            for line in process.stdout:
+                has_passed |= line.startswith("PASS")
+                if line.startswith("watching:"):
+                    totals.append(cpu_seconds_so_far())
+                    if len(totals) > ROUNDS or not has_passed:
+                        break
+                    has_passed = False
+                    self.edit()
+            process.send_signal(signal.SIGINT)
+            process.communicate()
+        if len(totals) <= ROUNDS or not has_passed:
+            raise SystemExit(f"raftkit {command} --watch did not pass")
+        return statistics.median(after - before for before, after in itertools.pairwise(totals))
 
+    def test_row(self, command: str) -> list[str]:
+        """Measure a long command once, after an edit."""
+        self.edit()
+        cost = self.run(f"{command} --seed 1 --json {self.root / 'report.json'}")
+        report = json.loads((self.root / "report.json").read_text())
+        return [str(len(report["tests"])), f"{report['lab_seconds']:.0f}", f"{cost.cpu_seconds:.1f}"]
 
-def calibration() -> float:
-    """CPU seconds of a fixed piece of work, of calls and small objects like a run: the least of a few times."""
-
-    def step(table: dict[int, tuple[int, str]], number: int) -> None:
-        table[number & 1023] = (number, str(number))
-
-    def work() -> float:
-        began = time.process_time()
-        table: dict[int, tuple[int, str]] = {}
-        for number in range(300_000):
-            step(table, number)
-        return time.process_time() - began
-
-    return min(work() for _ in range(9))
-
-
-def beside_calibration(cpu_seconds: float, page: Path) -> str:
-    """A sentence with that figure, which the next time reads what it was."""
-    ratio = cpu_seconds / calibration()
-    before = re.search(
-        r"(\d+) times as long as a fixed piece of work", page.read_text() if page.exists() else ""
-    )
-    if before:
-        print(f"beside a fixed piece of work: {ratio:.0f} times as long; the page says {before.group(1)}")
-    return (
-        f"All tests together take {ratio:.0f} times as long as a fixed piece of work in Python "
-        "(`calibration` in `bench/bench.py`)."
-    )
-
-
-def measure(test: Test, implementation: Path, seed: int, folder: Path) -> Row:
-    """Run one test with its trace on disk, as raftkit does."""
-    trace = folder / "trace.jsonl"
-    request = RunRequest(
-        suite=str(suites_dir() / Path(test.suite).name),
-        test=test.id,
-        implementation=str(implementation),
-        seed=seed,
-        limits=Limits(),
-        trace_file=str(trace),
-    )
-    gc.collect()
-    gc.disable()
-    sampler = Sampler(implementation)
-    began = time.process_time()
-    with sampler:
-        result = run_test(request)
-    cpu = time.process_time() - began
-    gc.enable()
-    with trace.open("rb") as lines:
-        events = sum(1 for _ in lines)
-    return Row(result, cpu, events, sampler.samples)
+    def grade(self, parts: str, options: str = "") -> Cost:
+        """Grade the Raft and the submissions beside it, with one seed. Each must get 100 points."""
+        out = self.root / f"grades-{uuid.uuid4().hex}"
+        (self.root / "rubric.yaml").write_text(f"title: Lab 2\nseeds: 1\nparts: {{{parts}}}\n")
+        words = f"grade class --rubric rubric.yaml -o {out.name} {options}".split()
+        cost = cost_of([*RAFTKIT, *words], self.root)
+        points = [row["points"] for row in csv.DictReader((out / "grades.csv").read_text().splitlines())]
+        if set(points) != {"100"}:
+            raise SystemExit(f"the submissions got {points} points instead of 100")
+        return cost
 
 
-def tracing_costs(tests: list[Test], implementation: Path, seed: int, folder: Path) -> str:
-    """Compare the CPU time of all tests with traces off, of failures only, and always: the better of two rounds.
-
-    Off, nothing is written. Of failures only, every trace is written as the test runs and removed when it
-    passes, so that a run that is killed leaves its trace. Always, it stays.
-    """
-    costs = {"off": [0.0, 0.0], "failures only": [0.0, 0.0], "always": [0.0, 0.0]}
-    for round_ in range(2):
-        for test in tests:
-            for name, seconds in costs.items():
-                seconds[round_] += _cpu(test, implementation, seed, folder, name)
-    failures, always = (min(costs[name]) / min(costs["off"]) - 1 for name in ("failures only", "always"))
-    return (
-        f"Keeping the traces of all tests takes {100 * always:.0f} % more CPU time. Keeping only those of failures "
-        f"takes {100 * failures:.0f} % more."
-    )
+def warm_lab(scratch: Path, raft: str) -> Lab:
+    """Make a lab, and fill the caches that a user fills once: Python's bytecode and Go's library."""
+    lab = Lab(scratch, raft)
+    lab.run(f"{ONE_TEST} --seed 1")
+    return lab
 
 
-def _cpu(test: Test, implementation: Path, seed: int, folder: Path, traces: str) -> float:
-    trace = folder / f"{test.id}.jsonl"
-    request = RunRequest(
-        suite=str(suites_dir() / Path(test.suite).name),
-        test=test.id,
-        implementation=str(implementation),
-        seed=seed,
-        limits=Limits(),
-        trace_file="" if traces == "off" else str(trace),
-    )
-    gc.collect()
-    gc.disable()
-    began = time.process_time()
-    run_test(request)
-    if traces == "failures only":
-        trace.unlink()
-    cpu = time.process_time() - began
-    gc.enable()
-    return cpu
+def short_runs(scratch: Path) -> Table:
+    labs = [warm_lab(scratch, raft) for raft in (REFERENCE, ORDINARY, GO)]
+    yield ["CPU s after an edit", "reference", "ordinary Python", "ordinary Go"]
+    for command in (ONE_TEST, "test 2A"):
+        yield [f"`raftkit {command}`", *(f"{lab.after_edit(command):.2f}" for lab in labs)]
+    yield [
+        f"a save during `raftkit {ONE_TEST} --watch`",
+        *(f"{lab.after_save(ONE_TEST):.2f}" for lab in labs),
+    ]
 
 
-def _line(name: str, rows: list[Row]) -> str:
-    cpu = sum(row.cpu_seconds for row in rows)
-    lab = sum(row.result.lab_seconds for row in rows)
-    events = sum(row.events for row in rows)
-    shares: Counter[str] = sum((row.shares for row in rows), Counter())
-    total = shares.total()
-    enough = total >= FEWEST_SAMPLES
-    percents = " | ".join(f"{100 * shares[share] / total:.0f} %" if enough else "" for share in SHARES)
-    return (
-        f"| {name} | {lab:.1f} | {cpu:.2f} | {lab / cpu:.0f} | {events} | {events / cpu:,.0f} | {percents} |"
-    )
+def python_labs(scratch: Path) -> Table:
+    yield ["command", "tests", "virtual s", "CPU s"]
+    for name, raft in (("reference", REFERENCE), ("ordinary", ORDINARY)):
+        lab = warm_lab(scratch, raft)
+        for command in (LAB, "test"):
+            yield [f"`raftkit {command}`, {name}", *lab.test_row(command)]
 
 
-HEADER = [
-    "| part | virtual s | CPU s | virtual s/CPU s | events | events/s | implementation | kernel | harness |",
-    "| --- | --: | --: | --: | --: | --: | --: | --: | --: |",
-]
+def go_labs(scratch: Path) -> Table:
+    lab = warm_lab(scratch, GO)
+    lab.run("gotest TestBasicAgree2B --seed 1")
+    yield ["command", "tests", "virtual s", "CPU s"]
+    for command in (LAB, "test", "gotest 2A 2B 2C 2D"):
+        yield [f"`raftkit {command}`", *lab.test_row(command)]
 
 
-def end_to_end(names: list[str], implementation: Path, seed: int) -> tuple[float, float]:
-    """Wall and CPU seconds of the command itself, children included."""
-    options = ["--impl", str(implementation), "--seed", str(seed)]
-    command = [sys.executable, str(ROOT.parent / "cli.py"), "test", *names, *options]
-    before, began = os.times(), time.perf_counter()
-    done = subprocess.run([*command, "--quiet"], capture_output=True, text=True, check=False)
-    wall, after = time.perf_counter() - began, os.times()
-    if done.returncode != 0:
-        raise SystemExit(f"the measured run failed:\n{done.stdout}{done.stderr}")
-    cpu = after.children_user - before.children_user + after.children_system - before.children_system
-    return wall, cpu
+def options(scratch: Path) -> Table:
+    lab = warm_lab(scratch, ORDINARY)
+    yield ["option", "CPU s", "ratio"]
+    plain = lab.run("test 2B 2D --seed 1").cpu_seconds
+    yield ["none", f"{plain:.1f}", "1.0"]
+    for option in ("--preempt", "--race", "--apart", "--isolate", "--isolate --apart"):
+        seconds = lab.run(f"test 2B 2D --seed 1 {option}").cpu_seconds
+        yield [f"`{option}`", f"{seconds:.1f}", f"{seconds / plain:.1f}"]
+
+
+def grading(scratch: Path, parts: str = "2A: 20, 2B: 30, 2C: 30, 2D: 20") -> Table:
+    python, go = warm_lab(scratch, ORDINARY), Lab(scratch, GO)
+    shutil.copyfile(ROOT / REFERENCE, python.folder.with_name("other.py"))
+    go.grade("TestBasicAgree2B: 100")  # isolated builds have their own copy of Go's library
+    go.edit()
+    yield ["graded", "CPU s for each submission", "hours for a class (extrapolated)"]
+    for name, seconds in (
+        ("two Python submissions", python.grade(parts).cpu_seconds / 2),
+        ("the same with `--audit 10%`", python.grade(parts, "--audit 10%").cpu_seconds / 2),
+        ("the ordinary Go lab", go.grade(parts).cpu_seconds),
+    ):
+        yield [name, f"{seconds:.0f}", f"{seconds * CLASS_SIZE * CLASS_SEEDS / CLASS_CORES / 3600:.1f}"]
+
+
+def growth(scratch: Path) -> Table:
+    lab = warm_lab(scratch, REFERENCE)
+
+    def stress(seeds: int) -> Cost:
+        return lab.run(f"stress TestReElection2A --seeds 1..{seeds}")
+
+    def test(servers: int = 3, entries: int = 1, seconds: int = 1) -> Cost:
+        suite = GROWING_SUITE.format(servers=servers, entries=entries, seconds=seconds)
+        (lab.folder / "growth.yaml").write_text(suite)
+        return lab.run("test growth.yaml --seed 1 --test-limit 10000s --total-limit 10000s")
+
+    yield ["size", "CPU s", "ratio", "MB"]
+    for name, small, large in (
+        ("30 → 300 seeds of `raftkit stress TestReElection2A`", stress(30), stress(300)),
+        ("5 → 50 followers", test(6, 100, 20), test(51, 100, 20)),
+        ("3 → 30 virtual minutes", test(seconds=180), test(seconds=1_800)),
+        ("500 → 5,000 entries", test(entries=500), test(entries=5_000)),
+    ):
+        yield [
+            name,
+            f"{small.cpu_seconds:.1f} → {large.cpu_seconds:.1f}",
+            f"{large.cpu_seconds / small.cpu_seconds:.1f}",
+            f"{small.memory_bytes / 1e6:.0f} → {large.memory_bytes / 1e6:.0f}",
+        ]
+
+
+TABLES: dict[str, tuple[str, Callable[[Path], Table]]] = {
+    "short": ("Short runs", short_runs),
+    "python": ("Python labs", python_labs),
+    "go": ("Go labs", go_labs),
+    "options": ("Options", options),
+    "grading": ("Grading", grading),
+    "growth": ("Growth", growth),
+}
+"""By name: the heading of a table's section on the page, and what measures the table."""
+
+
+def with_table(page: str, heading: str, rows: list[list[str]]) -> str:
+    """Replace the first table of a section. The text around it stays."""
+    header, *body = rows
+    rule = ["---", *["--:"] * (len(header) - 1)]
+    table = "".join(f"| {' | '.join(cells)} |\n" for cells in (header, rule, *body))
+    found = re.search(rf"^## {heading}\n(?:(?![|#]).*\n)*((?:\|.*\n)+)", page, re.MULTILINE)
+    if found is None:
+        raise SystemExit(f"the page has no table under the heading {heading}")
+    return page[: found.start(1)] + table + page[found.end(1) :]
 
 
 def main() -> None:
-    """Measure, print, and write the page."""
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else "")
-    parser.add_argument("names", nargs="*", default=["2A", "2B", "2C", "2D"], help="parts or tests")
-    parser.add_argument("--impl", type=Path, default=ROOT.parent / "impls" / "reference" / "raft.py")
-    parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--out", type=Path, default=ROOT.parent / "docs" / "bench.md")
-    options = parser.parse_args()
-    tests = find_tests(options.names, suites_dir=suites_dir())
-    with tempfile.TemporaryDirectory() as folder, closing(ChildLines()) as buffer:
-        share_with_parent(os.dup(buffer.descriptor))  # as in the processes that run tests
-        rows = [measure(test, options.impl, options.seed, Path(folder)) for test in tests]
-        tracing = tracing_costs(tests, options.impl, options.seed, Path(folder))
-    lines = [
-        f"Written by `make bench` with Python {platform.python_version()} ({python_build()}), "
-        f"seed {options.seed}, {options.impl.parent.name}/{options.impl.name}, {os.cpu_count()} shared cores.",
-        "`make bench` also prints these figures for each test. The last three columns show where the CPU",
-        "time goes: to the code under test, to `raftkit/simulator`, or to the rest of raftkit.",
-        "",
-        *HEADER,
-    ]
-    print("\n".join([*HEADER, *(_line(row.result.id, [row]) for row in rows), ""]))
-    parts = dict.fromkeys(row.result.part for row in rows)
-    lines += [_line(part, [row for row in rows if row.result.part == part]) for part in parts]
-    lines += [_line("all", rows), "", tracing]
-    wall, cpu = end_to_end(options.names, options.impl, options.seed)
-    lines.append(beside_calibration(sum(row.cpu_seconds for row in rows), options.out))
-    what = "raftkit test " + " ".join(options.names)
-    lines.append(
-        f"`{what}` takes {wall:.1f} s of real time and {cpu:.1f} s of CPU time, including its start."
-    )
-    print(write_section("# How fast it is", lines, options.out))
-    failed = [row.result for row in rows if row.result.verdict != "passed"]
-    if failed:
-        raise SystemExit(
-            "not all tests passed: " + ", ".join(f"{result.id} {result.reason}" for result in failed)
-        )
+    """Measure the tables, print their rows, and write them into the page."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
+    parser.add_argument("tables", nargs="*", help=f"{', '.join(TABLES)}; default: all")
+    names = parser.parse_args().tables or list(TABLES)
+    if unknown := [name for name in names if name not in TABLES]:
+        parser.error(f"no such table: {', '.join(unknown)}")
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)  # otherwise each start compiles raftkit
+    page = ROOT / "docs/bench.md"
+    for heading, measure in (TABLES[name] for name in names):
+        rows = []
+        with tempfile.TemporaryDirectory() as scratch:
+            for row in measure(Path(scratch)):
+                print(" | ".join(row), flush=True)
+                rows.append(row)
+        page.write_text(with_table(page.read_text(), heading, rows))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""How long the linearizability checker takes, and where it gives up: docs/bench.md has the result.
+"""How long the linearizability checker takes, and where it gives up.
 
 python bench/histories.py
 

@@ -1,19 +1,18 @@
-"""Run tests here, locked in, apart, and both; hold the traces side by side, and tell what it costs.
+"""Check that isolation does not change a run.
 
     make isolation SEEDS=1..200         every test of 2A-2D, with each seed, in all four ways
     python bench/isolation.py --seeds 1..20 --minutes 5 --impl my_raft.py 2C
 
-Here and locked in must be the same trace, byte for byte; so must be apart and apart-and-locked-in. Ends with 1 when
-two differ. Costs are of one machine, which may be busy: compare them within one table.
+A run with ``--isolate`` must have the same trace as one without, byte for byte. The same holds with ``--apart``.
+The exit code is 1 if two traces differ.
 """
 
 import argparse
 import sys
 import time
-from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import replace
 
-from raftkit.model import Limits, Result, RunMode
+from raftkit.model import USUAL_MODE, Limits
 from raftkit.option_values import parse_seeds
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
@@ -22,66 +21,19 @@ from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.worlds.sandbox import isolation_here
 
 
-@dataclass(slots=True)
-class Way:
-    """One way to run a test, and what it has cost so far."""
-
-    name: str
-    mode: RunMode
-    cpu_seconds: float = 0.0
-    wall_seconds: float = 0.0
-
-
-WAYS = (
-    Way("here", RunMode(isolate=False, apart=False)),
-    Way("--isolate", RunMode(isolate=True, apart=False)),
-    Way("--apart", RunMode(isolate=False, apart=True)),
-    Way("--isolate --apart", RunMode(isolate=True, apart=True)),
-)
-PAIRS = ((WAYS[0], WAYS[1]), (WAYS[2], WAYS[3]))
-
-
-def run(child: RunnerClient, spec: str, test: Test, seed: int, way: Way) -> Result:
-    """Run a test, and add up what it cost."""
-    request = RunRequest(
-        suite=test.suite,
-        test=test.id,
-        implementation=spec,
-        seed=seed,
-        limits=Limits(),
-        mode=way.mode,
+def difference(child: RunnerClient, spec: str, test: Test, seed: int, *, apart: bool) -> str | None:
+    """Run a test without and with isolation, and describe the two runs if they differ."""
+    request = RunRequest(suite=test.suite, test=test.id, implementation=spec, seed=seed, limits=Limits())
+    info = RunInfo(part=test.part, title=test.title, servers=test.servers)
+    plain, isolated = (
+        child.run(replace(request, mode=replace(USUAL_MODE, isolate=isolate, apart=apart)), info)
+        for isolate in (False, True)
     )
-    result = child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
-    way.cpu_seconds += result.cpu_seconds
-    way.wall_seconds += result.wall_seconds
-    return result
-
-
-def compare(
-    child: RunnerClient, spec: str, test: Test, seed: int, pairs: Sequence[tuple[Way, Way]]
-) -> list[str]:
-    """Run a test in these ways; one line for each pair that is not the same."""
-    lines = []
-    for one, other in pairs:
-        first, second = (run(child, spec, test, seed, way) for way in (one, other))
-        if (first.verdict, first.trace_digest) != (second.verdict, second.trace_digest):
-            lines.append(f"{test.id} seed {seed}: {first.verdict} {one.name}, {second.verdict} {other.name}")
-    return lines
-
-
-def table() -> list[str]:
-    """The cost of each way that was gone, beside the first."""
-    first = WAYS[0]
-    return [
-        "| | CPU s | of here | real s | of here |",
-        "| --- | ---: | ---: | ---: | ---: |",
-        *(
-            f"| {way.name} | {way.cpu_seconds:.1f} | {way.cpu_seconds / first.cpu_seconds:.2f} "
-            f"| {way.wall_seconds:.1f} | {way.wall_seconds / first.wall_seconds:.2f} |"
-            for way in WAYS
-            if way.wall_seconds
-        ),
-    ]
+    if (plain.verdict, plain.trace_digest) == (isolated.verdict, isolated.trace_digest):
+        return None
+    return (
+        f"{test.id} seed {seed}{' --apart' * apart}: {plain.verdict}, and {isolated.verdict} with --isolate"
+    )
 
 
 def main() -> int:
@@ -104,15 +56,14 @@ def main() -> int:
             for test in tests:
                 if time.monotonic() > ends:
                     break
-                lines = compare(child, spec, test, seed, PAIRS[:1] if asked.together else PAIRS)
-                different += lines
                 runs += 1
-                for line in lines:
-                    print(f"DIFFERENT  {line}", flush=True)
+                for apart in (False,) if asked.together else (False, True):
+                    if line := difference(child, spec, test, seed, apart=apart):
+                        different.append(line)
+                        print(f"DIFFERENT  {line}", flush=True)
     finally:
         child.close()
-    print(f"{runs} runs in each way, seeds from {asked.seeds[0]}; {len(different)} pairs differ\n")
-    print("\n".join(table()))
+    print(f"{runs} runs in each way, seeds from {asked.seeds[0]}; {len(different)} pairs differ")
     return 1 if different else 0
 
 

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 
-from raftkit.model import Limits, Result, seconds
+from raftkit.model import USUAL_MODE, Limits, Result, seconds
 from raftkit.option_values import parse_seeds
 from raftkit.report.trace_diff import compare, describe_difference
 from raftkit.runner import RunRequest
@@ -35,6 +35,7 @@ def run(child: RunnerClient, spec: str, test: Test, seed: int, trace: Path) -> R
         seed=seed,
         limits=Limits(),
         trace_file=str(trace),
+        mode=USUAL_MODE,
     )
     return child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
 

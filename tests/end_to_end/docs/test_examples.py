@@ -15,7 +15,7 @@ from typer.main import get_command
 from raftkit.cli import app
 
 ROOT = Path(__file__).parents[3]
-GENERATED = ("bench.md", "commands.md", "events.md", "steps.md")
+GENERATED = ("commands.md", "events.md", "steps.md")
 PAGES = {
     page.name: page.read_text()
     for page in [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").glob("*.md"))]

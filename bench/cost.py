@@ -1,0 +1,56 @@
+"""What a command costs, with all processes that it starts."""
+
+import ctypes
+import os
+import subprocess
+import sys
+import tempfile
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+import psutil
+
+_PR_SET_CHILD_SUBREAPER = 36
+_MAXRSS_BYTES = 1 if sys.platform == "darwin" else 1024
+
+
+@dataclass(frozen=True, slots=True)
+class Cost:
+    """User and system time of all processes, and the peak resident memory of the largest."""
+
+    cpu_seconds: float
+    memory_bytes: int
+
+
+def cost_of(command: Sequence[str], folder: Path) -> Cost:
+    """Run a command in a folder, and wait for all its processes. The caller must have no other children.
+
+    Raises:
+        SystemExit: The command failed, so its cost is that of another job.
+    """
+    if sys.platform == "linux":  # adopt orphans: otherwise init gets their times
+        ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+    cpu_seconds, memory_bytes = 0.0, 0
+    with tempfile.TemporaryFile("w+") as output:
+        process = subprocess.Popen(command, cwd=folder, stdout=output, stderr=output)
+        with suppress(ChildProcessError):
+            while True:
+                pid, status, usage = os.wait4(-1, 0)
+                cpu_seconds += usage.ru_utime + usage.ru_stime
+                memory_bytes = max(memory_bytes, usage.ru_maxrss * _MAXRSS_BYTES)
+                if pid == process.pid:
+                    process.returncode = os.waitstatus_to_exitcode(status)
+        if process.returncode != 0:
+            output.seek(0)
+            raise SystemExit(f"{output.read()}\n{' '.join(command)}: exit code {process.returncode}")
+    return Cost(cpu_seconds, memory_bytes)
+
+
+def cpu_seconds_so_far() -> float:
+    """Sum the CPU time of the caller's descendants, both running and ended. They should be idle."""
+    caller = psutil.Process()
+    times = caller.cpu_times()
+    running = sum(sum(process.cpu_times()[:4]) for process in caller.children(recursive=True))
+    return times.children_user + times.children_system + running
