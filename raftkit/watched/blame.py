@@ -31,8 +31,8 @@ _OF_KINDS = {
     "TermNotSaved": Harm.SAVED_TERM,
     "VoteNotSaved": Harm.SAVED_VOTE | Harm.SAVED_TERM,
     "VoteNotKept": Harm.SAVED_VOTE,
-    "EntriesNotSaved": Harm.SAVED_ENTRIES,
-    "AnsweredBeforeSaving": Harm.SAVED_VOTE | Harm.SAVED_TERM | Harm.SAVED_ENTRIES,
+    "EntriesNotSaved": Harm.SAVED_ENTRIES | Harm.LOGS,
+    "AnsweredBeforeSaving": Harm.SAVED_VOTE | Harm.SAVED_TERM | Harm.SAVED_ENTRIES | Harm.LOGS,
     "Deadlock": Harm.THREADS,
     "BusyLoop": Harm.LOGS | Harm.APPLYING,
     "SavedStateTooLarge": Harm.COMPACTION,
@@ -64,7 +64,11 @@ def blame(
             bare_cause=None,
         )
         code = code_of(history, finding.step, breach.about or finding.step.value)
-        return replace(failure, explanation=explanation, advice=breach.advice, code=code), states
+        is_known = (
+            breach is Breach.LOCK_HELD and failure.kind == "Deadlock"
+        )  # the world knows what it waits for
+        advice = (is_known and failure.advice) or breach.advice
+        return replace(failure, explanation=explanation, advice=advice, code=code), states
     last = _own_step(history, failure)
     return replace(failure, code=code_of(history, last, INDEXES) if last else None), states
 

@@ -197,3 +197,51 @@ def test_the_cause_is_named_and_the_code_leads_to_the_edit(breach: Breach, tmp_p
     assert failure.code.function == function or line in [each.line for each in failure.code.lines], (
         failure.code
     )
+
+
+OTHER_FORMS = {
+    "a condition before a parameter that is named like a method": (
+        Breach.SNAPSHOT_IGNORED,
+        Bug(
+            "args.last_included_index > self.commit_index",
+            "args.last_included_index > self.log.last_index",
+            "chaos/snapshots::TestDivergentLogAndSnapshotChaos",
+        ),
+    ),
+    "entries behind a snapshot are acknowledged and dropped": (
+        Breach.ENTRIES_NOT_STORED,
+        Bug(
+            "prev, entries = base, entries[base - prev :]",
+            "return AppendEntriesReply(self.current_term, True)",
+            "storm::TestOldSnapshotStorm",
+        ),
+    ),
+    "a term that no message has": (
+        Breach.TERM_IGNORED,
+        Bug("self.current_term = term\n", "self.current_term = term + 1\n"),
+    ),
+    "the service's snapshot is ignored": (
+        Breach.WRONG_COMPACTION,
+        Bug(
+            "if self.log.base_index < index <=",
+            "if index < self.log.base_index <=",
+            "2D::TestSnapshotBasic2D",
+        ),
+    ),
+    "the log is saved without its snapshot": (
+        Breach.SNAPSHOT_NOT_SAVED,
+        Bug("self._save(snapshot)", "self._save()", "2D::TestSnapshotInstall2D"),
+    ),
+    "no statement gives entries to the service": (
+        Breach.NOT_APPLIED,
+        Bug("self._apply_ch.put(message)", "pass"),
+    ),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("form", OTHER_FORMS)
+def test_another_form_of_a_wrong_step_leads_to_its_function(form: str, tmp_path: Path) -> None:
+    breach, bug = OTHER_FORMS[form]
+    failure = watch(edited(tmp_path, (bug.old, bug.new)), bug.test, tmp_path, bug.seed).blamed()
+    assert (failure.explanation.cause, failure.code.function) == (breach.name.lower(), bug.place()[0])

@@ -99,9 +99,17 @@ class Program:
         for distance in range(1, FARTHEST + 1):
             callees = {self.sites[number].function for number in distances}
             for number, site in enumerate(self.sites):
-                if number not in distances and callees.intersection(site.calls):
+                if number not in distances and self._calls_one(site, callees.intersection(site.calls)):
                     distances[number] = distance
         return distances
+
+    def _calls_one(self, site: Site, names: set[str]) -> bool:
+        """Whether one of these names in a statement is a function, and not a variable of the same name."""
+        return any(
+            re.search(rf"\.{re.escape(name)}\b|\b{re.escape(name)}\(", self.text(site))
+            or name not in self.parameters(site)
+            for name in names
+        )
 
     def definition(self, name: str, file: str) -> tuple[str, int] | None:
         """Return file and line that give a constant its value, outside all functions."""

@@ -40,7 +40,7 @@ def to_entries(history: History) -> Iterator[Finding]:
         elif matches == {False} and _has_effect(history, reply):
             text = f"{did}, although {follows}, and its own log {log.at(call.index)}"
             yield Finding(Breach.MISMATCH_ACCEPTED, text, step)
-        elif matches == {True} and (place.state.term or 0) <= call.term:
+        elif False not in matches and term <= call.term >= (place.state.term or 0):
             yield from _not_stored(reply, did)
 
 

@@ -1,7 +1,8 @@
 """A log changes only as the paper says: by a command, by a leader's entries, or by a snapshot (§5.3, §7)."""
 
 from collections.abc import Iterator
-from itertools import pairwise
+from dataclasses import replace
+from itertools import dropwhile, pairwise
 
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import Persisted, RpcDelivered, SnapshotTaken
@@ -55,8 +56,16 @@ def due_compactions(history: History) -> Iterator[Finding]:
         if new.base > old.base and not any(getattr(each.event, "snapshot_bytes", None) for each in saves):
             text = f"{write.who} shortened its log up to index {new.base} {write.when}, and saved no snapshot with it"
             save = next((each for each in saves if each.position > write.position), None)
-            step = Taken(save) if save else Omitted(write, SAVES, function=SAVES)
+            step = _called_from(history, save, write) if save else Omitted(write, SAVES, function=SAVES)
             yield Finding(Breach.SNAPSHOT_NOT_SAVED, text, step, only=Harm.COMPACTION)
+
+
+def _called_from(history: History, save: Message, write: Write) -> Taken:
+    """The call of a save in the function that has made a write."""
+    sites = history.recording.sites
+    writers = {sites[number].function for number in write.stack}
+    stack = tuple(dropwhile(lambda number: sites[number].function not in writers, save.stack))
+    return Taken(replace(save, stack=stack or save.stack), is_exact=True)
 
 
 def _never_compacted(got: Message, index: int) -> int:

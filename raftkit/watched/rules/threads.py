@@ -9,6 +9,7 @@ from raftkit.watched.breaches import Breach
 from raftkit.watched.finding import ONCE_NS, STALL_NS, Finding, Taken
 from raftkit.watched.history import History
 from raftkit.watched.life import Place
+from raftkit.watched.lines.program import mentions
 from raftkit.watched.records import NO_SITE, Caught, HeldLock
 from raftkit.watched.replay import living
 
@@ -54,7 +55,10 @@ def held_locks(history: History) -> Iterator[Finding]:
             )
         else:
             text = f"{took}, and has held it for {seconds(held_ns)} while it waits{waiting}"
-            yield Finding(Breach.LOCK_HELD, text, Taken(place, also=(lock.now,)), delay)
+            step = Taken(place, also=(lock.now,))
+            if mentions("^wait", history.recording.sites[lock.taken[0]].calls):  # which only takes it again
+                step = Taken(replace(place, stack=lock.now), also=(lock.taken,), is_exact=True)
+            yield Finding(Breach.LOCK_HELD, text, step, delay)
 
 
 def swallowed_errors(history: History) -> Iterator[Finding]:

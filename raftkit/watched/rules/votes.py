@@ -109,7 +109,7 @@ def _forgotten(
         and (rival is None or undone.new != rival)
     ):
         text = f"{did}, and changed {name} {undone.when}, in the same term"
-        yield Finding(Breach.VOTE_CLEARED, text, Taken(undone))
+        yield Finding(Breach.VOTE_CLEARED, text, Taken(undone, is_exact=True))
     elif noted and noted.isdisjoint({None, vote.candidate}):
         step = Omitted(start, (Field.VOTE,), "cand|^me$|id$")
         yield Finding(Breach.VOTE_NOT_NOTED, f"{did}, but did not set {name} to {vote.candidate}", step)
