@@ -233,10 +233,12 @@ class Layout:
                 self._roles = {value: role for role, value in usual.items()}
 
     def _choose_log(self, snapshots: set[int]) -> _Numbering | None:
-        numberings = [
+        is_started = any(type(each.event) is Started and each.event.accepted for each in self._samples)
+        numberings = [  # without a command, only its name tells a log from a list of requests
             _Numbering(path, source, shift, has_dummy, *later)
             for path, had in self._shapes.items()
             if Entries in had
+            and (is_started or re.search(r"(logs?|entries)(\[\d\])?$", normalize_name(path)))
             for has_dummy in [self._has_dummy(path)]
             for source in [*self._candidates(Field.BASE, int), path, ""]
             for shift in ((0, 1) if has_dummy else (1, 0))
@@ -248,7 +250,6 @@ class Layout:
 
         if (best := max(numberings, key=share, default=None)) is None:
             has_entries = any(each.call and each.call.last > 0 for each in self._samples)
-            is_started = any(type(each.event) is Started and each.event.accepted for each in self._samples)
             return None if has_entries or is_started else _Numbering("", "[]", 1)
         has_moved = any((log := best.read(each.values)) and log.base > 0 for each in self._samples)
         if share(best, slack=1) < (AGREEMENT if has_moved or not snapshots else ALMOST_ALL):

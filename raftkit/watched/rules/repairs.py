@@ -1,5 +1,6 @@
 """The next index: back after a refusal, and forward after a success (Figure 2, the rules for leaders)."""
 
+from collections import defaultdict
 from collections.abc import Iterator
 
 from raftkit.model import seconds
@@ -29,14 +30,12 @@ def refusals(history: History) -> Iterator[Finding]:
             streak.clear()
         elif verdict is False and (number(call.reply, "term") or 0) <= call.term:
             streak.append((got, call))
-    accepted = {
-        (each.call.sent.source, each.call.term, each.place.server): each.call
-        for each in history.replies(APPEND)
-        if each.is_yes
-    }
+    accepted: dict[tuple[int, int, int], int] = defaultdict(lambda: -1)  # also where the reply was lost
+    for reply in history.replies(APPEND):
+        key = reply.call.sent.source, reply.call.term, reply.place.server
+        accepted[key] = max(accepted[key], reply.call.last if reply.is_yes else -1)
     for (life, term, peer), streak in streaks.items():
-        last = accepted.get((life.server, term, peer))  # its reply may have been lost
-        if streak and (last is None or last.last < streak[-1][1].index) and _is_stuck(streak):
+        if streak and accepted[life.server, term, peer] < streak[-1][1].index and _is_stuck(streak):
             yield _streak(history, streak)
 
 
