@@ -7,7 +7,7 @@ from itertools import islice
 
 from raftkit import paper_rules as paper
 from raftkit.failure_kinds import Trait, has_trait, rule_of
-from raftkit.model import Explanation, Failure
+from raftkit.model import SECOND, Explanation, Failure
 from raftkit.stack_text import stack_frames
 from raftkit.trace import Event, Raised, RpcSent, StepBegan
 from raftkit.trace.causality import past, server_of
@@ -24,6 +24,8 @@ from raftkit.watched.states import ServerState
 
 INDEXES = "^(next|match)"
 """The fields whose last writes are shown with an exception: they are where most wrong indexes come from."""
+LATELY_NS = 5 * SECOND
+"""A check may follow the steps that it judges, so delays count in this time even if they precede the last step."""
 MOST_FINDINGS = 2000
 """How many findings of one rule are read."""
 
@@ -138,7 +140,8 @@ def first_finding(history: History, failure: Failure) -> Finding | None:
     ]
     if forbidden:
         return min(forbidden, key=lambda each: each.at.position)
-    since_ns = next((each.at_ns for each in reversed(events) if type(each) is StepBegan), 0)
+    step_ns = next((each.at_ns for each in reversed(events) if type(each) is StepBegan), 0)
+    since_ns = min(step_ns, events[-1].at_ns - LATELY_NS)
     return next((each for findings in by_rule for each in _lasting(findings, since_ns)), None)
 
 

@@ -26,8 +26,19 @@ pytestmark = pytest.mark.slow
 ROOT = Path(__file__).parents[2]
 RARE = ("TestConcurrentStarts2B", "--impl", "tells_the_last_index_it_sees.py", "--seed", "5")
 """A short run with a sharp moment."""
-NO_CAUSE = ("TestPersist32C", "--impl", "saves_before_it_appends.py", "--seed", "1")
-"""Nearly every seed fails, and the trace does not show who broke the rule."""
+NO_CAUSE = ("TestImpossible.yaml", "--impl", "reference.py", "--seed", "1")
+"""Every seed fails, and no server breaks a rule."""
+IMPOSSIBLE = """\
+part: mine
+title: asks too much
+tests:
+  TestImpossible:
+    title: asks too much
+    servers: 3
+    steps:
+      - agree: {command: 1, servers: n, retry: true}
+      - check: {that: n < 2, text: there are too many servers}
+"""
 COMMAND = (sys.executable, "-c", "from raftkit.cli import main; main()")
 
 
@@ -35,7 +46,8 @@ COMMAND = (sys.executable, "-c", "from raftkit.cli import main; main()")
 def failed(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A folder in which both have failed, with the output in a pipe."""
     lab = tmp_path_factory.mktemp("lab")
-    for name in ("reference.py", RARE[2], NO_CAUSE[2]):
+    (lab / NO_CAUSE[0]).write_text(IMPOSSIBLE)
+    for name in (RARE[2], NO_CAUSE[2]):
         shutil.copyfile(ROOT / "impls" / "mutants" / name, lab / name)
     for arguments in (NO_CAUSE, RARE):
         done = run_raftkit("test", *arguments, "-j", "1", cwd=lab)
@@ -50,7 +62,7 @@ def copy(failed: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Calla
     monkeypatch.chdir(tmp_path)
 
     def make(arguments: tuple[str, ...], change: Callable[[Any], object] = bool) -> Path:
-        (folder,) = failed.glob(f".raftkit/runs/2*/{arguments[0]}-*")
+        (folder,) = failed.glob(f".raftkit/runs/2*/{Path(arguments[0]).stem}-*")
         mine = Path(shutil.copytree(folder, tmp_path / folder.name))
         result = json.loads((mine / "result.json").read_text())
         change(result)
@@ -161,7 +173,7 @@ def test_a_single_failure_without_a_cause_is_searched_in_a_terminal(failed: Path
     """The recorded time is left out of it, so that a busy machine does not fail this test."""
     code = f"import raftkit.when_decided.session as s; s.START_SECONDS = 999; {COMMAND[-1]}"
     ours, theirs = pty.openpty()
-    arguments = [NO_CAUSE[0], "--impl", str(failed / NO_CAUSE[2]), "--seed", "1", "-j", "1"]
+    arguments = [str(failed / NO_CAUSE[0]), "--impl", str(failed / NO_CAUSE[2]), "--seed", "1", "-j", "1"]
     environment = os.environ | {"TERM": "xterm"}
     process = subprocess.Popen(
         [*COMMAND[:2], code, "test", *arguments], stdout=theirs, cwd=tmp_path, env=environment
@@ -173,7 +185,7 @@ def test_a_single_failure_without_a_cause_is_searched_in_a_terminal(failed: Path
             output += data
     os.close(ours)
     assert process.wait() == 1
-    assert b"  decided    No moment decided it: " in output
+    assert b"  decided    This test fails whatever chance does: " in output
     assert list(tmp_path.glob(".raftkit/runs/last/*/decided.json"))
 
 
@@ -201,7 +213,7 @@ def test_a_search_that_is_ended_leaves_nothing(
 ) -> None:
     folder, temporary = copy(RARE), tmp_path / "tmp"
     temporary.mkdir()
-    files = {*os.listdir(folder), "replay.jsonl"}
+    files = {*os.listdir(folder), "replay.jsonl", "replay.states"}
     command = [*COMMAND, "replay", str(folder), "--when-decided", "-j", "2"]
     with subprocess.Popen(
         command, stdout=subprocess.PIPE, env=os.environ | {"TMPDIR": str(temporary)}

@@ -81,7 +81,8 @@ def entries(history: History) -> Iterator[Finding]:
     """A leader only appends entries of its term. A follower takes a leader's entries, and drops only what conflicts."""
     for change, old, new in _changes(history):
         write = change.write_of(Field.LOG)
-        leads = history.leads(write, change.before) and change.before.term == change.after.term
+        ends = change.before, change.after
+        leads = all(history.leads(write, state) for state in ends) and change.before.term == change.after.term
         if new.base != old.base and new.base not in history.snapshots:
             continue  # all its indexes are wrong, which ``snapshots`` reports
         got = write.life.last_received(write)

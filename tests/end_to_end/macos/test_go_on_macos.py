@@ -110,7 +110,7 @@ def test_the_labs_own_tests_get_their_verdicts(tmp_path: Path) -> None:
     assert {name: test["verdict"] for name, test in ended.items()} == {
         "TestPasses2A": "passed",
         "TestFails2A": "failed",
-        "TestSpins2A": "busy",
+        "TestSpins2A": "timed_out",  # time passes while a loop spins
         "TestBlocks2A": "busy",
         "TestAllocates2A": "failed",
     }
