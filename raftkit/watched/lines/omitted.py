@@ -124,6 +124,8 @@ def _targets(history: History, program: Program, step: Omitted) -> set[int]:
         named = {number for number, site in sites if mentions(step.what, _effects(program, site))}
         return seen or named - {each.stack[0] for each in emitted}
     names = {history.name(variable) for variable in step.what if variable in history.layout.paths}
+    if Field.LOG in step.what:  # an object that holds the log may be replaced as a whole
+        names.update(history.layout.paths.get(Field.LOG, "").split(".")[-2:-1])
     writes = [write for life in history.lives for variable in step.what for write in life.writes[variable]]
     seen = {
         each.stack[0]

@@ -105,11 +105,14 @@ class Program:
 
     def _calls_one(self, site: Site, names: set[str]) -> bool:
         """Whether one of these names in a statement is a function, and not a variable of the same name."""
-        return any(
-            re.search(rf"\.{re.escape(name)}\b|\b{re.escape(name)}\(", self.text(site))
-            or name not in self.parameters(site)
-            for name in names
+        if not names:
+            return False
+        parts = (part for number in self.functions[site.function] for part in self.sites[number].assigns)
+        variables, text = (
+            self.parameters(site) | {part.name for part in parts if part.is_local},
+            self.text(site),
         )
+        return any(name not in variables or f".{name}" in text or f"{name}(" in text for name in names)
 
     def definition(self, name: str, file: str) -> tuple[str, int] | None:
         """Return file and line that give a constant its value, outside all functions."""
