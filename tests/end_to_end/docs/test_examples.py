@@ -38,6 +38,7 @@ READ_BY = {
 }
 """Tests that run the other examples of a page, or those that name a lab of its reader's."""
 LIGHTER = (
+    (r" --watch", ""),  # it never ends by itself; tests/cli/test_watch.py runs it
     ("~/6.824/src/raft", "go/src/raft"),
     ("stress 2C -n 1000", "stress TestBasicAgree2B -n 2"),
     ("gotest 2C", "gotest TestBasicAgree2B"),
