@@ -100,7 +100,7 @@ def _run(options: StressOptions, pool: Pool[StressTask], stack: ExitStack) -> in
         except KeyboardInterrupt:
             progress.interrupt()
         if not progress.was_interrupted:
-            watch_groups(progress, min(pool.jobs, cores()))
+            watch_groups(progress, min(options.jobs or cores(), cores()))  # here: the pool is closed
         code = finish(progress, loop, options.json)
         return Exit.INTERRUPTED if view.is_broken else code
 

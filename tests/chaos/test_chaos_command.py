@@ -48,7 +48,7 @@ def test_a_failure_is_kept_with_its_scenario_and_all_that_tells_of_it(hunt: tupl
     folder, said = hunt
     case = folder / "hunt" / CASE
     assert {path.name for path in case.iterdir()} == {
-        *("suite.yaml", "trace.jsonl", "result.json", "repeat.sh", "report.html"),
+        *("suite.yaml", "trace.jsonl", "trace.states", "result.json", "repeat.sh", "report.html"),
     }
     assert (case / "suite.yaml").read_text() == draw_suite(ChaosOptions(), 9796800)
     result = json.loads((case / "result.json").read_text())
