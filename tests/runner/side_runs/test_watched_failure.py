@@ -20,7 +20,7 @@ from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
 from raftkit.runner.side_runs.watched_run import record
-from raftkit.runner.watch_limits import WATCH_SECONDS, WatchBudget, can_be_watched
+from raftkit.runner.watch_limits import can_be_watched
 from raftkit.watched.states import read_states
 
 TEST = "TestInitialElection2A"
@@ -145,11 +145,17 @@ def test_only_failures_that_repeat_can_be_watched(tmp_path: Path) -> None:
     )
 
 
-def test_twenty_failures_of_one_kind_share_a_few_seconds() -> None:
-    budget = WatchBudget()
-    granted = [budget.grant(failed(cpu_seconds=0.2)) for _ in range(20)]
-    assert granted == [WATCH_SECONDS] * 3 + [0.0] * 17
-    assert budget.grant(failed("Deadlock", cpu_seconds=2.0)) == WATCH_SECONDS
+@pytest.mark.slow
+def test_every_short_failure_is_watched_whichever_worker_has_run_it(tmp_path: Path) -> None:
+    source = (impls_dir() / "reference" / "raft.py").read_text()
+    (tmp_path / "raft.py").write_text(source.replace("have[(len(have) - 1) // 2]", "0"))
+    found = []
+    for jobs in "12":
+        run_raftkit("test", "2B", "--seed", "1", "-j", jobs, "--json", "out.json", cwd=tmp_path)
+        tests = json.loads((tmp_path / "out.json").read_text())["tests"]
+        found.append({each["id"]: (each["trace_digest"], each["failure"]["code"]) for each in tests})
+    assert found[0] == found[1]
+    assert [code["function"] for _, code in found[0].values()] == ["_advance_commit_index"] * 10
 
 
 PASSES = f"""
