@@ -12,7 +12,6 @@ from raftkit.stack_text import stack_frames
 from raftkit.trace import Event, Raised, RpcSent, StepBegan
 from raftkit.trace.causality import past, server_of
 from raftkit.watched.breaches import SAFETY, Breach, Harm
-from raftkit.watched.fields import Field
 from raftkit.watched.finding import STALL_NS, Finding, Taken
 from raftkit.watched.history import History
 from raftkit.watched.life import END, Message, Place
@@ -21,6 +20,7 @@ from raftkit.watched.records import Recording
 from raftkit.watched.rules import RULES, WITHOUT_TERM
 from raftkit.watched.server_states import states_of
 from raftkit.watched.states import ServerState
+from raftkit.watched.variables import Field
 
 INDEXES = "^(next|match)"
 """The fields whose last writes are shown with an exception: they are where most wrong indexes come from."""

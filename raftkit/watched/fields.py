@@ -2,67 +2,35 @@
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
-from enum import StrEnum
+from collections.abc import Callable, Mapping, Sequence
 from statistics import fmean
 from typing import Any
 
-from raftkit.trace import Applied, Event, RpcReplied, RpcSent, ServerCreated, Started, StateRead
-from raftkit.trace.messages import normalize_name, number
-from raftkit.watched.calls import APPEND, VOTE, Call
-from raftkit.watched.log import Entries, Log
-
-FOLLOWER, CANDIDATE, LEADER, OTHER_ROLE = "follower", "candidate", "leader", "other"
-NOBODY = -1
-
-AGREEMENT = 0.5
-"""The share of the trace's facts that a field must agree with. The bug itself may contradict some of them."""
-ALMOST_ALL = 0.99
-"""The same for a log whose start never moves although there are snapshots: the field for its start may be unknown."""
-
-
-class Field(StrEnum):
-    """The variables that are watched. Each value is the attribute of :class:`State`."""
-
-    TERM = "term"
-    VOTE = "vote"
-    ROLE = "role"
-    LOG = "log"
-    BASE = "base"
-    BASE_TERM = "base_term"
-    COMMIT = "commit"
-    APPLIED = "applied"
-    NEXT = "next"
-    MATCH = "match"
-
-
-OF_THE_LOG = (Field.LOG, Field.BASE, Field.BASE_TERM)
-
-
-@dataclass(frozen=True, slots=True)
-class State:
-    """A server's variables at one moment; None for one that was not found."""
-
-    term: int | None = None
-    vote: int | None = None
-    role: str | None = None
-    log: Log | None = None
-    commit: int | None = None
-    applied: int | None = None
-    next: Mapping[int, int] | None = None
-    match: Mapping[int, int] | None = None
-
-
-@dataclass(frozen=True, slots=True)
-class Sample:
-    """An event that a server caused, and the values of its fields at that moment, by path."""
-
-    server: int
-    event: Event
-    call: Call | None
-    values: Mapping[str, Any]
-
+from raftkit.trace import ServerCreated, Started
+from raftkit.trace.messages import normalize_name
+from raftkit.watched.agreement import (
+    AGREEMENT,
+    ALMOST_ALL,
+    Sample,
+    applied_agrees,
+    commit_agrees,
+    log_agrees,
+    match_agrees,
+    next_agrees,
+    role_shown,
+    term_agrees,
+    vote_agrees,
+)
+from raftkit.watched.log import Entries
+from raftkit.watched.numbering import Numbering, after_a_snapshot
+from raftkit.watched.variables import (
+    LEADER,
+    NOBODY,
+    OTHER_ROLE,
+    Field,
+    State,
+    role_named,
+)
 
 _SNAPSHOT = "includ|snap|base|offset|first|start|compact|dummy|trim|trunc"
 _NAMES = {
@@ -82,45 +50,6 @@ _ANY_NAME = re.compile("|".join(_NAMES.values()))
 def may_be_watched(path: str) -> bool:
     """Whether the name of a scalar or a list of numbers may stand for one of the variables."""
     return bool(_ANY_NAME.search(normalize_name(path)))
-
-
-@dataclass(frozen=True, slots=True)
-class _Numbering:
-    """How the positions of a sequence become indexes.
-
-    Attributes:
-        source: The path of the number that position 0 is counted from. It is the sequence's own path if its entries
-            carry their indexes, and empty if the count begins at 0.
-        has_dummy: Whether position 0 of a new log is no entry.
-        later_shift: What is added to that number once there is a snapshot, in the place of ``shift``.
-        keeps_dummy: Whether position 0 stands for the snapshot, once there is one.
-    """
-
-    path: str
-    source: str
-    shift: int
-    has_dummy: bool = False
-    later_shift: int = 0
-    keeps_dummy: bool = False
-
-    def read(self, values: Mapping[str, Any], base_term: object = None) -> Log | None:
-        entries = values.get(self.path) or Entries()  # a recorder cannot tell what an empty list is for
-        if type(entries) is not Entries:
-            return None
-        origin = entries.first_index if self.source == self.path else values.get(self.source, 0)
-        if type(origin) is not int:
-            return None
-        is_new = origin + self.shift <= (not self.has_dummy)
-        first = origin + (self.shift if is_new else self.later_shift)
-        is_dummy = self.has_dummy if is_new else self.keeps_dummy
-        if is_dummy and not entries.runs:
-            return None
-        base = first if is_dummy else first - 1
-        if type(base_term) is not int:
-            base_term = entries.runs[0][1] if is_dummy else None
-        return Log(
-            base, base_term, tuple((first + at, term) for at, term in entries.runs if first + at > base)
-        )
 
 
 class Layout:
@@ -148,12 +77,12 @@ class Layout:
         self._samples, self._shapes = samples, shapes
         self.paths: dict[Field, str] = {}
         self._roles: dict[object, str] = {}
-        self._choose(Field.TERM, int, _term_agrees)
-        self._choose(Field.VOTE, int, _vote_agrees)
-        self._choose(Field.COMMIT, int, _commit_agrees)
-        self._choose(Field.APPLIED, int, _applied_agrees)
-        self._choose(Field.NEXT, dict, _next_agrees)
-        self._choose(Field.MATCH, dict, _match_agrees)
+        self._choose(Field.TERM, int, term_agrees)
+        self._choose(Field.VOTE, int, vote_agrees)
+        self._choose(Field.COMMIT, int, commit_agrees)
+        self._choose(Field.APPLIED, int, applied_agrees)
+        self._choose(Field.NEXT, dict, next_agrees)
+        self._choose(Field.MATCH, dict, match_agrees)
         self._choose_role(constants)
         self._numbering = self._choose_log(snapshots)
         self.counts_commands = self._numbering is not None and self._share(self._start_agrees) >= AGREEMENT
@@ -219,7 +148,7 @@ class Layout:
         for path in [each for shape in (str, int, bool) for each in self._candidates(Field.ROLE, shape)]:
             seen: dict[str, Counter[object]] = defaultdict(Counter)
             for sample in self._samples:
-                if (role := _role_shown(sample)) and path in sample.values:
+                if (role := role_shown(sample)) and path in sample.values:
                     seen[role][sample.values[path]] += 1
             usual = {role: counts.most_common(1)[0][0] for role, counts in seen.items()}
             names = constants if self._shapes[path] == {int} else {}
@@ -232,25 +161,25 @@ class Layout:
                 self.paths[Field.ROLE] = path
                 self._roles = {value: role for role, value in usual.items()}
 
-    def _choose_log(self, snapshots: set[int]) -> _Numbering | None:
+    def _choose_log(self, snapshots: set[int]) -> Numbering | None:
         is_started = any(type(each.event) is Started and each.event.accepted for each in self._samples)
         numberings = [  # without a command, only its name tells a log from a list of requests
-            _Numbering(path, source, shift, has_dummy, *later)
+            Numbering(path, source, shift, has_dummy, *later)
             for path, had in self._shapes.items()
             if Entries in had
             and (is_started or re.search(r"(logs?|entries)(\[\d\])?$", normalize_name(path)))
             for has_dummy in [self._has_dummy(path)]
             for source in [*self._candidates(Field.BASE, int), path, ""]
             for shift in ((0, 1) if has_dummy else (1, 0))
-            for later in _after_a_snapshot(source, shift, has_dummy)[: None if snapshots else 1]
+            for later in after_a_snapshot(source, shift, has_dummy)[: None if snapshots else 1]
         ]
 
-        def share(numbering: _Numbering, slack: int = 0) -> float:
-            return self._share(lambda each: _log_agrees(each, numbering.read(each.values), snapshots, slack))
+        def share(numbering: Numbering, slack: int = 0) -> float:
+            return self._share(lambda each: log_agrees(each, numbering.read(each.values), snapshots, slack))
 
         if (best := max(numberings, key=share, default=None)) is None:
             has_entries = any(each.call and each.call.last > 0 for each in self._samples)
-            return None if has_entries or is_started else _Numbering("", "[]", 1)
+            return None if has_entries or is_started else Numbering("", "[]", 1)
         has_moved = any((log := best.read(each.values)) and log.base > 0 for each in self._samples)
         if share(best, slack=1) < (AGREEMENT if has_moved or not snapshots else ALMOST_ALL):
             return None
@@ -263,7 +192,7 @@ class Layout:
             self.paths[Field.BASE_TERM] = path
         return best
 
-    def _is_base(self, numbering: _Numbering, path: str) -> bool:
+    def _is_base(self, numbering: Numbering, path: str) -> bool:
         """Whether a field is the snapshot's last index whenever there is a snapshot."""
         logs = ((numbering.read(each.values), each.values.get(path)) for each in self._samples)
         agreements = [log.base == value for log, value in logs if log and log.base > 0]
@@ -289,93 +218,6 @@ def _is_setting(path: str, new: Sequence[Mapping[str, Any]], variable: Field) ->
     )
 
 
-def _after_a_snapshot(source: str, shift: int, has_dummy: bool) -> list[tuple[int, bool]]:
-    """How a log may be numbered after a snapshot: as before, or with a dummy entry gained or lost."""
-    is_the_snapshots = re.search("includ|snap|base", normalize_name(source))
-    return [
-        (shift, has_dummy),
-        (shift + (1 if has_dummy else -1) if is_the_snapshots else shift, not has_dummy),
-    ]
-
-
 def _stem(path: str) -> str:
     """What the names of a snapshot's index and of its term have in common."""
     return re.sub("(index|term)$", "", normalize_name(path))
-
-
-def role_named(value: object) -> str | None:
-    """Return the role that a value or a constant is named after, if any."""
-    name = value.lower() if type(value) is str else ""
-    if "cand" in name:
-        return OTHER_ROLE if "pre" in name else CANDIDATE
-    return LEADER if "lead" in name else FOLLOWER if "follow" in name else None
-
-
-def _role_shown(sample: Sample) -> str | None:
-    if type(sample.event) is RpcSent and sample.call:
-        return CANDIDATE if sample.call.kind is VOTE else LEADER
-    return FOLLOWER if type(sample.event) is ServerCreated else None
-
-
-def _sent(sample: Sample, kinds: Iterable[object] = (APPEND,)) -> Call | None:
-    return (
-        sample.call if type(sample.event) is RpcSent and sample.call and sample.call.kind in kinds else None
-    )
-
-
-def _term_agrees(sample: Sample, value: int) -> bool | None:
-    event = sample.event
-    if type(event) is StateRead:
-        return value == event.term
-    if type(event) is RpcReplied and sample.call and sample.call.verdict(event.reply):
-        return value == sample.call.term
-    return None if (call := _sent(sample, (VOTE, APPEND))) is None else value == call.term
-
-
-def _vote_agrees(sample: Sample, value: int) -> bool | None:
-    """A vote that is missing may be the bug, so only a vote for another server contradicts the trace."""
-    event, call = sample.event, sample.call
-    is_granted = type(event) is RpcReplied and call and call.kind is VOTE and call.verdict(event.reply)
-    if call is None or not (is_granted or _sent(sample, (VOTE,))) or value < 0:
-        return None
-    return value == call.sent.source
-
-
-def _commit_agrees(sample: Sample, value: int) -> bool | None:
-    if type(sample.event) is Applied:
-        return value >= sample.event.index - 1
-    told = (call := _sent(sample)) and number(call.sent.args, "commit")
-    return value == told if told and value else None
-
-
-def _applied_agrees(sample: Sample, value: int) -> bool | None:
-    """Some servers count a batch of entries only after the last of them, so no value contradicts the trace."""
-    return True if type(sample.event) is Applied and value >= sample.event.index - 1 > 0 else None
-
-
-def _next_agrees(sample: Sample, value: Mapping[int, int]) -> bool | None:
-    call = _sent(sample)
-    return call.index <= value.get(call.sent.target, -2) <= call.last + 2 if call else None
-
-
-def _match_agrees(sample: Sample, value: Mapping[int, int]) -> bool | None:
-    call = _sent(sample)
-    return 0 <= value.get(call.sent.target, -2) + 1 <= call.last + 2 if call else None
-
-
-def _log_agrees(sample: Sample, log: Log | None, snapshots: set[int], slack: int) -> float | None:
-    """How well a log ends where the event says, and begins after a snapshot. With slack, it need only reach there."""
-    event, call = sample.event, sample.call
-    if type(event) is Started and event.accepted:
-        last = event.index
-    elif call and (_sent(sample, (VOTE, APPEND)) or (call.kind is APPEND and _is_success(event, call))):
-        last = call.last
-    else:
-        return None
-    if log is None or slack:
-        return log is not None and log.last + slack >= last
-    return (log.last == last) * (1 if log.base <= 0 or log.base in snapshots else AGREEMENT)
-
-
-def _is_success(event: Event, call: Call) -> bool:
-    return type(event) is RpcReplied and bool(call.verdict(event.reply))

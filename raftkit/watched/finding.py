@@ -5,8 +5,8 @@ from dataclasses import dataclass
 
 from raftkit.model import LATE_INDEX_NS, MS
 from raftkit.watched.breaches import Breach, Harm
-from raftkit.watched.fields import Field, State
 from raftkit.watched.life import Message, Place
+from raftkit.watched.variables import Field, State
 
 STALL_NS = 450 * MS
 """A step that only delays is blamed if the delays of its kind add up to this. Sound designs delay steps, too."""

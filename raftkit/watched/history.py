@@ -9,11 +9,11 @@ from raftkit.model import Quorum
 from raftkit.trace import Event, Restored, RpcReplied, ServerCreated, SnapshotTaken, Started
 from raftkit.trace.messages import MessageKind
 from raftkit.watched.calls import VOTE, Call, read_calls
-from raftkit.watched.fields import LEADER, State
 from raftkit.watched.life import Change, Life, Message, Place
 from raftkit.watched.log import Log
 from raftkit.watched.records import Recording
 from raftkit.watched.replay import find_layout, read_lives
+from raftkit.watched.variables import LEADER, State
 
 MOST_ENTRIES = 1_000_000
 """An index above this is a wrong number, and is not followed entry by entry."""

@@ -10,8 +10,8 @@ from typing import Any
 from raftkit.model import seconds
 from raftkit.trace import Event, RpcAnswered, RpcDelivered, RpcReplied, RpcSent
 from raftkit.watched.calls import Call
-from raftkit.watched.fields import Field, State
 from raftkit.watched.records import Turn
+from raftkit.watched.variables import Field, State
 
 END = 1 << 62
 """A position after all records."""

@@ -8,8 +8,9 @@ from typing import Any
 
 from raftkit.model import MS
 from raftkit.trace import Event, RpcDelivered, RpcReplied, ServerCrashed, ServerCreated, SnapshotTaken
+from raftkit.watched.agreement import Sample
 from raftkit.watched.calls import Call
-from raftkit.watched.fields import OF_THE_LOG, Layout, Sample, may_be_watched, role_named
+from raftkit.watched.fields import Layout, may_be_watched
 from raftkit.watched.life import Change, Life, Message, Place, Write
 from raftkit.watched.log import Entries
 from raftkit.watched.records import (
@@ -23,6 +24,7 @@ from raftkit.watched.records import (
     Spawned,
     Turn,
 )
+from raftkit.watched.variables import OF_THE_LOG, role_named
 
 SAMPLES = 1500
 """About how many events decide which field is which variable."""

@@ -2,9 +2,9 @@
 
 from msgspec import structs
 
-from raftkit.watched.fields import LEADER, OTHER_ROLE, State
 from raftkit.watched.history import History
 from raftkit.watched.states import ServerState, cut_off
+from raftkit.watched.variables import LEADER, OTHER_ROLE, State
 
 
 def states_of(history: History) -> list[ServerState]:

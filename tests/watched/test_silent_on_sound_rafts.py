@@ -8,7 +8,7 @@ from watching import REFERENCE, accusations, watch
 
 from raftkit.model import Verdict
 from raftkit.paths import impls_dir
-from raftkit.watched.fields import Field
+from raftkit.watched.variables import Field
 
 pytestmark = pytest.mark.slow
 

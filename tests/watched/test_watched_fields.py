@@ -9,8 +9,8 @@ from watching import accusations, edited, watch
 from raftkit.model import Verdict
 from raftkit.trace import ServerCreated, SnapshotTaken, Started, StateRead
 from raftkit.watched.calls import APPEND, VOTE
-from raftkit.watched.fields import CANDIDATE, FOLLOWER, LEADER, Field
 from raftkit.watched.history import History
+from raftkit.watched.variables import CANDIDATE, FOLLOWER, LEADER, Field
 
 Edit = tuple[str, str]
 

@@ -3,7 +3,6 @@
 import re
 
 from raftkit.model import Code, SourceLine
-from raftkit.watched.fields import Field
 from raftkit.watched.finding import Omitted, Taken
 from raftkit.watched.history import History
 from raftkit.watched.life import Life, Write
@@ -14,6 +13,7 @@ from raftkit.watched.lines.slice import Link
 from raftkit.watched.lines.taken import slice_of_taken
 from raftkit.watched.log import Entries
 from raftkit.watched.records import Kind
+from raftkit.watched.variables import Field
 
 MOST_LINES = 7
 LINES_OF_A_STATEMENT = 3

@@ -10,13 +10,13 @@ from itertools import islice, pairwise, takewhile
 
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import RpcDelivered, RpcReplied, RpcSent, Started
-from raftkit.watched.fields import Field
 from raftkit.watched.finding import Omitted, Taken
 from raftkit.watched.history import History
 from raftkit.watched.life import END, Message, Place, Write
 from raftkit.watched.lines.execution import LONGEST, Execution, Statement
 from raftkit.watched.lines.program import Program, mentions
 from raftkit.watched.records import Kind, Site
+from raftkit.watched.variables import Field
 
 WAITS = "^(sleep|wait|after|reset|newtimer|newticker)$"
 

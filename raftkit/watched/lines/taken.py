@@ -4,13 +4,13 @@ import re
 from itertools import islice
 
 from raftkit.trace import RpcSent
-from raftkit.watched.fields import Field
 from raftkit.watched.finding import Taken
 from raftkit.watched.life import Message, Write
 from raftkit.watched.lines.execution import LONGEST, Execution, Statement
 from raftkit.watched.lines.program import Program, mentions
 from raftkit.watched.lines.slice import Link, Slice
 from raftkit.watched.records import Assignment, Kind
+from raftkit.watched.variables import Field
 
 RECENT = 80
 """How many statements back a thread that has got no message may have decided."""

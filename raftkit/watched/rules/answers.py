@@ -5,11 +5,11 @@ from collections.abc import Iterator
 from raftkit.model import LATE_INDEX_NS
 from raftkit.watched.breaches import LOGS, Breach
 from raftkit.watched.calls import APPEND, SNAPSHOT, Call
-from raftkit.watched.fields import OF_THE_LOG, Field, State
 from raftkit.watched.finding import ONCE_NS, STALL_NS, Finding, Omitted, Taken, never
 from raftkit.watched.history import History, Reply
 from raftkit.watched.life import Life
 from raftkit.watched.log import Log
+from raftkit.watched.variables import OF_THE_LOG, Field, State
 
 SUCCESS = "success|^ok$|accept"
 

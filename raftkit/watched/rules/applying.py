@@ -6,10 +6,10 @@ from dataclasses import replace
 from raftkit.trace import Applied, SnapshotApplied
 from raftkit.watched.breaches import APPLYING, Breach
 from raftkit.watched.calls import SNAPSHOT
-from raftkit.watched.fields import Field
 from raftkit.watched.finding import STALL_NS, Finding, Omitted, Taken
 from raftkit.watched.history import History
 from raftkit.watched.life import END, Life, Message
+from raftkit.watched.variables import Field
 
 
 def _given(life: Life) -> Iterator[tuple[Message, Applied | SnapshotApplied]]:

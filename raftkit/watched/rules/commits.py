@@ -5,11 +5,11 @@ from collections.abc import Iterator
 from raftkit.trace.messages import number
 from raftkit.watched.breaches import APPLYING, Breach
 from raftkit.watched.calls import APPEND, SNAPSHOT, VOTE, Call
-from raftkit.watched.fields import Field, State
 from raftkit.watched.finding import STALL_NS, Finding, Omitted, Taken, listed, never
 from raftkit.watched.history import History
 from raftkit.watched.life import Life, Message, Place, Write
 from raftkit.watched.log import Log
+from raftkit.watched.variables import Field, State
 
 
 def matches(history: History) -> Iterator[Finding]:

@@ -7,10 +7,10 @@ from raftkit.trace import Started, StateRead
 from raftkit.trace.messages import number
 from raftkit.watched.breaches import SAFETY, Breach
 from raftkit.watched.calls import APPEND, SNAPSHOT, VOTE
-from raftkit.watched.fields import CANDIDATE, FOLLOWER, LEADER, Field
 from raftkit.watched.finding import ONCE_NS, Finding, Omitted, Taken, listed, never
 from raftkit.watched.history import History, Reply
 from raftkit.watched.life import Life, Message, Place
+from raftkit.watched.variables import CANDIDATE, FOLLOWER, LEADER, Field
 
 
 def new_terms(history: History) -> Iterator[Finding]:

@@ -8,11 +8,11 @@ from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import Persisted, RpcDelivered, SnapshotTaken
 from raftkit.watched.breaches import SAVES, Breach, Harm
 from raftkit.watched.calls import APPEND
-from raftkit.watched.fields import OF_THE_LOG, Field
 from raftkit.watched.finding import Finding, Omitted, Taken, never
 from raftkit.watched.history import MOST_ENTRIES, History
 from raftkit.watched.life import Change, Message, Write
 from raftkit.watched.log import Entries, Log
+from raftkit.watched.variables import OF_THE_LOG, Field
 
 
 def _changes(history: History) -> Iterator[tuple[Change, Log, Log]]:

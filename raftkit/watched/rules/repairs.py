@@ -7,12 +7,12 @@ from raftkit.model import seconds
 from raftkit.trace.messages import normalize_name, number, places_to_retry
 from raftkit.watched.breaches import Breach
 from raftkit.watched.calls import APPEND, SNAPSHOT, Call
-from raftkit.watched.fields import Field
 from raftkit.watched.finding import STALL_NS, Finding, Omitted, Taken, never
 from raftkit.watched.history import History
 from raftkit.watched.life import Life, Message
 from raftkit.watched.rules.commits import acknowledgements
 from raftkit.watched.rules.requests import PREV_INDEX
+from raftkit.watched.variables import Field
 
 SEVERAL, MANY = 4, 12
 """So many refusals in a row are no accident; and so many are a standstill, however quickly they come."""

@@ -6,11 +6,11 @@ from raftkit.model import LATE_INDEX_NS
 from raftkit.trace.messages import number
 from raftkit.watched.breaches import SAFETY, Breach
 from raftkit.watched.calls import APPEND, SNAPSHOT, VOTE, Call
-from raftkit.watched.fields import Field, State
 from raftkit.watched.finding import Finding, Taken
 from raftkit.watched.history import History
 from raftkit.watched.life import Life, Message
 from raftkit.watched.log import Log
+from raftkit.watched.variables import Field, State
 
 PREV_INDEX, PREV_TERM, ENTRIES, COMMIT = "^prev?.*index$", "^prev?.*term$", "entries$|^logs?$", "commit"
 TERM = "^term$"

@@ -8,10 +8,10 @@ from raftkit.trace import Applied, Persisted, RpcReplied, SnapshotApplied
 from raftkit.trace.messages import normalize_name
 from raftkit.watched.breaches import SAVES, Breach, Harm
 from raftkit.watched.calls import VOTE, Call
-from raftkit.watched.fields import NOBODY, Field, State
 from raftkit.watched.finding import Finding, Omitted, Taken
 from raftkit.watched.history import History
 from raftkit.watched.life import Life, Message, Write
+from raftkit.watched.variables import NOBODY, Field, State
 
 _HARMS = {Field.TERM: Harm.SAVED_TERM, Field.VOTE: Harm.SAVED_VOTE, Field.LOG: Harm.SAVED_ENTRIES}
 

@@ -5,10 +5,10 @@ from collections.abc import Iterator
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import Started, StateRead
 from raftkit.watched.breaches import DELAY, Breach
-from raftkit.watched.fields import LEADER, Field
 from raftkit.watched.finding import ONCE_NS, Finding, Omitted, Taken, never
 from raftkit.watched.history import History
 from raftkit.watched.life import Message
+from raftkit.watched.variables import LEADER, Field
 
 STEADY_NS = LATE_INDEX_NS // 4
 """An answer may be this much older than the moment at which it is given."""

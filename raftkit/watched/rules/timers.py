@@ -8,10 +8,10 @@ from raftkit.trace import FaultBegan, RpcAnswered, RpcDelivered, RpcFailed, RpcR
 from raftkit.trace.messages import kind_of
 from raftkit.watched.breaches import TIMER, Breach
 from raftkit.watched.calls import APPEND, VOTE
-from raftkit.watched.fields import CANDIDATE, LEADER, Field
 from raftkit.watched.finding import STALL_NS, Finding, Omitted
 from raftkit.watched.history import History
 from raftkit.watched.life import END, Life, Message, Place, Write
+from raftkit.watched.variables import CANDIDATE, LEADER, Field
 
 SHORTEST_TIMEOUT_NS = 140 * MS
 """The paper's election timeouts begin at 150 ms."""

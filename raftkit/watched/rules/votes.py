@@ -8,10 +8,10 @@ from raftkit.model import SECOND
 from raftkit.trace import RpcDelivered
 from raftkit.watched.breaches import Breach, Harm
 from raftkit.watched.calls import VOTE
-from raftkit.watched.fields import CANDIDATE, FOLLOWER, LEADER, NOBODY, Field
 from raftkit.watched.finding import ONCE_NS, Finding, Omitted, Taken
 from raftkit.watched.history import History, Reply
 from raftkit.watched.life import END, Message, Write
+from raftkit.watched.variables import CANDIDATE, FOLLOWER, LEADER, NOBODY, Field
 
 LEASE_NS = 2 * SECOND
 """For so long after a leader's request, or after a restart, a server may ignore candidates (thesis §4.2.3)."""
