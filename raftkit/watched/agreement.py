@@ -12,8 +12,10 @@ from raftkit.watched.variables import CANDIDATE, FOLLOWER, LEADER
 
 AGREEMENT = 0.5
 """The share of the trace's facts that a field must agree with. The bug itself may contradict some of them."""
+SOME = 0.01
+"""The same for the last applied index, which may move only once for many entries."""
 ALMOST_ALL = 0.99
-"""The same for a log whose start never moves although there are snapshots: the field for its start may be unknown."""
+"""The share for a log whose start never moves although there are snapshots: the field for its start may be unknown."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,8 +69,9 @@ def commit_agrees(sample: Sample, value: int) -> bool | None:
 
 
 def applied_agrees(sample: Sample, value: int) -> bool | None:
-    """Some servers count a batch of entries only after the last of them, so no value contradicts the trace."""
-    return True if type(sample.event) is Applied and value >= sample.event.index - 1 > 0 else None
+    """A server counts an entry just before or after it applies it; one that counts batches does so at their ends."""
+    event = sample.event
+    return event.index - 1 <= value <= event.index if type(event) is Applied and event.index > 1 else None
 
 
 def next_agrees(sample: Sample, value: Mapping[int, int]) -> bool | None:

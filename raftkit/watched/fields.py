@@ -11,6 +11,7 @@ from raftkit.trace.messages import normalize_name
 from raftkit.watched.agreement import (
     AGREEMENT,
     ALMOST_ALL,
+    SOME,
     Sample,
     applied_agrees,
     commit_agrees,
@@ -140,7 +141,7 @@ class Layout:
             path for path in self._candidates(variable, shape) if not _is_setting(path, new, variable)
         )
         best = max(counters, key=share, default=None)
-        if best is not None and share(best) >= AGREEMENT:
+        if best is not None and share(best) >= (SOME if variable is Field.APPLIED else AGREEMENT):
             self.paths[variable] = best
 
     def _choose_role(self, constants: Mapping[object, str]) -> None:

@@ -229,6 +229,12 @@ def test_the_only_field_whose_name_fits_is_not_used_if_it_contradicts_the_trace(
     assert Field.COMMIT not in history.layout.paths
 
 
+def test_a_field_that_does_not_follow_the_applied_entries_is_not_used(tmp_path: Path) -> None:
+    edits = ("last_applied", "given"), with_statement("self.apply_errors = 0")
+    assert Field.APPLIED not in history_of(tmp_path, "TestSnapshot", *edits).layout.paths
+    assert history_of(tmp_path, "TestSnapshot", edits[1]).layout.paths[Field.APPLIED] == "last_applied"
+
+
 def test_without_a_term_nothing_is_blamed(tmp_path: Path) -> None:
     run = watch(
         edited(tmp_path, NO_TERM, with_statement("self.term = 99"), MINORITY_WINS), "TestOldLeader", tmp_path
