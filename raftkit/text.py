@@ -2,6 +2,7 @@
 
 import re
 import signal
+from collections.abc import Iterable
 from typing import Any
 
 
@@ -75,6 +76,12 @@ def format_count(count: int) -> str:
 def pluralize(count: int, what: str) -> str:
     """``1 run``, ``2,000 runs``."""
     return f"{format_count(count)} {what}" + ("" if count == 1 else "s")
+
+
+def listed(words: Iterable[str]) -> str:
+    """Return ``a, b and c``."""
+    *others, last = words
+    return f"{', '.join(others)} and {last}" if others else last
 
 
 def short_repr(value: object) -> str:

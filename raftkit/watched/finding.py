@@ -4,6 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from raftkit.model import LATE_INDEX_NS, MS
+from raftkit.text import listed
 from raftkit.watched.breaches import Breach, Harm
 from raftkit.watched.life import Message, Place
 from raftkit.watched.variables import Field, State
@@ -100,7 +101,6 @@ def never(place: Place, is_done: Callable[[State], bool]) -> int:
     return end_ns - place.at_ns if end_ns - place.at_ns > LATE_INDEX_NS else 0
 
 
-def listed(servers: set[int]) -> str:
+def named(servers: set[int]) -> str:
     """Return ``S0``, ``S0 and S2``, or ``S0, S1 and S2``."""
-    *first, last = [f"S{server}" for server in sorted(servers)] or ["no server"]
-    return f"{', '.join(first)} and {last}" if first else last
+    return listed([f"S{server}" for server in sorted(servers)] or ["no server"])

@@ -1,10 +1,8 @@
 """Events in a few words. Each text is made from the event itself."""
 
-from collections.abc import Iterable
-
 from raftkit.report.explain._cause import at
 from raftkit.report.explain._history import Call, Handling, RunHistory
-from raftkit.text import short_repr
+from raftkit.text import listed, short_repr
 from raftkit.trace import (
     Applied,
     Event,
@@ -157,9 +155,3 @@ def own_log(call: Call) -> str:
 def log_text(end: tuple[int, int]) -> str:
     """A log by the term and the index of its last entry."""
     return f"a log that ends at index {end[1]} of term {end[0]}" if end[1] else "an empty log"
-
-
-def listed(words: Iterable[str]) -> str:
-    """``a, b and c``."""
-    *others, last = words
-    return f"{', '.join(others)} and {last}" if others else last

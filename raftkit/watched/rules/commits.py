@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from raftkit.trace.messages import number
 from raftkit.watched.breaches import APPLYING, Breach
 from raftkit.watched.calls import APPEND, SNAPSHOT, VOTE, Call
-from raftkit.watched.finding import STALL_NS, Finding, Omitted, Taken, listed, never
+from raftkit.watched.finding import STALL_NS, Finding, Omitted, Taken, named, never
 from raftkit.watched.history import History
 from raftkit.watched.life import Life, Message, Place, Write
 from raftkit.watched.log import Log
@@ -85,7 +85,7 @@ def _by_leader(history: History, write: Write, log: Log, index: int, did: str) -
     if term is None:
         yield Finding(Breach.COMMITTED_BY_FEW, f"{did} its log ends at index {log.last}", Taken(write))
     elif not history.quorum.is_majority(holders := history.holders(index, term, write.position)):
-        text = f"{did} only {listed(holders)} of {history.quorum.size} servers had that entry"
+        text = f"{did} only {named(holders)} of {history.quorum.size} servers had that entry"
         elected = write.life.last_write(Field.ROLE, write.position)
         for peer, match in (state.match or {}).items():
             if (
@@ -143,7 +143,7 @@ def _stalled(history: History, got: Message, index: int, replies: dict[int, Mess
             )
             return Finding(Breach.MATCH_NOT_RAISED, text, Omitted(reply, (Field.MATCH,)), delay)
     text = (
-        f"{got.who} knew {got.when} that {listed({got.server, *replies})} of {history.quorum.size} servers have "
+        f"{got.who} knew {got.when} that {named({got.server, *replies})} of {history.quorum.size} servers have "
         f"index {index}, which is of its own term {got.state.term}, and did not commit it"
     )
     return Finding(Breach.MAJORITY_IGNORED, text, Omitted(got, (Field.COMMIT,), within_ns=STALL_NS), delay)

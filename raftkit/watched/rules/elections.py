@@ -7,7 +7,7 @@ from raftkit.trace import Started, StateRead
 from raftkit.trace.messages import number
 from raftkit.watched.breaches import SAFETY, Breach
 from raftkit.watched.calls import APPEND, SNAPSHOT, VOTE
-from raftkit.watched.finding import ONCE_NS, Finding, Omitted, Taken, listed, never
+from raftkit.watched.finding import ONCE_NS, Finding, Omitted, Taken, named, never
 from raftkit.watched.history import History, Reply
 from raftkit.watched.life import Life, Message, Place
 from raftkit.watched.variables import CANDIDATE, FOLLOWER, LEADER, Field
@@ -71,7 +71,7 @@ def _unelected(history: History, act: Message, term: int) -> Iterator[Finding]:
         write = took.write_of(Field.ROLE)
         text = (
             f"{write.who} became the leader of term {term} {write.when}, but only "
-            f"{listed(history.voters(act.server, term, write.position))} of {history.quorum.size} servers had "
+            f"{named(history.voters(act.server, term, write.position))} of {history.quorum.size} servers had "
             f"voted for it in that term{_miscounted(write, term)}"
         )
         yield Finding(Breach.ELECTED_BY_FEW, text, Taken(write))
@@ -101,7 +101,7 @@ def due_leaders(history: History) -> Iterator[Finding]:
         voters.add(call.sent.target)
         if history.quorum.is_majority(voters) and (delay := never(got, lambda state: state.role == LEADER)):
             text = (
-                f"{got.who} had the votes of {listed(voters)} in term {call.term} {got.when}, a majority of "
+                f"{got.who} had the votes of {named(voters)} in term {call.term} {got.when}, a majority of "
                 f"{history.quorum.size} servers, and did not become the leader"
             )
             yield Finding(

@@ -15,7 +15,8 @@ from raftkit.report.explain._cause import (
     with_suspects,
 )
 from raftkit.report.explain._history import Call, RunHistory
-from raftkit.report.explain._messages import listed, name_of
+from raftkit.report.explain._messages import name_of
+from raftkit.text import listed
 from raftkit.trace import Applied, Event, RpcDelivered, RpcSent, ServerCreated
 from raftkit.trace.causality import server_of
 

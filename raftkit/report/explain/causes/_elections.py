@@ -22,10 +22,11 @@ from raftkit.report.explain._cause import (
 )
 from raftkit.report.explain._history import Call, Handling, RunHistory
 from raftkit.report.explain._known_log import follow_log
-from raftkit.report.explain._messages import listed, log_text
+from raftkit.report.explain._messages import log_text
 from raftkit.report.explain.causes._terms import obeyed_old_leader
-from raftkit.report.explain.causes._timers import waiting_for_old_leader
+from raftkit.report.explain.causes._timers import TOO_LONG_NS, waiting_for_old_leader
 from raftkit.report.explain.causes._votes import first_claims
+from raftkit.text import listed
 from raftkit.trace import Event, FaultBegan, RpcReplied, RpcSent, ServerCrashed, Started
 from raftkit.trace.messages import is_pre_vote
 
@@ -33,8 +34,6 @@ WINDOW_NS = 6 * SECOND
 """How far before the failure elections count: a little more than the tester waits for a leader."""
 TRYING_NS = 10 * SECOND
 """How long the tester offers a command to all servers."""
-SILENCE_NS = 2 * SECOND
-"""No election timeout is as long, where a new leader has to come within 5 s."""
 CLOSE_NS = 30 * MS
 """Servers that stand within this time of each other stand at the same moment."""
 HEARS_NS = SECOND // 2
@@ -88,7 +87,7 @@ def _longest_pause(history: RunHistory) -> tuple[int, int]:
 def has_long_pause(history: RunHistory) -> bool:
     """Whether no server became a candidate for too long, in the seconds before the end."""
     start, end = _longest_pause(history)
-    return end - start >= SILENCE_NS
+    return end - start >= TOO_LONG_NS
 
 
 def is_refused_everywhere(context: FailureContext) -> bool:
@@ -189,13 +188,13 @@ def refused_votes(context: FailureContext) -> Iterator[Cause]:
         if each.call.is_vote and each.accepted is not False
     }
     for voter in range(history.size):
-        heard_ns = -SILENCE_NS  # some Rafts refuse every candidate for a while after a leader's message
+        heard_ns = -TOO_LONG_NS  # some Rafts refuse every candidate for a while after a leader's message
         for event, log in follow_log(history, voter):
             handling = history.handling_of(event) if type(event) is RpcReplied else None
             if handling is None or (call := handling.call).is_vote is False:
                 heard_ns = event.at_ns if handling and not handling.is_outdated else heard_ns
             elif call.is_ballot and handling.term in (None, call.term) and (voter, call.term) not in voted:
-                is_recent = event.at_ns >= max(history.end_ns - TRYING_NS, heard_ns + SILENCE_NS)
+                is_recent = event.at_ns >= max(history.end_ns - TRYING_NS, heard_ns + TOO_LONG_NS)
                 if (
                     is_recent
                     and log.is_settled(event)
@@ -350,12 +349,12 @@ def kept_leader(context: FailureContext) -> Iterator[Cause]:
     leader, until_ns = last.call.source, vote.last_event.at_ns
     led = [call for call in history.calls if (call.source, call.term) == (leader, last.term)]
     answering = {
-        call.target for call in led if call.answer and until_ns - SILENCE_NS <= call.answer.at_ns <= until_ns
+        call.target for call in led if call.answer and until_ns - TOO_LONG_NS <= call.answer.at_ns <= until_ns
     }
     is_late = until_ns >= history.end_ns - TRYING_NS
     if (
         is_late
-        and led[0].request.at_ns <= until_ns - SILENCE_NS
+        and led[0].request.at_ns <= until_ns - TOO_LONG_NS
         and not history.quorum.is_majority({leader, *answering})
     ):
         yield Cause(

@@ -8,9 +8,10 @@ from raftkit.model import SECOND
 from raftkit.paper_rules import AFTER_A_SNAPSHOT, GO_BACK
 from raftkit.report.explain._cause import MANY, Absence, Cause, FailureContext, at, each_of
 from raftkit.report.explain._history import Handling, RunHistory
-from raftkit.report.explain._messages import listed, outcome_text
+from raftkit.report.explain._messages import outcome_text
 from raftkit.report.explain.causes._logs import contradicted_exchange
 from raftkit.report.explain.moments._traffic import load_text, streams
+from raftkit.text import listed
 from raftkit.trace import Applied, Event, Restored, RpcSent, SnapshotApplied, SnapshotTaken
 from raftkit.trace.messages import places_to_retry
 

@@ -10,10 +10,9 @@ from raftkit.model import MS, SECOND
 from raftkit.paper_rules import COMMIT
 from raftkit.report.explain._cause import MANY, Absence, Cause, FailureContext, at, each_of, no_request, who
 from raftkit.report.explain._history import Call, RunHistory
-from raftkit.report.explain._messages import listed
 from raftkit.report.explain.causes._logs import contradicted_exchange
 from raftkit.report.explain.causes._repetition import behind, last_exchanges
-from raftkit.text import short_repr
+from raftkit.text import listed, short_repr
 from raftkit.trace import Applied, Event, RpcDelivered, RpcReplied, RpcSent, SnapshotApplied, Started
 
 PATIENCE_NS = 100 * MS
