@@ -71,6 +71,40 @@ class Quorum:
         return len(set(servers).intersection(self.members)) >= self.majority
 
 
+class ChangeRule(StrEnum):
+    """How a Raft goes from one set of voters to another."""
+
+    SINGLE = "single"  # one voter at a time (dissertation §4.1)
+    JOINT = "joint"  # through a configuration that needs a majority of both sets (§4.3)
+
+
+class InForce(StrEnum):
+    """When a server begins to use a configuration."""
+
+    APPENDED = "appended"
+    APPLIED = "applied"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class OptionalParts:
+    """What a Raft offers beyond the lab.
+
+    Attributes:
+        reads: Whether it has ``read_index``.
+        lease_drift_ppm: If its reads use a lease: by how much any clock may be fast or slow, in microseconds a second.
+        changes: How it changes members; None if it cannot.
+        has_learners: Whether a member may be a learner, which gets the log and does not vote.
+        transfers: Whether it has ``transfer_leadership``.
+    """
+
+    reads: bool = False
+    lease_drift_ppm: int | None = None
+    changes: ChangeRule | None = None
+    in_force: InForce = InForce.APPENDED
+    has_learners: bool = False
+    transfers: bool = False
+
+
 class Verdict(StrEnum):
     """How a test ended."""
 

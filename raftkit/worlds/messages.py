@@ -12,12 +12,13 @@ In a watched run (``CreateServer.is_watched``) a world also sends ``SourceLoaded
 else: the world stops at the same moments with the same other outputs, and they never reach the trace.
 """
 
+from enum import StrEnum
 from typing import Any, Protocol
 
 import msgspec
 
 from raftkit.evidence import RaisedException
-from raftkit.model import seconds
+from raftkit.model import OptionalParts, seconds
 from raftkit.simulator import DrawPlaces
 
 
@@ -28,11 +29,23 @@ class _Message(msgspec.Struct, frozen=True, gc=False):
 # -- harness to world --------------------------------------------------------
 
 
+class Role(StrEnum):
+    """What runs on a machine."""
+
+    RAFT = "raft"  # below the harness's own service
+    KV_SERVER = "kv_server"  # a key/value server of the user's, and the Raft below it
+    CLERK = "clerk"
+
+
 class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     """Load the implementation afresh and construct server ``server`` of ``servers``.
 
     Answered with value None when the constructor has returned. Its clocks are as by ``SetClock``. Without ``draws``,
     chance decides the numbers that it draws. ``is_watched`` is the same for all servers of a run.
+
+    ``servers`` counts the machines with a Raft; the numbers of clerks follow theirs. A clerk's ``peers`` are these
+    servers, in the order in which it gets them. A key/value server takes a snapshot near ``max_state`` bytes of saved
+    Raft state, and none at -1. ``voters`` are those of the first configuration; None means all servers.
     """
 
     call: int
@@ -45,6 +58,10 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     drift_ppm: int = 0
     draws: DrawPlaces | None = None
     is_watched: bool = False
+    role: Role = Role.RAFT
+    peers: tuple[int, ...] = ()
+    max_state: int = -1
+    voters: tuple[int, ...] | None = None
 
 
 class KillServer(_Message, frozen=True, tag="KillServer", gc=False):
@@ -113,6 +130,18 @@ class Snapshot(_Message, frozen=True, tag="Snapshot", gc=False):
     line: int = 0
 
 
+class Invoke(_Message, frozen=True, tag="Invoke", gc=False):
+    """Call a method in a new thread, with ``args``, a MessagePack array. It may wait for other servers.
+
+    A clerk has ``get``, ``put`` and ``append``. A Raft has the methods of the parts that it has ``Declared``.
+    """
+
+    call: int
+    server: int
+    method: str
+    args: bytes
+
+
 class DeliverRequest(_Message, frozen=True, tag="DeliverRequest", gc=False):
     """Run the handler ``method`` of server ``target``; it answers with an RpcReply of this ``call``.
 
@@ -167,6 +196,14 @@ class NamesGiven(_Message, frozen=True, tag="NamesGiven", gc=False):
     first_index: int | None = None
 
 
+class Declared(_Message, frozen=True, tag="Declared", gc=False):
+    """The optional parts of the contract that a Raft has, if any. It comes before the answer to CreateServer."""
+
+    server: int
+    incarnation: int
+    parts: OptionalParts
+
+
 class RpcRequest(_Message, frozen=True, tag="RpcRequest", gc=False):
     """Server ``source`` calls ``method`` of server ``target``. ``view`` (MessagePack) is for people;
     empty when ``args`` are MessagePack themselves."""
@@ -202,6 +239,37 @@ class ApplyMessage(_Message, frozen=True, tag="ApplyMessage", gc=False):
     command: bytes | None = None
     snapshot: bytes | None = None
     term: int = 0
+
+
+class StartSeen(_Message, frozen=True, tag="StartSeen", gc=False):
+    """A key/value server has called ``start`` of its Raft. ``command`` is a view in MessagePack."""
+
+    server: int
+    incarnation: int
+    command: bytes
+    index: int
+    term: int
+    is_accepted: bool
+
+
+class ApplySeen(_Message, frozen=True, tag="ApplySeen", gc=False):
+    """A key/value server has taken a message from its Raft: a command, as a view in MessagePack, or a snapshot."""
+
+    server: int
+    incarnation: int
+    index: int
+    command: bytes | None = None
+    snapshot_size: int = 0
+    term: int = 0
+
+
+class SnapshotSeen(_Message, frozen=True, tag="SnapshotSeen", gc=False):
+    """A key/value server calls ``snapshot`` of its Raft."""
+
+    server: int
+    incarnation: int
+    index: int
+    size: int
 
 
 class Persisted(_Message, frozen=True, tag="Persisted", gc=False):
@@ -264,7 +332,7 @@ class ZeroSleeps(_Message, frozen=True, tag="ZeroSleeps", gc=False):
 
 
 class Answer(_Message, frozen=True, tag="Answer", gc=False):
-    """The answer to a Start, GetState, Snapshot or CreateServer: a MessagePack value."""
+    """The answer to a Start, GetState, Snapshot, Invoke or CreateServer: a MessagePack value."""
 
     call: int
     server: int
@@ -354,6 +422,7 @@ ToWorld = (
     | Start
     | GetState
     | Snapshot
+    | Invoke
     | DeliverRequest
     | DeliverReply
     | TakeApply
@@ -361,9 +430,13 @@ ToWorld = (
 )
 ToHarness = (
     NamesGiven
+    | Declared
     | RpcRequest
     | RpcReply
     | ApplyMessage
+    | StartSeen
+    | ApplySeen
+    | SnapshotSeen
     | Persisted
     | SaveFailed
     | NumberDrawn
