@@ -75,7 +75,7 @@ def _put_driver(seen: Replacements, root: Path, shape: LabLayout, package: str, 
 
 def _put_package(seen: Replacements, folder: Path, *ours: str) -> None:
     """Let there be nothing in a package but files of ours."""
-    name = folder.name
+    name = folder.name.rstrip("0123456789")  # the course's rule, for a submission that lacks the folder
     for file in built_files(folder):
         if (named := _PACKAGE.search(_text(file))) is not None:
             name = named[1]

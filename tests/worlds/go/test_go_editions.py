@@ -1,5 +1,6 @@
 """Labs as the course hands them out, with whatever else lies in their folders."""
 
+import shutil
 from pathlib import Path
 
 from editions import edition_2026
@@ -45,3 +46,14 @@ def test_a_changed_persister_is_named(tmp_path: Path, run: Run) -> None:
     (warning,) = result.warnings
     assert "raft/persister.go differs from the lab's file" in warning
     assert "a save without a snapshot must remove the old snapshot" in warning
+
+
+def test_a_submission_need_not_have_the_testers_folder(tmp_path: Path, run: Run) -> None:
+    """The folder tester1 holds the package tester, which a file may import without naming it."""
+    lab = edition_2026(tmp_path)
+    shutil.rmtree(lab / "src" / "tester1")
+    file = lab / "src" / "raft1" / "raft.go"
+    assert 'tester "' in file.read_text()
+    file.write_text(file.read_text().replace('tester "', '"'))
+    result = run(lab, "TestInitialElection2A")
+    assert result.verdict is Verdict.PASSED, result.failure
