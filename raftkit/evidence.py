@@ -66,6 +66,7 @@ class Evidence:
         unreturned_call: The first call of the tester that has not returned.
         lacks_snapshots: Whether the implementation, or its adapter, has no method that takes a snapshot.
         was_killed: Whether the process was ended by SIGKILL.
+        operations: The numbers of the clerks' calls that it is about; the first is impossible, or has not returned.
     """
 
     exception: RaisedException | None = None
@@ -81,6 +82,7 @@ class Evidence:
     unreturned_call: str = ""
     lacks_snapshots: bool = False
     was_killed: bool = False
+    operations: tuple[int, ...] = ()
 
 
 NO_EVIDENCE = Evidence()

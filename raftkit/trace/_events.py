@@ -17,7 +17,8 @@ class Event(msgspec.Struct, frozen=True, tag_field="event", gc=False):
 class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     """The first event, with the settings of the run. If there is no field ``deviations``, the seed always decides
     which thread runs next. ``schedule`` is the version of the rules that turn a seed into a run. If there is no
-    field ``schedule``, the run used version 1, in which code takes no time."""
+    field ``schedule``, the run used version 1, in which code takes no time. ``clerks`` counts the clerks of a key/value
+    service; their machines have the numbers after those of the servers."""
 
     __test__ = False
     schema_version: int
@@ -29,6 +30,7 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     service: str
     deviations: int | None = None
     schedule: int = 1
+    clerks: int = 0
 
 
 class StepBegan(Event, frozen=True, tag="step_began"):
