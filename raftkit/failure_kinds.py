@@ -207,6 +207,7 @@ KINDS = {
     "NotApplicable": _EXCEPTION,
     "NoSnapshots": _EXCEPTION,
     "NoSaving": _EXCEPTION,
+    "NotOffered": _EXCEPTION,
     "NotInEdition": _EXCEPTION,
     "NotForGo": _EXCEPTION,
     "OnlyForPython": _EXCEPTION,

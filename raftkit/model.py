@@ -3,7 +3,7 @@
 This file imports only ``evidence``, and every other file may import it.
 """
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from enum import StrEnum
 
@@ -17,6 +17,8 @@ NO_SNAPSHOTS = "NoSnapshots"
 """The kind of a result that is not applicable because the implementation has no snapshots."""
 NO_SAVING = "NoSaving"
 """The same for an implementation that declares that it saves nothing."""
+NOT_OFFERED = "NotOffered"
+"""The same for a Raft without an optional part that a test needs."""
 TOTAL_LIMIT = "TotalLimit"
 """The kind of failure for tests that together took more virtual time than ``--total-limit`` allows."""
 MISSING_PARTS = {NO_SAVING: "saving", NO_SNAPSHOTS: "snapshots"}
@@ -71,6 +73,12 @@ class Quorum:
         return len(set(servers).intersection(self.members)) >= self.majority
 
 
+PPM = 1_000_000
+"""The drift of a clock is in parts per million."""
+MOST_DRIFT_PPM = PPM // 2
+"""The highest bound on the drift of clocks that a lease may declare."""
+
+
 class ChangeRule(StrEnum):
     """How a Raft goes from one set of voters to another."""
 
@@ -103,6 +111,26 @@ class OptionalParts:
     in_force: InForce = InForce.APPENDED
     has_learners: bool = False
     transfers: bool = False
+
+    def lacks(self, needs: Iterable[str]) -> str:
+        """Describe the first of a test's ``needs`` that this Raft lacks; empty if it has them all."""
+        return next((NEEDS[need][0] for need in needs if not NEEDS[need][1](self)), "")
+
+
+NEEDS: dict[str, tuple[str, Callable[[OptionalParts], bool]]] = {
+    "reads": ("the method read_index", lambda parts: parts.reads),
+    "lease": ("a lease for reads", lambda parts: parts.lease_drift_ppm is not None),
+    "transfer": ("the method transfer_leadership", lambda parts: parts.transfers),
+    "members": ("the method change_members", lambda parts: parts.changes is not None),
+    "learners": ("learners", lambda parts: parts.has_learners),
+    "single": ("changes of one voter at a time", lambda parts: parts.changes is ChangeRule.SINGLE),
+    "joint": ("changes by joint consensus", lambda parts: parts.changes is ChangeRule.JOINT),
+    "in_force_when_appended": (
+        "configurations that are in force when they are appended",
+        lambda parts: parts.changes is not None and parts.in_force is InForce.APPENDED,
+    ),
+}
+"""What a test can need: its description, and whether a Raft has it."""
 
 
 class Verdict(StrEnum):

@@ -54,6 +54,7 @@ class PendingQuery(msgspec.Struct, frozen=True):
     what: str
     task: Task
     since_ns: int
+    may_wait: bool = False
 
     def __str__(self) -> str:
         return f"{self.what} of server {self.server}"

@@ -9,6 +9,7 @@ from types import ModuleType
 from typing import Any
 
 from raftkit.contract._mismatches import all_mismatches
+from raftkit.contract._optional_parts import optional_parts
 from raftkit.contract._other_raft import ADAPTER
 from raftkit.contract._rpc_names import check_names
 from raftkit.contract._types import SnapshottingRaft
@@ -22,6 +23,7 @@ class _MethodSpec:
     parameters: tuple[str, ...]
     text: str
     needed: bool = True
+    keywords: tuple[str, ...] = ()
 
 
 REQUIRED_METHODS = {
@@ -38,6 +40,12 @@ REQUIRED_METHODS = {
     ),
 }
 """What the harness calls, and with what. Without ``snapshot`` an implementation runs 2A to 2C."""
+
+_WITH_VOTERS = replace(
+    REQUIRED_METHODS["__init__"],
+    text="def __init__(self, peers, me, persister, apply_ch, voters) -> None   # since it has change_members",
+    keywords=("voters",),
+)
 
 ADAPTER_METHODS = {
     "open": _MethodSpec((), "def open(self) -> None"),
@@ -130,7 +138,13 @@ def check_interface(cls: type, *, file: str) -> None:
 
 
 def _contract_mismatches(cls: type, file: str) -> Iterator[ContractError]:
-    for name, wanted in REQUIRED_METHODS.items():
+    methods = dict(REQUIRED_METHODS)
+    try:
+        if optional_parts(cls, file=f"{file}:{_line(cls)}").changes:
+            methods["__init__"] = _WITH_VOTERS
+    except ContractError as error:
+        yield error
+    for name, wanted in methods.items():
         method = inspect.getattr_static(cls, name, None)
         if name == "__init__" and method is object.__init__:
             method = None
@@ -205,7 +219,7 @@ def _wrong_parameters(cls: type, name: str, wanted: _MethodSpec, file: str) -> I
     static = isinstance(inspect.getattr_static(cls, name), staticmethod | classmethod)
     arguments: list[Any] = [None] * (len(wanted.parameters) + (0 if static else 1))
     try:
-        signature.bind(*arguments)
+        signature.bind(*arguments, **dict.fromkeys(wanted.keywords))
     except TypeError as error:
         yield ContractError(
             f"raftkit cannot call {cls.__name__}.{name}: {error}",

@@ -17,7 +17,7 @@ Rules for an implementation:
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any, Protocol
+from typing import Any, NamedTuple, Protocol
 
 
 @dataclass(slots=True)
@@ -34,6 +34,14 @@ class ApplyMsg:
     snapshot: bytes = b""
     snapshot_term: int = 0
     snapshot_index: int = 0
+
+
+class Members(NamedTuple):
+    """A configuration. Learners get the log and do not vote. ``old_voters`` is empty, except during a joint change."""
+
+    voters: Sequence[int]
+    learners: Sequence[int] = ()
+    old_voters: Sequence[int] = ()
 
 
 class Peer(Protocol):
@@ -119,4 +127,35 @@ class SnapshottingRaft(Raft, Protocol):
     def snapshot(self, index: int, snapshot: bytes) -> None:
         """The service has a snapshot of all entries up to and including ``index``: remove these entries
         from the log, and save the snapshot. Return without waiting for other servers."""
+        ...
+
+
+class ReadingRaft(Raft, Protocol):
+    """Optional: reads that bypass the log (dissertation §6.4).
+
+    A Raft with a lease declares by how much a clock may be fast or slow: ``lease_drift = 0.1`` allows 10%.
+    """
+
+    def read_index(self) -> int | None:
+        """Return the index that this server's service must have applied before it reads; None refuses the read.
+
+        It counts commands only, as ``ApplyMsg.command_index`` does. This method may wait for other servers.
+        """
+        ...
+
+
+class ChangingRaft(Raft, Protocol):
+    """Optional: changes of members (dissertation §4).
+
+    The constructor also gets ``voters``, those of the first configuration; the other peers are spare servers. Class
+    attributes say which design it has: ``changes = "single"`` or ``"joint"``, ``in_force = "appended"`` or
+    ``"applied"``, and ``has_learners = False`` or ``True``. The first value of each is its default.
+    """
+
+    def change_members(self, voters: Sequence[int], learners: Sequence[int]) -> bool:
+        """Return at once whether this server has begun the change to this configuration."""
+        ...
+
+    def get_members(self) -> Members:
+        """The configuration in force at this server."""
         ...

@@ -12,6 +12,7 @@ from raftkit.failure_kinds import is_overdue, is_unsafe
 from raftkit.model import (
     CHAOS,
     MISSING_PARTS,
+    NOT_OFFERED,
     SECOND,
     STORM,
     Failure,
@@ -206,7 +207,7 @@ def explained(
     """Add an explanation from the trace to the result's failure. ``run`` repeats the test, if that is needed."""
     if result.failure is None or not result.trace_file or result.verdict is Verdict.ERROR:
         return result
-    if result.failure.kind in MISSING_PARTS:  # no rule was broken
+    if result.failure.kind in (*MISSING_PARTS, NOT_OFFERED):  # no rule was broken
         return result
     progress.progress = time.monotonic_ns  # a slow explanation must not look like a hang
     events = list(read_trace(result.trace_file))

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 from raftkit.contract import SAVING, SNAPSHOTS, Edition
 from raftkit.errors import RunFailed
-from raftkit.model import NO_SAVING, NO_SNAPSHOTS, Verdict
+from raftkit.model import NO_SAVING, NO_SNAPSHOTS, NOT_OFFERED, OptionalParts, Verdict
 from raftkit.suite import Test
 
 
@@ -67,5 +67,20 @@ def refuse_lacking(edition: Edition, test: Test) -> None:
             expected="a test that this edition can run",
             observed="nothing has run; this says nothing about the implementation",
             advice="docs/go.md says how raftkit recognises an edition",
+            verdict=Verdict.NOT_APPLICABLE,
+        )
+
+
+def refuse_unless_offered(parts: OptionalParts, test: Test) -> None:
+    """End a test before its first step, if the Raft lacks an optional part that it needs.
+
+    Raises:
+        RunFailed: The test is not applicable.
+    """
+    if part := parts.lacks(test.needs):
+        raise RunFailed.of(
+            NOT_OFFERED,
+            f"this test is only for a Raft with {part}",
+            advice="docs/contract.md describes the optional parts of the contract",
             verdict=Verdict.NOT_APPLICABLE,
         )

@@ -6,7 +6,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any, get_args
 
-from raftkit.model import SCHEDULE
+from raftkit.model import NEEDS, SCHEDULE
 from raftkit.oracles import FACTS, ORACLES
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import read_plagues
@@ -225,6 +225,7 @@ _TEST_FIELDS: dict[str, Callable[[YamlNode], Any]] = {
     "servers": _servers,
     "network": lambda node: word(node, get_args(NetworkKind)),
     "service": lambda node: word(node, get_args(ServiceKind)),
+    "needs": lambda node: words(node, tuple(NEEDS)),
     "cost": _cost,
     "deviations": _whole_number,
     "schedule": _schedule,

@@ -35,6 +35,7 @@ class Test:
         suite: The file, as it was named.
         network: The kind of network at the beginning.
         service: Whether the service takes snapshots, and whether all servers take them at the same indexes.
+        needs: The optional parts of the contract without which it is not applicable.
         cost: CPU time relative to an ordinary test; a runner starts the longest first.
         background: Faults that come beside the steps.
         must_bite: Whether a pass needs an effect of each fault, or of any of them.
@@ -57,6 +58,7 @@ class Test:
     servers: int
     network: NetworkKind = "reliable"
     service: ServiceKind = "plain"
+    needs: tuple[str, ...] = ()
     cost: float = 1.0
     deviations: int | None = None
     timeouts: TimeoutOrder | None = None

@@ -7,7 +7,7 @@ The schema knows shapes and words; whether a variable exists and an expression m
 import json
 from typing import Any, get_args
 
-from raftkit.model import SCHEDULE, TIMEOUT_LENGTHS
+from raftkit.model import NEEDS, SCHEDULE, TIMEOUT_LENGTHS
 from raftkit.oracles import FACTS, ORACLES, describe_oracle, explain_fact
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import PAUSE
@@ -101,6 +101,11 @@ def _test() -> Schema:
                 "every ten entries, but at different indexes on each server. `slow` is like "
                 "`staggered`, but the service of one server waits 250 ms after some entries. The "
                 "slow server changes during the test. Default: plain.",
+            ),
+            "needs": _described(
+                {"type": "array", "minItems": 1, "items": {"enum": list(NEEDS)}},
+                "Optional parts of the contract. For a Raft that lacks one of them, the test is *not applicable*. "
+                + " ".join(f"`{name}`: {text}." for name, (text, _) in NEEDS.items()),
             ),
             "cost": _described(
                 cost,

@@ -7,6 +7,8 @@ from typing import Any
 
 import msgspec
 
+from raftkit.model import OptionalParts
+
 
 class Event(msgspec.Struct, frozen=True, tag_field="event", gc=False):
     """The base of all events."""
@@ -57,6 +59,12 @@ class ServerCreated(Event, frozen=True, tag="server_created", omit_defaults=True
     state_bytes: int
     snapshot_bytes: int
     first_index: int | None = None
+
+
+class PartsDeclared(Event, frozen=True, tag="parts_declared"):
+    """The optional parts of the contract that the Raft has. Only in tests with `needs`, before the first step."""
+
+    parts: OptionalParts
 
 
 class ServerCrashed(Event, frozen=True, tag="server_crashed"):

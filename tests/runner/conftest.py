@@ -39,6 +39,7 @@ def run(tmp_path: Path) -> Run:
         limit_s: int = 120,
         servers: int = 3,
         service: str = "plain",
+        needs: str = "",
         must_happen: str = "",
         ruled_out_by: str = "",
         not_judged_by: str = "",
@@ -48,6 +49,7 @@ def run(tmp_path: Path) -> Run:
     ) -> Result:
         suite = tmp_path / "mini.yaml"
         lists = {"must_happen": must_happen, "ruled_out_by": ruled_out_by, "not_judged_by": not_judged_by}
+        lists["needs"] = needs
         keys = "".join(f"    {key}: [{value}]\n" for key, value in lists.items() if value)
         keys += "" if judged_by == "all" else f"    judged_by: {judged_by}\n"
         suite.write_text(

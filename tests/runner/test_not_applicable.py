@@ -64,3 +64,20 @@ def test_only_the_trace_excuses_a_test_that_showed_nothing(run, log, verdict):
     demands = {"must_happen": "leader_crashed", "ruled_out_by": "term_opened"}
     result = run(steps, OPENS.format(log=log), not_judged_by="elected, nothing_runs_after_kill", **demands)
     assert result.verdict is verdict
+
+
+@pytest.mark.parametrize(
+    ("needs", "verdict", "reason"),
+    [
+        ("reads", Verdict.PASSED, ""),
+        (
+            "reads, lease",
+            Verdict.NOT_APPLICABLE,
+            "NotOffered: this test is only for a Raft with a lease for reads",
+        ),
+    ],
+)
+def test_a_test_runs_only_on_a_raft_with_the_parts_that_it_needs(run, needs, verdict, reason):
+    source = OPENS.format(log="[]") + "        def read_index(self): pass\n"
+    result = run("- sleep: 1ms", source, needs=needs, not_judged_by="nothing_runs_after_kill")
+    assert (result.verdict, result.reason) == (verdict, reason)

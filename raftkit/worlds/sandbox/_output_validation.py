@@ -7,19 +7,20 @@ controls the process and its pipe.
 """
 
 from collections.abc import Callable
-from typing import Any
+from typing import Annotated, Any
 
 import msgspec
 
 from raftkit.contract import FIRST_INDEXES, PAPER_FIELDS, PAPER_METHODS
-from raftkit.model import Verdict
+from raftkit.model import MOST_DRIFT_PPM, Verdict
 from raftkit.worlds.messages import (
     Answer,
     ApplyMessage,
     CreateServer,
+    Declared,
     DeliverRequest,
     FailSave,
-    GetState,
+    Invoke,
     LockHeld,
     LogLine,
     NamesGiven,
@@ -30,9 +31,7 @@ from raftkit.worlds.messages import (
     RpcRequest,
     SaveFailed,
     ServerRaised,
-    Snapshot,
     SourceLoaded,
-    Start,
     ToHarness,
     ToWorld,
     ZeroSleeps,
@@ -48,12 +47,20 @@ MOST_OUTPUTS = 100_000
 _NUMBER = 1 << 62
 BLAME = frozenset({Verdict.CRASHED, Verdict.BUSY, Verdict.DEADLOCKED, Verdict.FAILED})
 """How a server may break; none of them is a pass."""
-_ANSWERS: dict[type, Callable[[bytes], Any]] = {
-    CreateServer: msgspec.msgpack.Decoder(None).decode,
-    Snapshot: msgspec.msgpack.Decoder(None).decode,
-    Start: msgspec.msgpack.Decoder(tuple[int, int, bool]).decode,
-    GetState: msgspec.msgpack.Decoder(tuple[int, bool]).decode,
+_ANSWERS: dict[str, Callable[[bytes], Any]] = {
+    name: msgspec.msgpack.Decoder(shape).decode
+    for name, shape in {
+        "CreateServer": None,
+        "Snapshot": None,
+        "Start": tuple[int, int, bool],
+        "GetState": tuple[int, bool],
+        "read_index": Annotated[int, msgspec.Meta(ge=0, lt=_NUMBER)] | None,
+        "change_members": bool,
+        "get_members": tuple[list[int], list[int], list[int]],
+        "transfer_leadership": None,
+    }.items()
 }
+"""The shape of each answer, by the name of its message, or by the method of an Invoke."""
 
 
 class InvalidOutput(Exception):
@@ -66,13 +73,14 @@ class OutputValidator:
     def __init__(self) -> None:
         self._servers = 0
         self._incarnations: dict[int, int] = {}
-        self._asked: dict[int, tuple[int, type]] = {}
+        self._asked: dict[int, tuple[int, str]] = {}
         self._delivered: dict[int, tuple[int, int]] = {}
         self._last_call = 0
         self._may_fail: set[int] = set()
         self._is_watched = False
         self._checks: dict[type, Callable[[Any], None]] = {
             NamesGiven: self._names,
+            Declared: self._declared,
             RpcRequest: self._request,
             RpcReply: self._reply,
             ApplyMessage: self._apply,
@@ -95,8 +103,10 @@ class OutputValidator:
             self._delivered[message.call] = message.target, self._incarnations[message.target]  # type: ignore[union-attr]
         elif isinstance(message, FailSave):
             self._may_fail.add(message.server)
-        elif kind in _ANSWERS:
-            self._asked[message.call] = message.server, kind  # type: ignore[union-attr]
+        elif isinstance(message, Invoke):
+            self._asked[message.call] = message.server, message.method
+        elif kind.__name__ in _ANSWERS:
+            self._asked[message.call] = message.server, kind.__name__  # type: ignore[union-attr]
             if isinstance(message, CreateServer):
                 self._incarnations[message.server] = message.incarnation
                 self._servers = message.servers
@@ -131,6 +141,11 @@ class OutputValidator:
         for own, papers in output.names.items():
             if papers not in PAPER_METHODS + PAPER_FIELDS or len(own) > LONGEST_NAME:
                 raise InvalidOutput(f"a name {own[:60]!r} for {papers[:60]!r}")
+
+    def _declared(self, output: Declared) -> None:
+        self._from(output, output.server, output.incarnation)
+        if not 0 <= (output.parts.lease_drift_ppm or 0) <= MOST_DRIFT_PPM:
+            raise InvalidOutput(f"a lease for clocks that drift by {output.parts.lease_drift_ppm} ppm")
 
     def _request(self, output: RpcRequest) -> None:
         self._from(output, output.source, output.incarnation)
@@ -187,7 +202,7 @@ class OutputValidator:
         self._text(output.place)
 
     def _answer(self, output: Answer) -> None:
-        server, kind = self._asked.pop(output.call, (-1, type(None)))
+        server, kind = self._asked.pop(output.call, (-1, ""))
         if server != output.server:
             raise InvalidOutput(
                 f"server {output.server} answered question {output.call}, but has no open question with this number"
@@ -195,9 +210,12 @@ class OutputValidator:
         try:
             value = _ANSWERS[kind](output.value)
         except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-            raise InvalidOutput(f"an answer of server {server} to {kind.__name__}: {error}") from None
-        for number in value or ():
-            self._number(number, "an index or a term")
+            raise InvalidOutput(f"an answer of server {server} to {kind}: {error}") from None
+        if kind in ("Start", "GetState"):
+            for number in value:
+                self._number(number, "an index or a term")
+        elif kind == "get_members" and any(not set(each) <= set(range(self._servers)) for each in value):
+            raise InvalidOutput(f"server {server} names a member that does not exist")
 
     def _raised(self, output: ServerRaised) -> None:
         self._from(output, output.server, output.incarnation)
