@@ -11,12 +11,14 @@ from pathlib import Path
 from raftkit.contract._go_lab import go_labs, refuse_go_without_raft, usual_go_labs
 from raftkit.contract._other_raft import refuse_other_raft
 from raftkit.contract._program import program_in
-from raftkit.contract._raft_class import defines_raft, is_test, modules_imported_by
+from raftkit.contract._raft_class import defines_raft, defines_service, is_test, modules_imported_by
 from raftkit.contract._walk import walk
 from raftkit.errors import ContractError
 
 OWN_FILE = "raft.py"
 """An implementation in a folder has this name."""
+SERVICE_FILE = "kv.py"
+"""A key/value service in a folder has this name."""
 REFERENCE = "reference"
 """The name in ``impls/`` of what is tested where there is nothing else."""
 _SHOWN = 8
@@ -29,14 +31,23 @@ def implementations_in(folder: Path) -> list[Path]:
     ``raft.py`` stands for all Python files beside it. Scripts and tests are no implementations, and a file that
     another one imports is a part of that one.
     """
-    if found := _python_in(folder):
+    if found := python_rafts_in(folder):
         return [*found, *usual_go_labs(folder)]
     if not usual_go_labs(folder) and (program := program_in(folder)) is not None:
         return [program]
     return go_labs(folder) or _python_below(folder)
 
 
-def _python_in(folder: Path) -> list[Path]:
+def services_in(folder: Path) -> list[Path]:
+    """Find the key/value services in a folder, or else in the folders directly in it."""
+    if defines_service(folder / SERVICE_FILE):
+        return [folder / SERVICE_FILE]
+    own = [file for file in sorted(folder.glob("*.py")) if not is_test(file) and defines_service(file)]
+    return own or [file for file in sorted(folder.glob(f"[!.]*/{SERVICE_FILE}")) if defines_service(file)]
+
+
+def python_rafts_in(folder: Path) -> list[Path]:
+    """Find the Python implementations in a folder itself."""
     own = folder / OWN_FILE
     if os.path.isfile(own) and (not usual_go_labs(folder) or defines_raft(own)):
         return [own]
@@ -49,27 +60,33 @@ def _python_files(folder: Path) -> list[Path]:
     return [file for file in files if not any(file.stem in names for names in wanted.values())] or files
 
 
-def default_implementation(cwd: Path | None = None) -> str:
+def default_implementation(cwd: Path | None = None, *, service: bool = False) -> str:
     """Find what is tested when nothing is named, as one would name it: what lies here, or else the reference.
 
     Python in the current folder, in the folders directly in it (``raftkit new`` makes one), or in the packages of
-    ``src`` comes before anything that lies deeper.
+    ``src`` comes before anything that lies deeper. A key/value service is taken if there is no Raft, or if ``service``
+    asks for one; pass ``service`` to ``locate``, too.
 
     Raises:
         ContractError: There are several, or the folder has a Raft or Go code that raftkit cannot run.
     """
     here = (cwd or Path.cwd()).resolve()
-    found = _python_in(here)
-    if here / OWN_FILE not in found:
-        found += [file for file in sorted(here.glob(f"[!.]*/{OWN_FILE}")) if defines_raft(file)]
-    found = found or _python_below(here / "src")
-    found = [*found, *usual_go_labs(here)] if found else implementations_in(here)
+    found = services_in(here) if service else []
+    found = found or _rafts_near(here) or services_in(here)
     if len(found) > 1:
         raise several_implementations(here, found, here)
     if found:
         return _name(found[0], here)
     refuse_unfit_code(here)
     return REFERENCE
+
+
+def _rafts_near(here: Path) -> list[Path]:
+    found = python_rafts_in(here)
+    if here / OWN_FILE not in found:
+        found += [file for file in sorted(here.glob(f"[!.]*/{OWN_FILE}")) if defines_raft(file)]
+    found = found or _python_below(here / "src")
+    return [*found, *usual_go_labs(here)] if found else implementations_in(here)
 
 
 def refuse_unfit_code(folder: Path) -> None:

@@ -11,6 +11,7 @@ _NAME = "Raft"
 _METHODS = {"start", "get_state"}
 _WORTH_PARSING = re.compile(rb"\bclass[ \t]+Raft\b|\bdef[ \t]+get_state\b")
 _BROKEN_BUT_RAFT = re.compile(rb"^class[ \t]+Raft\b", re.MULTILINE)
+_CLASS_OF_SERVICE = re.compile(rb"^class[ \t]+(?:KVServer|Clerk)\b", re.MULTILINE)
 
 
 def defines_raft(file: Path) -> bool:
@@ -25,6 +26,12 @@ def defines_raft(file: Path) -> bool:
     if tree is None:
         return _BROKEN_BUT_RAFT.search(text) is not None
     return any(isinstance(node, ast.ClassDef) and _is_raft(node) for node in tree.body)
+
+
+def defines_service(file: Path) -> bool:
+    """Whether a file has one of the classes ``KVServer`` and ``Clerk``, and at least names the other."""
+    text = _read(file)
+    return _CLASS_OF_SERVICE.search(text) is not None and b"KVServer" in text and b"Clerk" in text
 
 
 def is_test(file: Path) -> bool:

@@ -159,3 +159,48 @@ class ChangingRaft(Raft, Protocol):
     def get_members(self) -> Members:
         """The configuration in force at this server."""
         ...
+
+
+class ApplyReceiver(Protocol):
+    """The service's end of ``apply_ch``."""
+
+    def get(self) -> ApplyMsg:
+        """Wait for the next message of the Raft. The Raft waits in ``put`` until it is taken."""
+        ...
+
+
+class KVServer(Protocol):
+    """A key/value server. Any public method but ``kill`` is a handler for clerks, and returns its reply.
+
+    ``raft`` has ``start``, ``get_state`` and ``snapshot``. After a restart, the server reads its snapshot from the
+    persister. It takes a snapshot when ``persister.raft_state_size()`` nears ``max_raft_state``; at -1 it takes none.
+    """
+
+    def __init__(
+        self, raft: SnapshottingRaft, apply_ch: ApplyReceiver, persister: Persister, max_raft_state: int
+    ) -> None: ...
+
+    def kill(self) -> None:
+        """Called when raftkit no longer needs this object. raftkit kills the Raft, too."""
+        ...
+
+
+class Clerk(Protocol):
+    """A client of the key/value servers, used for one call at a time. Each clerk has its own order of ``servers``.
+
+    A call tries until it succeeds, and takes effect exactly once.
+    """
+
+    def __init__(self, servers: Sequence[Peer]) -> None: ...
+
+    def get(self, key: str) -> str:
+        """Return the value of a key; the empty string if the key is missing."""
+        ...
+
+    def put(self, key: str, value: str) -> None:
+        """Replace the value of a key."""
+        ...
+
+    def append(self, key: str, value: str) -> None:
+        """Add to the end of a key's value; a missing key counts as empty."""
+        ...

@@ -7,7 +7,7 @@ from functools import partial
 from random import Random
 from typing import TYPE_CHECKING, cast
 
-from raftkit.contract import Location, locate
+from raftkit.contract import Location
 from raftkit.runner import progress
 from raftkit.runner.go_lab import go_worlds, refuse_mode
 from raftkit.runner.isolation import SharedWatchdog, hidden_from, isolated_worlds
@@ -29,7 +29,7 @@ SEED_BITS = 32
 
 def make_world(request: RunRequest, test: Test, seed: str, debugger: "TimeDebugger | None") -> World:
     """Where the servers live: here, in locked processes, in Go's or in programs; in one world or each in its own."""
-    location = locate(request.implementation)
+    location = request.location
     schedule = test.schedule_in(request.mode.schedule)
     make: Callable[[str], SingleServerWorld]
     refuse_mode(location, request.mode, debugged=debugger is not None)
