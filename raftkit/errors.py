@@ -115,6 +115,7 @@ class RunFailed(RaftkitError):
         kind: str,
         summary: str,
         *,
+        variant: str = "",
         expected: str = "",
         observed: str = "",
         advice: str = "",
@@ -130,6 +131,7 @@ class RunFailed(RaftkitError):
         failure = Failure(
             kind=kind,
             summary=summary,
+            variant=variant,
             expected=expected,
             observed=observed,
             advice=advice,

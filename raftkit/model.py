@@ -295,6 +295,8 @@ class Failure:
     Attributes:
         kind: The error's name, for example ``AgreementFailed``.
         summary: One sentence: what happened.
+        variant: Tells apart the ways in which one kind can come about, for grouping: a short name, or a message that
+            is not raftkit's, such as that of a panic. Its numbers do not count. Most kinds need none.
         where: Place and moment, or None when it happened outside a step.
         details: Stacks, thread tables, log tails: several lines, or empty.
         thread_lines: The lines of ``details``, from 0, that introduce the stack of a thread.
@@ -307,6 +309,7 @@ class Failure:
 
     kind: str
     summary: str
+    variant: str = ""
     where: FailureLocation | None = None
     expected: str = ""
     observed: str = ""

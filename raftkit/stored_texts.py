@@ -10,11 +10,41 @@ from typing import Any
 import msgspec
 
 from raftkit.evidence import Evidence, RaisedException
+from raftkit.failure_kinds import KINDS
 from raftkit.model import SECOND, BareCause, Explanation, Failure
+from raftkit.text import LONGEST_SHAPE
 
 _BARE_CAUSE = re.compile(r"S(\d{1,9})(?: at|: it has done nothing since) t=(\d{1,12})\.(\d{1,9})s")
 _THREAD = re.compile(r"server \d+, thread ")
 _VALUES = re.compile(r"^ +where (.*)\n?\Z", re.MULTILINE)
+_LINE = re.compile(r"(?<=\.py):\d+(?= in )")
+_EXCEPTION = {
+    r"(?: raised \w+|itself failed): (.*?)(?: in (?!.* in ).*)?$": r"\1",
+    r" raised \w+ in ": "",
+    "(.*)": r"\1",
+}
+_VARIANTS = {
+    "AnsweredBeforeSaving": {"granted its vote": "vote", "acknowledged": "entry"},
+    "AppliedOutOfOrder": {"again": "again", "gap": "gap"},
+    "ImpossibleLog": {"later term": "falling_terms", "no leader": "no_leader"},
+    "LogMatchingViolated": {"different entries": "entry", "differ before": "prefix"},
+    "TermWentBack": {"restart": "restart"},
+    "VoteNotKept": {"two servers": "forgotten", "saves its vote": "not_read", "loses its vote": "lost"},
+    "Deadlock": {"send on a channel": "send"},
+    "BusyLoop": {"for anything at (?:.*/)?(.*)": r"\1"},
+    "ContractBroken": {
+        r"(\w+)(?:\(\))? returned": r"\1",
+        r"no (?:method|handler) (\S+)": r"\1",
+        r"\b((?:CondInstall)?Snapshot)\b": r"\1",
+        ": (.*?): ": r"\1",
+    },
+    "ProcessDied": {"process (?:was killed|ended during the test)(?:: (.*))?": r"\1", "(.*)": r"\1"},
+    "ProcessExit": {"log.Fatal: (.*)": r"\1"},
+    "Panic": {"panicked: (.*)": r"\1", "(.*)": r"\1"},
+    "FatalError": {"ended the process by a (.*)": r"\1", "(.*)": r"\1"},
+    "TestFailed": {"(.*)": r"\1"},
+}
+"""By kind: patterns in a summary without its numbers, and the variant that the first one to fit stands for."""
 
 
 def read_failure(stored: Any) -> Failure | None:
@@ -32,6 +62,19 @@ def read_failure(stored: Any) -> Failure | None:
         evidence=failure.evidence or _exception_evidence(failure),
         thread_lines=tuple(number for number, line in lines if _THREAD.match(line)),
     )
+
+
+def variant_in_shape(kind: str, shape: str) -> str:
+    """Return today's shape for that in an older journal, so that a resumed command groups old and new runs together."""
+    for pattern, variant in _VARIANTS.get(kind, {} if kind in KINDS else _EXCEPTION).items():
+        if found := re.search(pattern, shape, re.DOTALL):
+            return found.expand(variant)[:LONGEST_SHAPE]
+    return ""
+
+
+def place_without_lines(place: str) -> str:
+    """Return ``raft.py in start`` for ``raft.py:18 in start``."""
+    return _LINE.sub("", place)
 
 
 def lacked_module(refused: str) -> bool:

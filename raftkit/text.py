@@ -5,6 +5,9 @@ import signal
 from collections.abc import Iterable
 from typing import Any
 
+LONGEST_SHAPE = 80
+_NUMBER = re.compile(r"(?<=\bS)\d+\b|(?<=Thread-)\d+|(?<![A-Za-z])[+-]?\d+(?:\.\d+)?")
+
 
 def describe_exit_code(code: int) -> str:
     """Spell out an exit code as the operating system gave it: ``exit status 3``, ``SIGSEGV ...``."""
@@ -16,6 +19,11 @@ def describe_exit_code(code: int) -> str:
         name = f"signal {-code}"
     meaning = signal.strsignal(-code)
     return f"{name} ({meaning})" if meaning else name
+
+
+def without_numbers(message: str) -> str:
+    """Return the beginning of a message from elsewhere, without the numbers that differ from run to run."""
+    return _NUMBER.sub("…", message)[:LONGEST_SHAPE]
 
 
 def escape_surrogates(value: Any) -> Any:

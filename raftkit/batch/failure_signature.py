@@ -7,22 +7,21 @@ failure and its *place*:
 * for a deadlock, the own line at which each thread of the circle stands;
 * for a check of the test, the test and its step;
 * for an invariant of Raft (two leaders in one term, a lost entry), nothing: it breaks in whatever test
-  happens to run, and the sentence without its numbers says which side of it broke.
+  happens to run. The failure's variant says in which way it broke.
 """
 
 import os
-import re
+from dataclasses import replace
 
 import msgspec
 
 from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import Failure, Result, Verdict
-from raftkit.stack_text import stack_frames
+from raftkit.stack_text import StackFrame, stack_frames
+from raftkit.stored_texts import place_without_lines, variant_in_shape
+from raftkit.text import without_numbers
 
-_NUMBER = re.compile(r"(?<![A-Za-z])[+-]?\d+(?:\.\d+)?")
-_NUMBERED_THREAD = re.compile(r"Thread-\d+")
-_NAMES = re.compile(r"\bS\d+\b")
-LONGEST_SHAPE = 160
+VERSION = 2
 
 
 class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -31,21 +30,47 @@ class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=
     Attributes:
         kind: The failure's name, or the verdict where there is none.
         place: Where, by the rules above; may be empty.
-        shape: The sentence that says what happened, numbers taken out; empty where the place says enough.
-        summary: The sentence itself, from this run.
+        functions: A place in the implementation without its line numbers; empty for other places.
+        shape: The failure's variant without its numbers; empty where the place says enough.
+        summary: The failure's sentence, from this run.
         moment_ns: When, on the lab clock.
+        version: In version 1, ``shape`` was the summary without its numbers, and there were no ``functions``.
     """
 
     kind: str
     place: str = ""
+    functions: str = ""
     shape: str = ""
     summary: str = ""
     moment_ns: int = 0
+    version: int = 1
+
+    @classmethod
+    def of(
+        cls, failure: Failure, moment_ns: int = 0, place: str = "", functions: str = ""
+    ) -> "FailureSignature":
+        """Return the signature of a failure at this place."""
+        return cls(
+            kind=failure.kind,
+            place=place,
+            functions=functions,
+            shape="" if place else without_numbers(failure.variant),
+            summary=failure.summary,
+            moment_ns=moment_ns,
+            version=VERSION,
+        )
 
     @property
     def key(self) -> tuple[str, str, str]:
         """Equal for failures that belong together."""
-        return self.kind, self.place, self.shape
+        is_old = self.version < VERSION
+        return self.kind, self.place, variant_in_shape(self.kind, self.shape) if is_old else self.shape
+
+    @property
+    def key_without_lines(self) -> tuple[str, str, str]:
+        """Equal for such failures even in two versions of an implementation, whose lines have moved."""
+        kind, place, shape = self.key
+        return kind, place_without_lines(place) if self.version < VERSION else self.functions or place, shape
 
 
 def failure_signature(result: Result, implementation: str) -> FailureSignature | None:
@@ -53,38 +78,31 @@ def failure_signature(result: Result, implementation: str) -> FailureSignature |
     if result.verdict.is_fine or result.verdict is Verdict.NOT_RUN:
         return None
     failure = result.failure or Failure(kind=result.verdict.value, summary=result.reason)
-    place = _own_place(failure, implementation)
-    shape = "" if place else shape_of(failure.summary)
+    frames = _innermost_own_frames(failure, implementation)
+    place = " + ".join(frames)
+    functions = " + ".join(f"{frame.file} in {frame.function}" for frame in frames.values())
     if not place and (has_trait(failure.kind, Trait.BY_STEP) or result.verdict is Verdict.VACUOUS):
-        place, shape = _step(result, failure), ""
+        place = _step(result, failure)
     moment_ns = failure.where.at_ns if failure.where else result.lab_ns
-    return FailureSignature(
-        kind=failure.kind, place=place, shape=shape, summary=failure.summary, moment_ns=moment_ns
-    )
+    return FailureSignature.of(failure, moment_ns, place, functions)
 
 
-def _own_place(failure: Failure, implementation: str) -> str:
-    """The innermost own line of each stack that the failure shows, in a fixed order."""
+def _innermost_own_frames(failure: Failure, implementation: str) -> dict[str, StackFrame]:
+    """The innermost own frame of each stack that the failure shows, by its place, in a fixed order."""
     folder = os.path.dirname(implementation.partition(":")[0])
     innermost = {
-        frame.thread: f"{name}:{frame.line} in {frame.function}"
+        frame.thread: replace(frame, file=name)
         for frame in stack_frames(failure.details, failure.thread_lines)
         if frame.function and (name := _own_name(frame.file, folder))
     }
-    return " + ".join(sorted(set(innermost.values())))
+    frames = {f"{frame.file}:{frame.line} in {frame.function}": frame for frame in innermost.values()}
+    return {place: frames[place] for place in sorted(frames)}
 
 
 def _own_name(file: str, folder: str) -> str:
     """A file's path below the implementation's folder; empty when it is not there."""
     path = os.path.abspath(file)
     return os.path.relpath(path, folder) if folder and path.startswith(folder + os.sep) else ""
-
-
-def shape_of(text: str) -> str:
-    """Return a sentence without what differs from run to run."""
-    text = _NUMBERED_THREAD.sub("Thread-…", text)
-    text = _NAMES.sub("S…", text)
-    return _NUMBER.sub("…", text)[:LONGEST_SHAPE]
 
 
 def _step(result: Result, failure: Failure) -> str:

@@ -5,7 +5,6 @@ every message, and a rare failure with it. So rates are compared, by Fisher's ex
 seeds are tried again in their *neighbourhood*: the same run with other random numbers for the network.
 """
 
-import re
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field
@@ -18,7 +17,6 @@ from raftkit.batch.statistics import Interval, binomial_interval
 
 LEVEL = 0.05
 """A difference counts if equal rates would produce it with less than this probability."""
-_LINE = re.compile(r"(?<=\.py):\d+(?= in )")
 
 SeededTest = tuple[str, int]
 """Test and seed."""
@@ -153,8 +151,7 @@ class Comparison:
         return whole
 
     def _count_kind(self, entry: Entry, broke: FailureSignature) -> None:
-        key = (broke.kind, _LINE.sub("", broke.place), broke.shape)  # lines move between versions
-        kind = self.kinds.setdefault(key, KindComparison(broke))
+        kind = self.kinds.setdefault(broke.key_without_lines, KindComparison(broke))
         kind.counts[entry.version] += 1
         kind.first[entry.version] = kind.first[entry.version] or (entry.test, entry.seed)
 

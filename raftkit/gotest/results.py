@@ -109,7 +109,7 @@ class GoResultWriter:
         assert result is not None
         broke, folder = outcome.broke, Path(task.folder)
         if result.failure is not None and result.failure.kind == TOTAL_LIMIT:
-            crossed = FailureSignature(kind=TOTAL_LIMIT, summary=result.reason, moment_ns=result.lab_ns)
+            crossed = FailureSignature.of(result.failure, result.lab_ns)
             broke = None if result.verdict is Verdict.NOT_RUN else crossed
         if broke is not None or folder.is_dir():
             with contextlib.suppress(OSError):  # on a full disk, the journal reports the error

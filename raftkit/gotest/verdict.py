@@ -4,7 +4,7 @@ import re
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from raftkit.batch.failure_signature import FailureSignature, shape_of
+from raftkit.batch.failure_signature import FailureSignature
 from raftkit.gotest.go_test_output import LONGEST_LINE, NEEDS_REAL, SPINNING, UNFINISHED_SEARCH, GoTestOutput
 from raftkit.gotest.goroutines import (
     read_stacks,
@@ -40,17 +40,13 @@ class Ending:
     failure: Failure
     place: str = ""
     headline: str = ""
-    shape: str = ""
 
     def signature(self, at_ns: int) -> FailureSignature | None:
         """What groups it with others; None if it says nothing against the lab."""
         if self.verdict.is_fine:
             return None
-        summary = self.headline or self.failure.summary
-        shape = "" if self.place else shape_of(self.shape or summary)
-        return FailureSignature(
-            kind=self.failure.kind, place=self.place, shape=shape, summary=summary, moment_ns=at_ns
-        )
+        failure = replace(self.failure, summary=self.headline or self.failure.summary)
+        return FailureSignature.of(failure, at_ns, self.place)
 
 
 def judge(test: str, ended: ProcessResult, output: GoTestOutput, limits: Limits, root: Path) -> Ending | None:
@@ -70,7 +66,11 @@ def judge(test: str, ended: ProcessResult, output: GoTestOutput, limits: Limits,
         complaint = output.complaint or "the test failed, and does not say why"
         summary = f"{complaint} ({output.place})" if output.place else complaint
         failure = Failure(
-            kind="TestFailed", summary=summary, details=output.lines, observed=_spinning(output)
+            kind="TestFailed",
+            summary=summary,
+            variant=complaint,
+            details=output.lines,
+            observed=_spinning(output),
         )
         return Ending(Verdict.FAILED, failure, output.place, complaint)
     if output.says == "SKIP":
@@ -126,7 +126,7 @@ def _stopped(test: str, strike: str, output: GoTestOutput, limits: Limits, root:
         )
     if strike not in ("", "time"):
         error = struck(strike, limits, limits.memory_bytes, CrashOutput("", details, ""))
-        return Ending(error.verdict, error.failure, shape=error.failure.kind)
+        return Ending(error.verdict, error.failure)
 
     call = f", in {own.students[-1]}" if own and own.students else ""
     seen = [
@@ -153,6 +153,7 @@ def _panic(panic: re.Match[str], output: GoTestOutput, root: Path) -> Ending:
     failure = Failure(
         kind="Panic" if panic["how"] == "panic" else "FatalError",
         summary=panic["what"][:LONGEST_LINE],
+        variant=panic["what"][:LONGEST_LINE],
         observed=f"in {frame}" if frame else "",
         details="\n".join(filter(None, [output.lines, stack_text("a goroutine", stack) if stack else ""])),
         advice="in the stack, look first at the top line from your own file",
@@ -180,10 +181,13 @@ def _died(code: int, output: GoTestOutput) -> Ending:
     failure = Failure(
         kind="ProcessDied",
         summary=f"the test's process ended during the test: {describe_exit_code(code)}",
+        variant=describe_exit_code(code),
         details=output.lines,
         advice="find log.Fatal or os.Exit in your code, or the last line's words in the tester",
     )
     if code != 1 or not last:  # log.Fatal prints a line, and exits with 1
         return Ending(Verdict.CRASHED, failure)
-    failure = replace(failure, observed=f"its last line: {last}")
-    return Ending(Verdict.CRASHED, failure, headline=last, shape=" ".join(last.split()[:FIRST_WORDS]))
+    failure = replace(
+        failure, observed=f"its last line: {last}", variant=" ".join(last.split()[:FIRST_WORDS])
+    )
+    return Ending(Verdict.CRASHED, failure, headline=last)

@@ -32,13 +32,12 @@ def died(status: int | None, words: CrashOutput) -> RunFailed:
         if code < 0
         else "the implementation's process ended during the test"
     )
-    if words.fatal:
-        how = f"{how}: {words.fatal}"
-    elif status is not None:
-        how = f"{how}: {describe_exit_code(code)}"
+    if why := words.fatal or ("" if status is None else describe_exit_code(code)):
+        how = f"{how}: {why}"
     return RunFailed.of(
         "ProcessDied",
         how,
+        variant=why,
         expected="an implementation does not end its process",
         observed=how,
         advice=_advice(code),

@@ -3,7 +3,6 @@
 Failures of one cause are one paragraph, with a list of the tests that met it.
 """
 
-import re
 from collections.abc import Sequence
 from textwrap import wrap
 
@@ -15,7 +14,7 @@ from raftkit.report.first_to_do import first_to_do
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.server_names import short_headline, short_server_names
 from raftkit.stack_text import stack_frames
-from raftkit.text import sanitize_line
+from raftkit.text import sanitize_line, without_numbers
 
 LONGEST_HEAD = 2
 """Lines of the sentence that says what broke."""
@@ -26,8 +25,6 @@ PLAIN_WIDTH = 100
 NARROWEST = 40
 LABEL_WIDTH = 7
 HOW_TO_READ_ON = "raftkit why shows the last failure in full, and raftkit timeline draws it."
-
-_NUMBER = re.compile(r"\d+(?:\.\d+)?")
 
 
 class FailureGroup:
@@ -102,10 +99,10 @@ def cause_key(record: ReportedResult) -> tuple[str, ...]:
     if code := own_line(failure):
         return failure.kind, code
     explanation = failure.explanation or Explanation(source="", rule="")
-    own = record.result.id if record.result.verdict is Verdict.VACUOUS else ""
+    own = record.result.id if record.result.verdict is Verdict.VACUOUS or failure.kind == "SuiteError" else ""
     if explanation.cause:  # one about the whole cluster is the same, whichever check has noticed it
         return (failure.kind, explanation.cause, own) if explanation.servers else (explanation.cause,)
-    return failure.kind, _NUMBER.sub("…", failure.summary), own
+    return failure.kind, without_numbers(failure.variant), own
 
 
 def cause_of(failure: Failure) -> tuple[str, str]:

@@ -213,6 +213,7 @@ def _sends_during_snapshot(sender: StuckThread, chain: Sequence[StuckThread]) ->
     failure = Failure(
         kind="Deadlock",
         summary=f"server {sender.server} waits to send on a channel while Snapshot waits for a lock",
+        variant="send",
         expected="no lock is held during applyCh <- msg: the service may call Snapshot before it takes the next "
         "message",
         observed=f"{sender.name!r} waits until the service takes its message, the service waits for Snapshot, and "
@@ -264,6 +265,7 @@ def internal_error(error: Exception) -> Failure:
     return Failure(
         kind=type(error).__name__,
         summary=f"raftkit itself failed: {error}",
+        variant=str(error),
         expected="no exception inside raftkit",
         observed="this run proves nothing about the implementation",
         advice="this says nothing about your code: please report this text, and the command that repeats the run",

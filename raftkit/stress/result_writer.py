@@ -8,7 +8,7 @@ from raftkit.batch.journal import JOURNAL_FILE, Entry, Journal
 from raftkit.batch.run_folder import repeat_run, write_run_folder
 from raftkit.batch.spec import BatchSpec, PlannedTest
 from raftkit.batch.task import StressTask, TaskOutcome
-from raftkit.model import Result, Verdict
+from raftkit.model import Failure, Result, Verdict
 from raftkit.runner.recipe import recipe
 from raftkit.stress.chaos_suites import suite_of
 
@@ -40,7 +40,7 @@ class ResultWriter:
         task, result = outcome.task, outcome.result
         assert task.test is not None
         if result is None:
-            lost = FailureSignature(kind="HarnessFault", shape=LOST, summary=LOST)
+            lost = FailureSignature.of(Failure(kind="HarnessFault", summary=LOST))
             entry = Entry(
                 version=task.version, test=task.test.name, seed=task.seed, verdict=Verdict.ERROR, broke=lost
             )

@@ -217,6 +217,7 @@ class Context:
         kind: str,
         summary: str,
         *,
+        variant: str = "",
         expected: str = "",
         observed: str = "",
         advice: str = "",
@@ -229,6 +230,7 @@ class Context:
         failure = Failure(
             kind=kind,
             summary=summary,
+            variant=variant,
             expected=expected,
             observed=observed,
             advice=advice,

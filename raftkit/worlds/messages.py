@@ -358,6 +358,7 @@ class ServerRaised(_Message, frozen=True, tag="ServerRaised", gc=False):
     seen where that is more than kind and place. ``by_disk``: it raised over a save that was made to fail, as a process
     may that has lost its disk.
     ``lacks_snapshots``: it has no method that takes a snapshot. A data race has ``accesses`` instead of ``details``.
+    ``variant`` is that of ``Failure``; by default it is the exception's message.
     """
 
     server: int
@@ -374,6 +375,7 @@ class ServerRaised(_Message, frozen=True, tag="ServerRaised", gc=False):
     lacks_snapshots: bool = False
     exception: RaisedException | None = None
     accesses: tuple[RaceAccess, ...] = ()
+    variant: str = ""
 
 
 class SourceLoaded(_Message, frozen=True, tag="SourceLoaded", gc=False):

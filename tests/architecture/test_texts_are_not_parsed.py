@@ -31,7 +31,6 @@ ALLOWED = {
     ("stored_texts.py", "details"): "the same",
     ("stored_texts.py", "broken_by"): "the same",
     ("trace/_events.py", "reason"): "`Kind: summary` is part of the trace's format",
-    ("report/short_failure.py", "summary"): "a key for grouping masks the numbers, and reads none of them",
     ("report/explain/causes/_code.py", "summary"): "it looks for Python's or Go's own message",
 }
 

@@ -2,9 +2,10 @@
 
 from pathlib import Path
 
+import msgspec
 import pytest
 
-from raftkit.batch.failure_signature import failure_signature
+from raftkit.batch.failure_signature import FailureSignature, failure_signature
 from raftkit.model import SECOND, Failure, FailureLocation, Limits, Result, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
@@ -20,9 +21,12 @@ def result(
     verdict=Verdict.FAILED,
     test="TestA",
     thread_lines=(),
+    variant="",
 ):
     where = FailureLocation(suite="2A.yaml", line=7, test=test, step=step, at_ns=SECOND)
-    failure = Failure(kind=kind, summary=summary, details=details, thread_lines=thread_lines, where=where)
+    failure = Failure(
+        kind=kind, summary=summary, variant=variant, details=details, thread_lines=thread_lines, where=where
+    )
     return Result(id=test, part="2A", title="a", verdict=verdict, seed=1, reason=summary, failure=failure)
 
 
@@ -36,10 +40,48 @@ def test_a_pass_breaks_nothing():
 
 
 def test_invariants_come_together_whatever_test_found_them():
-    """Terms, indexes and servers differ; the sentence does not."""
     one = key("ElectionSafetyViolated", "term 4 has two leaders", test="TestA", step="1")
     assert one == key("ElectionSafetyViolated", "term 17 has two leaders", test="TestB", step="2.3")
-    assert one != key("ElectionSafetyViolated", "server S1 led twice")
+    assert one != key("VotedTwice", "term 4 has two leaders")
+
+
+def test_variants_of_a_kind_stay_apart_but_their_numbers_do_not_count():
+    one = key("Panic", "x", variant="index out of range [5] in Thread-3 of S1")
+    assert one == key("Panic", "y", variant="index out of range [-1] in Thread-12 of S2")
+    assert one != key("Panic", "x", variant="nil pointer dereference")
+
+
+@pytest.mark.parametrize(
+    ("kind", "shape", "variant"),
+    [
+        ("ElectionSafetyViolated", "term … has two leaders", ""),
+        ("AnsweredBeforeSaving", "server … granted its vote for term … without saving it", "vote"),
+        ("AnsweredBeforeSaving", "server … acknowledged index … without saving its log", "entry"),
+        ("TermWentBack", "server … went back from term … to term …", ""),
+        ("TermWentBack", "server … went back from term … to term …, after a restart", "restart"),
+        ("ContractBroken", "server …: get_state() returned (…, None)", "get_state"),
+        ("ContractBroken", "server …: the handler request_vote returned nothing", "request_vote"),
+        ("ContractBroken", "server …: there is no handler RequestVote", "RequestVote"),
+        ("ValueError", "server … raised ValueError: … is not in list in thread Thread-…", "7 is not in list"),
+        ("ValueError", "server … raised ValueError in start", ""),
+        ("Panic", "server … panicked: index out of range […]", "index out of range [3]"),
+        ("Panic", "index out of range […]", "index out of range [3]"),
+        ("Panic", ("server … panicked: " + "long " * 50)[:160], "long " * 50),
+        ("ProcessDied", "the test's process ended during the test: exit status …", "exit status 3"),
+        ("ProcessDied", "the implementation's process ended during the test", ""),
+        ("ProcessDied", "apply error: commit index=…", "apply error: commit index=4"),
+    ],
+)
+def test_a_run_in_an_older_journal_is_grouped_with_a_new_one(kind, shape, variant):
+    line = msgspec.json.encode({"kind": kind, "shape": shape})
+    assert msgspec.json.decode(line, type=FailureSignature).key == key(kind, "x", variant=variant)
+
+
+def test_a_place_without_lines_is_the_same_in_older_journals():
+    new = failure_signature(result("KeyError", details="/home/me/raft.py:9 in start\n"), "/home/me/raft.py")
+    old = FailureSignature(kind="KeyError", place="raft.py:14 in start")
+    assert new.key != old.key
+    assert new.key_without_lines == old.key_without_lines == ("KeyError", "raft.py in start", "")
 
 
 def test_checks_come_together_by_test_and_step():

@@ -11,10 +11,13 @@ from typing import Any
 
 import pytest
 
+from raftkit.batch.failure_signature import failure_signature
 from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import Failure, Limits, Result
 from raftkit.paths import impls_dir
 from raftkit.report.explain import explain
+from raftkit.report.reported_result import ReportedResult
+from raftkit.report.short_failure import cause_key
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import RunnerClient
 from raftkit.suite import Test
@@ -52,6 +55,13 @@ def without_words(failure: Failure) -> Failure:
     """A failure whose texts are all "x", except for the traceback of an exception."""
     details = failure.details if has_trait(failure.kind, Trait.RAISED) else "x"
     return replace(failure, summary="x", expected="x", observed="x", details=details)
+
+
+def groups_of(result: Result, mutant: Mutant) -> tuple[tuple[str, ...], ...]:
+    """The keys by which `stress` and `test` group a failure."""
+    return failure_signature(result, str(mutant.path)).key, cause_key(
+        ReportedResult(result=result, repeat="")
+    )
 
 
 def test_named(column: Column, caught: Detection, seed: int) -> Test:
@@ -93,14 +103,16 @@ def test_it_is_caught_within_the_seeds_that_its_header_says(
 ) -> None:
     """The last of these seeds is the one that did it when the header was written, and is tried first.
 
-    The same run shows that the cause does not depend on the words of the failure.
+    The same run shows that cause and groups do not depend on the words of the failure.
     """
     tracing = TracingClient(child, tmp_path / "trace.jsonl")
     hunt = MutantRun(mutant=mutant, column=column, seeds=caught.seeds, limits=LIMITS)
     seeds = range(caught.seeds, 0, -1)
     runs = (hunt.judge(tracing, seed, test_named(column, caught, seed)) for seed in seeds)
     assert any(run.convicts for run in runs), f"{mutant.path}: {column.name} {caught} is not true any more"
-    failure = tracing.last.failure
+    result, failure = tracing.last, tracing.last.failure
+    wordless = replace(result, reason="x", failure=replace(without_words(failure), details=failure.details))
+    assert groups_of(wordless, mutant) == groups_of(result, mutant)
     if failure.explanation is not None:  # a process that was ended has no explanation
         events = list(read_trace(tracing.trace))
         assert explain(without_words(failure), events).explanation == explain(failure, events).explanation

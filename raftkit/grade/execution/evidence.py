@@ -125,6 +125,7 @@ def own_failure(failure: Failure, folder: Path, spec: str) -> Failure:
         where=where,
         code=failure.code and with_paths(failure.code, spec, root=folder),
         summary=own_paths(failure.summary, folder),
+        variant=own_paths(failure.variant, folder),
         expected=own_paths(failure.expected, folder),
         observed=own_paths(failure.observed, folder),
         advice=own_paths(failure.advice, folder),

@@ -261,7 +261,7 @@ def _without_isolation(terms: RunConditions) -> RunConditions:
 def _signature(result: Result, implementation: str) -> FailureSignature | None:
     """A missing part is no failure in other commands, but here it is the reason why a run earns no points."""
     if result.failure is not None and result.failure.kind in MISSING_PARTS:
-        return FailureSignature(kind=result.failure.kind, summary=result.failure.summary)
+        return FailureSignature.of(result.failure)
     return failure_signature(result, implementation)
 
 

@@ -53,6 +53,7 @@ class AbnormalResult:
         failure = Failure(
             kind="ProcessDied",
             summary=reason,
+            variant=describe_exit_code(code),
             expected="the implementation does not end this process: the test runs in it, too",
             observed=reason,
             advice=_advice_for_death(code),

@@ -149,6 +149,7 @@ def _votes_twice(vote: Vote, *, is_about_zero: bool) -> Failure:
     return Failure(
         kind="VoteNotKept",
         summary=f"{voter} would vote for two servers in term {vote.term}",
+        variant="forgotten",
         expected="a server votes for at most one candidate in a term (Raft §5.2, Figure 2)",
         observed=seen,
         advice=advice,
@@ -172,6 +173,7 @@ def _vote_not_read(vote: Vote, *, is_about_zero: bool) -> Failure:
     return Failure(
         kind="VoteNotKept",
         summary=f"{voter} saves its vote in term {vote.term}, and loses it at a restart",
+        variant="not_read",
         expected="after a restart, voted_for has the value that was saved (Raft §5.1, Figure 2)",
         observed=seen,
         advice=advice,
@@ -200,6 +202,7 @@ def _vote_lost(vote: Vote) -> Failure:
         _vote_not_saved(vote),
         kind="VoteNotKept",
         summary=f"server {vote.voter} loses its vote of term {vote.term} at a restart",
+        variant="lost",
         advice="save voted_for each time it is set, and use the saved value after a restart: do not set it to None",
     )
 

@@ -235,6 +235,7 @@ class CheckStep(ExcusableStep):
             raise context.fail(
                 "CheckFailed",
                 self.text or f"`{self.that}` does not hold",
+                variant=self.text or str(self.that),
                 expected=str(self.that),
                 observed=context.observed(self.that),
                 unless=self.excuse,

@@ -133,6 +133,7 @@ class Attempts(Step):
         raise context.fail(
             "NoAttemptSucceeded",
             self.or_fail,
+            variant=self.or_fail,
             expected=f"at least one of {times} attempts reaches its end; the pause between them is "
             f"{self.pause.words(context.n)}",
             observed="; ".join(given_up),

@@ -136,6 +136,7 @@ def died(code: int, dump: CrashDump, limits: Limits) -> RunFailed:
     return RunFailed.of(
         kind,
         summary,
+        variant=dump.what.removeprefix("panic: ") or describe_exit_code(code),
         expected="no panic or fatal error that ends the process",
         observed=f"{kind} in {_function(dump.stack)}" if dump.place else kind,
         advice="in the stack, look first at the top line from your own file",
@@ -157,6 +158,7 @@ def looped(dump: CrashDump, limits: Limits) -> RunFailed:
     return RunFailed.of(
         "BusyLoop",
         f"a goroutine loops without ever waiting for anything{where}",
+        variant=dump.place.rpartition("/")[2],
         expected="the loop calls time.Sleep, or waits on a channel or a sync.Cond",
         observed=f"in {limits.idle_seconds:g} s of real time, no virtual time passed; the stack below shows where",
         advice="add time.Sleep(10 * time.Millisecond) to the loop, or wait on a sync.Cond; without a change, this code "

@@ -224,7 +224,7 @@ class OutputValidator:
         if len(output.kind) > LONGEST_NAME or not output.kind:
             raise InvalidOutput("an error without a name")
         self._text(output.kind, output.summary, output.place, output.details, output.expected, output.advice)
-        self._text(output.observed, "".join(access.text for access in output.accesses))
+        self._text(output.observed, output.variant, "".join(access.text for access in output.accesses))
         if len(output.accesses) > 2:
             raise InvalidOutput("a data race with more than two accesses")
         if exception := output.exception:

@@ -112,8 +112,10 @@ def test_any_events_with_any_kind_of_failure_are_explained(seed: int) -> None:
         assert told.cause_line in (0, *told.key_lines)
 
 
-def key(kind: str, summary: str, **fields: object) -> tuple[str, ...]:
-    failure = Failure(kind=kind, summary=summary, explanation=Explanation(source="", rule="", **fields))  # type: ignore[arg-type]
+def key(kind: str, variant: str, **fields: object) -> tuple[str, ...]:
+    failure = Failure(
+        kind=kind, summary="x", variant=variant, explanation=Explanation(source="", rule="", **fields)
+    )  # type: ignore[arg-type]
     result = Result(id="T", part="2A", title="", verdict=Verdict.FAILED, seed=1, failure=failure)
     return cause_key(ReportedResult(result=result, repeat=""))
 
@@ -125,7 +127,7 @@ def test_failures_are_grouped_by_the_name_of_their_cause() -> None:
     assert key("A", "x", cause="no_candidate") == key("B", "y", cause="no_candidate")
 
 
-def test_failures_without_a_named_cause_are_grouped_by_their_summaries() -> None:
+def test_failures_without_a_named_cause_are_grouped_by_their_variants() -> None:
     assert key("A", "index 1", broken_by="S1 at t=1s") == key("A", "index 2", broken_by="S2 at t=2s")
     assert key("A", "x", broken_by="S1 at t=1s") != key("A", "y", broken_by="S1 at t=1s")
 

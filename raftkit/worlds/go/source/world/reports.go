@@ -86,7 +86,7 @@ func (w *world) exits() {
 	}
 	stack := ownFrames(string(debug.Stack()))
 	s.raised("crashed", "ProcessExit", summary, place(stack), stack,
-		"a server runs until Kill()", "remove this call: the stack below shows where it is")
+		"a server runs until Kill()", "remove this call: the stack below shows where it is", field{"variant", clip(last)})
 	w.lastWord()
 }
 

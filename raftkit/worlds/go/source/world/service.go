@@ -43,7 +43,8 @@ func (s *server) apply(message reflect.Value) {
 		runtime.RaftkitSetLabel(nil)
 		if !isKnown {
 			s.outOfShape(s.misfit("CondInstallSnapshot"),
-				"func (rf *Raft) CondInstallSnapshot(lastIncludedTerm int, lastIncludedIndex int, snapshot []byte) bool")
+				"func (rf *Raft) CondInstallSnapshot(lastIncludedTerm int, lastIncludedIndex int, snapshot []byte) bool",
+				field{"variant", "CondInstallSnapshot"})
 		}
 		if !agrees {
 			s.taken <- struct{}{}
@@ -71,7 +72,7 @@ func (s *server) snapshot(call int64, line int64, index int, data []byte) {
 			take()
 		} else {
 			s.outOfShape(s.misfit("Snapshot"), "func (rf *Raft) Snapshot(index int, snapshot []byte)",
-				field{"lacks_snapshots", !s.has("Snapshot")})
+				field{"variant", "Snapshot"}, field{"lacks_snapshots", !s.has("Snapshot")})
 		}
 		s.snapshots.Add(-1)
 		select {
