@@ -1,0 +1,1 @@
+../complete/raft.py
