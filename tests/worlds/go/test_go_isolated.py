@@ -200,6 +200,34 @@ def test_the_memory_of_a_build_is_limited(tmp_path: Path) -> None:
         build(location, Clock.VIRTUAL, isolate=True)
 
 
+@pytest.mark.parametrize(
+    ("limit", "value", "found"),
+    [
+        ("STEP_CPU_SECONDS", 1, "signal: (killed|CPU time limit exceeded)"),
+        ("FILE_BYTES", 1000, "file too large"),
+        ("FOLDER_BYTES", 1000, "the compiler was stopped"),
+        ("seconds", 0.3, "the compiler was stopped"),
+    ],
+)
+def test_the_time_and_the_disk_space_of_a_build_are_limited(
+    limit: str, value: float, found: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The lab is correct, but the compiler needs several seconds for it."""
+    functions = (f"func F{n}(a []int) int {{ return a[a[{n}]] / a[1] }}\n" for n in range(30_000))
+    location = copy_lab(tmp_path, {"long.go": "package raft\n" + "".join(functions)})
+
+    def limited(toolchain, arguments, root, folder, seconds):
+        if arguments[0] == "build" and limit == "seconds":
+            seconds = value
+        elif arguments[0] == "build":
+            monkeypatch.setattr(_isolated_build, limit, value)
+        return _isolated_build.run_go_isolated(toolchain, arguments, root, folder, seconds)
+
+    monkeypatch.setattr(_build, "run_go_isolated", limited)
+    with pytest.raises(ContractError, match=found):
+        build(location, Clock.VIRTUAL, isolate=True)
+
+
 def test_a_build_shares_only_the_standard_library(
     level: Level, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
