@@ -194,11 +194,13 @@ class ExplanationStep:
     Attributes:
         at_ns: When; None for what is said of a whole stretch of time.
         line: The line of the trace that shows it, from 1; 0 when no single one does.
+        is_about_message: Whether the text is about the message of that line, and not about its server.
     """
 
     text: str
     at_ns: int | None = None
     line: int = 0
+    is_about_message: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -17,6 +17,7 @@ from raftkit.text import LONGEST_SHAPE
 _BARE_CAUSE = re.compile(r"S(\d{1,9})(?: at|: it has done nothing since) t=(\d{1,12})\.(\d{1,9})s")
 _THREAD = re.compile(r"server \d+, thread ")
 _VALUES = re.compile(r"^ +where (.*)\n?\Z", re.MULTILINE)
+_FOUND = re.compile(r"\n *found +(.*)")
 _LINE = re.compile(r"(?<=\.py):\d+(?= in )")
 _EXCEPTION = {
     r"(?: raised \w+|itself failed): (.*?)(?: in (?!.* in ).*)?$": r"\1",
@@ -75,6 +76,11 @@ def variant_in_shape(kind: str, shape: str) -> str:
 def place_without_lines(place: str) -> str:
     """Return ``raft.py in start`` for ``raft.py:18 in start``."""
     return _LINE.sub("", place)
+
+
+def found_in_refusal(refused: str) -> str:
+    """Return the first line of the row ``found`` in a grading's refusal."""
+    return row[1] if (row := _FOUND.search(refused)) else ""
 
 
 def lacked_module(refused: str) -> bool:

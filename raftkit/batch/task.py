@@ -74,6 +74,7 @@ class TaskOutcome(msgspec.Struct, Generic[TaskT], frozen=True, kw_only=True):
         result: The run's result; None if the task has no test, was refused, or is lost.
         refused: Why the implementation cannot be loaded; empty if it can.
         refusal: The same for programs.
+        found: The first line of what the refusal has found.
         unjudged: Why the result says nothing about the implementation; empty if it counts.
         tries: How often the worker made the run.
         memory_mb: The size of the runner child after the run, in MiB; 0 if it was not measured.
@@ -85,6 +86,7 @@ class TaskOutcome(msgspec.Struct, Generic[TaskT], frozen=True, kw_only=True):
     result: Result | None = None
     refused: str = ""
     refusal: Refusal | None = None
+    found: str = ""
     unjudged: str = ""
     tries: int = 1
     memory_mb: int = 0

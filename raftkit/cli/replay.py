@@ -21,7 +21,8 @@ if TYPE_CHECKING:
     from raftkit.runner.debugger import TimeDebugger
     from raftkit.runner.recipe import SavedFailure
 
-_STYLES = {"REPEATED": "bold green", "NOT REPEATED": "bold red", "PASSES NOW": "bold green"}
+_Line = tuple[str, str]
+"""A text and its style."""
 
 
 def replay(
@@ -102,7 +103,6 @@ def replay(
     from raftkit.past_runs.lookup import find_run
     from raftkit.past_runs.replay import replay as run_again
     from raftkit.paths import impls_dir
-    from raftkit.report.source_listing import line_style
     from raftkit.report.terminal import open_screen
 
     debugger_for = None
@@ -134,11 +134,8 @@ def replay(
             debugger_for=debugger_for,
         )
     screen = open_screen()
-    for line in _replay_lines(done, is_brief=done.passes_now and screen.width is not None):
-        word = line.partition("  ")[0]
-        screen.line(
-            line, "" if done.passes_now and word == "NOT REPEATED" else _STYLES.get(word, line_style(line))
-        )
+    for line, style in _replay_lines(done, is_brief=done.passes_now and screen.width is not None):
+        screen.line(line, style)
     if plan is not None and not done.is_repeated:
         screen.line(
             "--when-decided needs a failure that repeats: run the test again, and use its new failure"
@@ -189,7 +186,8 @@ def diff(
     if parting is None:
         print_text("both runs are the same")
         return Exit.PASSED
-    for line in _told_lines(describe_difference(parting), "first", "second"):
+    told = describe_difference(parting)
+    for line in (*_settings(told), _difference(told), *_events(told, "first", "second")):
         print_text(line)
     if parting.chosen.keys() & {"test", "seed", "servers"}:
         print_text(
@@ -201,32 +199,39 @@ def diff(
 # --- as text ---
 
 
-def _replay_lines(done: Replay, *, is_brief: bool) -> list[str]:
+def _replay_lines(done: Replay, *, is_brief: bool) -> list[_Line]:
     """``is_brief`` leaves out the events around the first difference, so that the first line stays on the screen."""
     from raftkit.report.lab_output import ending, heading
     from raftkit.text import sanitize_line
 
     kept, result = done.kept, done.result
-    lines = [f"PASSES NOW  {sanitize_line(kept.id)} passes with seed {kept.seed}"] if done.passes_now else []
-    lines += [f"raftkit: {sanitize_line(done.named)}   {kept.id}, seed {kept.seed}"]
+    passes = [(f"PASSES NOW  {sanitize_line(kept.id)} passes with seed {kept.seed}", "bold green")]
+    lines = [f"raftkit: {sanitize_line(done.named)}   {kept.id}, seed {kept.seed}"]
     lines += [f"note: {sanitize_line(change)}" for change in done.changes]
     lines += [heading(result.part, result.title), ending(result)]
-    return [*lines, *(_repeated(done) if done.is_repeated else _not_repeated(done, is_brief))]
+    rest = _repeated(done) if done.is_repeated else _not_repeated(done, is_brief)
+    return [*(passes if done.passes_now else []), *_plain(*lines), *rest]
 
 
-def _code_lines(done: Replay) -> list[str]:
+def _plain(*lines: str) -> list[_Line]:
+    return [(line, "") for line in lines]
+
+
+def _code_lines(done: Replay) -> list[_Line]:
     """The wrong step of the new run. The first run's is the same if neither the files nor the trace have changed."""
     from raftkit.past_runs.text import watched_lines
     from raftkit.report.short_failure import cause_and_code
+    from raftkit.report.source_listing import line_style
     from raftkit.report.terminal import open_screen
 
     width = open_screen().width
     lines = cause_and_code(done.result.failure, done.request.implementation, 4, width)
     is_same = done.is_repeated and not done.changes
-    return lines or (watched_lines(done.trace.parent, 4, width) if is_same else [])
+    lines = lines or (watched_lines(done.trace.parent, 4, width) if is_same else [])
+    return [(line, line_style(line)) for line in (*lines, "")]
 
 
-def _repeated(done: Replay) -> list[str]:
+def _repeated(done: Replay) -> list[_Line]:
     from raftkit.report.failure_layout import relative_path
     from raftkit.report.server_names import short_headline
     from raftkit.text import sanitize_line
@@ -234,33 +239,34 @@ def _repeated(done: Replay) -> list[str]:
     result = done.result
     what = "the same trace" if result.trace_digest else "all events that can be compared are the same"
     return [
-        f"    {sanitize_line(short_headline(result.reason))}",
+        (f"    {sanitize_line(short_headline(result.reason))}", ""),
         *_code_lines(done),
-        "",
-        f"REPEATED  {what}: {shlex.join(['raftkit', 'logs', relative_path(str(done.trace))])}",
-        f"smaller: {shlex.join(['raftkit', 'shrink', relative_path(str(done.trace.parent))])}",
+        (
+            f"REPEATED  {what}: {shlex.join(['raftkit', 'logs', relative_path(str(done.trace))])}",
+            "bold green",
+        ),
+        (f"smaller: {shlex.join(['raftkit', 'shrink', relative_path(str(done.trace.parent))])}", ""),
     ]
 
 
-def _not_repeated(done: Replay, is_brief: bool) -> list[str]:
+def _not_repeated(done: Replay, is_brief: bool) -> list[_Line]:
     from raftkit.report.failure_layout import relative_path
     from raftkit.report.server_names import short_headline
     from raftkit.report.trace_diff import describe_difference
     from raftkit.text import sanitize_line
 
     kept, result = done.kept, done.result
-    lines = [
+    head = _plain(
         f"    was: {sanitize_line(short_headline(kept.reason)) or kept.verdict}",
         f"    now: {sanitize_line(short_headline(result.reason)) or 'passed'}",
-        *_code_lines(done),
-        "",
-    ]
-    if done.parting is None:
-        lines += ["NOT REPEATED  the same trace, but a different verdict"]
-    else:
-        difference = describe_difference(done.parting)
-        told = _told_lines(difference, "before", "now", "NOT REPEATED  ")
-        lines += told[: told.index("") + 1] if is_brief else told
+    )
+    head += _code_lines(done)
+    difference, lines = "the same trace, but a different verdict", []
+    if done.parting is not None:
+        told = describe_difference(done.parting)
+        head += _plain(*_settings(told))
+        difference, lines = _difference(told), [""] if is_brief else _events(told, "before", "now")
+    head += [(f"NOT REPEATED  {difference}", "" if done.passes_now else "bold red")]
     if done.is_judged_earlier:
         lines += [
             "the new run fails because this version of raftkit has new checks. Before this failure, both runs are "
@@ -272,7 +278,7 @@ def _not_repeated(done: Replay, is_brief: bool) -> list[str]:
             "`raftkit test --check-determinism`"
         ]
     lines += [f"more: {shlex.join(['raftkit', 'logs', relative_path(result.trace_file)])}"]
-    return [*lines, _next_step(done)] if done.passes_now else lines
+    return head + _plain(*lines, *([_next_step(done)] if done.passes_now else []))
 
 
 def _next_step(done: Replay) -> str:
@@ -286,12 +292,18 @@ def _next_step(done: Replay) -> str:
     return next_line("other seeds", ["stress", name, "--impl", done.named, *mode_options(request.mode)])
 
 
-def _told_lines(told: DifferenceText, first: str, second: str, head: str = "") -> list[str]:
+def _settings(told: DifferenceText) -> list[str]:
+    return [f"setting: {choice}" for choice in told.chosen]
+
+
+def _difference(told: DifferenceText) -> str:
     from raftkit.model import seconds
 
-    where = f"at {seconds(told.at_ns)} " if told.before or told.now else ""
-    lines = [f"setting: {choice}" for choice in told.chosen]
-    lines += [f"{head}{where}{told.sentence}", ""]
+    return (f"at {seconds(told.at_ns)} " if told.before or told.now else "") + told.sentence
+
+
+def _events(told: DifferenceText, first: str, second: str) -> list[str]:
+    lines = [""]
     for name, events in (("both", told.common), (first, told.before), (second, told.now)):
         lines += [f"  {name if place == 0 else '':<8}{event}" for place, event in enumerate(events)]
     return [*lines, ""]

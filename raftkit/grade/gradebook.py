@@ -26,6 +26,7 @@ import msgspec
 from raftkit.batch.failure_signature import FailureSignature
 from raftkit.files import AtomicFile
 from raftkit.model import MISSING_PARTS, Failure, NotJudged, Verdict
+from raftkit.stored_texts import found_in_refusal
 from raftkit.text import shorten
 
 BOOK_FILE = "grades.json"
@@ -164,6 +165,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         tests: By the rubric's order.
         implementation: The implementation's path in what was handed in; empty when none was found.
         refused: Why nothing of it could be run, some lines; empty when it was run. The staff decides what it earns.
+        found: The first line of what that refusal has found; None if an older version refused it.
         unreadable: Why the host could not even look at it; empty when it could. No point is lost.
         notes: What the grader should know: files that were left out.
         digest: SHA-256 over the names and contents of what was run.
@@ -186,6 +188,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     tests: tuple[TestGrade, ...]
     implementation: str = ""
     refused: str = ""
+    found: str | None = None
     unreadable: str = ""
     notes: tuple[str, ...] = ()
     digest: str = ""
@@ -208,9 +211,8 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def why_refused(self) -> str:
         """Why nothing of it could be run, in one line, with what was found; empty when it was run."""
-        first, *rest = self.refused.splitlines() or [""]
-        found = [line.split(maxsplit=1) for line in rest if line.split(maxsplit=1)[:1] == ["found"]]
-        return first + "".join(f" ({shorten(text[1], 60)})" for text in found[:1] if text[1:])
+        found = found_in_refusal(self.refused) if self.found is None else self.found
+        return "".join(self.refused.splitlines()[:1]) + (f" ({shorten(found, 60)})" if found else "")
 
     @property
     def inconclusive(self) -> int:

@@ -125,6 +125,8 @@ class Grader:
         ]
         parts = part_grades(self._rubric, points)
         known = [part.points for part in parts if part.points is not None]
+        look = self._journal.find(prepared.submission.key, prepared.digest)
+        found = look.found if look and look.refused and not prepared.refused else prepared.found
         return StudentGrade(
             points=round(sum(known), 2) if len(known) == len(parts) else None,
             max_points=round_points(self._rubric.max_points),
@@ -132,6 +134,7 @@ class Grader:
             tests=tuple(test_grade(*one) for one in zip(tests, points, every, strict=True)),
             implementation=prepared.implementation,
             refused=own_paths(refused, prepared.folder),
+            found=found and own_paths(found, prepared.folder),
             unreadable=prepared.unreadable,
             notes=prepared.notes,
             digest=prepared.digest,

@@ -53,6 +53,18 @@ def test_a_gradebook_is_read_as_it_was_written(tmp_path: Path) -> None:
     assert read_gradebook(tmp_path) == book
 
 
+@pytest.mark.parametrize(
+    ("found", "line"),
+    [("a.py", "no Raft (a.py)"), ("", "no Raft"), pytest.param(None, "no Raft (b.py)", id="old")],
+)
+def test_a_refusal_in_one_line_has_what_was_found(found: str | None, line: str) -> None:
+    refused = "no Raft\n  where      here\n  found      b.py\n             c.py"
+    grade = StudentGrade(
+        student="A", key="a", points=None, max_points=1, parts=(), tests=(), refused=refused, found=found
+    )
+    assert grade.why_refused == line
+
+
 def test_points_by_hand_are_seen_whatever_is_hidden() -> None:
     """They say nothing about a hidden test, and the sum of the others would contradict them."""
     grade = student(graded("TestA", Visibility.ALL, points=None), graded("TestB", Visibility.NOTHING))

@@ -37,6 +37,7 @@ class EncodedOutcome(msgspec.Struct, frozen=True, kw_only=True):
     states: bytes | None = None
     refused: str = ""
     refusal: Refusal | None = None
+    found: str = ""
     unjudged: str = ""
     tries: int = 1
     memory_mb: int = 0
@@ -67,6 +68,7 @@ def encode_outcome(
         states=states,
         refused=folder.client_text(outcome.refused),
         refusal=outcome.refusal,
+        found=folder.client_text(outcome.found),
         unjudged=folder.client_text(outcome.unjudged),
         tries=outcome.tries,
         memory_mb=outcome.memory_mb,
@@ -94,6 +96,7 @@ def receive_outcomes(data: bytes, tasks: Sequence[TaskT]) -> Iterator[TaskOutcom
             result=None if encoded.result is None else _receive_run(task, encoded.result, encoded),
             refused=encoded.refused,
             refusal=encoded.refusal,
+            found=encoded.found,
             unjudged=encoded.unjudged,
             tries=encoded.tries,
             memory_mb=encoded.memory_mb,

@@ -47,6 +47,7 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
         test: The suite's path and the test's name in it; empty for the check.
         refused: Why the submission cannot be plugged in.
         refusal: The same for programs; None in journals that do not say it.
+        found: The first line of what the refusal has found; as above.
         unjudged: Why this says nothing about the submission.
         schedule: What its seed was turned into; 1 in journals that do not say it.
         checks: By which checks it was judged; as above.
@@ -63,6 +64,7 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     verdict: Verdict = Verdict.PASSED
     refused: str = ""
     refusal: Refusal | None = None
+    found: str | None = None
     unjudged: str = ""
     broke: FailureSignature | None = None
     lab_ns: int = 0
@@ -197,6 +199,7 @@ class GradingJournal:
             verdict=result.verdict if result else Verdict.PASSED,
             refused=outcome.refused,
             refusal=outcome.refusal,
+            found=outcome.found if outcome.refused else None,
             unjudged=outcome.unjudged,
             broke=_signature(result, task.implementation) if result else None,
             lab_ns=result.lab_ns if result else 0,

@@ -97,7 +97,8 @@ class GradingWorker:
                 return GradingOutcome(task=task, result=self._run(task, task.test))
             return self._claimed(task, task.test) or self._judged(task, task.test)
         except ContractError as error:
-            return GradingOutcome(task=task, refused=str(error), refusal=error.refusal)
+            found = error.found.partition("\n")[0].strip()
+            return GradingOutcome(task=task, refused=str(error), refusal=error.refusal, found=found)
 
     def _claimed(self, task: GradingTask, test: PlannedTest) -> GradingOutcome | None:
         """Only a pass can be claimed: every lost point, and its evidence, comes from a run in the usual way."""

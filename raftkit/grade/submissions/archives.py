@@ -37,7 +37,11 @@ _PACKED = (b"PK\x03\x04", _END_OF_ZIP, b"\x1f\x8b", b"BZh", b"\xfd7zXZ")
 
 
 class SubmissionError(RaftkitError):
-    """A submission cannot be graded as it was handed in; the text says why."""
+    """A submission cannot be graded as it was handed in; the text says why, and ends with what was ``found``."""
+
+    def __init__(self, message: str, found: str = "") -> None:
+        super().__init__(message + (f"\n  found       {found}" if found else ""))
+        self.found = found
 
 
 @dataclass(frozen=True, slots=True)

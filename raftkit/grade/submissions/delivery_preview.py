@@ -40,11 +40,10 @@ def preview(
             "bold yellow",
         )
     for one in open_ones:
-        reason, *rest = (one.refused or one.unreadable).splitlines()
-        yield f"  {_name(one)}{sanitize_line(reason)}", "yellow"
-        for line in rest:
-            if line.strip().startswith(("found", "left out")):
-                yield f"  {'':{NAME_WIDTH}}{sanitize_line(line)}", "yellow"
+        yield f"  {_name(one)}{sanitize_line((one.refused or one.unreadable).splitlines()[0])}", "yellow"
+        for label, text in (("found", one.found), *(("left out", name) for name in one.left_out)):
+            if text:
+                yield f"  {'':{NAME_WIDTH}}{label:<12}{sanitize_line(text)}", "yellow"
     if delivery.nobody:
         more = len(delivery.nobody) - MOST_NOBODY
         names = ", ".join(delivery.nobody[:MOST_NOBODY]) + (f" and {more} more" if more > 0 else "")

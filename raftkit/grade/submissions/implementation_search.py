@@ -51,8 +51,8 @@ def implementation_in(
         return top + rafts[0]
     raise SubmissionError(
         "the submission has no implementation\n"
-        "  looked for  raft.py or a package raft, a Go lab with `type Raft struct`, or a single Python file\n"
-        f"  found       {_told(inside) or 'no file at all'}"
+        "  looked for  raft.py or a package raft, a Go lab with `type Raft struct`, or a single Python file",
+        _told(inside) or "no file at all",
     )
 
 

@@ -136,6 +136,8 @@ class UnpackedSubmission:
         folder: Where it lies now.
         implementation: The path of its implementation there; empty when there is none.
         refused: Why it cannot be run.
+        found: What was found instead of an implementation; ``refused`` says it, too.
+        left_out: The files that were left out of a refused submission; as above.
         unreadable: Why the host cannot look at it.
         notes: What the grader should know.
         digest: SHA-256 over names and contents of the files, and over what the staff has chosen among them.
@@ -147,6 +149,8 @@ class UnpackedSubmission:
     folder: Path
     implementation: str = ""
     refused: str = ""
+    found: str = ""
+    left_out: tuple[str, ...] = ()
     unreadable: str = ""
     notes: tuple[str, ...] = ()
     digest: str = ""
@@ -187,18 +191,21 @@ def prepare(submission: Submission, folder: Path) -> UnpackedSubmission:
         return UnpackedSubmission(
             submission=submission, folder=folder, unreadable=f"it cannot be read: {error.strerror}"
         )
-    implementation = refused = ""
+    implementation = refused = found = ""
+    left_out: tuple[str, ...] = ()
     try:
         implementation = _decided(submission.run, unpacked) or _found(unpacked)
     except SubmissionError as error:
         links = [f"{name}: a link, which is not followed" for name in unpacked.links]
-        left_out = [*links, *unpacked.left_out][:MOST_NOTED]
+        found, left_out = error.found, (*links, *unpacked.left_out)[:MOST_NOTED]
         refused = str(error) + "".join(f"\n  left out    {text}" for text in left_out)
     return UnpackedSubmission(
         submission=submission,
         folder=folder,
         implementation=implementation,
         refused=refused,
+        found=found,
+        left_out=left_out,
         notes=(*submission.notes, *_notes(unpacked)),
         digest=_digest(unpacked, submission.run),
         handed_in=unpacked.handed_in,
@@ -209,9 +216,7 @@ def _decided(run: str, unpacked: Unpacked) -> str:
     """The implementation that the staff has chosen; empty where it has chosen none."""
     if run and run not in unpacked.files:
         files = ", ".join(unpacked.files[:MOST_NOTED])
-        raise SubmissionError(
-            f"your decision names {run}, which is not in the submission\n  found       {files}"
-        )
+        raise SubmissionError(f"your decision names {run}, which is not in the submission", files)
     return run
 
 

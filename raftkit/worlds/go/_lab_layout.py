@@ -4,7 +4,7 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-from raftkit.contract import GO_ADAPTER, Location, find_make
+from raftkit.contract import Location, find_make
 from raftkit.errors import ContractError
 from raftkit.worlds.go._sources import imports_of
 
@@ -68,5 +68,5 @@ def _not_the_labs(file: Path, found: str) -> ContractError:
         found=found,
         wanted=WANTED,
         advice="ClientEnd, Persister and ApplyMsg may be in other packages of the same module, such as "
-        f"raftapi.ApplyMsg and tester.Persister. If your Raft has another interface, {GO_ADAPTER}",
+        "raftapi.ApplyMsg and tester.Persister",
     )

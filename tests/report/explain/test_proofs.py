@@ -110,6 +110,7 @@ def test_any_events_with_any_kind_of_failure_are_explained(seed: int) -> None:
         assert told is not None
         assert all(0 < line <= len(events) for line in told.key_lines)
         assert told.cause_line in (0, *told.key_lines)
+        assert all(moment.is_about_message == (" → S" in moment.text) for moment in told.moments)
 
 
 def key(kind: str, variant: str, **fields: object) -> tuple[str, ...]:

@@ -52,13 +52,15 @@ class _Chain:
         self._announced: dict[int, Call] = {}  # by server, the last request that said the index is committed
         self._crashes: dict[int, ServerCrashed] = {}
 
-    def _say(self, event: Event, text: str = "", once: object = None) -> None:
+    def _say(
+        self, event: Event, text: str = "", once: object = None, way: tuple[int, int] | None = None
+    ) -> None:
         """Tell an event. Of those with the same ``once``, only the first is told, and those that show the failure."""
         if once is not None and once in self._told and id(event) not in self._ends:
             return
         self._told.add(once)
         self._involved.add(server_of(event))
-        self.moments[self._history.line(event)] = step_of(self._history, event, text)
+        self.moments[self._history.line(event)] = step_of(self._history, event, text, way)
 
     def see(self, event: Event) -> None:
         """Take in the next event of the failure's past."""
@@ -105,19 +107,14 @@ class _Chain:
                 self._say(request, text, "committed")
 
     def _tell_entry(self, call: Call, index: int) -> None:
-        way = f"S{call.source} → S{call.target}"
-        self._say(call.request, f"{way}  AppendEntries, term {call.term}: {entry_text(call, index)}")
+        text = f"AppendEntries, term {call.term}: {entry_text(call, index)}"
+        self._say(call.request, text, way=(call.source, call.target))
 
     def _accepted(self, handling: Handling) -> None:
         call, reply, index = handling.call, handling.last_event, self._index
-        way, copy = (
-            f"S{call.target} → S{call.source}",
-            f"; {duplicate_text(handling)}" if handling.is_copy else "",
-        )
+        way, copy = (call.target, call.source), f"; {duplicate_text(handling)}" if handling.is_copy else ""
         if call.is_ballot and call.term == self._term:
-            self._say(
-                reply, f"{way}  granted the vote, term {call.term}{copy}", ("voted", call.target, call.source)
-            )
+            self._say(reply, f"granted the vote, term {call.term}{copy}", ("voted", *way), way)
         once = "acknowledged", call.target, call.term
         if index is not None and call.is_append and call.carries(index) and once not in self._told:
             is_unsaved = self._is_about_saving and not self._history.latest(
@@ -125,7 +122,7 @@ class _Chain:
             )
             unsaved = ", but saved nothing before this answer" if is_unsaved else ""
             self._tell_entry(call, index)
-            self._say(reply, f"{way}  acknowledged index {index}, term {call.term}{unsaved}{copy}", once)
+            self._say(reply, f"acknowledged index {index}, term {call.term}{unsaved}{copy}", once, way)
 
     def _last_save(self, crash: ServerCrashed) -> str:
         save = self._history.latest(Persisted, crash.server, before=crash)

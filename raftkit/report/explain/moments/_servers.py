@@ -6,11 +6,13 @@ from raftkit.model import ExplanationStep
 from raftkit.report.explain._cause import at
 from raftkit.report.explain._history import RunHistory
 from raftkit.report.explain._messages import event_text
+from raftkit.report.server_names import short_server_names
 from raftkit.trace import (
     Applied,
     Event,
     Restored,
     RpcDelivered,
+    RpcFailed,
     ServerCrashed,
     ServerCreated,
     SnapshotApplied,
@@ -21,10 +23,16 @@ MOST = 8
 """The last moments of a server are told."""
 
 
-def step_of(history: RunHistory, event: Event, text: str = "") -> ExplanationStep:
-    """Return an event as a moment of the story."""
+def step_of(
+    history: RunHistory, event: Event, text: str = "", way: tuple[int, int] | None = None
+) -> ExplanationStep:
+    """Return an event as a moment of the story. A text about its message has a ``way``: sender and receiver."""
+    is_message = history.call_of(event) is not None and type(event) is not RpcFailed
     return ExplanationStep(
-        text=text or event_text(history, event), at_ns=event.at_ns, line=history.line(event)
+        text=f"S{way[0]} → S{way[1]}  {text}" if way else text or event_text(history, event),
+        at_ns=event.at_ns,
+        line=history.line(event),
+        is_about_message=bool(way) if text else is_message,
     )
 
 
@@ -62,7 +70,7 @@ def terms_of(history: RunHistory, server: int) -> list[ExplanationStep]:
         if shown.term != term:
             term = shown.term
             told.append(
-                step_of(history, shown.by, f"S{server} {shown.deed.replace('server ', 'S')} in term {term}")
+                step_of(history, shown.by, f"S{server} {short_server_names(shown.deed)} in term {term}")
             )
     return sorted(told, key=lambda moment: moment.line)[-MOST:]
 

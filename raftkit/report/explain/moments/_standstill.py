@@ -2,7 +2,7 @@
 
 from raftkit.model import SECOND, ExplanationStep
 from raftkit.report.explain._history import RunHistory
-from raftkit.report.explain._messages import duplicate_text, event_text, request_text
+from raftkit.report.explain._messages import duplicate_text, request_text
 from raftkit.report.explain.moments._servers import step_of
 from raftkit.trace import (
     Applied,
@@ -31,28 +31,36 @@ def standstill(history: RunHistory, server: int, end: Event | None) -> list[Expl
     end = end or own[-1]
     told: list[ExplanationStep] = []
     for event in own:
-        if event.at_ns >= end.at_ns - RECENT_NS and (text := _text(history, event, event is end)):
-            if told and told[-1].text == text:
+        if (
+            event.at_ns >= end.at_ns - RECENT_NS
+            and (step := _step(history, event, event is end))
+            and step.text
+        ):
+            if told and told[-1].text == step.text:
                 told.pop()  # what it says again and again is told once
-            told.append(step_of(history, event, text))
+            told.append(step)
     waiting = [each for event in own if (each := history.handling_of(event)) and each.reply is None]
     told = told[-MOST:]
     if waiting:
         first, call = waiting[0], waiting[0].call
-        text = f"S{call.source} → S{server}  {request_text(call)}; it arrived, but was never answered"
+        text = f"{request_text(call)}; it arrived, but was never answered"
         text += f"; {duplicate_text(first)}" if first.is_copy else ""
         text += f"; {len(waiting) - 1} later messages were not answered either" if len(waiting) > 1 else ""
-        told.append(step_of(history, first.delivery, text))
+        told.append(step_of(history, first.delivery, text, (call.source, server)))
     return sorted(told, key=lambda moment: moment.line)
 
 
-def _text(history: RunHistory, event: Event, is_last: bool) -> str:
+def _step(history: RunHistory, event: Event, is_last: bool) -> ExplanationStep | None:
     call = history.call_of(event)
     if type(event) is SnapshotTaken:
         called = f"its service called snapshot({event.index}, ...)"
-        return f"S{event.server}: {called}, and takes nothing from apply_ch until this call returns"
+        return step_of(
+            history,
+            event,
+            f"S{event.server}: {called}, and takes nothing from apply_ch until this call returns",
+        )
     if type(event) is RpcSent and call and not call.handlings:
-        return ""  # a lost message led to nothing
+        return None  # a lost message led to nothing
     is_news = is_last and call is not None and type(event) is not RpcDelivered
     is_deed = isinstance(event, DEEDS) or (type(event) is Started and event.accepted)
-    return event_text(history, event) if is_deed or is_news else ""
+    return step_of(history, event) if is_deed or is_news else None

@@ -42,7 +42,7 @@ def followers(history: RunHistory, index: int | None, follower: int | None) -> l
 
 def _steps(history: RunHistory, texts: Iterable[tuple[Sequence[Call], str]]) -> list[ExplanationStep]:
     steps = (
-        step_of(history, calls[0].request, f"S{calls[0].source} → S{calls[0].target}  until the end: {text}")
+        step_of(history, calls[0].request, f"until the end: {text}", (calls[0].source, calls[0].target))
         for calls, text in texts
     )
     return sorted(steps, key=lambda step: step.line)

@@ -85,8 +85,11 @@ function step(app, servers, event, message) {
   const { model, result } = app;
   const explanation = result.failure?.explanation;
   const isCause = event + 1 === explanation?.cause_line && !explanation.copy_reply;
-  const told = explanation?.moments?.find(({ line }) => line === event + 1)?.text;
-  const arrow = told && !told.includes("→") ? undefined : message; // it is about the server, and not about this message
+  const found = explanation?.moments?.find(({ line }) => line === event + 1);
+  const told = found?.text;
+  // Results of older versions have only the text. One about a message says itself that this is a duplicate.
+  const isAboutServer = told && !(found.is_about_message ?? told.includes("→"));
+  const arrow = isAboutServer ? undefined : message;
   const drawn = lanes(servers, () => "");
   drawn.append(arrow ? line(servers, arrow) : dot(servers, model.lane[event]));
   return el("button", { type: "button", class: isCause ? "row wrong" : "row", onclick: () => show(app, event, message) },
@@ -95,7 +98,7 @@ function step(app, servers, event, message) {
     el("span", { class: "text" },
       told ? visible(told) : model.sentence(event),
       arrow && !arrow.isDuplicate ? way(arrow, model.at[event]) : null,
-      told && message?.isDuplicate && !told.includes("duplicate") ? el("em", {}, ` (a duplicate of the request sent at ${moment(message.leaves)})`) : null,
+      isAboutServer && message?.isDuplicate ? el("em", {}, ` (a duplicate of the request sent at ${moment(message.leaves)})`) : null,
       ...(isCause ? [" ", wrongHere()] : [])));
 }
 

@@ -35,10 +35,13 @@ export function flagsOf(model, result) {
     const e = model.record(event);
     return { at: model.at[event], event, label: visible(e.event === "raised" ? e.kind : "warning"), what: /** @type {const} */ ("warning") };
   });
-  const { isGood, verdict, reason } = verdictOf(model, result);
+  const { isGood, verdict } = verdictOf(model, result);
   if (isGood) return flags;
   const event = failingEvent(model, result);
-  const label = visible(result.failure?.kind ?? (reason.split(":")[0] || verdict));
+  // Without a result, the kind is only in the trace's last event, whose reason is `Kind: summary`.
+  const last = model.record(model.count - 1);
+  const kind = last.event === "test_ended" ? String(last.reason ?? "").split(":")[0] : "";
+  const label = visible(result.failure?.kind ?? (kind || verdict));
   const at = Math.min(result.failure?.where?.at_ns ?? model.at[event], model.end);
   return [...flags.filter((flag) => flag.event !== event), ...momentsOf(model, result), { at, event, label, what: "failure" }];
 }

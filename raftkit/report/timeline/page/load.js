@@ -4,7 +4,7 @@
 
 /**
  * A step on the way to a failure; ``line`` is that of the trace which shows it, from 1, or 0.
- * @typedef {{text: string, at_ns: number | null, line: number}} Moment
+ * @typedef {{text: string, at_ns: number | null, line: number, is_about_message?: boolean}} Moment
  */
 
 /**
