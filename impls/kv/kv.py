@@ -4,7 +4,8 @@ Every request goes through the log, a Get too: a server that believes that it le
 A clerk numbers its requests, and repeats each until it has an answer. So a request may be in the log several
 times, and the servers skip each write whose number they have seen.
 
-One lock guards a server's state. The *applier* thread executes the log; a handler waits for the applier.
+The *applier* thread executes the log, and it alone uses the state. A handler waits for the applier. The lock guards
+only the table of waiting handlers, and is never held during a call of the Raft.
 """
 
 import random
@@ -34,11 +35,6 @@ class Request:
     key: str
     value: str = ""
 
-    @property
-    def command(self) -> str:
-        """The request as a string, which any Raft can save and send unchanged."""
-        return msgspec.json.encode(self).decode()
-
 
 @dataclass(frozen=True, slots=True)
 class Reply:
@@ -59,9 +55,8 @@ class State:
 
 @dataclass(slots=True)
 class Waiter:
-    """A handler that waits for an index of the log."""
+    """Where the applier leaves the reply for the handlers of a request."""
 
-    request: Request
     is_answered: threading.Event = field(default_factory=threading.Event)
     reply: Reply = Reply(is_done=False)
 
@@ -72,9 +67,10 @@ class KVServer:
     ) -> None:
         self._raft, self._apply_ch = raft, apply_ch
         self._persister, self._max_raft_state = persister, max_raft_state
-        self._lock = threading.Lock()
         self._is_dead = threading.Event()
-        self._waiters: dict[int, Waiter] = {}
+        self._lock = threading.Lock()
+        # By request, and not by index: another leader may put another request at the index that start() names.
+        self._waiters: dict[Request, Waiter] = {}
         self.state = State()
         if snapshot := persister.read_snapshot():
             self._restore(snapshot)
@@ -82,40 +78,35 @@ class KVServer:
 
     def submit(self, request: Request) -> Reply:
         """The handler for clerks: put a request into the log, and wait until it is executed."""
-        # The applier needs the lock, so it cannot execute the entry before the waiter is registered.
+        with self._lock:  # first, because the entry may be executed before start() has returned
+            waiter = self._waiters.setdefault(request, Waiter())
+        _, _, is_leader = self._raft.start(request)
+        if is_leader:
+            waiter.is_answered.wait(WAIT_SECONDS)
         with self._lock:
-            index, _, is_leader = self._raft.start(request.command)
-            if not is_leader:
-                return Reply(is_done=False)
-            waiter = self._waiters[index] = Waiter(request)
-        return self._await_reply(index, waiter)
+            self._waiters.pop(request, None)
+            return waiter.reply
 
     def kill(self) -> None:
         self._is_dead.set()
 
-    def _await_reply(self, index: int, waiter: Waiter) -> Reply:
-        waiter.is_answered.wait(WAIT_SECONDS)
-        with self._lock:
-            if self._waiters.get(index) is waiter:  # a later term may have given the index to another request
-                del self._waiters[index]
-            return waiter.reply
-
     def _run_applier(self) -> None:
         while not self._is_dead.is_set():
             message = self._apply_ch.get()
-            with self._lock:
+            if message.snapshot_valid:
+                self._install(message)
+            elif message.command_index > self.state.index:
                 self._apply(message)
 
+    def _install(self, message: ApplyMsg) -> None:
+        if message.snapshot_index > self.state.index:  # an older snapshot would undo writes
+            self._restore(message.snapshot)
+
     def _apply(self, message: ApplyMsg) -> None:
-        if message.snapshot_valid:
-            if message.snapshot_index > self.state.index:  # an older one would undo writes
-                self._restore(message.snapshot)
-        elif message.command_index > self.state.index:
-            request = msgspec.json.decode(message.command, type=Request)
-            self.state.index = message.command_index
-            self._answer(message.command_index, request, self._execute(request))
-            if 0 <= self._max_raft_state <= self._persister.raft_state_size():
-                self._raft.snapshot(self.state.index, self._snapshot())
+        self.state.index = message.command_index
+        if isinstance(message.command, Request):  # some Rafts add entries of their own
+            self._answer(message.command, self._execute(message.command))
+        self._compact()
 
     def _execute(self, request: Request) -> str:
         """Execute a request, and return what it reads. A repeated Get reads again, which does no harm."""
@@ -132,11 +123,15 @@ class KVServer:
         """A clerk makes one call at a time, so all its earlier numbers are done. A late copy may bring any of them."""
         return request.number <= self.state.last_numbers.get(request.clerk, 0)
 
-    def _answer(self, index: int, request: Request, value: str) -> None:
-        if (waiter := self._waiters.get(index)) is not None:
-            # Another leader may have put another request at this index.
-            waiter.reply = Reply(is_done=waiter.request == request, value=value)
-            waiter.is_answered.set()
+    def _answer(self, request: Request, value: str) -> None:
+        with self._lock:
+            if (waiter := self._waiters.get(request)) is not None:
+                waiter.reply = Reply(is_done=True, value=value)
+                waiter.is_answered.set()
+
+    def _compact(self) -> None:
+        if 0 <= self._max_raft_state <= self._persister.raft_state_size():
+            self._raft.snapshot(self.state.index, self._snapshot())
 
     def _snapshot(self) -> bytes:
         return msgspec.msgpack.encode(self.state)

@@ -12,10 +12,12 @@ from raftkit.contract._mismatches import all_mismatches
 from raftkit.contract._optional_parts import optional_parts
 from raftkit.contract._other_raft import ADAPTER
 from raftkit.contract._rpc_names import check_names
-from raftkit.contract._types import SnapshottingRaft
+from raftkit.contract._types import Clerk, KVServer, SnapshottingRaft
 from raftkit.errors import ContractError
 
 PAGE = "docs/contract.md"
+_SERVICE_ADVICE = "see docs/kv.md; `raftkit new --kv DIR` makes a skeleton"
+_PROTOCOLS = (SnapshottingRaft, KVServer, Clerk)
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,7 +61,27 @@ ADAPTER_METHODS = {
 }
 """What the base class of an adapter calls."""
 
+SERVICE_METHODS = {
+    "KVServer": {
+        "__init__": _MethodSpec(
+            ("raft", "apply_ch", "persister", "max_raft_state"),
+            "def __init__(self, raft, apply_ch, persister, max_raft_state) -> None",
+        ),
+        "kill": REQUIRED_METHODS["kill"],
+    },
+    "Clerk": {
+        "__init__": _MethodSpec(("servers",), "def __init__(self, servers) -> None"),
+        "get": _MethodSpec(("key",), "def get(self, key) -> str"),
+        "put": _MethodSpec(("key", "value"), "def put(self, key, value) -> None"),
+        "append": _MethodSpec(("key", "value"), "def append(self, key, value) -> None"),
+    },
+}
+"""The classes of a key/value service, and what the harness calls."""
+
 _OTHER_NAMES = {
+    "get": ("Get",),
+    "put": ("Put",),
+    "append": ("Append",),
     "start": ("Start", "propose", "submit"),
     "get_state": ("GetState", "getState", "state"),
     "kill": ("Kill", "stop", "shutdown"),
@@ -137,6 +159,46 @@ def check_interface(cls: type, *, file: str) -> None:
         raise all_mismatches(cls.__name__, errors, where=f"{file}:{_line(cls)}", advice=advice)
 
 
+def service_classes(module: ModuleType) -> tuple[type, type]:
+    """Return the classes ``KVServer`` and ``Clerk`` of a module.
+
+    Raises:
+        ContractError: One is missing.
+    """
+    for name in SERVICE_METHODS:
+        if not isinstance(found := getattr(module, name, None), type) or _is_raftkits(found):
+            raise ContractError(
+                f"{module.__name__} has no class {name}",
+                where=str(module.__file__),
+                found=_names(_classes(module)) or "no class at all",
+                wanted="the classes KVServer and Clerk, defined in this file or imported into it",
+                advice=_SERVICE_ADVICE,
+            )
+    return module.KVServer, module.Clerk
+
+
+def check_service(module: ModuleType) -> None:
+    """Check that the harness can construct and call the server and the clerk of a module.
+
+    Raises:
+        ContractError: As for ``check_interface``.
+    """
+    file, errors = str(module.__file__), list[ContractError]()
+    for cls, methods in zip(service_classes(module), SERVICE_METHODS.values(), strict=True):
+        errors += _mismatches(cls, methods, file)
+        public = {name: getattr(cls, name, None) for name in dir(cls) if not name.startswith("_")}
+        if coroutines := [name for name, method in public.items() if inspect.iscoroutinefunction(method)]:
+            errors.append(
+                ContractError(
+                    f"{cls.__name__}.{coroutines[0]} is async",
+                    where=f"{file}:{_line(public[coroutines[0]])}",
+                    wanted="plain methods and threads; only the Raft below a service may use asyncio",
+                )
+            )
+    if errors:
+        raise all_mismatches("the service", errors, where=file, advice=_SERVICE_ADVICE)
+
+
 def _contract_mismatches(cls: type, file: str) -> Iterator[ContractError]:
     methods = dict(REQUIRED_METHODS)
     try:
@@ -144,11 +206,17 @@ def _contract_mismatches(cls: type, file: str) -> Iterator[ContractError]:
             methods["__init__"] = _WITH_VOTERS
     except ContractError as error:
         yield error
+    yield from _mismatches(cls, methods, file)
+
+
+def _mismatches(cls: type, methods: dict[str, _MethodSpec], file: str) -> Iterator[ContractError]:
     for name, wanted in methods.items():
         method = inspect.getattr_static(cls, name, None)
         if name == "__init__" and method is object.__init__:
             method = None
-        if method is not None and method is inspect.getattr_static(SnapshottingRaft, name, None):
+        if method is not None and any(
+            method is inspect.getattr_static(each, name, None) for each in _PROTOCOLS
+        ):
             method = None  # only inherited from the contract's Protocol, which does nothing
         if method is not None:
             yield from _wrong_parameters(cls, name, wanted, file)

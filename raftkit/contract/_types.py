@@ -172,8 +172,9 @@ class ApplyReceiver(Protocol):
 class KVServer(Protocol):
     """A key/value server. Any public method but ``kill`` is a handler for clerks, and returns its reply.
 
-    ``raft`` has ``start``, ``get_state`` and ``snapshot``. After a restart, the server reads its snapshot from the
-    persister. It takes a snapshot when ``persister.raft_state_size()`` nears ``max_raft_state``; at -1 it takes none.
+    ``raft`` has ``start``, ``get_state`` and ``snapshot``. A command is any value that can be pickled; ``apply_ch``
+    gives an equal copy. After a restart, the server reads its snapshot from the persister. It takes a snapshot when
+    ``persister.raft_state_size()`` nears ``max_raft_state``; at -1 it takes none.
     """
 
     def __init__(

@@ -151,3 +151,17 @@ def hand(tmp_path: Path) -> Iterator[Callable[..., Hand]]:
     yield make
     for made in hands:
         made.world.close()
+
+
+@pytest.fixture
+def hand_for() -> Iterator[Callable[[Path], Hand]]:
+    """``hand_for(path)``: a world for an implementation that is written already."""
+    hands: list[Hand] = []
+
+    def make(path: Path) -> Hand:
+        hands.append(Hand(path))
+        return hands[-1]
+
+    yield make
+    for made in hands:
+        made.world.close()

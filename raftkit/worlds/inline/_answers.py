@@ -1,4 +1,4 @@
-"""What the methods of a Raft must return, and how that becomes plain data for the harness."""
+"""What the methods of a Raft or a clerk must return, and how that becomes plain data for the harness."""
 
 from collections.abc import Callable
 from typing import Any, NamedTuple
@@ -46,6 +46,12 @@ def _members(value: Any, servers: int) -> list[list[int]]:
     return [sorted({_number(server, range(servers)) for server in each}) for each in value]
 
 
+def _text(value: Any) -> str:
+    if not isinstance(value, str):
+        raise WrongShape
+    return str.encode(value, errors="replace").decode()  # MessagePack has no lone surrogates
+
+
 SHAPES = {
     "start": Shape("(index: int, term: int, is_leader: bool)", lambda value, _: _numbers_and_flag(value, 3)),
     "get_state": Shape("(term: int, is_leader: bool)", lambda value, _: _numbers_and_flag(value, 2)),
@@ -56,4 +62,8 @@ SHAPES = {
     "change_members": Shape("True or False", lambda value, _: _flag(value)),
     "get_members": Shape("Members(voters, learners, old_voters), with numbers of servers", _members),
     "transfer_leadership": Shape("anything", lambda value, _: None),
+    "snapshot": Shape("anything", lambda value, _: None),
+    "get": Shape('a str ("" for a missing key)', lambda value, _: _text(value)),
+    "put": Shape("anything", lambda value, _: None),
+    "append": Shape("anything", lambda value, _: None),
 }

@@ -79,7 +79,7 @@ def _waits_for(task: Task, alive: Mapping[Any, Server]) -> Task | None:
         return target
     server = alive.get(task.group)
     if server is not None and target is server.put_wait:
-        return server.snapshot_task
+        return server.taker
     return None
 
 

@@ -3,11 +3,14 @@
 import errno
 import shlex
 import sys
+from collections.abc import Callable
+from dataclasses import replace
 from difflib import get_close_matches
 from importlib.util import decode_source
 from pathlib import Path
+from types import ModuleType
 
-from raftkit.contract import ADAPTER, Location, check_interface, find_class, locate
+from raftkit.contract import ADAPTER, Location, check_interface, check_service, find_class, locate
 from raftkit.errors import ContractError, Refusal
 from raftkit.model import SECOND, Verdict, seconds
 from raftkit.simulator import Refused, Task
@@ -32,10 +35,22 @@ def check_implementation(spec: str, *, impls: Path | None = None) -> str:
         ContractError: The implementation cannot be loaded, or does not fit the contract.
     """
     location = locate(spec, impls=impls)
-    _check_text(location)
-    trial = _Trial(location)
-    trial.run()
+    check_location(location)
     return location.spec
+
+
+def check_location(location: Location) -> None:
+    """Like ``check_implementation``, for one that has been found."""
+    _check_text(location.raft)
+    _Trial(location.raft, _check_raft).run()
+    if location.service is not None:
+        code = location.service.code
+        _check_text(code)
+        _Trial(replace(code, roots=location.all_roots), lambda module, _: check_service(module)).run()
+
+
+def _check_raft(module: ModuleType, location: Location) -> None:
+    check_interface(find_class(module, location.class_name), file=str(location.path))
 
 
 _OWN_NETWORK = f"If your Raft has its own network or storage, {ADAPTER}"
@@ -47,8 +62,9 @@ _FOR_MAIN = (
 class _Trial(InlineWorld):
     """A world in which one server is loaded and never constructed."""
 
-    def __init__(self, location: Location) -> None:
+    def __init__(self, location: Location, check: Callable[[ModuleType, Location], None]) -> None:
         super().__init__(location, "check")
+        self._check = check
         self.error: BaseException | None = None
 
     def run(self) -> None:
@@ -67,8 +83,7 @@ class _Trial(InlineWorld):
 
     def _load(self, server: Server) -> None:
         try:
-            module = server.space.load(self.location.path, self.location.module)
-            check_interface(find_class(module, self.location.class_name), file=str(self.location.path))
+            self._check(server.module(self.location), self.location)
         finally:
             self.kernel.stop = True  # what the module's threads do after the import is irrelevant
 

@@ -25,7 +25,7 @@ def describe_race(server: "Server", race: Race) -> ServerRaised:
         server.incarnation,
         Verdict.FAILED.value,
         KIND,
-        f"server {server.number}: two threads use {what} at the same time, and nothing orders them",
+        f"{server.name}: two threads use {what} at the same time, and nothing orders them",
         "",
         "",
         accesses=(
@@ -77,7 +77,8 @@ def _held(server: "Server", held: tuple[BaseLock, ...]) -> str:
 
 def _name(server: "Server", lock: BaseLock) -> str:
     """Name a lock by the implementation's attribute that holds it or its Condition; else by its kind."""
-    for name, value in getattr(server.instance, "__dict__", {}).items():
-        if value is lock:
-            return f"self.{name}"
+    for instance in (server.instance, getattr(server, "kv", None)):
+        for name, value in getattr(instance, "__dict__", {}).items():
+            if value is lock:
+                return f"self.{name}"
     return lock.name

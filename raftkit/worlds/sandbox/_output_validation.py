@@ -16,6 +16,7 @@ from raftkit.model import MOST_DRIFT_PPM, Verdict
 from raftkit.worlds.messages import (
     Answer,
     ApplyMessage,
+    ApplySeen,
     CreateServer,
     Declared,
     DeliverRequest,
@@ -27,11 +28,14 @@ from raftkit.worlds.messages import (
     NumberDrawn,
     Persisted,
     Recorded,
+    Role,
     RpcReply,
     RpcRequest,
     SaveFailed,
     ServerRaised,
+    SnapshotSeen,
     SourceLoaded,
+    StartSeen,
     ToHarness,
     ToWorld,
     ZeroSleeps,
@@ -58,9 +62,18 @@ _ANSWERS: dict[str, Callable[[bytes], Any]] = {
         "change_members": bool,
         "get_members": tuple[list[int], list[int], list[int]],
         "transfer_leadership": None,
+        "get": str | tuple[str, Annotated[int, msgspec.Meta(ge=0)], str],
+        "put": str | None,
+        "append": None,
     }.items()
 }
 """The shape of each answer, by the name of its message, or by the method of an Invoke."""
+_SENDERS: dict[type, tuple[Role, ...]] = {
+    ApplyMessage: (Role.RAFT,),
+    **dict.fromkeys((StartSeen, ApplySeen, SnapshotSeen), (Role.KV_SERVER,)),
+    **dict.fromkeys((NamesGiven, Declared, Persisted), (Role.RAFT, Role.KV_SERVER)),
+}
+"""The outputs that not every machine can have."""
 
 
 class InvalidOutput(Exception):
@@ -73,6 +86,7 @@ class OutputValidator:
     def __init__(self) -> None:
         self._servers = 0
         self._incarnations: dict[int, int] = {}
+        self._roles: dict[int, Role] = {}
         self._asked: dict[int, tuple[int, str]] = {}
         self._delivered: dict[int, tuple[int, int]] = {}
         self._last_call = 0
@@ -84,6 +98,9 @@ class OutputValidator:
             RpcRequest: self._request,
             RpcReply: self._reply,
             ApplyMessage: self._apply,
+            StartSeen: self._start_seen,
+            ApplySeen: self._apply_seen,
+            SnapshotSeen: self._snapshot_seen,
             Persisted: self._persisted,
             SaveFailed: self._save_failed,
             NumberDrawn: self._number_drawn,
@@ -109,6 +126,7 @@ class OutputValidator:
             self._asked[message.call] = message.server, kind.__name__  # type: ignore[union-attr]
             if isinstance(message, CreateServer):
                 self._incarnations[message.server] = message.incarnation
+                self._roles[message.server] = message.role
                 self._servers = message.servers
                 self._is_watched = message.is_watched
 
@@ -174,6 +192,22 @@ class OutputValidator:
             raise InvalidOutput("an ApplyMsg with both a command and a snapshot, or with neither")
         self._number(output.index, "a log index")
         self._number(output.term, "a term")
+
+    def _start_seen(self, output: StartSeen) -> None:
+        self._from(output, output.server, output.incarnation)
+        self._number(output.index, "a log index")
+        self._number(output.term, "a term")
+
+    def _apply_seen(self, output: ApplySeen) -> None:
+        self._from(output, output.server, output.incarnation)
+        self._number(output.index, "a log index")
+        self._number(output.term, "a term")
+        self._size(output.snapshot_size)
+
+    def _snapshot_seen(self, output: SnapshotSeen) -> None:
+        self._from(output, output.server, output.incarnation)
+        self._number(output.index, "a log index")
+        self._size(output.size)
 
     def _persisted(self, output: Persisted) -> None:
         self._from(output, output.server, output.incarnation)
@@ -243,6 +277,12 @@ class OutputValidator:
             raise InvalidOutput(
                 f"{name} of server {server} in incarnation {incarnation}, which does not exist"
             )
+        if (role := self._roles[server]) not in _SENDERS.get(type(output), (role,)):
+            raise InvalidOutput(f"{type(output).__name__} of machine {server}, which has the role {role}")
+
+    def _size(self, size: int) -> None:
+        if not 0 <= size < _NUMBER:
+            raise InvalidOutput(f"a snapshot of {size} bytes")
 
     def _number(self, value: int, what: str) -> None:
         if not -_NUMBER < value < _NUMBER:

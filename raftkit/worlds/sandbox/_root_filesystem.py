@@ -92,9 +92,9 @@ def enter_root(order: SpawnRequest) -> None:
         _link(link)
     for path in (*visible, *_DEVICES):
         _show(path)
-    if any(_is_inside(root, DATA) for root in order.roots):
+    if bundled := [root for root in order.roots if _is_inside(root, DATA)]:
         _mask(DATA)
-        for root in order.roots:  # one of raftkit's own implementations, inside of what is hidden
+        for root in bundled:  # one of raftkit's own implementations, inside of what is hidden
             _show(root)
     for path in hidden_paths(order):
         _mask(path)

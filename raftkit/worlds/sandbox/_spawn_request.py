@@ -5,7 +5,7 @@ from pathlib import Path
 
 import msgspec
 
-from raftkit.contract import Location
+from raftkit.contract import DataModel, Location, Service
 from raftkit.model import Instrumentation, Limits
 
 ADDRESS_FACTOR = 4
@@ -34,6 +34,22 @@ class Command(msgspec.Struct, frozen=True, gc=False):
     is_build: bool = False
 
 
+class PythonFile(msgspec.Struct, frozen=True, gc=False):
+    """One half of a key/value service, as in its ``Location``."""
+
+    path: str
+    roots: list[str]
+    module: str
+
+    @classmethod
+    def of(cls, location: Location) -> "PythonFile":
+        return cls(str(location.path), [str(root) for root in location.roots], location.module)
+
+    @property
+    def location(self) -> Location:
+        return Location(Path(self.path), tuple(map(Path, self.roots)), self.module)
+
+
 class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
     """A world for one test, or a look at an implementation's shape when ``seed`` is empty.
 
@@ -50,6 +66,7 @@ class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
         schedule: What the seed is turned into.
         tools: Of a program in another language, what it needs beside its folder: its interpreter's place. None for a
             world of Python's.
+        service: The code of a key/value service, and the Raft below it; empty for a Raft.
     """
 
     path: str
@@ -66,6 +83,7 @@ class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
     schedule: int = 1
     tools: list[str] | None = None
     command: Command | None = None
+    service: tuple[PythonFile, ...] = ()
 
     @property
     def is_build(self) -> bool:
@@ -73,7 +91,10 @@ class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def location(self) -> Location:
-        return Location(Path(self.path), tuple(map(Path, self.roots)), self.module, self.class_name)
+        halves = [half.location for half in self.service]
+        service = Service(DataModel.APPEND, halves[0], halves[1]) if halves else None
+        roots = tuple(map(Path, self.roots))
+        return Location(Path(self.path), roots, self.module, self.class_name, service=service)
 
 
 class Spawned(msgspec.Struct, frozen=True, tag="Born", gc=False):
@@ -112,9 +133,10 @@ def spawn_request_for(
 
     ``hidden`` names what its code must not see even if it lies beside it; empty names are left out.
     """
+    service = location.service
     return SpawnRequest(
         path=str(location.path),
-        roots=[str(root) for root in location.roots],
+        roots=[str(root) for root in location.all_roots],
         module=location.module,
         class_name=location.class_name,
         seed=seed,
@@ -125,4 +147,5 @@ def spawn_request_for(
         instrument=instrument,
         deviations=deviations,
         schedule=schedule,
+        service=() if service is None else (PythonFile.of(service.code), PythonFile.of(service.raft)),
     )

@@ -71,8 +71,10 @@ class Compiler:
         self._waiting: list[str] = []
         self._seen: set[tuple[str, bytes, Instrumentation]] = set()
 
-    def compile(self, path: str, roots: Sequence[str], instrument: Instrumentation) -> None:
-        """Have the code ready of a file and of the modules in ``roots`` that it imports, as far as they compile.
+    def compile(
+        self, path: str, roots: Sequence[str], instrument: Instrumentation, others: Sequence[str] = ()
+    ) -> None:
+        """Compile a file, its ``others``, and the modules in ``roots`` that they import, as far as they compile.
 
         Code of another implementation is dropped, so that a forked process cannot find it in its
         memory.
@@ -82,7 +84,7 @@ class Compiler:
             self._seen.clear()
             self._implementation, self._waiting = path, []
         began = time.monotonic()
-        self._waiting.append(path)
+        self._waiting += [path, *others]
         while self._waiting and time.monotonic() - began < AHEAD_SECONDS:
             file = self._waiting.pop()
             source = _read(file)

@@ -1,0 +1,258 @@
+"""The machines of a key/value service: a server with its Raft, and a clerk.
+
+The world makes the Raft and the channel, and so it sees all that passes between the Raft and the service.
+"""
+
+from collections import deque
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, NoReturn
+
+import msgspec
+
+from raftkit.contract import ApplyMsg, service_classes
+from raftkit.errors import ContractError
+from raftkit.simulator import Task
+from raftkit.worlds.inline._answers import is_int
+from raftkit.worlds.inline._command_text import CommandText
+from raftkit.worlds.inline._server import Handler, LocalApplyChannel, LocalPeer, LocalPersister, Server, Wait
+from raftkit.worlds.inline._tracebacks import safe_repr
+from raftkit.worlds.messages import ApplyMessage, ApplySeen, CreateServer, SnapshotSeen, StartSeen
+
+if TYPE_CHECKING:
+    from raftkit.worlds.inline._world import InlineWorld
+
+QUICK_TRIES = 8
+RETRY_NS = 5_000_000
+"""After ``QUICK_TRIES`` requests for one call, a clerk's requests leave at least this far apart.
+
+A clerk may retry without a pause. It would then send thousands of requests during each election.
+"""
+_encode = msgspec.msgpack.Encoder().encode
+_GET_WAIT = Wait("the next ApplyMsg of its Raft")
+
+
+def _load_classes(server: Server) -> tuple[type, type]:
+    service = server.world.location.service
+    assert service is not None
+    return service_classes(server.module(service.code))
+
+
+class ServiceServer(Server):
+    """A ``KVServer`` and the Raft below it. ``cls`` and ``instance`` are the Raft's.
+
+    Attributes:
+        kv: The instance of ``KVServer``, once it is constructed.
+    """
+
+    def __init__(self, world: "InlineWorld", number: int, incarnation: int, servers: int) -> None:
+        super().__init__(world, number, incarnation, servers)
+        self.kv: Any = None
+        self.commands = CommandText(self.space)
+        self.apply_ch: ServiceChannel = ServiceChannel(self)
+        self._clerk_handlers: dict[str, Handler] = {}
+
+    def load(self) -> None:
+        super().load()
+        self.kv_class, _ = _load_classes(self)
+
+    def construct_service(self, message: CreateServer) -> None:
+        """Construct the ``KVServer``, after its Raft; its own exceptions pass through."""
+        persister = ReadOnlyPersister(self.persister)
+        self.kv = self.kv_class(
+            ObservedRaft(self), ApplyReceiver(self.apply_ch), persister, message.max_state
+        )
+
+    def clerk_handler(self, method: str) -> Handler:
+        """Like ``handler``, for a call from a clerk."""
+        return self.cached_handler(self._clerk_handlers, self.kv_class, method)
+
+    def call_kill(self) -> None:
+        if self.kv is not None:
+            self.kv.kill()
+        super().call_kill()
+
+    @property
+    def taker(self) -> Task | None:
+        receivers = self.apply_ch.receivers
+        return receivers[0] if len(receivers) == 1 and not receivers[0].done else None
+
+
+class ObservedRaft:
+    """``raft``, as the service has it. Its methods block, also if the Raft uses asyncio."""
+
+    __slots__ = ("_server",)
+
+    def __init__(self, server: ServiceServer) -> None:
+        self._server = server
+
+    def start(self, command: Any) -> tuple[int, int, bool]:
+        server = self._server
+        text = server.commands.encode(command)
+        index, term, is_leader = server.world.call_raft(server, "start", text)
+        if not server.cut:
+            seen = StartSeen(server.number, server.incarnation, _encode(text), index, term, is_leader)
+            server.world.emit(seen)
+        return index, term, is_leader
+
+    def get_state(self) -> tuple[int, bool]:
+        term, is_leader = self._server.world.call_raft(self._server, "get_state")
+        return term, is_leader
+
+    def snapshot(self, index: int, snapshot: bytes) -> None:
+        server = self._server
+        if not is_int(index) or not isinstance(snapshot, bytes | bytearray | memoryview):
+            found = f"{safe_repr(index, 60)} and {type(snapshot).__name__}"
+            raise TypeError(f"raft.snapshot takes an index and bytes, not {found}")
+        snapshot = bytes(snapshot)
+        if not server.cut:
+            server.world.emit(SnapshotSeen(server.number, server.incarnation, int(index), len(snapshot)))
+        server.world.call_raft(server, "snapshot", index, snapshot)
+
+    def kill(self) -> None:
+        """Do nothing: the world kills the Raft after the service."""
+
+    def __getattr__(self, name: str) -> NoReturn:
+        raise AttributeError(
+            f"raft has no {name}: a service uses only start, get_state and snapshot, so that it runs on any Raft"
+        )
+
+    def __reduce_ex__(self, protocol: Any) -> NoReturn:
+        raise TypeError("a Raft stays with its server")
+
+
+class ServiceChannel(LocalApplyChannel):
+    """The unbuffered channel between a Raft and a ``KVServer``.
+
+    Attributes:
+        receivers: The first two threads that have called ``get``. If there is only one, a ``put`` depends on it.
+    """
+
+    __slots__ = ("_messages", "_waiting", "receivers")
+    _server: ServiceServer
+
+    def __init__(self, server: ServiceServer) -> None:
+        super().__init__(server)
+        self.receivers: list[Task] = []
+        self._messages: deque[tuple[ApplyMessage, Any]] = deque()  # in step with the server's ``puts``
+        self._waiting: deque[Task] = deque()
+
+    def put(self, message: ApplyMsg) -> None:
+        if self._server.world.kernel.current is self._server.constructor:
+            self._hand_over(
+                message, lambda: None
+            )  # the service begins only when this constructor has returned
+        else:
+            super().put(message)
+
+    def take(self) -> ApplyMsg:
+        """Wait for a message, and let its ``put`` return."""
+        server, world = self._server, self._server.world
+        task = world.kernel.current
+        assert task is not None
+        if len(self.receivers) < 2 and task not in self.receivers:
+            self.receivers.append(task)
+        while not self._messages or server.cut:
+            self._waiting.append(task)
+            world.kernel.park(_GET_WAIT)
+        put, command = self._messages.popleft()
+        server.puts.popleft()()
+        world.take_over(server.service)
+        size = len(put.snapshot or b"")
+        world.emit(ApplySeen(server.number, server.incarnation, put.index, put.command, size, put.term))
+        if put.snapshot is None:
+            return ApplyMsg(
+                command_valid=True, command=server.commands.decode(command), command_index=put.index
+            )
+        return ApplyMsg(
+            snapshot_valid=True, snapshot=put.snapshot, snapshot_term=put.term, snapshot_index=put.index
+        )
+
+    def _offer(self, output: ApplyMessage, command: Any) -> None:
+        self._messages.append((output, command))
+        if self._waiting:
+            self._server.world.kernel.wake(self._waiting.popleft())
+
+
+class ApplyReceiver:
+    """``apply_ch``, as the service has it."""
+
+    __slots__ = ("_channel",)
+
+    def __init__(self, channel: ServiceChannel) -> None:
+        self._channel = channel
+
+    def get(self) -> ApplyMsg:
+        return self._channel.take()
+
+    def __reduce_ex__(self, protocol: Any) -> NoReturn:
+        raise TypeError("an apply channel stays with its server")
+
+
+class ReadOnlyPersister:
+    """``persister``, as the service has it. A save would overwrite the Raft's."""
+
+    def __init__(self, persister: LocalPersister) -> None:
+        self.read_raft_state, self.read_snapshot = persister.read_raft_state, persister.read_snapshot
+        self.raft_state_size, self.snapshot_size = persister.raft_state_size, persister.snapshot_size
+
+    def save_raft_state(self, *_: Any, **__: Any) -> NoReturn:
+        raise ContractError(
+            "the service saves with the persister",
+            wanted="only the Raft saves",
+            advice="call raft.snapshot(index, snapshot): the Raft then saves the snapshot together with its log",
+        )
+
+    save_state_and_snapshot = save_raft_state
+
+
+class ClerkMachine(Server):
+    """A ``Clerk``. It has no handlers; those of ``KVServer`` say how its requests are encoded."""
+
+    def __init__(self, world: "InlineWorld", number: int, incarnation: int, servers: int) -> None:
+        super().__init__(world, number, incarnation, servers)
+        self.name = f"clerk {number - servers}"
+        self.peers = [ClerkPeer(self, target) for target in range(servers)]
+        self._tries = 0
+        self._last_try_ns = 0
+
+    def load(self) -> None:
+        self._kv_class, self.cls = _load_classes(self)
+
+    @property
+    def is_async(self) -> bool:
+        return False
+
+    @property
+    def names(self) -> None:
+        return None
+
+    def construct(self, message: CreateServer) -> None:
+        assert self.cls is not None
+        self.instance = self.cls([self.peers[server] for server in message.peers])
+
+    def method(self, name: str) -> Callable[..., Any]:
+        self._tries = 0  # the harness begins a call
+        return (lambda: None) if name == "kill" else getattr(self.instance, name)
+
+    def handler(self, method: str) -> Handler:
+        return self.cached_handler(self._handlers, self._kv_class, method)
+
+    def pace(self) -> None:
+        """Wait until the next request may leave."""
+        kernel = self.world.kernel
+        self._tries += 1
+        wait_ns = self._last_try_ns + RETRY_NS - kernel.now_ns if self._tries > QUICK_TRIES else 0
+        if wait_ns > 0:
+            kernel.sleep(wait_ns)
+        self._last_try_ns = kernel.now_ns
+
+
+class ClerkPeer(LocalPeer):
+    """``servers[i]`` of a clerk."""
+
+    __slots__ = ()
+    _server: ClerkMachine
+
+    def call(self, method: str, args: Any) -> Any:
+        self._server.pace()
+        return super().call(method, args)
