@@ -21,6 +21,8 @@ class Trait(Flag):
     """It depends on what the fields of messages mean, so it lists the meanings that raftkit has learned."""
     BY_STEP = auto()
     """A step of the test finds it. Such failures are grouped by their step, and a correct Raft may have them."""
+    SERVICE = auto()
+    """A check of a key/value service finds it. It does not prove that the Raft below is wrong."""
 
     # Where the explanation starts.
     AT_EVENT = auto()
@@ -162,7 +164,12 @@ KINDS = {
     "SavedStateGrows": FailureKind(rules.SNAPSHOT, _T.OWN_STEP | _T.SNAPSHOTS | _T.DATED),
     "EntriesKept": FailureKind(rules.FREED_ENTRIES, _T.SNAPSHOTS | _T.DATED),
     # Clients, and the checks of a suite
-    "NotLinearizable": FailureKind(rules.LINEARIZABILITY),
+    "NotLinearizable": FailureKind(rules.LINEARIZABILITY, _T.SERVICE),
+    "CallNeverReturned": FailureKind(rules.ANSWERS, _T.SERVICE),
+    "ServiceStateTooLarge": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE),
+    "SnapshotTooLarge": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE),
+    "SnapshotAhead": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE),
+    "UnwantedSnapshot": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE),
     "NothingAnswered": FailureKind(rules.ANSWERS, _T.BY_STEP),
     "LinearizabilityUnknown": FailureKind(rules.BOUNDED_SEARCH),
     "CheckFailed": FailureKind(rules.SUITE_CHECK, _T.BY_STEP | _T.MISPLACED),

@@ -11,6 +11,8 @@ from raftkit.evidence import NO_EVIDENCE, Evidence
 
 STORM = "storm"
 """The part whose tests are short storms: it comes after the lab's parts, and has a total limit of its own."""
+KV = "kv"
+"""The part whose tests are for a key/value service."""
 CHAOS = "chaos"
 """The part of the named scenarios, and of drawn ones."""
 NO_SNAPSHOTS = "NoSnapshots"
@@ -41,6 +43,11 @@ def seconds(ns: int) -> str:
     while text.endswith("0") and len(text.split(".")[1]) > 3:
         text = text[:-1]
     return text + "s"
+
+
+def machine_name(machine: int, servers: int) -> str:
+    """``S2`` for a server, ``C0`` for a clerk; the machines of clerks follow those of the servers."""
+    return f"S{machine}" if machine < servers else f"C{machine - servers}"
 
 
 @dataclass(frozen=True, slots=True)

@@ -86,6 +86,12 @@ SNAPSHOT = PaperRule(
     "Check that the index, the term and the bytes of a snapshot are saved together, and that all three "
     "belong to the same snapshot.",
 )
+SERVICE_SNAPSHOT = PaperRule(
+    "Raft §7",
+    "When the saved Raft state nears its limit, the service gives its Raft a snapshot, with the index of the last "
+    "command that it has executed. The snapshot holds the keys, and what is needed to recognise repeated requests.",
+    "Find where the service compares the size of the Raft state with the limit, and what it puts into a snapshot.",
+)
 LOCKS = PaperRule(
     "the lab's advice on locking",
     "While a thread holds a lock, it must not wait for anything that may need this lock: no RPC, and "

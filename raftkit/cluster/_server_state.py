@@ -2,18 +2,17 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Protocol
+from typing import Any, Protocol
 
 import msgspec
 
 from raftkit.simulator import Task
-from raftkit.worlds import ApplyMessage
 
 
 class ServiceProtocol(Protocol):
     """What the cluster needs of the service above one incarnation of a server."""
 
-    def offer(self, message: ApplyMessage, /) -> None: ...
+    def offer(self, message: Any, /) -> None: ...
     def stop(self) -> None: ...
 
 

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable
 from itertools import pairwise
 
 from raftkit.linearizability._counterexample import Counterexample
-from raftkit.linearizability._history import Action, Kind, Operation, Outcome, Result
+from raftkit.linearizability._history import Action, Kind, Operation, Outcome, Result, VersionedResult
 from raftkit.model import seconds
 
 # -- A counter-example in sentences
@@ -19,19 +19,21 @@ from raftkit.model import seconds
 LONGEST_VALUE = 40
 
 
-def headline(found: Counterexample) -> str:
+def headline(found: Counterexample, caller: str = "client") -> str:
     """Say in one sentence what cannot be: ``client 2 read x = 1, 2.100s to 2.200s, after ...``."""
     blocked = found.blocked
-    text = f"client {blocked.client} {describe_operation(blocked)}, {_when(blocked)}"
+    text = f"{caller} {blocked.client} {describe_operation(blocked)}, {_when(blocked)}"
     before = [o for o in found.operations if o.outcome is Outcome.OK and _is_before(o, blocked)]
     if before:
         last = max(before, key=lambda o: o.returned_ns or 0)
         what, at = describe_operation(last), seconds(last.returned_ns or 0)
-        return f"{text}, after client {last.client} {what}, acknowledged at {at}"
+        return f"{text}, after {caller} {last.client} {what}, acknowledged at {at}"
     return f"{text}: no order of the operations on {found.key} explains this"
 
 
-def describe_counterexample(found: Counterexample, show_time: Callable[[int], str] = seconds) -> list[str]:
+def describe_counterexample(
+    found: Counterexample, show_time: Callable[[int], str] = seconds, caller: str = "client"
+) -> list[str]:
     """Tell it operation by operation, by the moments of their calls."""
     lines = []
     for operation in found.operations:
@@ -43,7 +45,7 @@ def describe_counterexample(found: Counterexample, show_time: Callable[[int], st
             if place
             else ""
         )
-        line = f"client {operation.client} {describe_operation(operation)}, {_when(operation, show_time)}"
+        line = f"{caller} {operation.client} {describe_operation(operation)}, {_when(operation, show_time)}"
         lines.append(f"{line}: {note}" if note else line)
     if found.others:
         lines.append(f"({found.others} more operations on {found.key} cannot explain this result either)")
@@ -52,9 +54,11 @@ def describe_counterexample(found: Counterexample, show_time: Callable[[int], st
 
 def describe_operation(operation: Operation) -> str:
     """Say what an operation did, or tried to do: ``read x = 1``."""
-    if operation.outcome is not Outcome.OK:
-        return f"asked for {describe_action(operation.action)}"
     action = operation.action
+    if isinstance(operation.result, VersionedResult) and (action.expected or operation.result.error != "OK"):
+        return f"called {describe_action(action)} and got {shown(operation.result.error)}"
+    if operation.outcome is not Outcome.OK:
+        return f"asked for {describe_action(action)}"
     match action.kind:
         case Kind.GET:
             return f"read {action.key} = {shown(operation.result)}"
@@ -74,7 +78,8 @@ def describe_action(action: Action) -> str:
         case Kind.GET:
             return f"get {action.key}"
         case Kind.PUT:
-            return f"put {action.key}={shown(action.value)}"
+            version = action.expected and f" at version {action.expected}"
+            return f"put {action.key}={shown(action.value)}{version}"
         case Kind.APPEND:
             return f"append {action.key}+{shown(action.value)}"
         case Kind.COMPARE_AND_SET:
@@ -83,6 +88,9 @@ def describe_action(action: Action) -> str:
 
 def shown(value: Result) -> str:
     """Show a value: its end, when it is long, since that is where values grow."""
+    if isinstance(value, VersionedResult):
+        is_read = value.error == "OK" and (value.value or value.version)
+        return f"{shown(value.value)} (version {value.version})" if is_read else shown(value.error)
     text = "[" + " ".join(value) + "]" if isinstance(value, tuple) else str(value)
     if text in ("", "[]"):
         return "nothing"
@@ -104,7 +112,7 @@ WIDEST = 150
 _GAP = 2
 
 
-def draw_counterexample(found: Counterexample) -> list[str]:
+def draw_counterexample(found: Counterexample, caller: str = "client") -> list[str]:
     """Draw it; no lines when it would be too wide to read."""
     columns = _columns(found.operations)
     width = max(columns.values(), default=0) + 1
@@ -115,11 +123,11 @@ def draw_counterexample(found: Counterexample) -> list[str]:
         {operation.client for operation in found.operations},
         key=lambda client: (len(str(client)), str(client)),
     )
-    names = max(10, *(len(f"client {client}") for client in clients))
+    names = max(10, *(len(f"{caller} {client}") for client in clients))
     for client in clients:
         mine = [operation for operation in found.operations if operation.client == client]
         for row, overlapping in enumerate(_rows(mine)):
-            name = f"client {client}" if row == 0 else ""
+            name = f"{caller} {client}" if row == 0 else ""
             text = _lane(overlapping, columns, width)
             mark = "  impossible in any order" if any(o is found.blocked for o in overlapping) else ""
             lines.append(f"{name:<{names}} {text.rstrip()}{mark}".rstrip())
@@ -179,4 +187,4 @@ def _label(operation: Operation) -> str:
 
 
 def _answers(operation: Operation) -> bool:
-    return operation.action.kind in (Kind.GET, Kind.COMPARE_AND_SET)
+    return operation.action.kind in (Kind.GET, Kind.COMPARE_AND_SET) or operation.result is not None

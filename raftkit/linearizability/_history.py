@@ -16,7 +16,16 @@ class Kind(StrEnum):
     COMPARE_AND_SET = "compare_and_set"
 
 
-Result: TypeAlias = str | bool | tuple[str, ...] | None
+@dataclass(frozen=True, slots=True)
+class VersionedResult:
+    """The answer of a service whose keys have versions. Only a get has ``value`` and ``version``."""
+
+    error: str
+    value: str = ""
+    version: int = 0
+
+
+Result: TypeAlias = str | bool | tuple[str, ...] | VersionedResult | None
 """A value that was read, whether a comparison held, or None for what answers nothing."""
 
 
@@ -26,7 +35,7 @@ class Action:
 
     Attributes:
         value: What to write; empty for a get.
-        expected: What a compare-and-set replaces.
+        expected: What a compare-and-set replaces, or the version that a put names.
     """
 
     kind: Kind
@@ -60,7 +69,7 @@ class Operation:
         client: The caller: a number, or a name if an imported history has names.
         called_ns: When, in virtual time; only the order matters to a verdict.
         returned_ns: When the answer came, or the client gave up; None when it still waits.
-        result: What it answered; only an ``OK`` has one.
+        result: What it answered; only an ``OK`` has one, and a put that has returned ErrMaybe.
     """
 
     client: int | str

@@ -1,10 +1,11 @@
 """Builds what a run needs: a world, a simulation, a cluster, and one Raft group of all its servers."""
 
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from raftkit.cluster import Cluster, ClusterOptions, Simulation
-from raftkit.cluster.raft_group import RaftGroup, ServiceOptions
-from raftkit.contract import edition_of, locate
+from raftkit.cluster.raft_group import ObservedGroup, RaftGroup, ServiceOptions
+from raftkit.contract import DataModel, edition_of, locate
 from raftkit.runner import progress
 from raftkit.runner.make_world import make_world
 from raftkit.runner.request import RunRequest
@@ -39,20 +40,38 @@ def assemble_test(
         network_salt=request.network_salt,
         timeouts=test.timeouts,
     )
+    if (service := request.location.service) is not None and test.clerks:
+        # One more clerk makes the calls of the checks.
+        cluster_options = replace(
+            cluster_options, clerks=test.clerks + 1, shuffles=service.model is DataModel.APPEND
+        )
     service_options = ServiceOptions(
         snapshots=test.takes_snapshots,
         staggered=test.service in ("staggered", "slow"),
         slow=test.service == "slow",
         loose_applies=edition_of(locate(request.implementation)).allows_loose_applies,
     )
-    return RaftGroup(Cluster(simulation, seed, trace, cluster_options), range(test.servers), service_options)
+    return _group(simulation, seed, trace, test, cluster_options, service_options)
 
 
 def assemble_side_run(request: RunRequest, test: Test, seed: str, trace: Trace) -> RaftGroup:
     """Return the group for a side run: the test's servers on a reliable network, with ordinary services."""
     simulation = _watched(Simulation(make_world(request, test, seed, None), seed))
-    cluster = Cluster(simulation, seed, trace, ClusterOptions(servers=test.servers))
-    return RaftGroup(cluster, range(test.servers), ServiceOptions(snapshots=test.takes_snapshots))
+    options = ClusterOptions(servers=test.servers)
+    return _group(simulation, seed, trace, test, options, ServiceOptions(snapshots=test.takes_snapshots))
+
+
+def _group(
+    simulation: Simulation,
+    seed: str,
+    trace: Trace,
+    test: Test,
+    options: ClusterOptions,
+    services: ServiceOptions,
+) -> RaftGroup:
+    options = replace(options, is_service=test.clerks > 0, max_state=test.max_raft_state)
+    group = ObservedGroup if test.clerks else RaftGroup
+    return group(Cluster(simulation, seed, trace, options), range(test.servers), services)
 
 
 def _watched(simulation: Simulation) -> Simulation:

@@ -144,6 +144,8 @@ class Diagnosis:
             failure = self._with_pending(failure)
         elif is_overdue(failure.kind) and not failure.details:
             failure = self._with_threads(failure)
+        elif failure.kind == "CallNeverReturned":
+            failure = with_threads(failure, sorted(self._world.threads(), key=lambda each: each.asked_ns < 0))
         elif failure.kind == "CommittedWithoutMajority":
             failure = with_grown_list(failure, self._world.grown_lists())
         elif failure.kind == "AppliedOutOfOrder" and not self._is_debugged:

@@ -31,6 +31,7 @@ from raftkit.oracles import (
 from raftkit.oracles.rpc_flood import RpcFlood
 from raftkit.suite import Test
 from raftkit.trace import Event, RanOn, RpcDelayed, Trace, Warned
+from raftkit.trace.messages import SERVICE_PREFIX
 from raftkit.worlds import AfterKillState
 
 
@@ -52,7 +53,7 @@ class OracleRunner:
 
     def __init__(self, test: Test, trace: Trace, mode: RunMode, quorum: Quorum) -> None:
         self._members = quorum.members
-        self._is_only_group = quorum.size == test.servers
+        self._is_only_group = quorum.size == test.servers and not test.clerks
         self._trace = trace
         self._mode = mode
         self._warns_at_once = test.schedule_in(mode.schedule) > 1
@@ -100,19 +101,35 @@ class OracleRunner:
         if isinstance(listener, TakesByKind):
             takers = listener.takers
         if not self._is_only_group:  # most runs have one group, and save this call for each event
-            takers = {kind: partial(self._pass_on, taker) for kind, taker in takers.items()}
+            takers = {kind: self._for_members(kind, taker) for kind, taker in takers.items()}
         for kind, taker in takers.items():
             self._trace.subscribe(taker, kind)
         if offers(listener, StopsListening):
             listener.on_done = partial(self._trace.unsubscribe, *takers.values())
 
-    def _pass_on(self, taker: Callable[[Any], None], event: Event) -> None:
-        """Call ``taker``, unless the event is about a server outside the group."""
-        if type(event) is RpcDelayed and event.call not in self.record.calls:  # it names only its call
-            return
-        servers = (getattr(event, name) for name in ("server", "source", "target") if hasattr(event, name))
-        if all(server in self._members for server in servers):
-            taker(event)
+    def _for_members(self, kind: type[Event], taker: Callable[[Any], None]) -> Callable[[Any], None]:
+        """Return a taker that leaves out the events of other machines, and the calls to a key/value service."""
+        members, fields = frozenset(self._members), kind.__struct_fields__
+
+        def of_server(event: Any) -> None:
+            if event.server in members:
+                taker(event)
+
+        def of_call(event: Any) -> None:
+            if (
+                event.source in members
+                and event.target in members
+                and not event.method.startswith(SERVICE_PREFIX)
+            ):
+                taker(event)
+
+        def of_delay(event: RpcDelayed) -> None:
+            if event.call in self.record.calls:
+                taker(event)
+
+        if kind is RpcDelayed:
+            return of_delay
+        return of_call if "source" in fields else of_server if "server" in fields else taker
 
     def excuse(self, *facts: str) -> str:
         """The first of some facts that has happened, by which a sound design rules out what the test looks for."""

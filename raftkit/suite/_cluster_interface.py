@@ -17,7 +17,7 @@ class TaskProtocol(Protocol):
         """Whether it has ended."""
         ...
 
-    def join(self) -> None:
+    def join(self) -> object:
         """Wait until it has ended."""
         ...
 

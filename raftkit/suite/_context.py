@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from raftkit.cluster.clerks import Clerks
 from raftkit.contract import Edition
 from raftkit.errors import RunFailed, SuiteError
 from raftkit.evidence import Evidence
@@ -89,6 +90,7 @@ class SuiteRun:
     background: list[TaskProtocol] = field(default_factory=list)
     wakes_ns: int = 0
     clients: Any = None
+    clerks: Clerks | None = None
     steps_run: int = 0
     term_variables: set[str] = field(default_factory=set)
     acceptor_variables: set[str] = field(default_factory=set)

@@ -12,6 +12,7 @@ from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import read_plagues
 from raftkit.suite._field_types import ExpressionSpec, identifier, text, word, words
 from raftkit.suite._model import Judgement, NetworkKind, ServiceKind, Share, Suite, Test
+from raftkit.suite._service_tests import check_service_test, read_clerks, read_max_raft_state
 from raftkit.suite._step import Shared, Step, check_steps, read_step
 from raftkit.suite._timeout_order import read_timeouts
 from raftkit.suite._yaml_nodes import (
@@ -108,7 +109,11 @@ class _SuiteReader:
             )
         steps = self.steps(fields["steps"])
         check_steps(steps, Scope(values["servers"], budget=self.budget))
-        return Test(id=test_id, part=part, suite=self.file, line=key.place.line, steps=steps, **values)
+        if values.get("max_raft_state", -1) > 0:
+            values["service"] = "snapshotting"
+        test = Test(id=test_id, part=part, suite=self.file, line=key.place.line, steps=steps, **values)
+        check_service_test(test, fields)
+        return test
 
     def duration(self, node: YamlNode, servers: int) -> int:
         """Read a time that is known before the test runs, in nanoseconds."""
@@ -226,6 +231,8 @@ _TEST_FIELDS: dict[str, Callable[[YamlNode], Any]] = {
     "network": lambda node: word(node, get_args(NetworkKind)),
     "service": lambda node: word(node, get_args(ServiceKind)),
     "needs": lambda node: words(node, tuple(NEEDS)),
+    "clerks": read_clerks,
+    "max_raft_state": read_max_raft_state,
     "cost": _cost,
     "deviations": _whole_number,
     "schedule": _schedule,

@@ -35,6 +35,8 @@ class Test:
         suite: The file, as it was named.
         network: The kind of network at the beginning.
         service: Whether the service takes snapshots, and whether all servers take them at the same indexes.
+        clerks: How many clerks its steps can use; with any, it is a test of a key/value service.
+        max_raft_state: The bytes of Raft state at which that service takes a snapshot; -1 for never.
         needs: The optional parts of the contract without which it is not applicable.
         cost: CPU time relative to an ordinary test; a runner starts the longest first.
         background: Faults that come beside the steps.
@@ -58,6 +60,8 @@ class Test:
     servers: int
     network: NetworkKind = "reliable"
     service: ServiceKind = "plain"
+    clerks: int = 0
+    max_raft_state: int = -1
     needs: tuple[str, ...] = ()
     cost: float = 1.0
     deviations: int | None = None
@@ -89,6 +93,11 @@ class Test:
     def may_be_rough(self) -> bool:
         """Whether the schedule may make its network rough; not if it counts or times messages."""
         return self.part in ROUGH_PARTS and self.network != "steady" and not self.step_names & COUNTING_STEPS
+
+    @property
+    def all_steps(self) -> Iterator[Step]:
+        """Its steps, and those inside of them."""
+        return _every(self.steps)
 
     @property
     def step_names(self) -> frozenset[str]:

@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from typing import cast
 
+from raftkit.cluster.clerks import Clerks
 from raftkit.contract import Edition
 from raftkit.model import Remark
 from raftkit.suite._cluster_interface import (
@@ -23,6 +24,7 @@ def run_steps(
     workload: WorkloadProtocol,
     *,
     group: GroupProtocol | None = None,
+    clerks: Clerks | None = None,
     on_step: Callable[[StepMark], None],
     on_remark: Callable[[Remark], None] = lambda _: None,
     edition: Edition | None = None,
@@ -57,6 +59,7 @@ def run_steps(
         on_remark,
         edition or Edition(),
         schedule,
+        clerks=clerks,
     )
     context = Context(run, {})
     for number, plague in enumerate(test.background, 1):
@@ -65,3 +68,5 @@ def run_steps(
     tasks.wait_for_background(context)
     clients.stop(context)
     workload.judge()
+    if clerks is not None:
+        clerks.judge()

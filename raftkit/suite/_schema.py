@@ -15,6 +15,7 @@ from raftkit.suite._field_types import MAX_TEXT, Schema
 from raftkit.suite._fields import object_schema, specs
 from raftkit.suite._loader import MAX_COST, MAX_SERVERS
 from raftkit.suite._model import Judgement, NetworkKind, ServiceKind, Share
+from raftkit.suite._service_tests import MAX_CLERKS
 from raftkit.suite._step import STEPS, Step, sentence
 from raftkit.suite.steps import FaultStep
 
@@ -101,6 +102,17 @@ def _test() -> Schema:
                 "every ten entries, but at different indexes on each server. `slow` is like "
                 "`staggered`, but the service of one server waits 250 ms after some entries. The "
                 "slow server changes during the test. Default: plain.",
+            ),
+            "clerks": _described(
+                {"type": "integer", "minimum": 1, "maximum": MAX_CLERKS},
+                f"Makes this a test of a key/value service, with 1 to {MAX_CLERKS} clerks. Only the service gives "
+                "commands to its Raft, so steps such as `agree` are not allowed. An RPC to a server that cannot be "
+                "reached fails within 100 ms.",
+            ),
+            "max_raft_state": _described(
+                {"type": "integer", "minimum": -1, "not": {"const": 0}},
+                "In a test with `clerks`: the service takes a snapshot when the saved Raft state nears this many "
+                "bytes. Default: -1, which means never.",
             ),
             "needs": _described(
                 {"type": "array", "minItems": 1, "items": {"enum": list(NEEDS)}},

@@ -20,7 +20,8 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     """The first event, with the settings of the run. If there is no field ``deviations``, the seed always decides
     which thread runs next. ``schedule`` is the version of the rules that turn a seed into a run. If there is no
     field ``schedule``, the run used version 1, in which code takes no time. ``clerks`` counts the clerks of a key/value
-    service; their machines have the numbers after those of the servers."""
+    service; their machines have the numbers after those of the servers. Such a test also has the fields
+    ``data_model`` (``append`` or ``versions``) and, if the service is to take snapshots, ``max_raft_state``."""
 
     __test__ = False
     schema_version: int
@@ -33,6 +34,8 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     deviations: int | None = None
     schedule: int = 1
     clerks: int = 0
+    data_model: str = ""
+    max_raft_state: int = -1
 
 
 class StepBegan(Event, frozen=True, tag="step_began"):
@@ -132,7 +135,7 @@ class RpcSent(Event, frozen=True, tag="rpc_sent"):
 
 class RpcDelivered(Event, frozen=True, tag="rpc_delivered", omit_defaults=True):
     """The request has arrived, and the handler starts. ``copy`` is true if the network has duplicated a request and
-    this is the copy."""
+    this is the copy, or if the caller was told that the call has failed."""
 
     call: int
     source: int
@@ -280,8 +283,9 @@ class Restored(Event, frozen=True, tag="restored"):
 
 
 class OperationCalled(Event, frozen=True, tag="operation_called"):
-    """A client of ``start_workload`` sends a request. ``kind`` is the operation, such as ``get``. For
-    ``compare_and_set``, the field ``expected`` is the value that the key must have before the operation."""
+    """A client of ``start_workload``, or a clerk, sends a request. ``kind`` is the operation, such as ``get``. For
+    ``compare_and_set``, the field ``expected`` is the value that the key must have before the operation.
+    If keys have versions, it is the version that a ``put`` names."""
 
     client: int
     operation: int
@@ -293,7 +297,8 @@ class OperationCalled(Event, frozen=True, tag="operation_called"):
 
 class OperationReturned(Event, frozen=True, tag="operation_returned"):
     """A request has ended. If the client got an answer, ``outcome`` is ``ok``. If no server accepted the request,
-    ``outcome`` is ``fail``. If the client does not know what happened, ``outcome`` is ``info``."""
+    ``outcome`` is ``fail``. If the client does not know what happened, ``outcome`` is ``info``.
+    If keys have versions, ``result`` is the error of a ``put``, or the value, version and error of a ``get``."""
 
     client: int
     operation: int

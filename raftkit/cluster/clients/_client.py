@@ -96,7 +96,7 @@ class Client:
             )
         )  # fmt: skip
         outcome, result = self._insist(request)
-        shown = list(result) if isinstance(result, tuple) else result
+        shown: Any = list(result) if isinstance(result, tuple) else result
         cluster.trace.emit(OperationReturned(cluster.now_ns, self._number, request.number, outcome, shown))
 
     def _insist(self, request: Request) -> tuple[Outcome, Result]:

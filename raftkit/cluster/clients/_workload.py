@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass
 from functools import partial
+from typing import Any
 
 from raftkit.cluster import ClusterTask
 from raftkit.cluster.clients._client import Client, RequestRouter
@@ -15,6 +16,8 @@ from raftkit.linearizability import (
     Counterexample,
     HistoryRecorder,
     HistoryVerdict,
+    Model,
+    Operation,
     Outcome,
     check,
     describe_counterexample,
@@ -89,24 +92,36 @@ class Workload:
         operations = self._recorder.operations()
         if not any(operation.outcome is Outcome.OK for operation in operations):
             raise RunFailed(_nothing_answered(len(operations)), Verdict.VACUOUS)
-        judgement = check(operations, MODELS[self._model])
-        if judgement.counterexample is not None:
-            raise RunFailed(_not_linearizable(judgement.counterexample))
-        if judgement.finding is HistoryVerdict.UNKNOWN:
-            raise RunFailed(_unknown(judgement), Verdict.ERROR)
+        if found := search_history(operations, MODELS[self._model]):
+            raise RunFailed(history_failure(found))
 
 
-def _not_linearizable(found: Counterexample) -> Failure:
-    picture = draw_counterexample(found)
+def search_history(operations: list[Operation], model: Model[Any]) -> Counterexample | None:
+    """Return operations that no order explains; None if the history is linearizable.
+
+    Raises:
+        RunFailed: The search has not finished (an error).
+    """
+    judgement = check(operations, model)
+    if judgement.finding is HistoryVerdict.UNKNOWN:
+        raise RunFailed(_unknown(judgement), Verdict.ERROR)
+    return judgement.counterexample
+
+
+def history_failure(found: Counterexample, caller: str = "client") -> Failure:
+    """Return the failure for a history that is not linearizable."""
+    picture = draw_counterexample(found, caller)
     return Failure(
         kind="NotLinearizable",
-        summary=headline(found),
+        summary=headline(found, caller),
         expected=f"an order of the operations on {found.key} that explains all answers, and in which each operation "
         "takes effect between its call and its answer",
         observed="there is no such order",
         advice="find these commands in the log: was one of them lost after it was applied, or did a server with an old "
         "log apply it?",
-        details="\n".join([*describe_counterexample(found), *([""] if picture else []), *picture]),
+        details="\n".join(
+            [*describe_counterexample(found, caller=caller), *([""] if picture else []), *picture]
+        ),
     )
 
 

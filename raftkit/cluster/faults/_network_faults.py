@@ -32,7 +32,8 @@ class CutLinks(Fault):
 
     def begin(self, cluster: Cluster, random: Random, bite: OnEffect) -> End:
         """Cut them."""
-        return cluster.network.rules.add(LinkCut(self.links, "partition", random, bite))
+        network = cluster.network
+        return network.rules.add(LinkCut(self.links, "partition", random, bite, network.learns_after_ms))
 
 
 LEARNS_OF_LOSS_MS = (1, 26)
@@ -68,6 +69,7 @@ class Delay(Fault):
         long_tail: Whether most are held back for little more than ``low_ns``, and a few up to ``high_ns``: one in
             two for less than 6 % of the way between, one in ten for more than 65 %. Otherwise all times
             between the two are as likely.
+        times_out: Whether the caller is told soon that its call has failed, although the request arrives later.
     """
 
     kind: ClassVar[str] = "delay"
@@ -76,6 +78,7 @@ class Delay(Fault):
     low_ns: int
     high_ns: int
     long_tail: bool = False
+    times_out: bool = False
 
     def begin(self, cluster: Cluster, random: Random, bite: OnEffect) -> End:
         """Aim."""
@@ -88,7 +91,8 @@ class Delay(Fault):
                 share * share * share * share
             )  # products are the same on every machine; logarithms may differ
         delay_ns = self.low_ns + int((self.high_ns - self.low_ns) * share)
-        return "is held back", DeliveryPlan(delay_ns=delay_ns, why="delay")
+        learns_ns = random.randint(*LEARNS_OF_LOSS_MS) * MS if self.times_out else 0
+        return "is held back", DeliveryPlan(learns_ns=learns_ns, delay_ns=delay_ns, why="delay")
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -8,6 +8,7 @@ from typing import ClassVar
 from raftkit.cluster import Cluster, CrashPoint
 from raftkit.cluster.faults._fault import End, Fault, OnEffect
 from raftkit.cluster.network import Link, Message
+from raftkit.model import machine_name
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -39,6 +40,7 @@ def restart_and_connect(cluster: Cluster, struck: list[tuple[int, bool]]) -> Non
 WHENS: dict[str, CrashPoint] = {
     "before_save": CrashPoint.SAVING,
     "after_save": CrashPoint.SAVED,
+    "after_snapshot": CrashPoint.SNAPSHOT_SAVED,
     "before_reply": CrashPoint.REPLYING,
     "during_apply": CrashPoint.APPLYING,
 }
@@ -133,7 +135,7 @@ class Freeze(Fault):
         """Stop them."""
         for server in self.servers:
             cluster.freeze(server)
-        remove = cluster.network.rules.add(_FrozenTraffic(frozenset(self.servers), bite))
+        remove = cluster.network.rules.add(_FrozenTraffic(frozenset(self.servers), cluster.n, bite))
 
         def end() -> None:
             remove()
@@ -146,7 +148,8 @@ class Freeze(Fault):
 class _FrozenTraffic:
     """Sees messages that reach those who stand still, and lets them pass."""
 
-    def __init__(self, servers: frozenset[int], bite: OnEffect) -> None:
+    def __init__(self, servers: frozenset[int], n: int, bite: OnEffect) -> None:
+        self._n = n
         self._servers = servers
         self._bite = bite
 
@@ -156,7 +159,7 @@ class _FrozenTraffic:
     def on_arrival(self, link: Link) -> str:
         """Let it in."""
         if link[1] in self._servers:
-            self._bite(f"a message from S{link[0]} to S{link[1]} has to wait")
+            self._bite(f"a message from {machine_name(link[0], self._n)} to S{link[1]} has to wait")
         return ""
 
 

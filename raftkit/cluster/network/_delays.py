@@ -30,6 +30,9 @@ REORDER = 2 / 3
 """Share of replies that long reordering holds back."""
 REORDER_MIN_MS = 200
 REORDER_SPREAD_MS = 2_000
+RETRY_STEP_NS = 2 * MS
+"""Once a clerk has asked each server in one operation, each further request takes so much longer than the last, up to
+the longest wait of an unreliable network. Otherwise a clerk that never pauses sends thousands during one election."""
 
 # -- Rough weather
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from random import Random
 from typing import Protocol
 
-from raftkit.model import MS
+from raftkit.model import MS, machine_name
 from raftkit.trace.messages import MessageKind
 
 Link = tuple[int, int]
@@ -18,6 +18,8 @@ OnEffect = Callable[[str], None]
 """Called with a description whenever a rule has an effect."""
 LEARNS_AFTER_MS = (0, 6_999)
 """How long the caller waits to learn that its call fell into a cut link; the same as for a server that is down."""
+LEARNS_SOON_MS = (0, 99)
+"""The same in the tests of a key/value service, as in the lab."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,6 +32,13 @@ class Message:
     method: str
     rpc: MessageKind | None
     term: int | None
+    servers: int
+    """How many machines are servers; the others are clerks."""
+
+    @property
+    def is_of_clerk(self) -> bool:
+        """Whether a clerk sends it or gets it."""
+        return max(self.link) >= self.servers
 
     @property
     def link(self) -> Link:
@@ -37,7 +46,8 @@ class Message:
 
     def __str__(self) -> str:
         what = "reply" if self.is_reply else "request"
-        return f"the {what} of {self.method} from S{self.sender} to S{self.receiver}"
+        sender, receiver = (machine_name(end, self.servers) for end in self.link)
+        return f"the {what} of {self.method} from {sender} to {receiver}"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -47,6 +57,7 @@ class DeliveryPlan:
     Attributes:
         lost: Why it never arrives; empty when it does.
         learns_ns: For a lost one: after how long the caller is told that its call has failed.
+            One that is not lost still arrives, but its caller is told so, too.
         delay_ns: How much later than usual it arrives.
         copies_ns: For each further copy of a request: how long after the first it arrives.
         why: The fault that delays or copies it.
@@ -82,7 +93,15 @@ class LinkCut:
     on its way already is lost when it should arrive, as if the cable had been pulled.
     """
 
-    def __init__(self, links: frozenset[Link], why: str, random: Random, bite: OnEffect) -> None:
+    def __init__(
+        self,
+        links: frozenset[Link],
+        why: str,
+        random: Random,
+        bite: OnEffect,
+        learns_after_ms: tuple[int, int] = LEARNS_AFTER_MS,
+    ) -> None:
+        self._learns_after_ms = learns_after_ms
         self._links = links
         self._why = why
         self._random = random
@@ -93,7 +112,7 @@ class LinkCut:
         if message.link not in self._links:
             return None
         self._bite(f"{message} is lost")
-        return DeliveryPlan(lost=self._why, learns_ns=self._random.randint(*LEARNS_AFTER_MS) * MS)
+        return DeliveryPlan(lost=self._why, learns_ns=self._random.randint(*self._learns_after_ms) * MS)
 
     def on_arrival(self, link: Link) -> str:
         """Lose what was on its way."""
@@ -110,6 +129,7 @@ class MessageFilter:
     Attributes:
         links: Those on these links.
         rpc: Those of one of Raft's RPCs, however the implementation calls it.
+        of_clerks: Only those between clerks and servers, or only the others.
         is_reply: Only replies, or only requests.
         term: Those whose request is of this term.
         chance: The share of these that it strikes, 0 to 1.
@@ -119,6 +139,7 @@ class MessageFilter:
 
     links: frozenset[Link] | None = None
     rpc: MessageKind | None = None
+    of_clerks: bool | None = None
     is_reply: bool | None = None
     term: int | None = None
     chance: float = 1.0
@@ -131,6 +152,7 @@ class MessageFilter:
             (self.links is None or message.link in self.links)
             and (self.is_reply is None or message.is_reply is self.is_reply)
             and (self.rpc is None or message.rpc is self.rpc)
+            and (self.of_clerks is None or message.is_of_clerk is self.of_clerks)
             and (self.term is None or message.term == self.term)
         )
 
@@ -193,7 +215,7 @@ class Rules:
 
     def on_sent(self, message: Message) -> DeliveryPlan:
         """What becomes of a message."""
-        delay_ns = 0
+        delay_ns = learns_ns = 0
         copies_ns: tuple[int, ...] = ()
         whys = []
         for rule in self.in_force:
@@ -203,9 +225,12 @@ class Rules:
             if fate.lost:
                 return fate
             delay_ns += fate.delay_ns
+            learns_ns = learns_ns or fate.learns_ns
             copies_ns += fate.copies_ns
             whys.append(fate.why)
-        return DeliveryPlan(delay_ns=delay_ns, copies_ns=copies_ns, why=", ".join(whys)) if whys else ORDINARY
+        if not whys:
+            return ORDINARY
+        return DeliveryPlan(learns_ns=learns_ns, delay_ns=delay_ns, copies_ns=copies_ns, why=", ".join(whys))
 
     def on_arrival(self, link: Link) -> str:
         """Why a message does not arrive after all; empty when it does."""

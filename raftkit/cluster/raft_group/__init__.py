@@ -2,6 +2,7 @@
 
 from raftkit.cluster.raft_group._applied_logs import AppliedLogs, ApplyObserver
 from raftkit.cluster.raft_group._group import RaftGroup
+from raftkit.cluster.raft_group._observed import ObservedGroup
 from raftkit.cluster.raft_group._service import ServiceOptions
 
-__all__ = ["AppliedLogs", "ApplyObserver", "RaftGroup", "ServiceOptions"]
+__all__ = ["AppliedLogs", "ApplyObserver", "ObservedGroup", "RaftGroup", "ServiceOptions"]

@@ -34,6 +34,8 @@ class AppliedLogs:
         applied: Each member's commands, by index.
         committed_command: For each index, the first server that applied it, and the command.
         offered: All commands that were passed to ``start``, encoded.
+        checks_offers: Whether each applied command must be among them.
+        snapshot_indexes: By its size, the indexes at which a service of the user's has taken a snapshot.
         gap: The server and the index, after a server has skipped an index.
     """
 
@@ -41,6 +43,8 @@ class AppliedLogs:
         self.applied: dict[int, dict[int, Any]] = {server: {} for server in members}
         self.committed_command: dict[int, tuple[int, Any]] = {}
         self.offered: set[bytes] = set()
+        self.checks_offers = True
+        self.snapshot_indexes: dict[int, set[int]] = {}
         self.highest_applied = 0
         self.gap: tuple[int, int] | None = None
         self.observers: list[ApplyObserver] = []
@@ -59,7 +63,7 @@ class AppliedLogs:
     def check_command(self, server: int, index: int, command: Any) -> None:
         """Check that a client has offered a command, and that no server has applied another at its index."""
         known = self.committed_command.get(index)
-        if known is None and _encode(command) not in self.offered:
+        if known is None and self.checks_offers and _encode(command) not in self.offered:
             raise never_offered(server, index, command)
         if known is not None and not is_same(known[1], command):
             raise different(index, known, (server, command))

@@ -14,6 +14,7 @@ import msgspec
 
 from raftkit.cluster import Cluster
 from raftkit.cluster.raft_group._applied_logs import AppliedLogs
+from raftkit.cluster.raft_group._tester_check_failures import old_snapshot
 from raftkit.errors import RunFailed
 from raftkit.model import MS, Remark
 from raftkit.trace import Applied, Restored, SnapshotApplied, SnapshotTaken
@@ -255,16 +256,7 @@ class Service:
                 index=index,
             )
         if index < self.last_applied:
-            raise RunFailed.of(
-                "SnapshotWentBack",
-                f"server {self._server} gave its service an old snapshot",
-                expected=f"a snapshot up to index {self.last_applied} or later, because the service has already "
-                "applied this index (Raft §7)",
-                observed=f"a snapshot that ends at index {index}",
-                advice="ignore a snapshot that ends at or before last_applied",
-                servers=[self._server],
-                index=index,
-            )
+            raise old_snapshot(self._server, index, self.last_applied)
         if index > self.last_applied:
             self._may_resume = False
         self._log = commands

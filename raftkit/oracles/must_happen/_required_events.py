@@ -17,6 +17,8 @@ from raftkit.trace import (
     Event,
     FaultBegan,
     FaultEnded,
+    OperationCalled,
+    OperationReturned,
     RpcAnswered,
     RpcDelayed,
     RpcDelivered,
@@ -217,6 +219,16 @@ def snapshot_installed(event: Event, history: RunState) -> bool:
     return type(event) is SnapshotApplied and event.index > 0
 
 
+def write_acknowledged(event: Event, history: RunState) -> bool:
+    """a clerk learned that its write had taken effect"""
+    return type(event) is OperationReturned and event.outcome == "ok" and event.result in (None, "OK")
+
+
+def crashed_during_call(event: Event, history: RunState) -> bool:
+    """a server crashed while a clerk waited for the end of its call"""
+    return type(event) is ServerCrashed and history.open_calls > 0
+
+
 FACTS: dict[str, Fact] = {
     "leader_elected": leader_elected,
     "leader_replaced": leader_replaced,
@@ -238,6 +250,8 @@ FACTS: dict[str, Fact] = {
     "restarted_with_snapshot": restarted_with_snapshot,
     "snapshot_taken": snapshot_taken,
     "snapshot_installed": snapshot_installed,
+    "write_acknowledged": write_acknowledged,
+    "crashed_during_call": crashed_during_call,
 }
 """Every fact by the name that a suite's ``must_happen`` uses. Its docstring completes a sentence in traces; a second
 paragraph is for the reference."""
@@ -254,7 +268,7 @@ class RequiredEvents:
     reads = (
         StateRead, Started, Applied, Connected, Disconnected, FaultBegan, FaultEnded, ServerCreated,
         ServerCrashed, SnapshotTaken, SnapshotApplied, RpcSent, RpcDelivered, RpcReplied, RpcAnswered, RpcDelayed,
-        RpcDropped,
+        RpcDropped, OperationCalled, OperationReturned,
     )  # fmt: skip
 
     def __init__(self, names: tuple[str, ...], quorum: Quorum) -> None:

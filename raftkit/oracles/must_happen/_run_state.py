@@ -11,6 +11,8 @@ from raftkit.trace import (
     Event,
     FaultBegan,
     FaultEnded,
+    OperationCalled,
+    OperationReturned,
     RpcAnswered,
     RpcDelivered,
     RpcSent,
@@ -35,6 +37,7 @@ class RunState:
         self.appliers: dict[int, set[int]] = {}
         self.missed: dict[int, int] = {}
         self.leader_was_cut_off = False
+        self.open_calls = 0
         self._cuts: dict[int, frozenset[tuple[int, int]]] = {}
         self._heard: dict[int, set[int]] = {}
         self._self_made: set[tuple[int, int]] = set()
@@ -63,6 +66,8 @@ class RunState:
                         self._leave_behind(server)
             case FaultEnded():
                 self._cuts.pop(event.fault, None)
+            case OperationCalled() | OperationReturned():
+                self.open_calls += 1 if type(event) is OperationCalled else -1
             case Connected():
                 self.connected.add(event.server)
             case RpcDelivered():

@@ -17,11 +17,13 @@ from raftkit.suite.steps import control_flow
 from raftkit.suite.steps import tasks
 from raftkit.suite.steps import clients
 from raftkit.suite.steps import workloads
+from raftkit.suite.steps import clerks
 from raftkit.suite.steps import rpc_limits
 
 __all__ = [
     "FaultStep",
     "checks",
+    "clerks",
     "clients",
     "commands",
     "control_flow",

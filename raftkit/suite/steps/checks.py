@@ -141,6 +141,17 @@ class CheckCommitted(Step):
         )
 
 
+def refuse_faults(check: Step, context: Context) -> None:
+    """Refuse a check that is only for a cluster without faults."""
+    troubles = context.cluster.troubles() + context.nemesis.troubles()
+    if troubles:
+        raise check.place.error(
+            f"there are still faults: {', '.join(troubles)}",
+            advice="before this step, add what is missing: heal; restart: crashed; connect: all; "
+            "network: {condition: reliable, long_reordering: false}",
+        )
+
+
 @step("check_liveness", main="within")
 @dataclass(frozen=True, kw_only=True)
 class CheckLiveness(Step):
@@ -159,13 +170,7 @@ class CheckLiveness(Step):
 
     def run(self, context: Context) -> None:
         """Refuse a cluster that still has faults, then run the check."""
-        troubles = context.cluster.troubles() + context.nemesis.troubles()
-        if troubles:
-            raise self.place.error(
-                f"there are still faults: {', '.join(troubles)}",
-                advice="before this step, add what is missing: heal; restart: crashed; connect: all; "
-                "network: {condition: reliable, long_reordering: false}",
-            )
+        refuse_faults(self, context)
         context.group.check_liveness(context.command(self.command), context.duration(self.within))
 
     def words(self, n: int | None) -> str:

@@ -24,6 +24,8 @@ from raftkit.suite.expressions import (
 from raftkit.suite.steps._counts import share_of
 from raftkit.suite.steps._fault_step import FaultStep, check_ends
 
+CLERK = "clerk"
+
 
 @dataclass(frozen=True, kw_only=True)
 class AimedStep(FaultStep):
@@ -32,8 +34,9 @@ class AimedStep(FaultStep):
     rpc: str | None = declared(
         WordSpec(
             doc="The fault affects only messages of this RPC, even if the implementation uses another "
-            "name for the RPC.",
-            words=tuple(RPCS),
+            "name for the RPC. `clerk` means all RPCs from clerks to servers; then `from` and `to` name only the "
+            "server's end.",
+            words=(*RPCS, CLERK),
         ),
         optional=True,
     )
@@ -75,7 +78,7 @@ class AimedStep(FaultStep):
     def assumes_pushed_entries(self) -> bool:
         """Whether it is aimed at a leader's RPC, or tells requests from replies on certain links."""
         if self.rpc is not None:
-            return self.rpc != "request_vote"
+            return self.rpc not in ("request_vote", CLERK)
         return self.reply is not None and (self.from_ or self.to or self.around) is not None
 
     def check(self, scope: Scope) -> None:
@@ -104,7 +107,8 @@ class AimedStep(FaultStep):
         chance = None if self.chance is None else context.value(self.chance)
         return MessageFilter(
             links=self._links(context),
-            rpc=None if self.rpc is None else RPCS[self.rpc],
+            rpc=RPCS.get(self.rpc or ""),
+            of_clerks=True if self.rpc == CLERK else None,
             is_reply=None if self.reply is None else context.truth(self.reply),
             term=None if self.term is None else context.number(self.term),
             chance=float(chance.share) if isinstance(chance, Percentage) else 1.0,
@@ -113,7 +117,8 @@ class AimedStep(FaultStep):
         )
 
     def _links(self, context: Context) -> frozenset[tuple[int, int]] | None:
-        n = context.n
+        clerks = context.run_state.clerks
+        n = context.n + (clerks.count + 1 if clerks is not None and self.rpc == CLERK else 0)
         if self.around is not None:
             return frozenset().union(*(around_server(each, n) for each in context.servers(self.around)))
         if self.from_ is None and self.to is None:
@@ -168,12 +173,20 @@ class DelayMessages(AimedStep):
             default="even",
         )
     )
+    times_out: Expression = value(
+        TRUTH,
+        "With `true`, the fault affects only requests. Within 26 ms, the caller learns that its RPC has failed. The "
+        "request still arrives, perhaps after later requests of this caller.",
+        default="false",
+    )
 
     def strike(self, context: Context, aim: MessageFilter) -> Fault:
         low_ns, high_ns = ends_ns(self.by, context)
+        times_out = context.truth(self.times_out)
         return Delay(
             text=self.what(context.n),
-            aim=aim,
+            aim=replace(aim, is_reply=False) if times_out else aim,
+            times_out=times_out,
             low_ns=low_ns,
             high_ns=high_ns,
             long_tail=self.spread == "long_tail",
@@ -181,13 +194,15 @@ class DelayMessages(AimedStep):
 
     def what(self, n: int | None) -> str:
         tail = ", mostly short" if self.spread == "long_tail" else ""
+        tail += "" if self.times_out.constant(n) is False else "; their calls fail at once"
         return f"hold back {self.struck(n)} by {self.by.words(n)}{tail}"
 
 
 @step("duplicate")
 @dataclass(frozen=True, kw_only=True)
 class DuplicateRequests(AimedStep):
-    """Deliver requests twice. The handler runs twice, and the caller gets the first reply."""
+    """Deliver requests twice. The handler runs twice, and the caller gets the first reply. Requests of
+    clerks never arrive twice: with versions, even a correct clerk would then return a wrong error."""
 
     reply: Expression | None = value(
         TRUTH, "Leave this field out: only requests can arrive twice.", optional=True
@@ -197,6 +212,11 @@ class DuplicateRequests(AimedStep):
     def check(self, scope: Scope) -> None:
         """Refuse replies: a caller takes one answer, whatever a network does."""
         AimedStep.check(self, scope)
+        if self.rpc == CLERK:
+            raise self.place.error(
+                "requests of clerks cannot be duplicated",
+                advice="drop: {rpc: clerk, reply: true} repeats them",
+            )
         if self.reply is not None:
             raise self.reply.place.error(
                 "only requests can be duplicated: a caller uses only the first reply"
@@ -204,7 +224,7 @@ class DuplicateRequests(AimedStep):
 
     def strike(self, context: Context, aim: MessageFilter) -> Fault:
         low_ns, high_ns = ends_ns(self.after, context)
-        requests = replace(aim, is_reply=False)
+        requests = replace(aim, is_reply=False, of_clerks=False)
         return Duplicate(text=self.what(context.n), aim=requests, low_ns=low_ns, high_ns=high_ns)
 
     def what(self, n: int | None) -> str:

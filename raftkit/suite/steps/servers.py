@@ -70,6 +70,7 @@ class Crash(FaultStep):
         WordSpec(
             doc="The point at which a server crashes. With `before_save`, it crashes when it begins to "
             "save, so nothing is saved. With `after_save`, it crashes directly after a save. With "
+            "`after_snapshot`, it crashes directly after it has saved a new snapshot. With "
             "`before_reply`, it crashes in a handler, after a save and before the reply. With "
             "`during_apply`, it crashes while it applies an entry, before the service gets the "
             "entry.",

@@ -1,0 +1,162 @@
+"""The clerks of one test: starts their calls, waits for them, and checks the service by what they saw."""
+
+from collections.abc import Callable, Sequence
+from random import Random
+
+from raftkit.cluster import Cluster, ClusterTask
+from raftkit.cluster.clerks._calls import CallKind, Calls
+from raftkit.cluster.clerks._failures import (
+    never_returned,
+    not_linearizable,
+    snapshot_too_large,
+    state_too_large,
+)
+from raftkit.cluster.clients import search_history
+from raftkit.contract import DataModel
+from raftkit.linearizability import Register, check_versions
+from raftkit.model import MS, SECOND
+from raftkit.simulator import random_stream
+
+PATIENCE_NS = 20 * SECOND
+"""How long a call may take without faults: a few elections, and a clerk's timeout at each server."""
+LOOK_NS = 10 * MS
+QUIET_NS = 2 * SECOND
+NUDGE_NS = 200 * MS
+"""After calls have been open for ``QUIET_NS``, the last clerk writes this often. The lab allows a handler to wait until
+another command takes its index."""
+STATE_FACTOR = 8
+"""The lab's bound on the saved state, in times of the limit that the service is given."""
+TRIM_NS = 5 * SECOND
+"""How long servers may take to catch up and to trim their logs."""
+MIX = {CallKind.GET: 40, CallKind.APPEND: 50, CallKind.PUT: 5, CallKind.REFUSED: 5}
+
+
+class Clerks:
+    """The clerks of a cluster, numbered from 0. The last one belongs to :meth:`check`."""
+
+    def __init__(self, cluster: Cluster, model: DataModel, seed: str) -> None:
+        self._cluster = cluster
+        self._seed = seed
+        self._calls = Calls(cluster, model)
+        self._tasks: dict[int, ClusterTask] = {}
+        self._is_stopping = False
+        self._rounds = 0
+        self._judged = -1
+        self.count = cluster.options.clerks - 1
+
+    def is_busy(self, clerk: int) -> bool:
+        """Whether a clerk has work; it makes one call at a time."""
+        return clerk in self._tasks and not self._tasks[clerk].done
+
+    def call(self, clerk: int, kind: CallKind, key: str, *, wait: bool, size: int = 0) -> None:
+        """Make one call through an idle clerk.
+
+        Raises:
+            RunFailed: It does not return in time.
+        """
+        task = self._begin(clerk, self._calls.make, clerk, kind, key, size)
+        if wait and not task.join(PATIENCE_NS):
+            self._fail_waiting([clerk])
+
+    def start(self, clerks: Sequence[int], keys: int, pause_ns: tuple[int, int]) -> None:
+        """Let idle clerks make random calls until :meth:`check`."""
+        self._rounds += 1
+        for clerk in clerks:
+            rng = random_stream(f"{self._seed}/clerk {clerk}/{self._rounds}")
+            self._begin(clerk, self._work, clerk, keys, pause_ns, rng)
+
+    def limit(self, clerk: int, servers: Sequence[int]) -> None:
+        """Let a clerk reach only these servers."""
+        self._cluster.network.limit(self._cluster.n + clerk, servers)
+
+    def check(self, snapshot_bytes: int | None) -> None:
+        """Stop the clerks of a cluster without faults. Check that calls return, the sizes, and the value of each key.
+
+        Raises:
+            RunFailed: A check has failed.
+        """
+        for clerk in range(self.count):
+            self.limit(clerk, range(self._cluster.n))
+        self._finish()
+        self.judge()
+        self._check_sizes(snapshot_bytes)
+        for key in list(self._calls.versions):
+            self.call(self.count, CallKind.GET, key, wait=True)
+        self.judge()
+
+    def judge(self) -> None:
+        """Check that the history so far is linearizable. Open calls may or may not have taken effect.
+
+        Raises:
+            RunFailed: It is not, or the search has not finished.
+        """
+        history = self._calls.history
+        answered = sum(each.returned_ns is not None for each in history)
+        if answered == self._judged:
+            return
+        self._judged = answered
+        found = check_versions(history) if self._calls.has_versions else search_history(history, Register())
+        if found is not None:
+            raise not_linearizable(found, history)
+
+    def _begin(self, clerk: int, work: Callable[..., None], *args: object) -> ClusterTask:
+        assert not self.is_busy(clerk)
+        task = self._tasks[clerk] = self._cluster.spawn(work, *args, name=f"clerk {clerk}")
+        return task
+
+    def _work(self, clerk: int, keys: int, pause_ns: tuple[int, int], rng: Random) -> None:
+        while True:
+            self._cluster.sleep(rng.randint(*pause_ns))
+            if self._is_stopping:
+                return
+            # A request that follows another at once finds the servers still busy with the first.
+            for kind in rng.choices(list(MIX), list(MIX.values()), k=rng.choice((1, 1, 2, 3))):
+                key = f"k{rng.randrange(keys)}"
+                if kind is CallKind.REFUSED and not self._calls.versions.get(key):
+                    kind = CallKind.GET
+                if not self._is_stopping:
+                    self._calls.make(clerk, kind, key)
+
+    def _finish(self) -> None:
+        """Wait until all clerks have ended their calls."""
+        cluster, began_ns = self._cluster, self._cluster.now_ns
+        self._is_stopping = True
+        nudge_ns = began_ns + QUIET_NS
+        while busy := [clerk for clerk in self._tasks if self.is_busy(clerk)]:
+            is_working = any(clerk != self.count for clerk in busy)
+            if cluster.now_ns >= began_ns + PATIENCE_NS and self._open_calls(
+                busy, cluster.now_ns - PATIENCE_NS
+            ):
+                self._fail_waiting(busy)
+            if is_working and cluster.now_ns >= nudge_ns and self.count not in busy:
+                self.call(self.count, CallKind.PUT, "other", wait=False)
+                nudge_ns = cluster.now_ns + NUDGE_NS
+            cluster.sleep(LOOK_NS)
+        self._is_stopping = False
+
+    def _open_calls(self, clerks: Sequence[int], until_ns: int) -> list[int]:
+        return [
+            number
+            for number, each in enumerate(self._calls.history)
+            if each.returned_ns is None and each.client in clerks and each.called_ns <= until_ns
+        ]
+
+    def _fail_waiting(self, clerks: Sequence[int]) -> None:
+        self.judge()  # a wrong answer says more than a missing one
+        now_ns = self._cluster.now_ns
+        raise never_returned(self._calls.history, self._open_calls(clerks, now_ns), now_ns, PATIENCE_NS)
+
+    def _check_sizes(self, snapshot_bytes: int | None) -> None:
+        cluster, limit = self._cluster, self._cluster.options.max_state
+
+        def largest(part: int) -> tuple[int, int]:
+            server = max(range(cluster.n), key=lambda each: len(cluster.disk(each)[part]))
+            return server, len(cluster.disk(server)[part])
+
+        until_ns = cluster.now_ns + TRIM_NS
+        while limit > 0 and largest(0)[1] > STATE_FACTOR * limit:
+            if cluster.now_ns >= until_ns:
+                raise state_too_large(*largest(0), limit, STATE_FACTOR, TRIM_NS)
+            cluster.sleep(LOOK_NS)
+        if snapshot_bytes is not None and largest(1)[1] > snapshot_bytes:
+            raise snapshot_too_large(*largest(1), snapshot_bytes)

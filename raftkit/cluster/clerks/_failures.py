@@ -1,0 +1,59 @@
+"""What the checks of a key/value service say when they fail."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from raftkit.cluster.clients import history_failure
+from raftkit.errors import RunFailed
+from raftkit.evidence import Evidence
+from raftkit.linearizability import Counterexample, Operation, describe_action
+from raftkit.model import SECOND, seconds
+
+
+def not_linearizable(found: Counterexample, history: Sequence[Operation]) -> RunFailed:
+    """No order explains some operations. The evidence begins with the impossible one."""
+    numbers = {(each.client, each.called_ns): number for number, each in enumerate(history)}
+    shown = dict.fromkeys(numbers[each.client, each.called_ns] for each in (found.blocked, *found.operations))
+    failure = history_failure(found, caller="clerk")
+    advice = "follow these operations: how often was each applied, and which answer did its clerk get?"
+    return RunFailed(replace(failure, advice=advice, evidence=Evidence(operations=tuple(shown))))
+
+
+def never_returned(history: Sequence[Operation], numbers: list[int], now_ns: int, limit_ns: int) -> RunFailed:
+    """Some calls are still open; ``numbers`` begin with the oldest."""
+    first = history[numbers[0]]
+    since = [each for each in history if (each.returned_ns or 0) > now_ns - limit_ns // 2]
+    return RunFailed.of(
+        "CallNeverReturned",
+        f"the call `{describe_action(first.action)}` of clerk {first.client} does not return",
+        expected=f"each call returns within {limit_ns // SECOND} s, if its clerk reaches a majority of the servers "
+        "and these reach each other",
+        observed=f"it was called at t={seconds(first.called_ns)}; in the last {limit_ns // 2 // SECOND} s, "
+        f"{len(since) or 'no'} other calls have returned",
+        advice="find the last request of this clerk, and what its handler waits for",
+        evidence=Evidence(operations=tuple(numbers)),
+    )
+
+
+def state_too_large(server: int, size: int, limit: int, factor: int, waited_ns: int) -> RunFailed:
+    """A log is not trimmed."""
+    return RunFailed.of(
+        "ServiceStateTooLarge",
+        f"server {server} has saved {size:,} bytes of Raft state, with a limit of {limit:,}",
+        expected=f"at most {factor * limit:,} bytes: the service takes a snapshot when the state nears the limit",
+        observed=f"{size:,} bytes, {waited_ns // SECOND} s after the last call has returned",
+        advice="compare the size with the limit after each command, also after one that changes nothing",
+        servers=[server],
+    )
+
+
+def snapshot_too_large(server: int, size: int, bound: int) -> RunFailed:
+    """A snapshot holds more than the keys and one record for each clerk."""
+    return RunFailed.of(
+        "SnapshotTooLarge",
+        f"server {server} has saved a snapshot of {size:,} bytes",
+        expected=f"at most {bound:,} bytes for the few short keys and values of this test",
+        observed=f"{size:,} bytes",
+        advice="keep one record for each clerk, not one for each request",
+        servers=[server],
+    )

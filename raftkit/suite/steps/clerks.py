@@ -1,0 +1,131 @@
+"""Steps for a key/value service of the user's: calls through its clerks, and the checks of what they saw."""
+
+# ruff: noqa: RUF009  (value() and declared() make a dataclasses.field)
+
+from dataclasses import dataclass
+
+from raftkit.cluster.clerks import CallKind, Clerks
+from raftkit.suite._context import Context
+from raftkit.suite._field_types import WordSpec
+from raftkit.suite._fields import declared, value
+from raftkit.suite._step import Step, step
+from raftkit.suite.expressions import DURATIONS, NUMBER, SERVERS, TRUTH, Expression, Scope
+from raftkit.suite.steps._counts import check_count, count_of
+from raftkit.suite.steps.checks import refuse_faults
+from raftkit.suite.steps.message_faults import ends_ns
+
+MAX_KEYS = 100
+MAX_BYTES = 10_000
+
+
+@dataclass(frozen=True, kw_only=True)
+class ClerkStep(Step):
+    """A step that only a test with ``clerks`` can have."""
+
+    def clerks(self, context: Context) -> Clerks:
+        """Return the clerks of the running test."""
+        assert context.run_state.clerks is not None
+        return context.run_state.clerks
+
+    def clerk_number(self, clerk: Expression, context: Context) -> int:
+        """Evaluate a field that names a clerk."""
+        number, count = context.number(clerk), self.clerks(context).count
+        if not 0 <= number < count:
+            raise clerk.place.error(f"there is no clerk {number}: the test has the clerks 0 to {count - 1}")
+        return number
+
+
+@step("call", main="kind")
+@dataclass(frozen=True, kw_only=True)
+class Call(ClerkStep):
+    """Make one call through a clerk. raftkit chooses the value, and records the answer for `check_service`."""
+
+    kind: str = declared(
+        WordSpec(
+            doc="Which call. If keys have versions, `put` and `append` are a Put with the highest known version; if "
+            "that does not return OK, a Get follows. `refused` changes nothing: it is a Put with a wrong version, or "
+            "a Get of a missing key.",
+            words=tuple(CallKind),
+        )
+    )
+    clerk: Expression = value(NUMBER, "Which clerk, from 0. It must not be making another call.", default="0")
+    key: Expression = value(NUMBER, "Which key: 0 means `k0`.", default="0")
+    bytes: Expression = value(NUMBER, "The least length of the value, at most 10000.", default="0")
+    wait: Expression = value(
+        TRUTH,
+        "Whether to wait for the answer. If it does not come within 20 s, the test fails.",
+        default="true",
+    )
+
+    def run(self, context: Context) -> None:
+        clerks, clerk = self.clerks(context), self.clerk_number(self.clerk, context)
+        if clerks.is_busy(clerk):
+            raise self.place.error(
+                f"clerk {clerk} is busy", advice="use another clerk, or put `check_service` before this step"
+            )
+        key, size = f"k{context.number(self.key)}", count_of(self.bytes, context, MAX_BYTES, what="bytes")
+        clerks.call(clerk, CallKind(self.kind), key, wait=context.truth(self.wait), size=size)
+
+    def words(self, n: int | None) -> str:
+        waits = ", and go on" if self.wait.constant(n) is False else ""
+        return f"let clerk {self.clerk.words(n)} make a call: {self.kind} key {self.key.words(n)}{waits}"
+
+
+@step("start_clerks")
+@dataclass(frozen=True, kw_only=True)
+class StartClerks(ClerkStep):
+    """Let all idle clerks make random calls beside the steps, until `check_service`."""
+
+    keys: Expression = value(NUMBER, "How many keys the clerks share, 1 to 100.", default="3")
+    pause: Expression = value(
+        DURATIONS, "How long each clerk waits before its next one to three calls.", default="10ms..100ms"
+    )
+
+    def check(self, scope: Scope) -> None:
+        Step.check(self, scope)
+        check_count(self.keys, scope, MAX_KEYS, least=1, what="keys")
+
+    def run(self, context: Context) -> None:
+        clerks = self.clerks(context)
+        idle = [clerk for clerk in range(clerks.count) if not clerks.is_busy(clerk)]
+        keys = count_of(self.keys, context, MAX_KEYS, least=1, what="keys")
+        clerks.start(idle, keys, ends_ns(self.pause, context))
+
+    def words(self, n: int | None) -> str:
+        return f"let the clerks make random calls on {self.keys.words(n)} keys"
+
+
+@step("limit_clerk")
+@dataclass(frozen=True, kw_only=True)
+class LimitClerk(ClerkStep):
+    """Let a clerk reach only some servers, until `check_service`. Otherwise a clerk reaches all connected servers,
+    also across a `partition`."""
+
+    clerk: Expression = value(NUMBER, "Which clerk, from 0.")
+    to: Expression = value(SERVERS, "The servers that it can reach.")
+
+    def run(self, context: Context) -> None:
+        self.clerks(context).limit(self.clerk_number(self.clerk, context), context.servers(self.to))
+
+    def words(self, n: int | None) -> str:
+        return f"let clerk {self.clerk.words(n)} reach only {self.to.words(n)}"
+
+
+@step("check_service")
+@dataclass(frozen=True, kw_only=True)
+class CheckService(ClerkStep):
+    """Stop the clerks after all faults have ended, and check the service. Each open call must return within 20 s. No
+    saved Raft state may exceed 8 times `max_raft_state`. Then one more clerk reads each key, and the history of all
+    calls must be linearizable."""
+
+    snapshot_bytes: Expression | None = value(
+        NUMBER, "The largest size that a saved snapshot may have. Default: no limit.", optional=True
+    )
+
+    def run(self, context: Context) -> None:
+        refuse_faults(self, context)
+        bound = None if self.snapshot_bytes is None else context.number(self.snapshot_bytes)
+        self.clerks(context).check(bound)
+
+    def words(self, n: int | None) -> str:
+        return "stop the clerks; check that calls return, that logs are trimmed, and that the history is linearizable"

@@ -1,0 +1,606 @@
+# yaml-language-server: $schema=schema.json
+# A key/value service on Raft, for both data models. First come the scenarios of the course's lab under their names of
+# 2022, with fewer calls. The storms then do what the course's tests do not.
+#
+# All faults are within the lab's model of the network: a message may be lost or late, and a call may fail although its
+# handler runs. A clerk's request never arrives twice unless the clerk sends it twice.
+
+part: kv
+title: key/value service
+shared:
+  # The first write waits for a leader. Twelve long ones fill 1000 bytes of log.
+  begin:
+    parameters: [writes]
+    steps:
+      - repeat: writes
+        steps:
+          - call: {kind: put, key: 100, bytes: 100}
+  calm:
+    steps:
+      - heal
+      - restart: crashed
+      - network: reliable
+      - check_service
+  partitions:
+    steps:
+      - partition: {shape: minority, around: current_leader}
+      - sleep: 1s..1200ms
+      - heal: partition
+      - partition: halves
+      - sleep: 500ms..1s
+      - heal: partition
+  # Unlike in the course's tests, the clerks are still at work.
+  crashes:
+    steps:
+      - crash: all
+      - sleep: 100ms..300ms
+      - restart: all
+      - sleep: 1500ms
+  speed:
+    steps:
+      - call: get
+      - let: {began: now}
+      - repeat: 60
+        steps:
+          - call: append
+      - let: {taken: now - began}
+      - check: {that: taken <= 2s, text: "a call takes more than 33 ms: a leader must send a new entry at once, not with the next heartbeat"}
+      - check_service
+
+tests:
+  TestBasic3A:
+    title: one clerk
+    servers: 5
+    clerks: 1
+    cost: 10
+    must_happen: [write_acknowledged]
+    steps:
+      - {use: begin, with: {writes: 1}}
+      - start_clerks: {keys: 2, pause: 10ms..100ms}
+      - sleep: 1500ms
+      - use: calm
+
+  TestSpeed3A:
+    title: calls complete fast enough
+    servers: 3
+    clerks: 1
+    cost: 8
+    must_happen: [write_acknowledged]
+    steps:
+      - use: speed
+
+  TestConcurrent3A:
+    title: many clerks
+    servers: 5
+    clerks: 5
+    cost: 10
+    must_happen: [write_acknowledged]
+    steps:
+      - {use: begin, with: {writes: 1}}
+      - start_clerks: {keys: 2, pause: 20ms..300ms}
+      - sleep: 1500ms
+      - use: calm
+
+  TestUnreliable3A:
+    title: unreliable network, many clerks
+    servers: 5
+    clerks: 5
+    network: unreliable
+    cost: 10
+    must_happen: [write_acknowledged, messages_lost]
+    steps:
+      - {use: begin, with: {writes: 1}}
+      - start_clerks: {keys: 2, pause: 20ms..300ms}
+      - sleep: 1500ms
+      - use: calm
+
+  TestUnreliableOneKey3A:
+    title: concurrent writes to one key, unreliable network
+    servers: 3
+    clerks: 5
+    network: unreliable
+    cost: 10
+    must_happen: [write_acknowledged, messages_lost]
+    steps:
+      - call: put
+      - parallel: 5
+        as: me
+        steps:
+          - repeat: 6
+            steps:
+              - call: {kind: append, clerk: me}
+      - use: calm
+
+  TestOnePartition3A:
+    title: progress in the majority, none in the minority, completion after healing
+    servers: 5
+    clerks: 3
+    cost: 5
+    must_happen: [write_acknowledged, leader_cut_from_majority]
+    steps:
+      - call: put
+      - check_one_leader: {save: leader}
+      - let: {few: [leader, leader + 1], most: [leader + 2, leader + 3, leader + 4]}
+      - cut: {from: few, to: most}
+      - limit_clerk: {clerk: 0, to: most}
+      - limit_clerk: {clerk: 1, to: few}
+      - limit_clerk: {clerk: 2, to: few}
+      - call: put
+      - call: get
+      # If the minority answers one of these, the history is not linearizable.
+      - call: {kind: put, clerk: 1, wait: false}
+      - call: {kind: get, clerk: 2, wait: false}
+      - sleep: 1s
+      - call: get
+      - call: put
+      - call: get
+      - use: calm
+
+  TestManyPartitionsOneClient3A:
+    title: partitions, one clerk
+    servers: 5
+    clerks: 1
+    cost: 20
+    must_happen: [write_acknowledged]
+    steps:
+      - {use: begin, with: {writes: 1}}
+      - start_clerks: {keys: 2, pause: 10ms..200ms}
+      - sleep: 500ms
+      - use: partitions
+      - use: calm
+
+  TestManyPartitionsManyClients3A:
+    title: partitions, many clerks
+    servers: 5
+    clerks: 5
+    cost: 20
+    must_happen: [write_acknowledged]
+    steps:
+      - {use: begin, with: {writes: 1}}
+      - start_clerks: {keys: 2, pause: 20ms..600ms}
+      - sleep: 500ms
+      - use: partitions
+      - use: calm
+
+  TestPersistOneClient3A:
+    title: restarts, one clerk
+    servers: 5
+    clerks: 1
+    cost: 15
+    must_happen: [write_acknowledged, restarted_with_state]
+    steps:
+      - {use: begin, with: {writes: 1}}
+      - start_clerks: {keys: 2, pause: 10ms..200ms}
+      - sleep: 1s
+      - use: crashes
+      - use: calm
+
+  TestPersistConcurrent3A:
+    title: restarts, many clerks
+    servers: 5
+    clerks: 5
+    cost: 15
+    must_happen: [write_acknowledged, restarted_with_state]
+    steps:
+      - {use: begin, with: {writes: 1}}
+      - start_clerks: {keys: 2, pause: 20ms..600ms}
+      - sleep: 1s
+      - use: crashes
+      - use: calm
+
+  TestPersistConcurrentUnreliable3A:
+    title: unreliable network, restarts, many clerks
+    servers: 5
+    clerks: 5
+    network: unreliable
+    cost: 15
+    must_happen: [write_acknowledged, messages_lost, restarted_with_state]
+    steps:
+      - {use: begin, with: {writes: 1}}
+      - start_clerks: {keys: 2, pause: 20ms..600ms}
+      - sleep: 1s
+      - use: crashes
+      - use: calm
+
+  TestPersistPartition3A:
+    title: restarts, partitions, many clerks
+    servers: 5
+    clerks: 5
+    cost: 25
+    must_happen: [write_acknowledged, restarted_with_state]
+    steps:
+      - {use: begin, with: {writes: 1}}
+      - start_clerks: {keys: 2, pause: 20ms..600ms}
+      - sleep: 500ms
+      - use: partitions
+      - use: crashes
+      - use: calm
+
+  TestPersistPartitionUnreliable3A:
+    title: unreliable network, restarts, partitions, many clerks
+    servers: 5
+    clerks: 5
+    network: unreliable
+    cost: 25
+    must_happen: [write_acknowledged, messages_lost, restarted_with_state]
+    steps:
+      - {use: begin, with: {writes: 1}}
+      - start_clerks: {keys: 2, pause: 20ms..600ms}
+      - sleep: 500ms
+      - use: partitions
+      - use: crashes
+      - use: calm
+
+  TestPersistPartitionUnreliableLinearizable3A:
+    title: unreliable network, restarts, partitions, 15 clerks
+    servers: 7
+    clerks: 15
+    network: unreliable
+    cost: 35
+    must_happen: [write_acknowledged, messages_lost, restarted_with_state]
+    steps:
+      - {use: begin, with: {writes: 1}}
+      - start_clerks: {keys: 5, pause: 50ms..1500ms}
+      - sleep: 500ms
+      - use: partitions
+      - use: crashes
+      - use: calm
+
+  TestSnapshotRPC3B:
+    title: a server catches up by InstallSnapshot
+    servers: 3
+    clerks: 1
+    max_raft_state: 1000
+    cost: 8
+    must_happen: [write_acknowledged, snapshot_installed]
+    steps:
+      - call: put
+      - cut: {from: 2, to: [0, 1]}
+      - limit_clerk: {clerk: 0, to: [0, 1]}
+      - repeat: 45
+        steps:
+          - call: {kind: put, key: 1..5, bytes: 200}
+      - sleep: election_timeout
+      - call: put
+      - heal
+      # Now nothing commits without server 2.
+      - cut: {from: 1, to: [0, 2]}
+      - limit_clerk: {clerk: 0, to: [0, 2]}
+      - call: append
+      - call: {kind: get, key: 1}
+      - use: calm
+
+  TestSnapshotSize3B:
+    title: snapshots are small
+    servers: 3
+    clerks: 1
+    max_raft_state: 1000
+    cost: 12
+    must_happen: [write_acknowledged, snapshot_taken]
+    steps:
+      - repeat: 60
+        steps:
+          - call: put
+          - call: get
+      - check_service: {snapshot_bytes: 500}
+
+  TestSpeed3B:
+    title: calls complete fast enough
+    servers: 3
+    clerks: 1
+    max_raft_state: 1000
+    cost: 8
+    must_happen: [write_acknowledged]
+    steps:
+      - use: speed
+
+  TestSnapshotRecover3B:
+    title: restarts, snapshots, one clerk
+    servers: 5
+    clerks: 1
+    max_raft_state: 1000
+    cost: 15
+    must_happen: [write_acknowledged, restarted_with_snapshot]
+    steps:
+      - {use: begin, with: {writes: 12}}
+      - start_clerks: {keys: 2, pause: 10ms..200ms}
+      - sleep: 1s
+      - use: crashes
+      - use: calm
+
+  TestSnapshotRecoverManyClients3B:
+    title: restarts, snapshots, 20 clerks
+    servers: 5
+    clerks: 20
+    max_raft_state: 1000
+    cost: 25
+    must_happen: [write_acknowledged, restarted_with_snapshot]
+    steps:
+      - {use: begin, with: {writes: 12}}
+      - start_clerks: {keys: 5, pause: 50ms..1500ms}
+      - sleep: 1s
+      - use: crashes
+      - use: calm
+
+  TestSnapshotUnreliable3B:
+    title: unreliable network, snapshots, many clerks
+    servers: 5
+    clerks: 5
+    max_raft_state: 1000
+    network: unreliable
+    cost: 10
+    must_happen: [write_acknowledged, messages_lost, snapshot_taken]
+    steps:
+      - {use: begin, with: {writes: 12}}
+      - start_clerks: {keys: 2, pause: 20ms..300ms}
+      - sleep: 1500ms
+      - use: calm
+
+  TestSnapshotUnreliableRecover3B:
+    title: unreliable network, restarts, snapshots, many clerks
+    servers: 5
+    clerks: 5
+    max_raft_state: 1000
+    network: unreliable
+    cost: 15
+    must_happen: [write_acknowledged, messages_lost, restarted_with_snapshot]
+    steps:
+      - {use: begin, with: {writes: 12}}
+      - start_clerks: {keys: 2, pause: 20ms..600ms}
+      - sleep: 1s
+      - use: crashes
+      - use: calm
+
+  TestSnapshotUnreliableRecoverConcurrentPartition3B:
+    title: unreliable network, restarts, partitions, snapshots, many clerks
+    servers: 5
+    clerks: 5
+    max_raft_state: 1000
+    network: unreliable
+    cost: 25
+    must_happen: [write_acknowledged, messages_lost, restarted_with_snapshot]
+    steps:
+      - {use: begin, with: {writes: 12}}
+      - start_clerks: {keys: 2, pause: 20ms..600ms}
+      - sleep: 500ms
+      - use: partitions
+      - use: crashes
+      - use: calm
+
+  TestSnapshotUnreliableRecoverConcurrentPartitionLinearizable3B:
+    title: unreliable network, restarts, partitions, snapshots, 15 clerks
+    servers: 7
+    clerks: 15
+    max_raft_state: 1000
+    network: unreliable
+    cost: 35
+    must_happen: [write_acknowledged, messages_lost, restarted_with_snapshot]
+    steps:
+      - {use: begin, with: {writes: 12}}
+      - start_clerks: {keys: 5, pause: 50ms..1500ms}
+      - sleep: 500ms
+      - use: partitions
+      - use: crashes
+      - use: calm
+
+  # Storms. By default they run last, and with four seeds.
+
+  TestLostRepliesStormKV:
+    title: replies to clerks are lost
+    source: Raft §8
+    servers: 3
+    clerks: 2
+    cost: 5
+    must_happen: [write_acknowledged]
+    background:
+      - {drop: {rpc: clerk, reply: true, chance: 40%}}
+    steps:
+      - call: put
+      - parallel: 2
+        as: me
+        steps:
+          - repeat: 8
+            steps:
+              - call: {kind: append, clerk: me, key: 0..1}
+      - use: calm
+
+  TestLateRequestsStormKV:
+    title: a request arrives after the next one of its clerk
+    source: Raft §8
+    servers: 3
+    clerks: 2
+    cost: 5
+    must_happen: [write_acknowledged]
+    background:
+      - {delay: {rpc: clerk, chance: 35%, by: 50ms..600ms, times_out: true}}
+    steps:
+      - call: put
+      - parallel: 2
+        as: me
+        steps:
+          - repeat: 8
+            steps:
+              - call: {kind: append, clerk: me, key: 0..1}
+      - sleep: 600ms
+      - use: calm
+
+  TestCutOffLeaderStormKV:
+    title: clerks reach a leader that is cut off, and other commands take their indexes
+    source: Raft §8
+    servers: 3
+    clerks: 4
+    cost: 5
+    must_happen: [write_acknowledged, leader_cut_off]
+    steps:
+      - repeat: 2
+        steps:
+          - call: put
+          - check_one_leader: {save: leader}
+          - partition: {shape: isolate, around: leader}
+          - limit_clerk: {clerk: 0, to: [leader + 1, leader + 2]}
+          - call: put
+          - for_each: [1, 2, 3]
+            as: me
+            steps:
+              - limit_clerk: {clerk: me, to: leader}
+          - call: {kind: append, clerk: 1, key: 1, wait: false}
+          - call: {kind: get, clerk: 2, wait: false}
+          - call: {kind: put, clerk: 3, key: 2, wait: false}
+          - repeat: 3
+            steps:
+              - call: {kind: append, key: 3}
+          - use: calm
+
+  TestDeposedLeaderStormKV:
+    title: a leader is deposed after it has replicated a write, and before it knows that
+    source: Raft §8
+    servers: 3
+    clerks: 3
+    cost: 5
+    must_happen: [write_acknowledged, leader_cut_off]
+    steps:
+      - repeat: 2
+        steps:
+          - parallel: 3
+            as: me
+            steps:
+              - call: {kind: put, clerk: me, key: me}
+          - check_one_leader: {save: leader}
+          - cut: {from: [leader + 1, leader + 2], to: leader, one_way: true}
+          - call: {kind: append, clerk: 1, key: 1, wait: false}
+          - call: {kind: append, clerk: 2, key: 2, wait: false}
+          - sleep: 150ms
+          - partition: {shape: isolate, around: leader}
+          - limit_clerk: {clerk: 0, to: [leader + 1, leader + 2]}
+          - call: put
+          - use: calm
+
+  TestKilledDuringCallsStormKV:
+    title: a leader crashes while its handlers wait
+    servers: 3
+    clerks: 3
+    cost: 5
+    must_happen: [write_acknowledged, crashed_during_call]
+    steps:
+      - parallel: 3
+        as: me
+        steps:
+          - call: {kind: put, clerk: me, key: me}
+      - check_one_leader: {save: leader}
+      - partition: {shape: isolate, around: leader}
+      - parallel: 3
+        as: me
+        steps:
+          - call: {kind: append, clerk: me, key: me, wait: false}
+      - sleep: 20ms
+      - crash: leader
+      # In the lab of 2025, the handlers of a killed server must return within 11 s.
+      - sleep: 12s
+      - use: calm
+
+  TestCrashDuringCallsStormKV:
+    title: servers crash while they save, apply and reply
+    servers: 3
+    clerks: 3
+    cost: 8
+    must_bite: any
+    must_happen: [write_acknowledged]
+    background:
+      - {crash: {servers: all, when: after_save, nth: 1..20, for: 200ms..500ms}, pause: 500ms..1s}
+      - {crash: {servers: current_leader, when: during_apply, nth: 1..5, for: 200ms..500ms}, pause: 300ms..700ms}
+    steps:
+      - call: put
+      - start_clerks: {keys: 2, pause: 20ms..300ms}
+      - sleep: 3s
+      - use: calm
+
+  TestPausedLeaderStormKV:
+    title: a leader stands still, and then all that was due happens at once
+    servers: 3
+    clerks: 4
+    cost: 8
+    must_bite: any
+    must_happen: [write_acknowledged]
+    background:
+      - {freeze: {servers: current_leader, for: 20ms..150ms}, pause: 10ms..100ms}
+      - {freeze: {servers: current_leader, for: 700ms..1200ms}, pause: 1s..2s}
+    steps:
+      - call: put
+      - start_clerks: {keys: 2, pause: 10ms..200ms}
+      - sleep: 2500ms
+      - use: calm
+
+  TestRestartAfterSnapshotStormKV:
+    title: servers restart from a snapshot while clerks repeat their requests
+    source: Raft §7, §8
+    servers: 3
+    clerks: 3
+    max_raft_state: 1000
+    cost: 8
+    must_happen: [write_acknowledged, restarted_with_snapshot, crashed_during_call]
+    steps:
+      - {use: begin, with: {writes: 1}}
+      # The writes of clerks 1 and 2 are applied once. Their answers are lost, and so are their next requests.
+      - check_one_leader: {save: leader}
+      - drop: {rpc: clerk, reply: true}
+      - call: {kind: append, clerk: 1, key: 1, wait: false}
+      - call: {kind: append, clerk: 2, key: 2, wait: false}
+      - sleep: 250ms
+      - limit_clerk: {clerk: 1, to: []}
+      - limit_clerk: {clerk: 2, to: []}
+      - heal
+      - repeat: 2
+        steps:
+          - crash: {servers: all, when: after_snapshot, for: 300ms}
+          - {use: begin, with: {writes: 12}}
+          - heal
+      - restart: all
+      - use: calm
+
+  TestLateSnapshotsStormKV:
+    title: snapshots arrive late and twice
+    source: Raft §7
+    servers: 3
+    clerks: 2
+    max_raft_state: 1000
+    cost: 10
+    must_bite: any
+    must_happen: [write_acknowledged, snapshot_taken]
+    background:
+      - {delay: {rpc: install_snapshot, reply: false, chance: 50%, by: 20ms..300ms}}
+      - {duplicate: {rpc: install_snapshot, after: 50ms..600ms}}
+      - {drop: {rpc: clerk, reply: true, chance: 10%}}
+    steps:
+      - {use: begin, with: {writes: 1}}
+      - check_one_leader: {save: leader}
+      - partition: {shape: isolate, around: leader + 1}
+      - {use: begin, with: {writes: 12}}
+      - heal: partition
+      - start_clerks: {keys: 2, pause: 10ms..150ms}
+      - sleep: 1s
+      # The server that got the snapshots may lead next, and then answers from them.
+      - partition: {shape: isolate, around: leader + 2}
+      - sleep: 200ms
+      - heal: partition
+      - partition: {shape: isolate, around: current_leader}
+      - sleep: 1s
+      - use: calm
+
+  TestRefusedCallsStormKV:
+    title: many calls that change nothing
+    source: Raft §7
+    servers: 3
+    clerks: 2
+    max_raft_state: 1000
+    cost: 10
+    must_happen: [write_acknowledged]
+    steps:
+      - call: {kind: refused, key: 1}
+      - call: put
+      - parallel: 2
+        as: me
+        steps:
+          - repeat: 55
+            steps:
+              - call: {kind: refused, clerk: me}
+      - check_service
