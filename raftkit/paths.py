@@ -3,6 +3,7 @@
 import os
 import re
 import shlex
+import time
 from pathlib import Path
 
 _PACKAGE = Path(__file__).resolve().parent
@@ -13,8 +14,14 @@ _OURS = (f"{_PACKAGE}{os.sep}", f"{os.path.dirname(__file__)}{os.sep}")
 _BUNDLED = tuple(f"{folder}{_DATA.name}{os.sep}" for folder in _OURS)
 _PYTHONS = f"{os.path.dirname(shlex.__file__)}{os.sep}"
 _INSTALLED = re.compile(r"/(?:site|dist)-packages/")
+RUNS = Path(".raftkit") / "runs"
 RESULT_FILE = "result.json"
 """What became of a test, in its folder."""
+
+
+def new_run_folder(seed: int) -> Path:
+    """Return the folder for a run that begins now with this seed."""
+    return RUNS / f"{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}-{seed}-{os.getpid()}"
 
 
 def states_file(trace_file: str | Path) -> Path:

@@ -102,7 +102,7 @@ class Tally:
         """The group of one key."""
         return self._groups.get(key)
 
-    def failures_a_minute(self, now: float, seconds: float = 60.0) -> float:
+    def failures_a_minute(self, now: float) -> float:
         """Failures a minute, over the last minute or since the run began."""
-        since = min(seconds, now) or 1.0
+        since = min(60.0, now) or 1.0
         return sum(at > now - since for at in self.recent_failures) * 60.0 / since

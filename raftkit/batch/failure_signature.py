@@ -17,6 +17,7 @@ import msgspec
 
 from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import Failure, Result, Verdict
+from raftkit.processes.stacks import folder_of
 from raftkit.stack_text import StackFrame, stack_frames
 from raftkit.stored_texts import place_without_lines, variant_in_shape
 from raftkit.text import without_numbers
@@ -89,7 +90,7 @@ def failure_signature(result: Result, implementation: str) -> FailureSignature |
 
 def _innermost_own_frames(failure: Failure, implementation: str) -> dict[str, StackFrame]:
     """The innermost own frame of each stack that the failure shows, by its place, in a fixed order."""
-    folder = os.path.dirname(implementation.partition(":")[0])
+    folder = folder_of(implementation)
     innermost = {
         frame.thread: replace(frame, file=name)
         for frame in stack_frames(failure.details, failure.thread_lines)

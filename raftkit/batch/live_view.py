@@ -3,7 +3,7 @@
 import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any, TextIO
+from typing import Any
 
 from raftkit.batch.counts import Count
 from raftkit.batch.failure_groups import Group
@@ -70,42 +70,27 @@ GROUPS_SHOWN = 5
 BAR_WIDTH = 30
 
 
-def open_view(stream: TextIO | None = None) -> "LiveView | PlainView":
-    """Return the view that suits a stream, standard output by default."""
-    stream = stream or sys.stdout
-    return LiveView(stream) if is_terminal(stream) else PlainView(stream)
+def open_view() -> "LiveView | PlainView":
+    """Return the view that suits standard output."""
+    return LiveView(sys.stdout) if is_terminal(sys.stdout) else PlainView(sys.stdout)
 
 
-class PlainView:
+class PlainView(PlainScreen):
     """For pipes and files."""
 
-    def __init__(self, stream: TextIO) -> None:
-        self._screen = PlainScreen(stream)
-        self._next, self._pause = FIRST_LINE_SECONDS, FIRST_LINE_SECONDS
-
-    @property
-    def is_broken(self) -> bool:
-        """Whether the output has lost its reader."""
-        return self._screen.is_broken
-
-    def line(self, text: str, style: str = "") -> None:
-        """Print a line."""
-        self._screen.line(text, style)
+    _next = _pause = FIRST_LINE_SECONDS
 
     def show(self, progress: RunProgress) -> None:
         """Print new failures, and occasionally the progress."""
         while progress.news:
             for text, _ in new_failure_lines(progress, *progress.news.pop(0)):
-                self._screen.line(text)
+                self.line(text)
         if progress.seconds >= self._next:
             self._pause = min(2 * self._pause, LONGEST_PAUSE_SECONDS)
             self._next = progress.seconds + self._pause
             left = progress.seconds_left
             ending = f", {format_duration(left)} left" if left is not None else ""
-            self._screen.line(f"{format_duration(progress.seconds):>6}  {progress_text(progress)}{ending}")
-
-    def close(self) -> None:
-        """Do nothing: no line is redrawn."""
+            self.line(f"{format_duration(progress.seconds):>6}  {progress_text(progress)}{ending}")
 
 
 class LiveView(TerminalScreen):

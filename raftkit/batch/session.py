@@ -1,7 +1,5 @@
 """What the commands with a journal of runs have in common: they make or find its folder, and print their reports."""
 
-import os
-import time
 from collections.abc import Callable, Iterable
 from contextlib import ExitStack
 from pathlib import Path
@@ -14,8 +12,9 @@ from raftkit.batch.seeds import Seeds
 from raftkit.batch.spec import ASKED_FILE, BatchSpec, StressError, load_spec
 from raftkit.batch.summary import resume_command
 from raftkit.files import AtomicFile
-from raftkit.past_runs.history import RUNS, past_runs
+from raftkit.past_runs.history import past_runs
 from raftkit.past_runs.store import LAST, RunWriter
+from raftkit.paths import RUNS, new_run_folder
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.terminal import open_screen
 
@@ -32,8 +31,7 @@ class UnwritableFolder(StressError):
 
 def run_folder(output: Path | None, seeds: Seeds) -> Path:
     """The folder of a new run: the one that was asked for, or a new one below ``.raftkit/runs``."""
-    moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-    return (output or RUNS / f"{moment}-{seeds.at(0)}-{os.getpid()}").resolve()
+    return (output or new_run_folder(seeds.at(0))).resolve()
 
 
 def begin(spec: BatchSpec, folder: Path, jobs: int) -> RunProgress:

@@ -13,8 +13,8 @@ from raftkit.batch.run_folder import repeat_run
 from raftkit.batch.spec import BatchSpec
 from raftkit.batch.statistics import sentence
 from raftkit.contract import title_of
-from raftkit.past_runs.history import RUNS
 from raftkit.past_runs.text import watched_lines
+from raftkit.paths import RUNS
 from raftkit.report.console import WORDS
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.server_names import short_headline

@@ -1,6 +1,6 @@
 """One run as plain data, so that a thread of this process or a worker on another machine can make it."""
 
-from typing import Generic, Protocol, TypeVar
+from typing import Any, Generic, Protocol, TypeVar
 
 import msgspec
 
@@ -67,31 +67,43 @@ class StressTask(RunTask, frozen=True, kw_only=True):
 TaskT = TypeVar("TaskT", bound=RunTask)
 
 
-class TaskOutcome(msgspec.Struct, Generic[TaskT], frozen=True, kw_only=True):
-    """How a task ended.
+class OutcomeNotes(msgspec.Struct, frozen=True, kw_only=True):
+    """What a worker says of a task beside its result.
 
     Attributes:
-        result: The run's result; None if the task has no test, was refused, or is lost.
         refused: Why the implementation cannot be loaded; empty if it can.
         refusal: The same for programs.
         found: The first line of what the refusal has found.
         unjudged: Why the result says nothing about the implementation; empty if it counts.
         tries: How often the worker made the run.
         memory_mb: The size of the runner child after the run, in MiB; 0 if it was not measured.
-        is_lost: Whether Dask workers died repeatedly while they had only this task.
         is_claim: Whether the implementation could have forged the result; see ``raftkit.runner.claims``.
     """
 
-    task: TaskT
-    result: Result | None = None
     refused: str = ""
     refusal: Refusal | None = None
     found: str = ""
     unjudged: str = ""
     tries: int = 1
     memory_mb: int = 0
-    is_lost: bool = False
     is_claim: bool = False
+
+    def notes(self) -> dict[str, Any]:
+        """Return the fields above by name."""
+        return {name: getattr(self, name) for name in OutcomeNotes.__struct_fields__}
+
+
+class TaskOutcome(OutcomeNotes, Generic[TaskT], frozen=True, kw_only=True):
+    """How a task ended.
+
+    Attributes:
+        result: The run's result; None if the task has no test, was refused, or is lost.
+        is_lost: Whether Dask workers died repeatedly while they had only this task.
+    """
+
+    task: TaskT
+    result: Result | None = None
+    is_lost: bool = False
 
 
 class TaskWorker(Protocol[TaskT]):

@@ -13,7 +13,7 @@ from raftkit.batch.pool import Pool, open_pool
 from raftkit.batch.seeds import Seeds
 from raftkit.batch.session import begin, lock_run, run_folder, say, write_report
 from raftkit.batch.source_changes import are_same
-from raftkit.batch.spec import BatchSpec
+from raftkit.batch.spec import BatchSpec, StressError
 from raftkit.batch.subjects import name_tests
 from raftkit.batch.task import StressTask
 from raftkit.bisect.json_report import bisect_report
@@ -25,12 +25,9 @@ from raftkit.files import check_writable
 from raftkit.model import Limits, RunMode
 from raftkit.name_filter import NameFilter
 from raftkit.report.terminal import print_error
-from raftkit.report.totals import EXITS
-from raftkit.stress import StressError
 from raftkit.stress.result_writer import ResultWriter
-from raftkit.stress.session import first_lines
+from raftkit.stress.session import exit_code, first_lines, matching_tests
 from raftkit.stress.worker import StressWorker
-from raftkit.text import sanitize_lines
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -77,21 +74,11 @@ def _run(options: BisectOptions, pool: Pool[StressTask], stack: ExitStack) -> in
     except KeyboardInterrupt:
         progress.interrupt()
     say(bisect_ending(compared))
-    is_written = write_report(lambda: bisect_report(compared), options.json)
-    code = EXITS[compared.verdict]
-    if loop.trouble:
-        say([(f"error: {sanitize_lines(loop.trouble)}", "bold yellow")])
-        code = Exit.FAULT
-    return Exit.FAULT if code == Exit.PASSED and not is_written else code
+    return exit_code(compared.verdict, loop, write_report(lambda: bisect_report(compared), options.json))
 
 
 def _begin(options: BisectOptions, jobs: int, stack: ExitStack) -> Bisect | None:
-    from raftkit.suite import find_tests, suites_dir
-
-    tests = find_tests(options.names, suites_dir=suites_dir())
-    if options.fits is not None:
-        tests = [test for test in tests if options.fits(f"{test.id} {test.title}")]
-    if not tests:
+    if not (tests := matching_tests(options.names, options.fits)):
         return None
     seeds = Seeds(listed=options.seeds) if options.seeds else Seeds.drawn(options.runs)
     folder = run_folder(options.output, seeds)

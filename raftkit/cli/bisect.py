@@ -29,8 +29,6 @@ from raftkit.cli.options import (
 from raftkit.model import USUAL_MODE, OracleSet
 from raftkit.option_values import parse_seeds
 
-USUAL_RUNS = 100
-
 
 def bisect(
     old: Annotated[
@@ -85,6 +83,7 @@ def bisect(
     or if a test fails only with NEW.
     """
     from raftkit.bisect.session import BisectOptions, run_bisect
+    from raftkit.stress.session import USUAL_RUNS
 
     if seeds and runs:
         raise typer.BadParameter("use only one of --seeds and -n", param_hint="--seeds")

@@ -21,7 +21,7 @@ def complete_tests(incomplete: str) -> list[str]:
 
 def complete_runs(incomplete: str) -> list[str]:
     """Past runs, newest first; behind a slash the tests that left something."""
-    from raftkit.past_runs.history import RUNS
+    from raftkit.paths import RUNS
 
     run, slash, _ = incomplete.rpartition("/")
     folder = Path(RUNS) / run

@@ -88,40 +88,13 @@ def topics(text: str) -> frozenset[str]:
 
 MOST_JOBS = 1024
 
-ImplOption = Annotated[
-    str | None,
-    typer.Option(
-        metavar="SPEC",
-        help=RUN_OPTIONS["--impl"],
-    ),
-]
-ApartOption = Annotated[
-    bool,
-    typer.Option("--apart", help=RUN_OPTIONS["--apart"]),
-]
-OraclesOption = Annotated[
-    OracleSet,
-    typer.Option(
-        metavar="WHICH",
-        help=RUN_OPTIONS["--oracles"],
-    ),
-]
-RaceOption = Annotated[
-    bool,
-    typer.Option("--race", help=RUN_OPTIONS["--race"]),
-]
+ImplOption = Annotated[str | None, typer.Option(metavar="SPEC", help=RUN_OPTIONS["--impl"])]
+ApartOption = Annotated[bool, typer.Option("--apart", help=RUN_OPTIONS["--apart"])]
+OraclesOption = Annotated[OracleSet, typer.Option(metavar="WHICH", help=RUN_OPTIONS["--oracles"])]
+RaceOption = Annotated[bool, typer.Option("--race", help=RUN_OPTIONS["--race"])]
 PreemptOption = Annotated[bool, typer.Option("--preempt", help=RUN_OPTIONS["--preempt"])]
-RemarksOption = Annotated[
-    bool,
-    typer.Option("--fail-on-remarks", help=RUN_OPTIONS["--fail-on-remarks"]),
-]
-ClockOption = Annotated[
-    Clock,
-    typer.Option(
-        metavar="WHICH",
-        help=RUN_OPTIONS["--clock"],
-    ),
-]
+RemarksOption = Annotated[bool, typer.Option("--fail-on-remarks", help=RUN_OPTIONS["--fail-on-remarks"])]
+ClockOption = Annotated[Clock, typer.Option(metavar="WHICH", help=RUN_OPTIONS["--clock"])]
 ClockFactorOption = Annotated[
     int, typer.Option(metavar="N", min=1, max=LARGEST_CLOCK_FACTOR, help=RUN_OPTIONS["--clock-factor"])
 ]

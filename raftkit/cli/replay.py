@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from typing import TYPE_CHECKING, Annotated
 
 import typer
@@ -16,13 +15,8 @@ from raftkit.report.terminal import print_text
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from raftkit.past_runs.replay import Replay
-    from raftkit.report.trace_diff import DifferenceText
     from raftkit.runner.debugger import TimeDebugger
     from raftkit.runner.recipe import SavedFailure
-
-_Line = tuple[str, str]
-"""A text and its style."""
 
 
 def replay(
@@ -102,6 +96,7 @@ def replay(
     from raftkit.contract import locate
     from raftkit.past_runs.lookup import find_run
     from raftkit.past_runs.replay import replay as run_again
+    from raftkit.past_runs.replay_text import replay_lines
     from raftkit.paths import impls_dir
     from raftkit.report.terminal import open_screen
 
@@ -134,7 +129,7 @@ def replay(
             debugger_for=debugger_for,
         )
     screen = open_screen()
-    for line, style in _replay_lines(done, is_brief=done.passes_now and screen.width is not None):
+    for line, style in replay_lines(done, is_brief=done.passes_now and screen.width is not None):
         screen.line(line, style)
     if plan is not None and not done.is_repeated:
         screen.line(
@@ -180,130 +175,17 @@ def diff(
     The exit code is 0 if the runs are the same, and 1 if they differ.
     """
     from raftkit.past_runs.lookup import find_trace
+    from raftkit.past_runs.replay_text import difference_lines
     from raftkit.report.trace_diff import compare, describe_difference
 
     parting = compare(find_trace(first), find_trace(second))
     if parting is None:
         print_text("both runs are the same")
         return Exit.PASSED
-    told = describe_difference(parting)
-    for line in (*_settings(told), _difference(told), *_events(told, "first", "second")):
+    for line in difference_lines(describe_difference(parting)):
         print_text(line)
     if parting.chosen.keys() & {"test", "seed", "servers"}:
         print_text(
             "runs with different settings always differ: compare two runs of the same test with the same seed"
         )
     return Exit.FAILED
-
-
-# --- as text ---
-
-
-def _replay_lines(done: Replay, *, is_brief: bool) -> list[_Line]:
-    """``is_brief`` leaves out the events around the first difference, so that the first line stays on the screen."""
-    from raftkit.report.lab_output import ending, heading
-    from raftkit.text import sanitize_line
-
-    kept, result = done.kept, done.result
-    passes = [(f"PASSES NOW  {sanitize_line(kept.id)} passes with seed {kept.seed}", "bold green")]
-    lines = [f"raftkit: {sanitize_line(done.named)}   {kept.id}, seed {kept.seed}"]
-    lines += [f"note: {sanitize_line(change)}" for change in done.changes]
-    lines += [heading(result.part, result.title), ending(result)]
-    rest = _repeated(done) if done.is_repeated else _not_repeated(done, is_brief)
-    return [*(passes if done.passes_now else []), *_plain(*lines), *rest]
-
-
-def _plain(*lines: str) -> list[_Line]:
-    return [(line, "") for line in lines]
-
-
-def _code_lines(done: Replay) -> list[_Line]:
-    """The wrong step of the new run. The first run's is the same if neither the files nor the trace have changed."""
-    from raftkit.past_runs.text import watched_lines
-    from raftkit.report.short_failure import cause_and_code
-    from raftkit.report.source_listing import line_style
-    from raftkit.report.terminal import open_screen
-
-    width = open_screen().width
-    lines = cause_and_code(done.result.failure, done.request.implementation, 4, width)
-    is_same = done.is_repeated and not done.changes
-    lines = lines or (watched_lines(done.trace.parent, 4, width) if is_same else [])
-    return [(line, line_style(line)) for line in (*lines, "")]
-
-
-def _repeated(done: Replay) -> list[_Line]:
-    from raftkit.report.failure_layout import relative_path
-    from raftkit.report.server_names import short_headline
-    from raftkit.text import sanitize_line
-
-    result = done.result
-    what = "the same trace" if result.trace_digest else "all events that can be compared are the same"
-    return [
-        (f"    {sanitize_line(short_headline(result.reason))}", ""),
-        *_code_lines(done),
-        (
-            f"REPEATED  {what}: {shlex.join(['raftkit', 'logs', relative_path(str(done.trace))])}",
-            "bold green",
-        ),
-        (f"smaller: {shlex.join(['raftkit', 'shrink', relative_path(str(done.trace.parent))])}", ""),
-    ]
-
-
-def _not_repeated(done: Replay, is_brief: bool) -> list[_Line]:
-    from raftkit.report.failure_layout import relative_path
-    from raftkit.report.server_names import short_headline
-    from raftkit.report.trace_diff import describe_difference
-    from raftkit.text import sanitize_line
-
-    kept, result = done.kept, done.result
-    head = _plain(
-        f"    was: {sanitize_line(short_headline(kept.reason)) or kept.verdict}",
-        f"    now: {sanitize_line(short_headline(result.reason)) or 'passed'}",
-    )
-    head += _code_lines(done)
-    difference, lines = "the same trace, but a different verdict", []
-    if done.parting is not None:
-        told = describe_difference(done.parting)
-        head += _plain(*_settings(told))
-        difference, lines = _difference(told), [""] if is_brief else _events(told, "before", "now")
-    head += [(f"NOT REPEATED  {difference}", "" if done.passes_now else "bold red")]
-    if done.is_judged_earlier:
-        lines += [
-            "the new run fails because this version of raftkit has new checks. Before this failure, both runs are "
-            "the same"
-        ]
-    elif not done.changes:
-        lines += [
-            "your files have not changed since the first run: to find the cause, run "
-            "`raftkit test --check-determinism`"
-        ]
-    lines += [f"more: {shlex.join(['raftkit', 'logs', relative_path(result.trace_file)])}"]
-    return head + _plain(*lines, *([_next_step(done)] if done.passes_now else []))
-
-
-def _next_step(done: Replay) -> str:
-    """One seed proves little: a change to the code moves every later message."""
-    from raftkit.past_runs.test_names import test_name
-    from raftkit.report.reported_result import next_line
-    from raftkit.run_options import mode_options
-
-    request = done.request
-    name = test_name(request.suite, request.test)
-    return next_line("other seeds", ["stress", name, "--impl", done.named, *mode_options(request.mode)])
-
-
-def _settings(told: DifferenceText) -> list[str]:
-    return [f"setting: {choice}" for choice in told.chosen]
-
-
-def _difference(told: DifferenceText) -> str:
-    from raftkit.model import seconds
-
-    return (f"at {seconds(told.at_ns)} " if told.before or told.now else "") + told.sentence
-
-
-def _events(told: DifferenceText, first: str, second: str) -> list[str]:
-    lines = [""]
-    for name, events in (("both", told.common), (first, told.before), (second, told.now)):
-        lines += [f"  {name if place == 0 else '':<8}{event}" for place, event in enumerate(events)]
-    return [*lines, ""]

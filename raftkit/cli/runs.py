@@ -25,9 +25,10 @@ def runs(context: typer.Context) -> None:
 @app.command("list", short_help="List past runs, newest first.")
 def list_runs() -> None:
     """List past runs, the newest first. Each line shows a run's verdict, tests, seed, time and first failure."""
-    from raftkit.past_runs.history import RUNS, past_runs
+    from raftkit.past_runs.history import past_runs
     from raftkit.past_runs.lookup import last_run_id
     from raftkit.past_runs.text import runs_table
+    from raftkit.paths import RUNS
 
     found = past_runs()
     if not found:

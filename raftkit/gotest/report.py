@@ -4,8 +4,9 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-from raftkit.batch.live_view import PlainView, open_view
+from raftkit.batch.live_view import open_view
 from raftkit.batch.progress import RunProgress
+from raftkit.batch.session import say
 from raftkit.batch.summary import group_report, left_lines, summary_lines
 from raftkit.batch.task import StressTask
 from raftkit.files import AtomicFile
@@ -100,9 +101,7 @@ class ManySeedsView:
 
     def summary(self, next_step: str) -> None:
         """Print the table, the groups of failures and the verdict."""
-        screen = open_screen()
-        for text, style in summary_lines(self._progress, screen.width, next_step):
-            screen.line(text, style)
+        say(summary_lines(self._progress, open_screen().width, next_step))
 
 
 class JsonFile:
@@ -155,7 +154,7 @@ def _record(progress: RunProgress, entry: GoEntry) -> ReportedResult:
     )
 
 
-def _print_output(screen: Screen | PlainView, printed: str) -> None:
+def _print_output(screen: Screen, printed: str) -> None:
     for line in sanitize_lines(printed).split("\n"):
         if line:
             screen.line(line, "dim")

@@ -1,4 +1,4 @@
-"""Runs that are over: the folders below ``.raftkit/runs``, and how people name them.
+"""Reads finished runs from their folders below ``.raftkit/runs``.
 
 A folder may be broken, half removed, or written by another raftkit: then what can be read is shown,
 and the rest is left out.
@@ -9,7 +9,6 @@ from __future__ import annotations
 import os
 import re
 import shlex
-from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -18,9 +17,8 @@ import msgspec
 
 from raftkit.errors import NoSuchRun
 from raftkit.model import Verdict
-from raftkit.paths import RESULT_FILE
+from raftkit.paths import RESULT_FILE, RUNS
 
-RUNS = Path(".raftkit") / "runs"
 RUN_FILE, TRACE_FILE = "run.json", "trace.jsonl"
 OUTPUT_FILE = "output.txt"
 """What a Go package's own test has printed; its folder has this file in the place of a trace."""
@@ -109,7 +107,7 @@ class SavedRun:
 
     @property
     def report(self) -> RunReport | None:
-        """What it came to, or None when that cannot be read."""
+        """Its ``run.json``, or None if that cannot be read."""
         if not self._report:
             self._report.append(_decoded(self.path / RUN_FILE, RunReport))
         return self._report[0]
@@ -199,7 +197,7 @@ def past_runs(runs: Path = RUNS) -> list[SavedRun]:
 
 
 def _age(path: Path) -> tuple[str, int]:
-    """Runs of one second are told apart by when they wrote last."""
+    """Runs that began in the same second are ordered by their last write."""
     try:
         written = (path / RUN_FILE).stat().st_mtime_ns
     except OSError:
@@ -209,14 +207,10 @@ def _age(path: Path) -> tuple[str, int]:
 
 def _folders(path: Path) -> list[str]:
     try:
-        return [entry.name for entry in _scan(path) if entry.is_dir(follow_symlinks=False)]
+        with os.scandir(path) as entries:
+            return [entry.name for entry in entries if entry.is_dir(follow_symlinks=False)]
     except OSError:
         return []
-
-
-def _scan(path: Path) -> Iterator[os.DirEntry[str]]:
-    with os.scandir(path) as entries:
-        yield from entries
 
 
 def _decoded(path: Path, kind: type[Any]) -> Any:

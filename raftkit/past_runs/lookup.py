@@ -1,15 +1,12 @@
-"""Which run people mean: ``last``, a run's id or its beginning, a test in it, a path.
-
-One function for every command that takes a run.
-"""
+"""Finds the run that a command names: ``last``, a run's id or its beginning, a test in it, or a path."""
 
 from pathlib import Path
 
 from raftkit.course_names import name_among
 from raftkit.errors import NoSuchRun
-from raftkit.past_runs.history import OUTPUT_FILE, RUN_FILE, RUNS, TRACE_FILE, SavedRun, past_runs
+from raftkit.past_runs.history import OUTPUT_FILE, RUN_FILE, TRACE_FILE, SavedRun, past_runs
 from raftkit.past_runs.store import LAST
-from raftkit.paths import RESULT_FILE, advice_on_code, is_code
+from raftkit.paths import RESULT_FILE, RUNS, advice_on_code, is_code
 
 _FILE_ENDINGS = (".jsonl", ".json", ".log", ".txt", ".out")
 
@@ -43,17 +40,17 @@ def find_run(name: str = LAST, runs: Path = RUNS) -> SavedRun:
     return SavedRun(run.path, _find_case(run, case)) if case else run
 
 
-def find_failure(name: str = LAST, runs: Path = RUNS) -> SavedRun:
+def find_failure(name: str = LAST) -> SavedRun:
     """Return the run and the test in it that people mean.
 
     Raises:
         NoSuchRun: There is none, or the run has no failure to show.
     """
-    run = find_run(name, runs)
+    run = find_run(name)
     return SavedRun(run.path, run.selected_test)
 
 
-def find_trace(name: str = LAST, runs: Path = RUNS, *, or_output: bool = False) -> Path:
+def find_trace(name: str = LAST, *, or_output: bool = False) -> Path:
     """Return the trace that people mean: a file, or what :func:`find_run` takes.
 
     With ``or_output``, the output of a Go package's own test will do, too.
@@ -66,7 +63,7 @@ def find_trace(name: str = LAST, runs: Path = RUNS, *, or_output: bool = False) 
         return path
     if path.suffix in _FILE_ENDINGS:
         raise NoSuchRun(f"{name}: there is no such file")
-    run = find_run(name, runs)
+    run = find_run(name)
     if or_output and (output := run.path / run.selected_test / OUTPUT_FILE).is_file():
         return output
     return run.trace
@@ -104,9 +101,9 @@ def _find_case(run: SavedRun, name: str) -> str:
     raise NoSuchRun(f"run {run.id} has no trace of {name}: {left}")
 
 
-def last_run_id(runs: Path = RUNS) -> str:
+def last_run_id() -> str:
     """Return the id of the last run, or nothing."""
     try:
-        return _find(LAST, runs).id
+        return _find(LAST, RUNS).id
     except NoSuchRun:
         return ""

@@ -1,8 +1,9 @@
-"""What it takes to run a kept failure again: its suite, seed, limits and mode, and what has changed since."""
+"""Runs a saved failure again, with the recorded suite, seed, limits and mode, and with today's implementation."""
 
 import shlex
 import tempfile
 from collections.abc import Callable
+from contextlib import closing
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -55,7 +56,7 @@ def plan_replay(run: SavedRun, *, named: str = "", spec: str = "") -> ReplayPlan
     """Look up a failure.
 
     Args:
-        run: Which, or whose first.
+        run: The failure, or a run whose first failure is meant.
         named: Another implementation to run it with, as the user named it.
         spec: The same, absolute.
 
@@ -145,38 +146,27 @@ def _suite(recipe: Recipe, folder: Path, changes: list[str]) -> Path:
     return copy
 
 
-# -- Replaying a failure
-# A replay uses the recorded seed, limits and suite, and the implementation as it is now.
-
-
 REPLAY_FILE = "replay.jsonl"
 """The trace of the last replay, beside the one that was recorded."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Replay:
-    """What came of running a failure again.
+class Replay(ReplayPlan):
+    """A failure that was run again. Its ``request`` names the new trace.
 
     Attributes:
-        named: The implementation that ran now, as the user named it.
-        request: The run that was made now.
-        result: What happened now.
-        trace: What was recorded, event by event.
-        parting: Where the two traces part, or None.
-        changes: What is not as it was, one sentence each.
+        result: The new result.
+        trace: The recorded trace.
+        parting: The first difference between the two traces, or None.
     """
 
-    kept: SavedFailure
-    named: str
-    request: RunRequest
     result: Result
     trace: Path
     parting: FirstDifference | None
-    changes: list[str]
 
     @property
     def is_repeated(self) -> bool:
-        """Whether the same happened, event by event, and came to the same."""
+        """Whether all events and the verdict are the same."""
         return self.parting is None and self.result.verdict.value == self.kept.verdict
 
     @property
@@ -205,14 +195,14 @@ def replay(
     """Run a failure again.
 
     Args:
-        run: Which, or whose first.
+        run: The failure, or a run whose first failure is meant.
         implementation_named: Another implementation to run it with, as the user named it.
         spec: The same, absolute.
-        unlocked: Whether what was isolated may run without a lock this time.
+        unlocked: Whether a run that was isolated may now run without isolation.
         debugger_for: Makes a debugger from what is known of the failure; the test then runs in this process.
 
     Raises:
-        NoSuchRun: There is no failure, too little is known of it, or a debugger would have to leave it locked in.
+        NoSuchRun: There is no failure, too little is known of it, or it was isolated and a debugger is asked for.
         ContractError: The implementation cannot be plugged in any more.
     """
     trace = run.trace
@@ -242,14 +232,11 @@ def _run(request: RunRequest, about: RunInfo, debugger: "TimeDebugger | None") -
         from raftkit.runner.run_test import run_test  # everything: only a debugger needs it in this process
 
         return run_test(request, debugger=debugger)
-    child = RunnerClient()
-    try:
+    with closing(RunnerClient()) as child:
         child.start()
         spec = child.check(request.implementation, isolate=request.mode.isolate)
         request = replace(request, implementation=spec)
         return child.watch(request, child.run(request, about))
-    finally:
-        child.close()
 
 
 def _trace_file(folder: Path) -> Path:
@@ -262,7 +249,7 @@ def _trace_file(folder: Path) -> Path:
 
 
 def first_difference(trace: Path, digest: str, now: Result) -> FirstDifference | None:
-    """Return where a run parts from one before, or None.
+    """Return the first difference between a run and a recorded one, or None.
 
     A test that was ended from outside (it hung, it used too much memory) has no digest. It ended at a
     moment of real time, so that only what both traces have can be compared.

@@ -13,13 +13,13 @@ from __future__ import annotations
 
 import contextlib
 import os
-import re
 import shutil
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 from raftkit.model import Result
-from raftkit.past_runs.history import RUN_NAME, RUNS, SavedRun, past_runs
+from raftkit.past_runs.history import RUN_NAME, SavedRun, past_runs
+from raftkit.paths import RUNS
 
 # -- Removes old runs
 
@@ -93,7 +93,6 @@ RUNS_KEPT = 50
 LAST = "last"
 STRESS_FILE = "stress.json"
 """What a stress run was asked for; one that is under way may be older than many others, and stays."""
-_RUN_NAME = re.compile(r"\d{8}T\d{6}Z-\d+-\d+")
 
 
 class RunWriter:
@@ -117,7 +116,7 @@ class RunWriter:
         with contextlib.suppress(OSError):
             (runs.parent / ".gitignore").write_text("*\n")
         self._point_last_here()
-        old = sorted(f for f in runs.iterdir() if _RUN_NAME.fullmatch(f.name) and not f.is_symlink())
+        old = sorted(f for f in runs.iterdir() if RUN_NAME.fullmatch(f.name) and not f.is_symlink())
         for folder in old[:-RUNS_KEPT]:
             if not ((folder / STRESS_FILE).exists() and is_under_way(SavedRun(folder))):
                 shutil.rmtree(folder, ignore_errors=True)

@@ -1,11 +1,13 @@
-"""How a world ended that could not say so itself: verdict, reason, evidence."""
+"""The failures of a process that died or exceeded a limit, and so could not report its own end."""
 
 import os
 import signal
+from dataclasses import replace
 
 from raftkit.errors import RunFailed
 from raftkit.evidence import Evidence
-from raftkit.model import Failure, Limits, Verdict
+from raftkit.model import Limits, Verdict
+from raftkit.option_values import size_text
 from raftkit.processes.crash_output import CrashOutput
 from raftkit.text import describe_exit_code
 
@@ -40,7 +42,7 @@ def died(status: int | None, words: CrashOutput) -> RunFailed:
         variant=why,
         expected="an implementation does not end its process",
         observed=how,
-        advice=_advice(code),
+        advice=advice_for_death(code),
         details=words.details,
         verdict=Verdict.CRASHED,
         evidence=None if words.fatal else killed(code),
@@ -52,80 +54,65 @@ def killed(code: int) -> Evidence | None:
     return Evidence(was_killed=True) if code == -signal.SIGKILL else None
 
 
-def _advice(code: int) -> str:
+def advice_for_death(code: int) -> str:
+    """Say where to look after a process has ended with this exit code."""
     if code == -signal.SIGKILL:
         return "if nobody killed the process, the machine ran out of memory: look for a log that grows without end"
     if code < 0:
-        return "a C module has crashed, or os.abort was called: the stack below shows where"
-    return "find os._exit, or a library that ends the process"
+        return "a C module has crashed, or os.kill or os.abort was called: the stack below shows where"
+    return "find os._exit, os.abort, or a library that ends the process"
 
 
 def struck(strike: str, limits: Limits, grown_bytes: int, words: CrashOutput) -> RunFailed:
     """A limit struck: ``idle``, ``cpu``, ``memory`` or ``starved``."""
-    verdict, kind, summary, expected, observed, advice = {
-        "cpu": _burned,
-        "memory": _grew,
-        "idle": _hung,
-        "starved": _starved,
-    }[strike](limits, grown_bytes)
-    failure = Failure(
-        kind=kind,
-        summary=summary,
-        expected=expected,
-        observed=observed,
-        advice=advice,
-        details=words.details,
-    )
-    return RunFailed(failure, verdict)
+    error = limit_failure(strike, limits, grown_bytes)
+    return RunFailed(replace(error.failure, details=words.details), error.verdict)
 
 
-_Text = tuple[Verdict, str, str, str, str, str]
-
-
-def _burned(limits: Limits, _: int) -> _Text:
-    limit = f"{limits.cpu_seconds:g} s"
-    return (
-        Verdict.TIMED_OUT,
-        "CpuLimit",
-        f"used more than {limit} of processor time (--cpu-limit changes the limit)",
-        f"at most {limit} of processor time for one test; the lab's instructions advise a few seconds",
-        "still running; the stack below shows where",
-        "find work that grows with the log, such as copying or encoding the whole log each time",
-    )
-
-
-def _grew(limits: Limits, grown_bytes: int) -> _Text:
-    limit = f"{limits.memory_bytes / 2**20:.0f} MiB"
-    return (
-        Verdict.FAILED,
-        "MemoryLimitExceeded",
-        f"used more than {limit} of memory (--memory-limit changes the limit)",
-        f"during a test, the use of memory grows by at most {limit}",
-        f"the use of memory grew by {grown_bytes / 2**20:.0f} MiB; the stack below shows what ran then",
-        "find what grows without end: a log that is never shortened, threads that never end, or messages in a queue",
-    )
-
-
-def _hung(limits: Limits, _: int) -> _Text:
-    return (
-        Verdict.BUSY,
-        "Hung",
-        f"no progress for {limits.idle_seconds:g} s of real time",
-        "code waits only with the modules threading, time and queue, or in a call to a peer, so that "
-        "virtual time can continue",
-        "a call that does not return, or a loop that never waits; the stack below shows where",
-        "remove C calls, because they wait in real time; add time.sleep to each loop that waits for something",
-    )
-
-
-def _starved(limits: Limits, _: int) -> _Text:
-    return (
-        Verdict.ERROR,
+def limit_failure(
+    strike: str, limits: Limits, grown_bytes: int, wall_seconds: float | None = None
+) -> RunFailed:
+    """Return the same without details. ``wall_seconds`` is how long the test ran, if that is known."""
+    during = "" if wall_seconds is None else f" in {wall_seconds:.1f} s"
+    if strike == "cpu":
+        limit = f"{limits.cpu_seconds:g} s"
+        return RunFailed.of(
+            "CpuLimit",
+            f"used more than {limit} of processor time (--cpu-limit changes the limit)",
+            expected=f"at most {limit} of processor time for one test; the lab's instructions advise a few seconds",
+            observed="still running; the stack below shows where",
+            advice="find work that grows with the log, such as copying or encoding the whole log each time",
+            verdict=Verdict.TIMED_OUT,
+        )
+    if strike == "memory":
+        limit = size_text(limits.memory_bytes, gap=" ")
+        return RunFailed.of(
+            "MemoryLimitExceeded",
+            f"used more than {limit} of memory (--memory-limit changes the limit)",
+            expected=f"during a test, the use of memory grows by at most {limit}",
+            observed=f"the use of memory grew by {grown_bytes / 2**20:.0f} MiB{during}; the stack below shows what "
+            "ran then",
+            advice="find what grows without end: the log, threads that never end, or messages in a queue",
+        )
+    if strike == "idle":
+        return RunFailed.of(
+            "Hung",
+            f"no progress for {limits.idle_seconds:g} s of real time",
+            expected="code waits only with the modules threading, time and queue, or in a call to a peer, so that "
+            "virtual time can continue",
+            observed="a call that does not return, or a loop that never waits; the stack below shows where",
+            advice="remove sockets, subprocesses and C calls, because they wait in real time; add time.sleep to "
+            "each loop that waits for something",
+            verdict=Verdict.BUSY,
+        )
+    assert strike == "starved"
+    return RunFailed.of(
         "Starved",
         "the machine gave the test no processor time, so the test has no result",
-        "a machine with a free core",
-        "almost no processor time, although the test was ready to run",
-        "run again with fewer jobs (-j 1), or on a machine with less load",
+        expected="a machine with a free core",
+        observed=f"almost no processor time{during}, although the test was ready to run",
+        advice="run again with fewer jobs (-j 1), or on a machine with less load",
+        verdict=Verdict.ERROR,
     )
 
 

@@ -10,14 +10,13 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import IO
 
-from raftkit.paths import is_harness_frame, is_implementation_file
+from raftkit.paths import is_harness_frame
+from raftkit.processes.stacks import DumpedFrame, dumped_stacks, from_implementation
 
 READ_BYTES = 64 * 1024
 SHOWN_BYTES = 8 * 1024
 MOST_FRAMES = 40
-_FRAME = re.compile(r'^  File "(?P<file>.*)", line (?P<line>\d{1,7}) in (?P<function>.*)$', re.MULTILINE)
 _FATAL = re.compile(r"^Fatal Python error: (?P<what>.{1,100})$", re.MULTILINE)
-_THREAD = re.compile(r"^(?:Current t|T)hread .*$", re.MULTILINE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,12 +36,16 @@ class CrashOutput:
     @property
     def details(self) -> str:
         """The stack and the output, for display."""
-        sections = (("stack when the process ended", self.stack), ("last output", self.output))
-        return "\n".join(
-            f"{title}:\n" + "\n".join(f"  {line}" for line in text.splitlines())
-            for title, text in sections
-            if text
-        )
+        return titled_sections(("stack when the process ended", self.stack), ("last output", self.output))
+
+
+def titled_sections(*sections: tuple[str, str]) -> str:
+    """Return each text that is not empty, indented below its title."""
+    return "\n".join(
+        f"{title}:\n" + "\n".join(f"  {line}" for line in text.splitlines())
+        for title, text in sections
+        if text
+    )
 
 
 def read_crash_output(faults: IO[bytes], output: IO[bytes], roots: list[str]) -> CrashOutput:
@@ -63,19 +66,12 @@ def _read(file: IO[bytes], most: int, *, from_end: bool) -> str:
 
 def _stack(dump: str, roots: tuple[str, ...]) -> str:
     """The first stack that comes into the implementation's folder, from there on; else the first of all."""
-    stacks = [_frames(block) for block in _THREAD.split(dump)[1:]]
-    for stack in stacks:
-        first = next((i for i, frame in enumerate(stack) if is_implementation_file(frame[0], roots)), None)
-        if first is not None:
-            return _text(stack[first:], roots)
-    return _text([frame for frame in (stacks or [[]])[0] if not is_harness_frame(frame[0])], roots)
+    stacks = dumped_stacks(dump) or [[]]
+    own = next(filter(None, (from_implementation(stack, roots) for stack in stacks)), None)
+    return _text(own or [frame for frame in stacks[0] if not is_harness_frame(frame[0])], roots)
 
 
-def _frames(block: str) -> list[tuple[str, int, str]]:
-    return [(m["file"], int(m["line"]), m["function"]) for m in _FRAME.finditer(block)][::-1]
-
-
-def _text(stack: list[tuple[str, int, str]], roots: tuple[str, ...]) -> str:
+def _text(stack: list[DumpedFrame], roots: tuple[str, ...]) -> str:
     lines = []
     for file, line, function in stack[-MOST_FRAMES:]:
         lines.append(f"{file}:{line} in {function}")

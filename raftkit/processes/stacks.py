@@ -1,21 +1,22 @@
-"""Python stacks as the fault handler writes them, made readable: whose frames, and their source."""
+"""Reads the stacks that Python's fault handler writes, and shows the implementation's frames with their source."""
 
 import linecache
 import os
 import re
 from collections.abc import Iterator
-from itertools import groupby, takewhile
+from itertools import dropwhile, groupby, takewhile
 from pathlib import Path
 
 import raftkit
 from raftkit.paths import is_harness_frame, is_implementation_file
 from raftkit.processes import fork
 
-_FRAME = re.compile(r'^  File "(?P<file>.*)", line (?P<line>\d+) in (?P<function>.*)$')
+_FRAME = re.compile(r'^  File "(?P<file>.*)", line (?P<line>\d{1,7}) in (?P<function>.*)$', re.MULTILINE)
 _THREAD = re.compile(r"^(?:Current t|T)hread .*$", re.MULTILINE)
 _PULSE = str(Path(raftkit.__file__).parent / "runner" / "child" / "main.py")
 
-_Frame = tuple[str, int, str]
+DumpedFrame = tuple[str, int, str]
+"""File, line and function."""
 
 
 def folder_of(implementation: str) -> str:
@@ -30,13 +31,13 @@ def python_stacks(dump: str, implementation: str = "") -> str:
     and the standard library. Stacks that never come there are shown only when none does.
     """
     folder = folder_of(implementation)
-    stacks = [stack for block in _THREAD.split(dump)[1:] if not _is_pulse(stack := _stack(block))]
-    theirs = [_from_folder(stack, folder) for stack in stacks] if folder else []
+    stacks = [stack for stack in map(_since_fork, dumped_stacks(dump)) if not _is_pulse(stack)]
+    theirs = [from_implementation(stack, (folder,)) for stack in stacks] if folder else []
     shown = [stack for stack in theirs if stack] or [_without_ours(stack) for stack in stacks]
-    return "\n".join("\n".join(_told(stack)) for stack in shown if stack)
+    return "\n".join("\n".join(_frame_lines(stack)) for stack in shown if stack)
 
 
-def _told(stack: list[_Frame]) -> Iterator[str]:
+def _frame_lines(stack: list[DumpedFrame]) -> Iterator[str]:
     """Format a stack frame by frame; a frame that repeats is shown once."""
     for frame, repeated in groupby(stack):
         yield _text(*frame)
@@ -44,25 +45,30 @@ def _told(stack: list[_Frame]) -> Iterator[str]:
             yield f"    ({times} times: recursion)"
 
 
-def _stack(block: str) -> list[_Frame]:
-    matches = (_FRAME.match(line) for line in block.splitlines())
-    frames = ((m["file"], int(m["line"]), m["function"]) for m in matches if m)
-    return list(takewhile(lambda frame: frame[0] != fork.__file__, frames))[::-1]  # the rest is the parent's
+def dumped_stacks(dump: str) -> list[list[DumpedFrame]]:
+    """Return the stack of each thread in a ``faulthandler`` dump, innermost frame last."""
+    return [
+        [(frame["file"], int(frame["line"]), frame["function"]) for frame in _FRAME.finditer(block)][::-1]
+        for block in _THREAD.split(dump)[1:]
+    ]
 
 
-def _is_pulse(stack: list[_Frame]) -> bool:
+def _since_fork(stack: list[DumpedFrame]) -> list[DumpedFrame]:
+    """The frames before the fork are the parent's."""
+    return list(takewhile(lambda frame: frame[0] != fork.__file__, reversed(stack)))[::-1]
+
+
+def _is_pulse(stack: list[DumpedFrame]) -> bool:
     """Whether it is the thread that only watches."""
     return any(file == _PULSE and function == "_watch" for file, _, function in stack)
 
 
-def _from_folder(stack: list[_Frame], folder: str) -> list[_Frame]:
-    first = next(
-        (i for i, frame in enumerate(stack) if is_implementation_file(frame[0], (folder,))), len(stack)
-    )
-    return stack[first:]
+def from_implementation(stack: list[DumpedFrame], folders: tuple[str, ...]) -> list[DumpedFrame]:
+    """Return a stack from its first frame in the implementation's folders on; nothing if it has none."""
+    return list(dropwhile(lambda frame: not is_implementation_file(frame[0], folders), stack))
 
 
-def _without_ours(stack: list[_Frame]) -> list[_Frame]:
+def _without_ours(stack: list[DumpedFrame]) -> list[DumpedFrame]:
     return [frame for frame in stack if not is_harness_frame(frame[0])] or stack
 
 

@@ -8,26 +8,15 @@ from __future__ import annotations
 
 import os
 import tempfile
-import time
 from argparse import SUPPRESS
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TypeVar
 
 import pytest
 
-from raftkit.model import (
-    CHAOS,
-    LARGEST_CLOCK_FACTOR,
-    SCHEDULE,
-    SECOND,
-    STORM,
-    Clock,
-    Limits,
-    OracleSet,
-    RunMode,
-)
+from raftkit.model import CHAOS, LARGEST_CLOCK_FACTOR, SCHEDULE, STORM, Clock, Limits, OracleSet, RunMode
 from raftkit.option_values import (
     SEED_BOUND,
     draw_seed,
@@ -37,6 +26,7 @@ from raftkit.option_values import (
     parse_size,
     seeds_text,
 )
+from raftkit.paths import impls_dir, new_run_folder
 from raftkit.pytest_plugin.suite_files import names_suites
 from raftkit.run_options import RUN_OPTIONS
 
@@ -45,7 +35,6 @@ STORM_SEEDS = 4
 """With how many seeds storms run after the lab's tests, where no more are named."""
 FIRST_PASSED, FIRST_FAILED = "first-passed", "first-failed"
 """What the controller tells workers whose storms wait: all tests before them have passed, or one has not."""
-RUNS_FOLDER = ".raftkit/runs"
 _PLAN = pytest.StashKey["SharedDecisions"]()
 _SETTINGS = pytest.StashKey["Settings"]()
 
@@ -124,7 +113,7 @@ def _dest(name: str) -> str:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Settings:
-    """The options, understood.
+    """The parsed options.
 
     Attributes:
         implementation: As the user named it, or would have.
@@ -151,7 +140,7 @@ class Settings:
 
 
 def settings(config: pytest.Config) -> Settings:
-    """Understand the options, once.
+    """Parse the options, once.
 
     Raises:
         pytest.UsageError: A value is not accepted; the message says what is.
@@ -220,7 +209,6 @@ def _spec(named: str, config: pytest.Config) -> str:
         return str(handed)
     from raftkit.contract import locate
     from raftkit.errors import ContractError
-    from raftkit.paths import impls_dir
 
     try:
         return locate(named, impls=impls_dir(), cwd=config.invocation_params.dir).spec
@@ -242,20 +230,17 @@ def _clock_factor(factor: int) -> int:
 
 
 def _limits(given: Any) -> Limits:
-    def value(name: str, parse: Callable[[str], _Number], default: _Number) -> _Number:
-        text = given(name)
+    def value(name: str, parse: Callable[[str], _Number]) -> _Number:
         try:
-            return default if text is None else parse(text)
+            return parse(_USUAL_LIMITS[name] if given(name) is None else given(name))
         except ValueError as error:
             raise pytest.UsageError(f"{name}: {error}") from None
 
-    usual = Limits()
     return Limits(
-        test_ns=nanoseconds(value("--test-limit", parse_duration, usual.test_ns / SECOND)),
-        total_ns=nanoseconds(value("--total-limit", parse_duration, usual.total_ns / SECOND)),
-        cpu_seconds=value("--cpu-limit", parse_duration, usual.cpu_seconds),
-        idle_seconds=usual.idle_seconds,
-        memory_bytes=value("--memory-limit", parse_size, usual.memory_bytes),
+        test_ns=nanoseconds(value("--test-limit", parse_duration)),
+        total_ns=nanoseconds(value("--total-limit", parse_duration)),
+        cpu_seconds=value("--cpu-limit", parse_duration),
+        memory_bytes=value("--memory-limit", parse_size),
     )
 
 
@@ -280,10 +265,6 @@ class SharedDecisions:
     spec: str
     folder: str
     signal: str
-
-    def as_plain_data(self) -> dict[str, Any]:
-        """What pytest-xdist can carry."""
-        return asdict(self)
 
     @property
     def headline(self) -> str:
@@ -318,11 +299,9 @@ def _decide(config: pytest.Config) -> SharedDecisions:
     """Decide. Cheap, and it never fails: it happens in every run with xdist, suites or not."""
     asked = settings(config) if has_options(config) else None
     seeds = (asked.seeds if asked else []) or [draw_seed()]
-    moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-    run = f"{moment}-{seeds[0]}-{os.getpid()}"
     return SharedDecisions(
         seeds=seeds,
         spec=asked.spec if asked else "",
-        folder=str(config.invocation_params.dir / RUNS_FOLDER / run),
+        folder=str(config.invocation_params.dir / new_run_folder(seeds[0])),
         signal=os.path.join(tempfile.gettempdir(), f"raftkit-{os.getpid()}-{os.urandom(8).hex()}"),
     )

@@ -39,7 +39,7 @@ from raftkit.stress.page_view import PageView
 from raftkit.stress.result_writer import ResultWriter
 from raftkit.stress.watch_groups import watch_groups
 from raftkit.stress.worker import StressWorker
-from raftkit.suite import Test, suites_dir
+from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.text import pluralize, sanitize_line, sanitize_lines
 
 USUAL_RUNS = 100
@@ -106,12 +106,13 @@ def _run(options: StressOptions, pool: Pool[StressTask], stack: ExitStack) -> in
 
 
 def _begin(options: StressOptions, jobs: int, stack: ExitStack) -> RunProgress | None:
-    named_tests = _named_tests(options)  # first: the user may have given the implementation's name as a test
+    # The tests come first: the user may have given the implementation's name as a test.
+    named_tests = matching_tests(options.names, options.fits) if options.chaos is None else []
     version = load_implementation(options.implementation or default_implementation())
     if options.chaos is None:
         tests = _planned_tests(named_tests, version)
     else:
-        tests = _chaos_tests(options.chaos, version, options.mode)
+        tests = (tested_chaos(_possible(options.chaos, version, options.mode)),)
     if not tests:
         return None
     spec = BatchSpec(
@@ -126,19 +127,10 @@ def _begin(options: StressOptions, jobs: int, stack: ExitStack) -> RunProgress |
     return begin(spec, lock_run(run_folder(options.output, spec.seeds), stack), jobs)
 
 
-def _chaos_tests(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> tuple[PlannedTest, ...]:
-    return (tested_chaos(_possible(chaos, version, mode)),)
-
-
-def _named_tests(options: StressOptions) -> list[Test]:
-    from raftkit.suite import find_tests
-
-    if options.chaos is not None:
-        return []
-    tests = find_tests(options.names, suites_dir=suites_dir())
-    if options.fits is not None:
-        tests = [test for test in tests if options.fits(f"{test.id} {test.title}")]
-    return tests
+def matching_tests(names: list[str], fits: NameFilter | None) -> list[Test]:
+    """Return the named tests that the filter accepts."""
+    tests = find_tests(names, suites_dir=suites_dir())
+    return [test for test in tests if fits is None or fits(f"{test.id} {test.title}")]
 
 
 def _planned_tests(tests: list[Test], version: Implementation) -> tuple[PlannedTest, ...]:
@@ -244,21 +236,19 @@ def finish(progress: RunProgress, loop: StressLoop, json: Path | None) -> int:
     harder = next_step(progress.spec, progress.done) if progress.verdict is RunVerdict.PASSED else ""
     say(summary_lines(progress, open_screen().width, harder))
     draw_pictures(progress)
-    if loop.changed:
-        say(
-            [
-                (
-                    f"warning: {', '.join(loop.changed)} changed during the run, so the run was stopped",
-                    "yellow",
-                )
-            ]
-        )
-    code = EXITS[progress.verdict]
+    if changed := ", ".join(loop.changed):
+        say([(f"warning: {changed} changed during the run, so the run was stopped", "yellow")])
+    return exit_code(
+        progress.verdict, loop, write_report(lambda: stress_report(progress), json) and not changed
+    )
+
+
+def exit_code(verdict: RunVerdict, loop: StressLoop, is_complete: bool) -> int:
+    """Print what went wrong in the loop, if anything, and return the exit code. An incomplete pass is a fault."""
     if loop.trouble:
         say([(f"error: {sanitize_lines(loop.trouble)}", "bold yellow")])
-        code = Exit.FAULT
-    is_written = write_report(lambda: stress_report(progress), json)
-    return Exit.FAULT if code == Exit.PASSED and (loop.changed or not is_written) else code
+    code = EXITS[verdict]
+    return Exit.FAULT if loop.trouble or (code == Exit.PASSED and not is_complete) else code
 
 
 def draw_pictures(progress: RunProgress) -> None:

@@ -214,33 +214,8 @@ class Context:
         no_acceptor = any(values[name] is None for name in values.keys() & self.run_state.acceptor_variables)
         return Evidence(compared_terms=terms, no_acceptor=no_acceptor) if terms or no_acceptor else None
 
-    def fail(
-        self,
-        kind: str,
-        summary: str,
-        *,
-        variant: str = "",
-        expected: str = "",
-        observed: str = "",
-        advice: str = "",
-        unless: str = "",
-        servers: tuple[int, ...] = (),
-        index: int | None = None,
-        evidence: Evidence | None = None,
-    ) -> RunFailed:
-        """Make the failure of a check; the step raises it."""
-        failure = Failure(
-            kind=kind,
-            summary=summary,
-            variant=variant,
-            expected=expected,
-            observed=observed,
-            advice=advice,
-            servers=servers,
-            index=index,
-            evidence=evidence,
-        )
-        return RunFailed(failure, unless=unless)
+    fail = staticmethod(RunFailed.of)
+    """Make the failure of a check; the step raises it."""
 
     # --- running steps -------------------------------------------------------
 

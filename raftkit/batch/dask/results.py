@@ -11,8 +11,7 @@ import msgspec
 
 from raftkit.batch.dask.version_check import ClusterError
 from raftkit.batch.dask.worker_folder import WorkerFolder
-from raftkit.batch.task import RunTask, TaskOutcome, TaskT
-from raftkit.errors import Refusal
+from raftkit.batch.task import OutcomeNotes, RunTask, TaskOutcome, TaskT
 from raftkit.model import Result
 from raftkit.past_runs.history import TRACE_FILE
 from raftkit.paths import states_file
@@ -23,8 +22,8 @@ MOST_TRACE_BYTES = 256 << 20
 _Struct = TypeVar("_Struct")
 
 
-class EncodedOutcome(msgspec.Struct, frozen=True, kw_only=True):
-    """The fields of a :class:`~raftkit.batch.task.TaskOutcome` that the worker fills, and the trace.
+class EncodedOutcome(OutcomeNotes, frozen=True, kw_only=True):
+    """A :class:`~raftkit.batch.task.TaskOutcome` without its task, and with its trace.
 
     Attributes:
         result: JSON.
@@ -35,13 +34,6 @@ class EncodedOutcome(msgspec.Struct, frozen=True, kw_only=True):
     result: bytes | None = None
     trace: bytes | None = None
     states: bytes | None = None
-    refused: str = ""
-    refusal: Refusal | None = None
-    found: str = ""
-    unjudged: str = ""
-    tries: int = 1
-    memory_mb: int = 0
-    is_claim: bool = False
 
 
 class EncodedChunk(msgspec.Struct, frozen=True):
@@ -62,17 +54,13 @@ def encode_outcome(
             result = replace(result, trace_digest=hashlib.sha256(trace).hexdigest())
         if states_file(trace_file).exists():
             states = zlib.compress(states_file(trace_file).read_bytes(), 1)
+    notes = outcome.notes()
+    notes |= {name: folder.client_text(text) for name, text in notes.items() if type(text) is str}
     return EncodedOutcome(
         result=None if result is None else folder.client_json(msgspec.json.encode(result)),
         trace=None if trace is None else zlib.compress(trace, 1),
         states=states,
-        refused=folder.client_text(outcome.refused),
-        refusal=outcome.refusal,
-        found=folder.client_text(outcome.found),
-        unjudged=folder.client_text(outcome.unjudged),
-        tries=outcome.tries,
-        memory_mb=outcome.memory_mb,
-        is_claim=outcome.is_claim,
+        **notes,
     )
 
 
@@ -94,13 +82,7 @@ def receive_outcomes(data: bytes, tasks: Sequence[TaskT]) -> Iterator[TaskOutcom
         yield TaskOutcome(
             task=task,
             result=None if encoded.result is None else _receive_run(task, encoded.result, encoded),
-            refused=encoded.refused,
-            refusal=encoded.refusal,
-            found=encoded.found,
-            unjudged=encoded.unjudged,
-            tries=encoded.tries,
-            memory_mb=encoded.memory_mb,
-            is_claim=encoded.is_claim,
+            **encoded.notes(),
         )
 
 

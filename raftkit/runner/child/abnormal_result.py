@@ -1,17 +1,17 @@
 """How a test ended whose child could not say so itself: verdict, reason and evidence."""
 
-import signal
 import time
 from dataclasses import dataclass, replace
 
 from raftkit.model import Failure, FailureLocation, Limits, Result, Verdict
 from raftkit.option_values import size_text
-from raftkit.processes.abnormal_exit import killed
+from raftkit.processes.abnormal_exit import advice_for_death, killed, limit_failure
+from raftkit.processes.crash_output import titled_sections
 from raftkit.processes.stacks import python_stacks
 from raftkit.runner.child.last_events import LastEvents
 from raftkit.runner.child.process import Process
 from raftkit.runner.child.watchdog import LimitHit, harness_limits
-from raftkit.runner.request import MEMORY_LIMIT, RunRequest
+from raftkit.runner.request import RunRequest
 from raftkit.text import describe_exit_code
 
 CHECK_LIMITS = Limits(cpu_seconds=20.0, idle_seconds=10.0)
@@ -36,7 +36,6 @@ class AbnormalResult:
         self._started = time.perf_counter()
         self._cpu_at_start = 0.0
         self._memory_at_start = 0
-        self._memory = 0
 
     def begin(self, process: Process) -> None:
         """Note what the child had used when the test began."""
@@ -56,7 +55,7 @@ class AbnormalResult:
             variant=describe_exit_code(code),
             expected="the implementation does not end this process: the test runs in it, too",
             observed=reason,
-            advice=_advice_for_death(code),
+            advice=advice_for_death(code),
             details=self._details(process),
             evidence=killed(code),
         )
@@ -64,59 +63,14 @@ class AbnormalResult:
 
     def struck(self, strike: LimitHit, process: Process) -> Result:
         """A limit struck; the child has written down its stacks and is dead by now."""
-        self._memory = process.resident_bytes
-        verdict, failure = {
-            LimitHit.CPU: self._burned,
-            LimitHit.MEMORY: self._grew,
-            LimitHit.IDLE: self._hung,
-            LimitHit.STARVED: self._starved,
-            LimitHit.HARNESS: self._harness_grew,
-        }[strike]()
+        if strike is LimitHit.HARNESS:
+            verdict, failure = self._harness_grew()
+        else:
+            grown_bytes = process.resident_bytes - self._memory_at_start
+            error = limit_failure(strike.value, self.request.limits, grown_bytes, self._wall_seconds)
+            verdict, failure = error.verdict, error.failure
         failure = replace(failure, details=self._details(process))
         return self._result(verdict, failure.summary, failure, process)
-
-    def _burned(self) -> tuple[Verdict, Failure]:
-        limit = f"{self.request.limits.cpu_seconds:g} s"
-        return Verdict.TIMED_OUT, Failure(
-            kind="CpuLimit",
-            summary=f"used more than {limit} of processor time (--cpu-limit changes the limit)",
-            expected=f"at most {limit} of processor time for one test; the lab's instructions advise a few seconds",
-            observed="still running; the stack below shows where",
-            advice="find work that grows with the log, such as copying or encoding the whole log each time",
-        )
-
-    def _grew(self) -> tuple[Verdict, Failure]:
-        limit = size_text(self.request.limits.memory_bytes, gap=" ")
-        grown = (self._memory - self._memory_at_start) / 2**20
-        return Verdict.FAILED, Failure(
-            kind=MEMORY_LIMIT,
-            summary=f"used more than {limit} of memory (--memory-limit changes the limit)",
-            expected=f"during a test, the use of memory grows by at most {limit}",
-            observed=f"the use of memory grew by {grown:.0f} MiB in {self._wall_seconds:.1f} s; the stack below shows "
-            "what ran then",
-            advice="find what grows without end: the log, threads that never end, or messages in a queue",
-        )
-
-    def _hung(self) -> tuple[Verdict, Failure]:
-        limit = f"{self.request.limits.idle_seconds:g} s"
-        return Verdict.BUSY, Failure(
-            kind="Hung",
-            summary=f"no progress for {limit} of real time",
-            expected="code waits only with the modules threading, time and queue, or in a call to a peer, so that "
-            "virtual time can continue",
-            observed="a call that does not return, or a loop that never waits; the stack below shows where",
-            advice="remove sockets, subprocesses and C calls, because they wait in real time; add time.sleep to "
-            "each loop that waits for something",
-        )
-
-    def _starved(self) -> tuple[Verdict, Failure]:
-        return Verdict.ERROR, Failure(
-            kind="Starved",
-            summary="the machine gave the test no processor time, so the test has no result",
-            expected="a machine with a free core",
-            observed=f"almost no processor time in {self._wall_seconds:.0f} s, although the test was ready to run",
-            advice="run again with fewer jobs (-j 1), or on a machine with less load",
-        )
 
     def _harness_grew(self) -> tuple[Verdict, Failure]:
         most = harness_limits(self.request.limits)
@@ -198,21 +152,8 @@ class AbnormalResult:
 
     def _details(self, process: Process) -> str:
         process.end()
-        sections = (
+        return titled_sections(
             ("stack when the process ended", python_stacks(process.fault_text, self.request.implementation)),
             ("last output", process.last_output.strip()),
             ("last events of the trace", LastEvents(self.request.trace_file).text()),
         )
-        return "\n".join(
-            f"{title}:\n" + "\n".join(f"  {line}" for line in text.splitlines())
-            for title, text in sections
-            if text
-        )
-
-
-def _advice_for_death(code: int) -> str:
-    if code == -signal.SIGKILL:
-        return "if nobody killed the process, the machine ran out of memory: look for a log that grows without end"
-    if code < 0:
-        return "a C module has crashed, or os.kill or os.abort was called: the stack below shows where"
-    return "find os._exit, os.abort, or a library that ends the process"
