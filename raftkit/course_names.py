@@ -3,6 +3,9 @@
 raftkit's own names are those of 2022: ``2B``, ``TestBasicAgree2B``. Suites, JSON and folders use only these. People
 may also write ``3B`` and ``TestBasicAgree3B`` (since 2024), or ``TestBasicAgree`` (2016), and the terminal answers in
 the naming that the command has chosen.
+
+The lab on a key/value service is 3A and 3B in raftkit's names. It is 4A and 4B in 2024, and 4B and 4C since 2025. These
+names overlap with each other and with Raft's, so only those of the implementation's edition are accepted.
 """
 
 import re
@@ -29,7 +32,19 @@ NO_PARTS: Naming = dict.fromkeys(LAB_TESTS, "")
 _OWN_NAME = re.compile(r"(?<![\w/:])(?P<stem>Test\w+)(?P<part>2[A-D])(?![\w/]|-\d|\.\w)(?P<gap> {2})?")
 """A test's name in a text, unless it is part of a path or belongs to a suite's file."""
 
+SERVICE_NAMINGS: dict[int, Naming] = {
+    2022: {"3A": "3A", "3B": "3B"},
+    2024: {"3A": "4A", "3B": "4B"},
+    2025: {"3A": "4B", "3B": "4C"},
+}
+_SERVICE_NAME = re.compile(
+    r"(?<![\w/:])(?P<stem>Test(?:Basic|Speed|Concurrent|Unreliable(?:OneKey)?|OnePartition|ManyPartitions\w+"
+    r"|Persist[OCP]\w+|Snapshot(?:RPC|Size|Recover|Unreliable)\w*))(?P<part>3[AB])(?![\w/]|-\d|\.\w)"
+)
+
 _chosen = OWN_NAMING
+_service_naming = SERVICE_NAMINGS[2022]
+_service_parts: Naming = {}
 
 
 def choose_naming(naming: Naming) -> None:
@@ -38,7 +53,19 @@ def choose_naming(naming: Naming) -> None:
     _chosen = naming
 
 
+def choose_service_naming(naming: Naming, *, is_in_service: bool) -> None:
+    """Set the names of a service's parts and tests. 3A and 3B stay Raft's parts unless a service itself is tested."""
+    global _service_naming, _service_parts
+    _service_naming = naming
+    _service_parts = {name: part for part, name in naming.items() if is_in_service or name != part}
+
+
 # -- What people write
+
+
+def service_part(name: str) -> str:
+    """Return the ending of the tests that a part of the service's lab has, ``3B`` for ``4c``; empty for other names."""
+    return _service_parts.get(name.upper(), "")
 
 
 def own_part(name: str) -> str:
@@ -54,7 +81,7 @@ def names_of(test: str) -> list[str]:
         names = list(dict.fromkeys(stem + naming[part] for naming in _namings()))
         if any(name.lower() in wanted for name in names):
             return names
-    return [test]
+    return list(dict.fromkeys([test, _rename_service_tests(test)]))
 
 
 def name_among(test: str, known: Collection[str]) -> str:
@@ -86,7 +113,14 @@ def shown_part(part: str) -> str:
 
 def rename_tests(text: str) -> str:
     """Return a text with the lab's tests in the chosen naming. Paths stay, and so do the columns of a table."""
+    text = _rename_service_tests(text)
     return text if _chosen == OWN_NAMING else _OWN_NAME.sub(_renamed, text)
+
+
+def _rename_service_tests(text: str) -> str:
+    if _service_naming is SERVICE_NAMINGS[2022]:
+        return text
+    return _SERVICE_NAME.sub(lambda found: found["stem"] + _service_naming[found["part"]], text)
 
 
 def _renamed(found: re.Match[str]) -> str:

@@ -13,6 +13,8 @@ STORM = "storm"
 """The part whose tests are short storms: it comes after the lab's parts, and has a total limit of its own."""
 KV = "kv"
 """The part whose tests are for a key/value service."""
+KV_STORM = "StormKV"
+"""The ending of the names of its storms."""
 CHAOS = "chaos"
 """The part of the named scenarios, and of drawn ones."""
 NO_SNAPSHOTS = "NoSnapshots"
@@ -43,6 +45,11 @@ def seconds(ns: int) -> str:
     while text.endswith("0") and len(text.split(".")[1]) > 3:
         text = text[:-1]
     return text + "s"
+
+
+def is_storm(part: str, test: str) -> bool:
+    """Whether a test is a short storm, which a default run repeats with several seeds."""
+    return part == STORM or (part == KV and test.endswith(KV_STORM))
 
 
 def machine_name(machine: int, servers: int) -> str:

@@ -515,7 +515,7 @@ tests:
       - use: calm
 
   TestPausedLeaderStormKV:
-    title: a leader stands still, and then all that was due happens at once
+    title: a leader is paused, and then all that was due happens at once
     servers: 3
     clerks: 4
     cost: 8

@@ -9,7 +9,7 @@ So the verdict does not depend on the number of cores. Storms and chaos are no p
 from collections.abc import Collection
 from dataclasses import replace
 
-from raftkit.model import CHAOS, SECOND, STORM, TOTAL_LIMIT, Failure, Result, Verdict
+from raftkit.model import CHAOS, KV, SECOND, STORM, TOTAL_LIMIT, Failure, Result, Verdict
 
 CHAOS_SHARE = 2
 """Times the total limit: the named scenarios take almost 600 s on a sound Raft that elects slowly."""
@@ -17,7 +17,7 @@ CHAOS_SHARE = 2
 
 def account_of(part: str, seed: int) -> str:
     """The account on which a test's lab seconds are summed."""
-    return f"{part}-{seed}" if part in (STORM, CHAOS) else str(seed)
+    return f"{part}-{seed}" if part in (STORM, CHAOS, KV) else str(seed)
 
 
 class ResultOrder:

@@ -1,9 +1,18 @@
 """Chooses the names in which a command answers: those that were asked for, or else those of the lab's edition."""
 
+import re
 from contextlib import suppress
 
-from raftkit.course_names import OWN_NAMING, Naming, choose_naming, naming_in
+from raftkit.course_names import (
+    OWN_NAMING,
+    SERVICE_NAMINGS,
+    Naming,
+    choose_naming,
+    choose_service_naming,
+    naming_in,
+)
 from raftkit.errors import RaftkitError
+from raftkit.model import KV
 
 
 def answer_as_asked(implementation: str | None, *asked: str | None) -> None:
@@ -13,19 +22,48 @@ def answer_as_asked(implementation: str | None, *asked: str | None) -> None:
         implementation: As the user named it; None for the one in the current folder.
         asked: The arguments that name tests.
     """
-    choose_naming(naming_in(" ".join(filter(None, asked))) or _naming_of(implementation))
+    words = " ".join(filter(None, asked))
+    choose_naming(naming_in(words) or _naming_of(implementation))
+    _choose_for_service(implementation, words)
+
+
+def or_default(names: list[str], implementation: str | None) -> list[str]:
+    """Return the names of tests; without any, ``kv`` if the implementation is a key/value service."""
+    from raftkit.contract import default_implementation, locate
+    from raftkit.paths import impls_dir
+
+    with suppress(RaftkitError, OSError):  # the command itself says what is wrong with the implementation
+        if not names and locate(implementation or default_implementation(), impls=impls_dir()).service:
+            return [KV]
+    return names
 
 
 def answer_about_run(run: str) -> None:
     """Choose the naming for a command that reads a past run. A folder's name, with its seed, asks for none."""
     from raftkit.past_runs.lookup import find_run
 
-    if naming := naming_in(run.rpartition("/")[2]):
-        choose_naming(naming)
-        return
+    asked = naming_in(run.rpartition("/")[2])
+    if asked:
+        choose_naming(asked)
     with suppress(RaftkitError):  # the command itself says that there is no such run
         if report := find_run(run).report:
-            choose_naming(_naming_of(report.implementation))
+            choose_naming(asked or _naming_of(report.implementation))
+            _choose_for_service(report.implementation, "")
+
+
+def _choose_for_service(implementation: str | None, words: str) -> None:
+    from raftkit.contract import default_implementation, locate, service_naming
+    from raftkit.paths import impls_dir
+
+    naming, is_in_service = SERVICE_NAMINGS[2022], bool(or_default([], implementation))
+    if is_in_service or re.search(r"kv|[34][A-C]", words, re.IGNORECASE):
+        with suppress(RaftkitError, OSError):
+            named = implementation or default_implementation(service=True)
+            if (service := locate(named, impls=impls_dir(), service=True).service) is not None:
+                naming = service_naming(service)
+                if not service.code.is_go and re.search(r"4[AB]\b", words, re.IGNORECASE):
+                    naming = SERVICE_NAMINGS[2024]  # a service in Python belongs to no edition
+    choose_service_naming(naming, is_in_service=is_in_service)
 
 
 def _naming_of(implementation: str | None) -> Naming:

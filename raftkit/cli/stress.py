@@ -7,7 +7,7 @@ import typer
 
 from raftkit.cli.completion import complete_tests
 from raftkit.cli.many_runs import ManyRuns, SequentialOption, with_many_runs
-from raftkit.cli.naming import answer_as_asked
+from raftkit.cli.naming import answer_as_asked, or_default
 from raftkit.cli.options import GoRunOption, KeywordOption, read_filter
 
 
@@ -35,4 +35,5 @@ def stress(
     from raftkit.stress.session import run_stress
 
     answer_as_asked(many.impl, *names or (), keyword, go_run)
-    return run_stress(replace(many.read(names or []), fits=read_filter(keyword, go_run), in_turn=sequential))
+    names = names or ([] if many.resume else or_default([], many.impl))
+    return run_stress(replace(many.read(names), fits=read_filter(keyword, go_run), in_turn=sequential))

@@ -12,6 +12,8 @@ from raftkit.course_names import rename_tests, shown_part
 from raftkit.exit_codes import Exit
 from raftkit.report.terminal import print_error, print_text
 
+NAME_WIDTH = 34
+
 app = CommandGroup(
     help="List suites and tests, show a test, or check a suite.",
     invoke_without_command=True,
@@ -37,7 +39,10 @@ def list_suites() -> None:
         suite = load_suite(path)
         print_text(f"{shown_part(suite.part)}  {suite.title}  ({len(suite.tests)} tests)")
         for test in suite.tests:
-            print_text(f"  {rename_tests(test.id):<34} {pluralize(test.servers, 'server'):<9}  {test.title}")
+            name = rename_tests(test.id)
+            if len(name) > NAME_WIDTH and test.clerks:  # the course's names have up to 63 characters
+                name = f"{name}\n  {'':<{NAME_WIDTH}}"
+            print_text(f"  {name:<{NAME_WIDTH}} {pluralize(test.servers, 'server'):<9}  {test.title}")
 
 
 @app.command()

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from raftkit.cli.completion import complete_tests
-from raftkit.cli.naming import answer_as_asked
+from raftkit.cli.naming import answer_as_asked, or_default
 from raftkit.cli.options import (
     ApartOption,
     ClockFactorOption,
@@ -34,7 +34,7 @@ from raftkit.cli.options import (
     required,
 )
 from raftkit.files import check_writable
-from raftkit.model import SCHEDULE, Clock, Limits, OracleSet, Profile, RunMode
+from raftkit.model import KV, KV_STORM, SCHEDULE, Clock, Limits, OracleSet, Profile, RunMode
 from raftkit.name_filter import NO_LAB_DEMANDS
 from raftkit.option_values import draw_seed, nanoseconds, parse_duration, parse_seed, parse_seeds, parse_size
 from raftkit.run_options import RUN_OPTIONS
@@ -49,8 +49,9 @@ def run_tests(
         typer.Argument(
             metavar="NAMES",
             autocompletion=complete_tests,
-            help="Parts (2A or 3A), tests (TestFigure82C) or files (my.yaml, my.yaml::TestX). Default: 2A to "
-            "2D, and then the storm tests and some scenarios of chaos, which have many faults.",
+            help="Parts (2A or 3A, kv), tests (TestFigure82C) or files (my.yaml, my.yaml::TestX). Default: 2A to "
+            "2D, and then the storm tests and some scenarios of chaos, which have many faults. In the folder of a "
+            "key/value service, the default is kv.",
         ),
     ] = None,
     impl: ImplOption = None,
@@ -103,7 +104,7 @@ def run_tests(
         bool,
         typer.Option(
             "--no-storm",
-            help="Run only 2A to 2D. If you give no NAMES, the storm tests and some scenarios normally follow.",
+            help="Run only the lab's tests. If you give no NAMES, or only kv, the storm tests normally follow.",
         ),
     ] = False,
     isolate: IsolateOption = False,
@@ -185,10 +186,14 @@ def run_tests(
     if stop and watch:
         raise typer.BadParameter("this option does not work with -s", param_hint="--watch")
     answer_as_asked(impl, *names, keyword, go_run)
+    names = or_default(names, impl)
+    is_whole_service = [name.lower() for name in names] == [KV]
     if stop:
         from raftkit.cli.debug import debug_session
 
         return debug_session(names, impl, chosen, limits, mode)
+    if no_storm and is_whole_service:
+        keyword = f"({keyword}) and not {KV_STORM}" if keyword else f"not {KV_STORM}"
     wanted, fits = keyword, read_filter(keyword, go_run)
     if profile is Profile.LIBRARY:
         wanted = f"({keyword}) and {NO_LAB_DEMANDS}" if keyword else NO_LAB_DEMANDS
@@ -200,7 +205,7 @@ def run_tests(
     return (_watch if watch else run_session)(
         Options(
             names=names,
-            storms_last=not (names or keyword or go_run or no_storm),
+            storms_last=(is_whole_service or not names) and not (keyword or go_run or no_storm),
             implementation=impl,
             seeds=chosen,
             limits=limits,

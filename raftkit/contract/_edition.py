@@ -67,6 +67,7 @@ def edition_of(location: Location) -> Edition:
     Raises:
         ContractError: Its declaration of missing parts is not understood.
     """
+    location = location.raft
     edition = _of_go_lab(location.path.parent) if location.is_go else Edition()
     missing = missing_parts(location)
     return replace(

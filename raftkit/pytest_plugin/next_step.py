@@ -5,7 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from raftkit.model import STORM, Clock, Limits
+from raftkit.course_names import service_part
+from raftkit.model import KV, STORM, Clock, Limits
 from raftkit.option_values import seeds_text
 from raftkit.report.reported_result import A_WHILE, next_line
 
@@ -18,14 +19,33 @@ def next_step(options: Options, implementation: str) -> str:
     """Return the line with that command: the storms that were left out, or else the same tests with many seeds."""
     from raftkit.run_options import run_options
 
-    if storms := _storms_left_out(options, implementation):
-        return storms
+    if line := _service_left_out(options) or _storms_left_out(options, implementation):
+        return line
     same = [*options.names, *options.filter_options, "--impl", implementation]
     if options.mode.clock is Clock.REAL:  # stress has no real clock
         seeds = ["--seeds", f"1..{10 * len(options.seeds)}"]
         return next_line("more runs", ["test", *same, *run_options(options.limits, options.mode), *seeds])
     limits = replace(options.limits, total_ns=Limits().total_ns)  # nor has it a total limit
     return next_line("many seeds", ["stress", *same, *run_options(limits, options.mode), *A_WHILE])
+
+
+def _service_left_out(options: Options) -> str:
+    """Return a line that says how to test the user's key/value service, after all tests of its Raft have passed."""
+    from raftkit.contract import has_own_service, locate, name_for_tests
+    from raftkit.errors import ContractError
+    from raftkit.paths import impls_dir
+    from raftkit.run_options import run_options
+
+    if options.names or not options.storms_last:
+        return ""
+    try:
+        named = name_for_tests(options.implementation, service=True)
+        if not has_own_service(locate(named, impls=impls_dir(), service=True)):
+            return ""
+    except ContractError:  # there is none, or there are several
+        return ""
+    command = ["test", KV, "--impl", named, *run_options(options.limits, options.mode)]
+    return next_line("the key/value service", command)
 
 
 def _storms_left_out(options: Options, implementation: str) -> str:
@@ -37,7 +57,7 @@ def _storms_left_out(options: Options, implementation: str) -> str:
     from raftkit.runner.left_out import tests_for
     from raftkit.suite import PARTS, find_tests, part_named, suites_dir
 
-    parts = {part_named(name) for name in options.names or PARTS}
+    parts = {"" if service_part(name) else part_named(name) for name in options.names or PARTS}
     if options.storms_last or options.fits is not None or STORM in map(str.lower, options.names):
         return ""
     storms = find_tests([STORM], suites_dir=suites_dir())

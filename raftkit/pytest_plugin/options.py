@@ -16,7 +16,7 @@ from typing import Any, TypeVar
 
 import pytest
 
-from raftkit.model import CHAOS, LARGEST_CLOCK_FACTOR, SCHEDULE, STORM, Clock, Limits, OracleSet, RunMode
+from raftkit.model import CHAOS, LARGEST_CLOCK_FACTOR, SCHEDULE, Clock, Limits, OracleSet, RunMode, is_storm
 from raftkit.option_values import (
     SEED_BOUND,
     draw_seed,
@@ -280,9 +280,9 @@ def plan(config: pytest.Config) -> SharedDecisions:
     return config.stash[_PLAN]
 
 
-def waits(part: str, config: pytest.Config) -> bool:
-    """Whether the tests of a part wait until all others have passed."""
-    return part in (STORM, CHAOS) and settings(config).storms_last
+def waits(part: str, test: str, config: pytest.Config) -> bool:
+    """Whether a test waits until all others have passed."""
+    return (part == CHAOS or is_storm(part, test)) and settings(config).storms_last
 
 
 def storm_seeds(seeds: list[int]) -> list[int]:

@@ -5,7 +5,7 @@ from collections.abc import Collection, Sequence
 from zlib import crc32
 
 from raftkit.course_names import shown_part
-from raftkit.model import CHAOS, MISSING_PARTS, SECOND, STORM, Result, Verdict
+from raftkit.model import CHAOS, MISSING_PARTS, SECOND, Result, Verdict, is_storm
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.lab_output import ending, heading
 from raftkit.report.remarks import RemarksTold
@@ -163,7 +163,8 @@ class Console:
         is_known = has_failed and not is_new and self._headed != result.id
         if is_known or (self.is_quiet and result.verdict.is_fine):
             return
-        is_last = self._storms_last and result.part in (STORM, CHAOS)  # test by test, not seed by seed
+        # These come test by test, not seed by seed.
+        is_last = self._storms_last and (result.part == CHAOS or is_storm(result.part, result.id))
         if not is_last:
             self._show_seed(result.seed)
         if self._headed != result.id:

@@ -4,8 +4,9 @@ import re
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 
-from raftkit.course_names import names_of, own_part
+from raftkit.course_names import names_of, own_part, service_part
 from raftkit.errors import SuiteError
+from raftkit.model import KV
 from raftkit.paths import advice_on_code, is_code
 from raftkit.suite._loader import load_suite
 from raftkit.suite._model import Suite, Test
@@ -56,6 +57,8 @@ class _Library:
         if separator:
             suite = self.suite_named(file) or self.load(Path(file))
             return [self.pick(test, suite.tests, name)]
+        if ending := service_part(name):
+            return [test for test in self.part(KV).tests if test.id.endswith(ending)]
         if named := self.suite_named(name):
             return named.tests
         if tests := self.tests_below(name):
@@ -125,6 +128,8 @@ class _Library:
 
     def advise(self, wanted: str, tests: Sequence[Test]) -> str:
         """Suggest what looks like it: tests, short names, parts."""
+        if re.fullmatch("[45][A-C]", wanted.upper()):
+            return f"`raftkit test {KV}` tests a key/value service; `raftkit gotest` runs the other Go labs"
         short = {alias: test.id for test in tests for alias in (*_without_prefix(test), *_without_part(test))}
         known = [*PARTS, *(test.id for test in tests), *short]
         return suggest(wanted, known, short) or "`raftkit suites` lists all suites and tests"

@@ -67,7 +67,11 @@ def test_times_stay_ranges_until_a_message_meets_them() -> None:
     assert found.aim.links == {(1, 0), (0, 1), (1, 2), (2, 1)}
     copies = fault("duplicate: {after: 7ms}")
     assert type(copies) is Duplicate
-    assert (copies.low_ns, copies.high_ns, copies.aim) == (7 * MS, 7 * MS, MessageFilter(is_reply=False))
+    assert (copies.low_ns, copies.high_ns, copies.aim) == (
+        7 * MS,
+        7 * MS,
+        MessageFilter(is_reply=False, of_clerks=False),
+    )
 
 
 def test_a_fault_lasts_as_long_as_it_says() -> None:
