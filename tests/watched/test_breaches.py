@@ -232,6 +232,10 @@ OTHER_FORMS = {
         Breach.SNAPSHOT_NOT_SAVED,
         Bug("self._save(snapshot)", "self._save()", "2D::TestSnapshotInstall2D"),
     ),
+    "the constructor sets the log after it has restored it": (
+        Breach.NOT_RESTORED,
+        Bug("self._restore()\n", "self._restore()\n        self.log = Log()\n", "TestRestart"),
+    ),
     "no statement gives entries to the service": (
         Breach.NOT_APPLIED,
         Bug("self._apply_ch.put(message)", "pass"),

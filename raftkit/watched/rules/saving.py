@@ -131,6 +131,8 @@ def _restoring(history: History, save: Message | None, born: Message, variable: 
     fresh = {write.stack for write in _constructed(history.lives[0])}
     restoring = [write for write in _constructed(born.life) if write.stack not in fresh]
     write = born.life.last_write(variable, born.position)
+    if write and any(each.variable is variable and each.stack != write.stack for each in restoring):
+        return Taken(write, is_exact=True)  # it has overwritten what was restored
     if write and restoring and write.position >= restoring[0].position:
         return Taken(
             write, f"^{re.escape(normalize_name(history.name(variable)))}$", also=(tuple(saving[:2]),)
