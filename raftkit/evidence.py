@@ -54,6 +54,15 @@ class RaisedException:
     values: str = ""
 
 
+@dataclass(frozen=True, slots=True)
+class ChangeEntry:
+    """A configuration's entry, and the ``call`` that first sent it. The first configuration has index 0 and no call."""
+
+    index: int
+    term: int
+    call: int | None
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Evidence:
     """The findings of one failure; most failures have only one of them.
@@ -66,6 +75,8 @@ class Evidence:
         unreturned_call: The first call of the tester that has not returned.
         lacks_snapshots: Whether the implementation, or its adapter, has no method that takes a snapshot.
         was_killed: Whether the process was ended by SIGKILL.
+        changes: The last configuration in a server's log; then the one before it, or the one that it uses instead.
+        is_change_replaced: Whether the one that it uses instead is not in its log any more.
         operations: The numbers of the clerks' calls that it is about; the first is impossible, or has not returned.
     """
 
@@ -82,6 +93,8 @@ class Evidence:
     unreturned_call: str = ""
     lacks_snapshots: bool = False
     was_killed: bool = False
+    changes: tuple[ChangeEntry, ...] = ()
+    is_change_replaced: bool = False
     operations: tuple[int, ...] = ()
 
 

@@ -69,6 +69,7 @@ class FailureKind:
 
 _T = Trait
 _EXCEPTION = FailureKind(rules.CODE, _T.RAISED)
+_WRONG_CHANGE = _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.NAMES_STEP
 
 KINDS = {
     # Elections and terms
@@ -163,6 +164,14 @@ KINDS = {
     "SavedStateTooLarge": FailureKind(rules.SNAPSHOT, _T.BY_STEP),
     "SavedStateGrows": FailureKind(rules.SNAPSHOT, _T.OWN_STEP | _T.SNAPSHOTS | _T.DATED),
     "EntriesKept": FailureKind(rules.FREED_ENTRIES, _T.SNAPSHOTS | _T.DATED),
+    # Changes of members
+    "ChangeWhileOpen": FailureKind(rules.ONE_CHANGE, _WRONG_CHANGE),
+    "UnsafeChange": FailureKind(rules.ONE_CHANGE, _WRONG_CHANGE),
+    "ChangeBeforeCommit": FailureKind(rules.COMMIT_BEFORE_CHANGE, _WRONG_CHANGE),
+    "WrongMembers": FailureKind(rules.MEMBERS_FROM_LOG, _WRONG_CHANGE),
+    "WrongMembersInSnapshot": FailureKind(rules.MEMBERS_FROM_LOG, _WRONG_CHANGE | _T.SNAPSHOTS),
+    "MembersDiffer": FailureKind(rules.MEMBERS_FROM_LOG, _T.BY_STEP),
+    "ChangeNotFinished": FailureKind(rules.AVAILABLE_MEMBERS, _T.BY_STEP | _T.PROGRESS),
     # Clients, and the checks of a suite
     "NotLinearizable": FailureKind(rules.LINEARIZABILITY, _T.SERVICE),
     "CallNeverReturned": FailureKind(rules.ANSWERS, _T.SERVICE),

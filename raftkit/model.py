@@ -3,7 +3,7 @@
 This file imports only ``evidence``, and every other file may import it.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass, field
 from enum import StrEnum
 
@@ -85,6 +85,43 @@ class Quorum:
     def is_majority(self, servers: Iterable[int]) -> bool:
         """Whether the servers include more than half of the members."""
         return len(set(servers).intersection(self.members)) >= self.majority
+
+
+@dataclass(frozen=True, slots=True)
+class Configuration:
+    """The members of a group at one place in its log (thesis §4). Each tuple is sorted.
+
+    Attributes:
+        learners: Members that get the log, and count for no majority.
+        old_voters: The voters before a joint change; a majority then needs one of each set.
+    """
+
+    voters: tuple[int, ...]
+    learners: tuple[int, ...] = ()
+    old_voters: tuple[int, ...] = ()
+
+    @classmethod
+    def of(
+        cls, voters: Iterable[int], learners: Iterable[int] = (), old_voters: Iterable[int] = ()
+    ) -> "Configuration":
+        """Return the usual form. An old voter that is to become a learner is none yet."""
+        old = set(old_voters)
+        return cls(tuple(sorted(set(voters))), tuple(sorted(set(learners) - old)), tuple(sorted(old)))
+
+    @property
+    def servers(self) -> tuple[int, ...]:
+        return tuple(sorted({*self.voters, *self.learners, *self.old_voters}))
+
+    @property
+    def voter_sets(self) -> tuple[tuple[int, ...], ...]:
+        return (self.voters, self.old_voters) if self.old_voters else (self.voters,)
+
+    def is_majority(self, servers: Collection[int]) -> bool:
+        return all(Quorum(voters).is_majority(servers) for voters in self.voter_sets)
+
+    def __str__(self) -> str:
+        roles = (("voters", self.voters), ("old voters", self.old_voters), ("learners", self.learners))
+        return ", ".join(f"{role} {' '.join(map(str, each))}" for role, each in roles if each) or "no members"
 
 
 PPM = 1_000_000
@@ -437,7 +474,7 @@ SCHEDULE = 3
 """The schedule of runs that begin today; see :attr:`RunMode.schedule`."""
 
 
-CHECKS = 10
+CHECKS = 11
 """Grows when a check comes, goes or judges otherwise: what was judged by an older number may end another way today."""
 
 

@@ -183,6 +183,45 @@ STEP_DOWN = PaperRule(
     "they still get messages from a leader. Then no other server can win until the old leader steps down.",
 )
 
+ONE_CHANGE = PaperRule(
+    "thesis §4.1, §4.3",
+    "Each majority before a change of members must overlap each majority after it. So a leader adds or removes one "
+    "voter, or goes through a joint configuration. It begins no change until the previous one is committed.",
+    "Check what change_members() tests before it appends the entry.",
+)
+
+COMMIT_BEFORE_CHANGE = PaperRule(
+    "thesis §4.1, with Ongaro's correction of 2015",
+    "A leader changes a voter only after it has committed an entry of its own term. Until then, a change of an "
+    "earlier leader may be in another server's log. The two new configurations can have majorities that do not "
+    "overlap, and one leader overwrites what the other has committed.",
+    "Check what change_members() tests before it appends the entry.",
+)
+
+MEMBERS_FROM_LOG = PaperRule(
+    "thesis §4.1, §5.1",
+    "A server uses the last configuration in its log, or the last that it has applied if its Raft declares so. If "
+    "that entry is deleted, the server goes back to the one before. A snapshot has the last configuration at or "
+    "before its index.",
+    "Check each place that changes the log: a truncation, a snapshot, and a restart.",
+)
+
+MAJORITY_OF_MEMBERS = PaperRule(
+    "thesis §4.1, §4.2, §4.3",
+    "Elections and commits need a majority of the voters in the configuration of the candidate or leader. A joint "
+    "configuration needs a majority of the old voters and one of the new. Learners do not count, and a server "
+    "counts itself only if it is a voter.",
+    "Check each place that counts votes or acknowledgements.",
+)
+
+AVAILABLE_MEMBERS = PaperRule(
+    "thesis §4.1, §4.2",
+    "A group makes progress while majorities of its old and its new configuration reach each other. For that, a "
+    "server answers requests whatever its own configuration says. A removed server still becomes a candidate until "
+    "it knows that its removal is committed. A server that hears a leader ignores requests for votes.",
+    "Check where a server looks at its configuration before it votes or becomes a candidate.",
+)
+
 LOG_MATCHING = PaperRule(
     "Raft §5.3, Figure 3 (Log Matching)",
     "A leader creates only one entry at each index in its term, and a follower accepts entries only if both "

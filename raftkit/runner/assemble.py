@@ -39,6 +39,7 @@ def assemble_test(
         rough=test.schedule_in(request.mode.schedule) > 1 and test.may_be_rough,
         network_salt=request.network_salt,
         timeouts=test.timeouts,
+        voters=test.voters,
     )
     if (service := request.location.service) is not None and test.clerks:
         # One more clerk makes the calls of the checks.
@@ -57,7 +58,7 @@ def assemble_test(
 def assemble_side_run(request: RunRequest, test: Test, seed: str, trace: Trace) -> RaftGroup:
     """Return the group for a side run: the test's servers on a reliable network, with ordinary services."""
     simulation = _watched(Simulation(make_world(request, test, seed, None), seed))
-    options = ClusterOptions(servers=test.servers)
+    options = ClusterOptions(servers=test.servers, voters=test.voters)
     return _group(simulation, seed, trace, test, options, ServiceOptions(snapshots=test.takes_snapshots))
 
 

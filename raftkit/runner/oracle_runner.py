@@ -8,10 +8,12 @@ from functools import partial
 from typing import Any
 
 from raftkit.errors import RunFailed
-from raftkit.model import Failure, NotJudged, OracleSet, Quorum, Remark, RunMode
+from raftkit.model import Configuration, Failure, NotJudged, OracleSet, Quorum, Remark, RunMode
 from raftkit.oracles import (
+    OF_MEMBERS,
     ORACLES,
     ChecksRetainedEntries,
+    Configurations,
     FaultEffects,
     FetchingFollowers,
     JudgesAtEnd,
@@ -63,6 +65,7 @@ class OracleRunner:
             for name, make in ORACLES.items()
             if mode.oracles is OracleSet.ALL
             and name not in test.not_judged_by
+            and (test.voters is not None or name not in OF_MEMBERS)
             and (test.judged_by == "all" or make.judges_safety)
             and (mode.clock_factor == 1 or name != "heartbeats")  # its limit is for timers that fit the lab
         }
@@ -70,6 +73,9 @@ class OracleRunner:
         self.step_remarks.listener = self._note
         self.record = Record(test.schedule_in(mode.schedule), quorum)
         self._subscribe(self.record)
+        if test.voters is not None:
+            self.record.configurations = Configurations(self.record, Configuration(test.voters))
+            self._subscribe(self.record.configurations)
         for oracle in self._oracles.values():
             self._subscribe(oracle)
             if isinstance(oracle, RpcFlood):
@@ -79,8 +85,8 @@ class OracleRunner:
             if offers(oracle, MakesRemarks):
                 oracle.remarks.listener = partial(self._note, is_traced=oracle.remarks.is_traced)
         self._unreadable = UnreadableMessages({name: oracle.needs for name, oracle in self._oracles.items()})
-        self.facts = RequiredEvents(test.must_happen, quorum)
-        self._excuses = RequiredEvents(test.excuses, quorum)
+        self.facts = RequiredEvents(test.must_happen, quorum, test.voters)
+        self._excuses = RequiredEvents(test.excuses, quorum, test.voters)
         for listener in (self._unreadable, self.facts, self._excuses):
             self._subscribe(listener)
         self.fault_effects = FaultEffects(

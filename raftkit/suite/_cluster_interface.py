@@ -5,6 +5,7 @@ from random import Random
 from typing import Any, Protocol, TypeAlias
 
 from raftkit.cluster.faults import Fault
+from raftkit.cluster.raft_group import Membership
 
 Command: TypeAlias = int | str
 
@@ -68,6 +69,9 @@ class ClusterProtocol(Protocol):
 class GroupProtocol(Protocol):
     """The Raft group on the cluster's servers, as the tester sees it."""
 
+    @property
+    def membership(self) -> Membership | None: ...
+    def is_applied_by(self, index: int, servers: int, /) -> bool: ...
     def start(self, server: int, command: Command, /) -> tuple[int, int, bool] | None: ...
     def get_state(self, server: int, /) -> tuple[int, bool] | None: ...
     def check_one_leader(self) -> int: ...

@@ -11,7 +11,7 @@ from raftkit.oracles import FACTS, ORACLES
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import read_plagues
 from raftkit.suite._field_types import ExpressionSpec, identifier, text, word, words
-from raftkit.suite._model import Judgement, NetworkKind, ServiceKind, Share, Suite, Test
+from raftkit.suite._model import Judgement, NetworkKind, ServiceKind, Share, Suite, Test, every_step
 from raftkit.suite._service_tests import check_service_test, read_clerks, read_max_raft_state
 from raftkit.suite._step import Shared, Step, check_steps, read_step
 from raftkit.suite._timeout_order import read_timeouts
@@ -27,6 +27,7 @@ from raftkit.suite._yaml_nodes import (
     suggest,
 )
 from raftkit.suite.expressions import DURATION, MAX_NESTING, Budget, Duration, Scope, ValueKind, Variable
+from raftkit.suite.steps.members import ConfigurationStep, MembersStep
 
 assert _steps
 
@@ -109,6 +110,10 @@ class _SuiteReader:
             )
         steps = self.steps(fields["steps"])
         check_steps(steps, Scope(values["servers"], budget=self.budget))
+        if "voters" in fields:
+            values["voters"] = _voters(fields["voters"], values["servers"])
+            values["needs"] = tuple(dict.fromkeys(("members", *values.get("needs", ()))))
+        _check_members_steps(steps, values)
         if values.get("max_raft_state", -1) > 0:
             values["service"] = "snapshotting"
         test = Test(id=test_id, part=part, suite=self.file, line=key.place.line, steps=steps, **values)
@@ -194,6 +199,32 @@ def _servers(node: YamlNode) -> int:
     return servers
 
 
+def _voters(node: YamlNode, servers: int) -> tuple[int, ...]:
+    if not isinstance(node, Sequence) or not node.items:
+        raise node.place.error(
+            f"expected a list of servers, found {describe(node)}", advice="voters: [0, 1, 2]"
+        )
+    voters: list[int] = []
+    for item in node.items:
+        if (voter := _whole_number(item)) >= servers:
+            raise item.place.error(f"there is no server {voter}: the servers are 0 to {servers - 1}")
+        if voter in voters:
+            raise item.place.error(f"server {voter} is in this list twice")
+        voters.append(voter)
+    return tuple(sorted(voters))
+
+
+def _check_members_steps(steps: tuple[Step, ...], values: dict[str, Any]) -> None:
+    for step in every_step(steps):
+        if isinstance(step, MembersStep) and "voters" not in values:
+            raise step.place.error(
+                f"`{step.name}` needs the test's first configuration",
+                advice="add to the test: voters: [0, 1, 2]",
+            )
+        if isinstance(step, ConfigurationStep) and step.learners and "learners" not in values["needs"]:
+            raise step.place.error("not every Raft has learners", advice="add to the test: needs: [learners]")
+
+
 def _cost(node: YamlNode) -> float:
     if (
         not isinstance(node, Scalar)
@@ -223,7 +254,7 @@ def _schedule(node: YamlNode) -> int:
 
 _SUITE_FIELDS = ("part", "title", "shared", "tests")
 _SHARED_FIELDS = ("parameters", "steps")
-_READ_LATER = ("background", "steps", "timeouts")
+_READ_LATER = ("background", "steps", "timeouts", "voters")
 _TEST_FIELDS: dict[str, Callable[[YamlNode], Any]] = {
     "title": text,
     "source": text,
@@ -241,6 +272,7 @@ _TEST_FIELDS: dict[str, Callable[[YamlNode], Any]] = {
     "ruled_out_by": lambda node: words(node, tuple(FACTS)),
     "not_judged_by": lambda node: words(node, tuple(ORACLES)),
     "judged_by": lambda node: word(node, get_args(Judgement)),
+    "voters": lambda node: node,
     "timeouts": lambda node: node,
     "background": lambda node: node,
     "steps": lambda node: node,

@@ -38,6 +38,7 @@ class Test:
         clerks: How many clerks its steps can use; with any, it is a test of a key/value service.
         max_raft_state: The bytes of Raft state at which that service takes a snapshot; -1 for never.
         needs: The optional parts of the contract without which it is not applicable.
+        voters: The first configuration, if it changes members; the other servers are spare.
         cost: CPU time relative to an ordinary test; a runner starts the longest first.
         background: Faults that come beside the steps.
         must_bite: Whether a pass needs an effect of each fault, or of any of them.
@@ -63,6 +64,7 @@ class Test:
     clerks: int = 0
     max_raft_state: int = -1
     needs: tuple[str, ...] = ()
+    voters: tuple[int, ...] | None = None
     cost: float = 1.0
     deviations: int | None = None
     timeouts: TimeoutOrder | None = None
@@ -102,26 +104,26 @@ class Test:
     @property
     def step_names(self) -> frozenset[str]:
         """What its steps, those inside of others, and its background's faults are called in YAML."""
-        names = frozenset(step.name for step in _every(self.steps))
+        names = frozenset(step.name for step in every_step(self.steps))
         return names.union(each.fault.name for each in self.background)
 
     @property
     def needs_persister(self) -> bool:
         """Whether a server has to save its state. ``restart: crashed`` alone restarts no server."""
-        restarted = (step.servers.node for step in _every(self.steps) if isinstance(step, Restart))
+        restarted = (step.servers.node for step in every_step(self.steps) if isinstance(step, Restart))
         restarts = any(not (isinstance(node, Name) and node.name == "crashed") for node in restarted)
         return restarts or bool(self.step_names & PERSISTER_STEPS)
 
     @property
     def draws(self) -> bool:
         """Whether its steps take random values from ranges; those in commands change nothing."""
-        found = (each for step in _every(self.steps) for each in expressions_of(step))
+        found = (each for step in every_step(self.steps) for each in expressions_of(step))
         return any(each.draws and each.want is not COMMAND for each in found)
 
     @property
     def steps_assume_pushed_entries(self) -> bool:
         """Whether its steps cause their situation only if leaders send entries in requests."""
-        return any(step.assumes_pushed_entries for step in _every(self.steps))
+        return any(step.assumes_pushed_entries for step in every_step(self.steps))
 
     @property
     def assumes_pushed_entries(self) -> bool:
@@ -133,16 +135,16 @@ class Test:
     @property
     def excuses(self) -> tuple[str, ...]:
         """Facts that may rule out what it is about, or a situation that one of its steps looks for."""
-        named = (step.excuse for step in _every(self.steps) if step.excuse)
+        named = (step.excuse for step in every_step(self.steps) if step.excuse)
         return tuple(dict.fromkeys([*self.ruled_out_by, *named]))
 
 
-def _every(steps: tuple[Step, ...]) -> Iterator[Step]:
+def every_step(steps: tuple[Step, ...]) -> Iterator[Step]:
     """The steps, and those inside of them."""
     for step in steps:
         yield step
         for block in step.blocks():
-            yield from _every(block.steps)
+            yield from every_step(block.steps)
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -114,6 +114,17 @@ def _test() -> Schema:
                 "In a test with `clerks`: the service takes a snapshot when the saved Raft state nears this many "
                 "bytes. Default: -1, which means never.",
             ),
+            "voters": _described(
+                {
+                    "type": "array",
+                    "minItems": 1,
+                    "uniqueItems": True,
+                    "items": {"type": "integer", "minimum": 0},
+                },
+                "The voters of the first configuration, in a test that changes members. The other servers run as "
+                "spare servers. Such a test needs `members`. Its steps count only the present members where they "
+                "wait for a number of servers, so `agree` with `servers: all` waits for all members.",
+            ),
             "needs": _described(
                 {"type": "array", "minItems": 1, "items": {"enum": list(NEEDS)}},
                 "Optional parts of the contract. For a Raft that lacks one of them, the test is *not applicable*. "

@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from raftkit.model import OptionalParts
+from raftkit.model import Configuration, OptionalParts
 
 
 class Event(msgspec.Struct, frozen=True, tag_field="event", gc=False):
@@ -21,7 +21,8 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     which thread runs next. ``schedule`` is the version of the rules that turn a seed into a run. If there is no
     field ``schedule``, the run used version 1, in which code takes no time. ``clerks`` counts the clerks of a key/value
     service; their machines have the numbers after those of the servers. Such a test also has the fields
-    ``data_model`` (``append`` or ``versions``) and, if the service is to take snapshots, ``max_raft_state``."""
+    ``data_model`` (``append`` or ``versions``) and, if the service is to take snapshots, ``max_raft_state``. Only a
+    test that changes members has the field ``voters``: its first configuration."""
 
     __test__ = False
     schema_version: int
@@ -33,6 +34,7 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     service: str
     deviations: int | None = None
     schedule: int = 1
+    voters: tuple[int, ...] | None = None
     clerks: int = 0
     data_model: str = ""
     max_raft_state: int = -1
@@ -245,6 +247,32 @@ class StateRead(Event, frozen=True, tag="state_read"):
     server: int
     term: int
     leader: bool
+
+
+class ChangeAsked(Event, frozen=True, tag="change_asked"):
+    """The test asks a server for a change to these ``members``. The server has just said that it is in ``term``."""
+
+    server: int
+    term: int
+    members: Configuration
+
+
+class ChangeAnswered(Event, frozen=True, tag="change_answered"):
+    """A server has answered a request for a change. ``accepted`` is true if the server has begun the change."""
+
+    server: int
+    members: Configuration
+    accepted: bool
+
+
+class MembersRead(Event, frozen=True, tag="members_read"):
+    """A server said which ``members`` it uses: ``voters``, ``learners``, and ``old_voters`` during a joint change.
+    The test asked at ``asked_ns``. ``is_new`` is true if the server used other members before."""
+
+    server: int
+    members: Configuration
+    asked_ns: int
+    is_new: bool
 
 
 class Applied(Event, frozen=True, tag="applied"):

@@ -139,6 +139,11 @@ class FakeCluster:
     def get_state(self, server: int) -> tuple[int, bool] | None:
         return (self.term, self._leader() == server) if self.alive[server] else None
 
+    membership = None
+
+    def is_applied_by(self, index: int, servers: int) -> bool:
+        return self.committed(index)[0] >= servers
+
     def check_one_leader(self) -> int:
         self.calls.append(("check_one_leader",))
         self.sleep(500 * MS)

@@ -8,7 +8,15 @@ and nothing of suites and verdicts.
 from raftkit.cluster.faults._fault import Fault, OnEffect
 from raftkit.cluster.faults._injector import FaultInjector
 from raftkit.cluster.faults._network_faults import RPCS, CutLinks, Delay, Drop, Duplicate, MessageFilter
-from raftkit.cluster.faults._partition_shapes import SHAPES, Group, Shape, around_server, between, directed
+from raftkit.cluster.faults._partition_shapes import (
+    SHAPES,
+    Group,
+    Shape,
+    among_voters,
+    around_server,
+    between,
+    directed,
+)
 from raftkit.cluster.faults._server_faults import (
     WHENS,
     CrashAtPoint,
@@ -37,6 +45,7 @@ __all__ = [
     "OnEffect",
     "Shape",
     "SkewClocks",
+    "among_voters",
     "around_server",
     "between",
     "directed",

@@ -64,6 +64,16 @@ def names(servers: Iterable[int]) -> str:
     return " ".join(f"S{server}" for server in sorted(servers)) or "nobody"
 
 
+def among_voters(shape: str, voters: Group, n: int, around: int, random: Random) -> Sides:
+    """A partition whose two sides have their sizes among some voters; each other server joins a random side."""
+    if shape not in ("minority", "majority", "halves"):
+        return SHAPES[shape](n, around, random)
+    place = voters.index(around) if around in voters else random.randrange(len(voters))
+    inside = [voters[each] for each in SHAPES[shape](len(voters), place, random).inside]
+    others = [each for each in range(n) if each not in voters and (each == around or random.random() < 0.5)]
+    return _split(n, (*inside, *others))
+
+
 def _isolate(n: int, around: int, random: Random) -> Sides:
     return _split(n, (around,))
 

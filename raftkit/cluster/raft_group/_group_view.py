@@ -4,7 +4,7 @@ from typing import Any, Protocol
 
 from raftkit.cluster import Cluster
 from raftkit.cluster.raft_group._applied_logs import AppliedLogs
-from raftkit.model import SECOND, Quorum
+from raftkit.model import SECOND, Configuration, Quorum
 
 AGREE_WAIT_NS = 2 * SECOND
 """How long the lab's tester waits for an accepted command, before it offers the command again."""
@@ -17,6 +17,8 @@ class GroupView(Protocol):
     quorum: Quorum
     logs: AppliedLogs
 
+    @property
+    def configuration(self) -> Configuration: ...
     def start(self, server: int, command: Any, /) -> tuple[int, int, bool] | None: ...
     def get_state(self, server: int, /) -> tuple[int, bool] | None: ...
     def last_applied(self, server: int, /) -> int: ...

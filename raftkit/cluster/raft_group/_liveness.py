@@ -55,7 +55,9 @@ class Liveness:
                 raise self._nothing_commits() if self._leaders else self._no_leader()
             self._offer()
             self._cluster.sleep(LOOK_NS)
-        while late := [server for server in self._group.quorum.members if self._applied(server) < index]:
+        while late := [
+            server for server in self._group.configuration.servers if self._applied(server) < index
+        ]:
             if self._cluster.now_ns >= self._deadline_ns + CATCH_UP_NS and not self._offer_to_next_leader():
                 raise self._not_caught_up(late[0], index)
             self._cluster.sleep(LOOK_NS)
@@ -112,7 +114,11 @@ class Liveness:
         for index in self._accepted:
             known = self._group.logs.committed_command.get(index)
             have = [server for server in self._group.quorum.members if self._applied(server) >= index]
-            if known is not None and known[1] == self._command and self._group.quorum.is_majority(have):
+            if (
+                known is not None
+                and known[1] == self._command
+                and self._group.configuration.is_majority(have)
+            ):
                 return index
         return None
 
@@ -192,7 +198,7 @@ class Liveness:
             expected=f"a majority has applied index {index}, so every server applies it {self._within(CATCH_UP_NS)}",
             observed=", ".join(
                 f"server {other} has applied up to index {self._applied(other)}"
-                for other in self._group.quorum.members
+                for other in self._group.configuration.servers
             ),
             advice="look at what the leader sends to that server, and at the answers; if the leader has deleted the "
             "entries, it must send its snapshot",

@@ -85,7 +85,7 @@ class Majority:
             now_ns, term = self._cluster.now_ns, state[0]
             if self._leaders.get(server, (0, -1))[1] != term:
                 self._leaders[server] = (now_ns, term)
-            if self._group.quorum.is_majority(self._hears[server]):
+            if self._group.configuration.is_majority(self._hears[server]):
                 self._led_ns = now_ns
             if now_ns >= self._offered.get((server, term), (0, -AGREE_WAIT_NS))[1] + AGREE_WAIT_NS:
                 self._offer(server)
@@ -101,7 +101,11 @@ class Majority:
             have = [
                 server for server in self._group.quorum.members if self._group.last_applied(server) >= index
             ]
-            if known is not None and known[1] == self._command and self._group.quorum.is_majority(have):
+            if (
+                known is not None
+                and known[1] == self._command
+                and self._group.configuration.is_majority(have)
+            ):
                 return True
         return False
 
@@ -109,7 +113,9 @@ class Majority:
 
     def _stands_still(self) -> RunFailed:
         names = _names(self._servers)
-        has_leader = any(self._group.quorum.is_majority(self._hears[server]) for server in self._leaders)
+        has_leader = any(
+            self._group.configuration.is_majority(self._hears[server]) for server in self._leaders
+        )
         lacks = "commit nothing" if has_leader else "have no leader"
         return RunFailed.of(
             "MajorityStandsStill",
@@ -137,7 +143,7 @@ class Majority:
         others = [server for server in self._hears[leader] if server != leader]
         heard = "reaches no other server"
         if others:
-            only = "" if self._group.quorum.is_majority(self._hears[leader]) else "only "
+            only = "" if self._group.configuration.is_majority(self._hears[leader]) else "only "
             heard = f"reaches {only}{'server' if len(others) == 1 else 'servers'} {_names(others)}"
         offered = self._offered.get((leader, term))
         index = f", and cannot commit index {offered[0]}" if offered else ""

@@ -12,11 +12,13 @@ from raftkit.model import Quorum
 from raftkit.oracles.must_happen._run_state import RunState
 from raftkit.trace import (
     Applied,
+    ChangeAnswered,
     Connected,
     Disconnected,
     Event,
     FaultBegan,
     FaultEnded,
+    MembersRead,
     OperationCalled,
     OperationReturned,
     RpcAnswered,
@@ -32,6 +34,7 @@ from raftkit.trace import (
     Started,
     StateRead,
 )
+from raftkit.trace.messages import configuration_in, parse_append_request
 
 Fact = Callable[[Event, RunState], bool]
 
@@ -76,11 +79,11 @@ def leader_cut_from_majority(event: Event, history: RunState) -> bool:
     if leader is None:
         return False
     if type(event) is FaultBegan:
-        return bool(event.links) and not history.quorum.is_majority(
+        return bool(event.links) and not history.members.is_majority(
             history.reach(leader, without=event.links)
         )
     left = history.reach(leader) - {event.server} if type(event) is Disconnected else {leader}
-    return type(event) is Disconnected and (leader not in left or not history.quorum.is_majority(left))
+    return type(event) is Disconnected and (leader not in left or not history.members.is_majority(left))
 
 
 def leader_crashed(event: Event, history: RunState) -> bool:
@@ -107,7 +110,7 @@ def applied_everywhere(event: Event, history: RunState) -> bool:
     """all servers applied a command"""
     if type(event) is not Applied:
         return False
-    return len(history.appliers.get(event.index, set()) | {event.server}) == history.quorum.size
+    return (history.appliers.get(event.index, set()) | {event.server}).issuperset(history.members.servers)
 
 
 def caught_up(event: Event, history: RunState) -> bool:
@@ -229,6 +232,30 @@ def crashed_during_call(event: Event, history: RunState) -> bool:
     return type(event) is ServerCrashed and history.open_calls > 0
 
 
+def members_changed(event: Event, history: RunState) -> bool:
+    """a server said that it uses other members than before"""
+    return type(event) is MembersRead and event.is_new and bool(event.members.voters)
+
+
+def change_refused(event: Event, history: RunState) -> bool:
+    """a server refused a change of members"""
+    return type(event) is ChangeAnswered and not event.accepted
+
+
+def change_overwritten(event: Event, history: RunState) -> bool:
+    """a leader sent a configuration, and a later leader sent another entry at its index"""
+    append = parse_append_request(event.args) if type(event) is RpcSent else None
+    entries = (
+        enumerate(zip(append.terms, append.commands, strict=True), append.prev_index + 1) if append else ()
+    )
+    for index, (term, command) in entries:
+        if history.changes.get(index, term) < term:
+            return True
+        if configuration_in(command) is not None:
+            history.changes[index] = term
+    return False
+
+
 FACTS: dict[str, Fact] = {
     "leader_elected": leader_elected,
     "leader_replaced": leader_replaced,
@@ -252,6 +279,9 @@ FACTS: dict[str, Fact] = {
     "snapshot_installed": snapshot_installed,
     "write_acknowledged": write_acknowledged,
     "crashed_during_call": crashed_during_call,
+    "members_changed": members_changed,
+    "change_refused": change_refused,
+    "change_overwritten": change_overwritten,
 }
 """Every fact by the name that a suite's ``must_happen`` uses. Its docstring completes a sentence in traces; a second
 paragraph is for the reference."""
@@ -269,12 +299,13 @@ class RequiredEvents:
         StateRead, Started, Applied, Connected, Disconnected, FaultBegan, FaultEnded, ServerCreated,
         ServerCrashed, SnapshotTaken, SnapshotApplied, RpcSent, RpcDelivered, RpcReplied, RpcAnswered, RpcDelayed,
         RpcDropped, OperationCalled, OperationReturned,
+        MembersRead, ChangeAnswered,
     )  # fmt: skip
 
-    def __init__(self, names: tuple[str, ...], quorum: Quorum) -> None:
+    def __init__(self, names: tuple[str, ...], quorum: Quorum, voters: tuple[int, ...] | None = None) -> None:
         self.missing = list(names)
         self.on_done: Callable[[], None] = lambda: None
-        self._history = RunState(quorum)
+        self._history = RunState(quorum, voters)
 
     def __call__(self, event: Event) -> None:
         """Look at one event."""

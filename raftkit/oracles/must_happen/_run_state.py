@@ -2,7 +2,7 @@
 
 from collections.abc import Collection
 
-from raftkit.model import Quorum
+from raftkit.model import Configuration, Quorum
 from raftkit.oracles.must_happen._sound_designs import ElectionsAfterRestart, PreVotes, TermsOpened, Transfers
 from raftkit.trace import (
     Applied,
@@ -11,6 +11,7 @@ from raftkit.trace import (
     Event,
     FaultBegan,
     FaultEnded,
+    MembersRead,
     OperationCalled,
     OperationReturned,
     RpcAnswered,
@@ -25,8 +26,12 @@ from raftkit.trace.terms import term_evidence
 class RunState:
     """A group's connected servers, its leader, and its accepted and applied commands; shared by all facts."""
 
-    def __init__(self, quorum: Quorum) -> None:
+    def __init__(self, quorum: Quorum, voters: tuple[int, ...] | None = None) -> None:
         self.quorum = quorum
+        self.members = Configuration(voters or quorum.members)
+        """What the leader has reported last, in a test that changes members."""
+        self.changes: dict[int, int] = {}
+        """The term of each configuration entry that was sent, by index."""
         self.connected = set(quorum.members)
         self.leader: int | None = None
         self.leader_term = 0
@@ -53,6 +58,8 @@ class RunState:
                 self.leader, self.leader_term = event.server, event.term
             case Started() if event.accepted:
                 self._accept(event)
+            case MembersRead() if event.server == self.leader and event.members.voters:
+                self.members = event.members
             case Applied():
                 self.applied.setdefault(event.index, event.command)
                 self.appliers.setdefault(event.index, set()).add(event.server)
@@ -89,14 +96,14 @@ class RunState:
 
     def reaches_a_majority(self, server: int) -> bool:
         """Whether a server can exchange messages with so many that it could lead."""
-        return self.quorum.is_majority(self.reach(server))
+        return self.members.is_majority(self.reach(server))
 
     def may_be_elected(self, server: int, term: int) -> bool:
         """Whether a server can know of a majority's votes, and did so before it first acted as the term's leader."""
         return self._has_heard_a_majority(server) and (server, term) not in self._self_made
 
     def _has_heard_a_majority(self, server: int) -> bool:
-        return self.quorum.is_majority(self._heard.get(server, (server,)))
+        return self.members.is_majority(self._heard.get(server, (server,)))
 
     def _leave_behind(self, server: int) -> None:
         self.missed.setdefault(server, max(self.applied, default=0))

@@ -15,6 +15,8 @@ from raftkit.report.log_view.line import Line, LineStyle, safe
 from raftkit.report.log_view.rpc_texts import format_value, number, pairs, plain_fields
 from raftkit.trace import (
     Applied,
+    ChangeAnswered,
+    ChangeAsked,
     Connected,
     Disconnected,
     Event,
@@ -23,6 +25,7 @@ from raftkit.trace import (
     FaultEnded,
     LockOverCall,
     Logged,
+    MembersRead,
     NetworkChanged,
     OperationCalled,
     OperationReturned,
@@ -151,6 +154,20 @@ def _state_read(event: StateRead) -> Texts:
     says = "leads" if event.leader else "does not lead"
     line, what = f"says it {says}, T{event.term}", f"that it {says} in term {event.term}"
     return _in_term(event.term, _by_server(event, "TEST", line, "say", what, LineStyle.QUIET))
+
+
+def _change_asked(event: ChangeAsked) -> Texts:
+    return _by_server(event, "CONF", f"is asked for {event.members}", "get", f"a request for {event.members}")
+
+
+def _change_answered(event: ChangeAnswered) -> Texts:
+    verb, what = "begin" if event.accepted else "refuse", f"the change to {event.members}"
+    return _by_server(event, "CONF", f"{verb}s {what}", verb, what)
+
+
+def _members_read(event: MembersRead) -> Texts:
+    topic, look = ("CONF", LineStyle.PLAIN) if event.is_new else ("TEST", LineStyle.QUIET)
+    return _by_server(event, topic, f"uses {event.members}", "use", str(event.members), look)
 
 
 def _in_term(term: int | None, texts: Texts) -> Texts:
@@ -323,6 +340,9 @@ _TEXTS: dict[type[Event], Callable[[Any], Texts]] = {
     TimeoutDrawn: _timeout_drawn,
     Started: _started,
     StateRead: _state_read,
+    ChangeAsked: _change_asked,
+    ChangeAnswered: _change_answered,
+    MembersRead: _members_read,
     Applied: _applied,
     SnapshotApplied: _snapshot_applied,
     SnapshotTaken: _snapshot_taken,

@@ -75,8 +75,11 @@ _CONNECTED = KnownName(
 
 NAMES: dict[str, KnownName] = {
     "n": _constant(ValueKind.NUMBER, "the number of servers", lambda n: n),
-    "majority": _constant(
-        ValueKind.NUMBER, "how many servers are a majority: `n / 2 + 1`", lambda n: Quorum.of_size(n).majority
+    "majority": KnownName(
+        ValueKind.NUMBER,
+        "how many servers are a majority: `n / 2 + 1`; in a test with `voters`, a majority of the present voters",
+        lambda c, g: (Quorum(g.membership.current.voters) if g.membership else Quorum.of_size(c.n)).majority,
+        lambda n: Quorum.of_size(n).majority,
     ),
     "all": _constant(ValueKind.LIST, "every server", lambda n: [ServerNumber(server) for server in range(n)]),
     "alive": _ALIVE,

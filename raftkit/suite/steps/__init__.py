@@ -8,6 +8,7 @@ from raftkit.suite.steps._fault_step import FaultStep
 from raftkit.suite.steps import commands
 from raftkit.suite.steps import checks
 from raftkit.suite.steps import servers
+from raftkit.suite.steps import members
 from raftkit.suite.steps import link_faults
 from raftkit.suite.steps import message_faults
 from raftkit.suite.steps import server_faults
@@ -28,6 +29,7 @@ __all__ = [
     "commands",
     "control_flow",
     "link_faults",
+    "members",
     "message_faults",
     "repeats",
     "rpc_limits",

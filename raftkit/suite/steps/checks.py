@@ -121,7 +121,7 @@ class CheckCommitted(Step):
         index, servers = context.number(self.index), context.number(self.servers)
         count, found = context.group.committed(index)
         wanted = found if self.command is None else context.command(self.command)
-        if count < servers or found != wanted:
+        if not context.group.is_applied_by(index, servers) or found != wanted:
             raise context.fail(
                 "NotCommitted",
                 f"too few servers have applied the expected entry at index {index}",
@@ -184,7 +184,9 @@ class CheckMajority(Step):
     links to the other servers are cut."""
 
     servers: Expression = value(
-        SERVERS, "The servers of the majority. The links between these servers must not be cut."
+        SERVERS,
+        "The servers of the majority. The links between these servers must not be cut. If the test changes "
+        "members, they must be a majority of the last finished configuration, and of each that was begun since.",
     )
     within: Expression = value(
         DURATION,
@@ -199,7 +201,9 @@ class CheckMajority(Step):
         hears = _hears(context)
         servers = sorted(set(context.servers(self.servers)))
         are_linked = all(set(servers) <= set(hears[each]) for each in servers)
-        if not (are_linked and Quorum.of_size(context.n).is_majority(servers)):
+        membership = context.group.membership
+        quorums = membership.unfinished if membership else [Quorum.of_size(context.n)]
+        if not (are_linked and all(quorum.is_majority(servers) for quorum in quorums)):
             raise self.place.error(
                 "the servers of this step must be a majority of running servers that reach each other",
                 advice="choose more than half of the servers, and do not cut the links between them",

@@ -4,7 +4,7 @@
 
 from dataclasses import dataclass
 
-from raftkit.cluster.faults import SHAPES, CutLinks, Fault, between, directed
+from raftkit.cluster.faults import SHAPES, CutLinks, Fault, among_voters, between, directed
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import WordSpec
 from raftkit.suite._fields import declared, value
@@ -41,7 +41,9 @@ class Partition(FaultStep):
             doc="How to split the network. With `isolate`, one server is alone. With `minority` or "
             "`majority`, a minority or a majority of the servers is cut off from the other servers. "
             "With `halves`, there are two halves. With `bridge`, there are two halves, but one "
-            "server reaches both halves. With `ring`, each server reaches a different majority.",
+            "server reaches both halves. With `ring`, each server reaches a different majority. "
+            "In a test with `voters`, a minority, a majority and a half are those of the present voters, and "
+            "each other server is on a random side.",
             words=tuple(SHAPES),
             for_lists="to name the servers, write cut: {from: [0, 1], to: [2, 3, 4]}",
         )
@@ -80,7 +82,10 @@ class Partition(FaultStep):
         around = context.rng.randrange(n) if self.around is None else context.maybe_server(self.around)
         if around is None:
             return None
-        sides = SHAPES[self.shape](n, around, context.rng)
+        if (membership := context.group.membership) is None:
+            sides = SHAPES[self.shape](n, around, context.rng)
+        else:
+            sides = among_voters(self.shape, membership.current.voters, n, around, context.rng)
         links = directed(sides, n, self.lost)
         silent = (
             ""

@@ -1,0 +1,206 @@
+"""The tester's side of changes of members: it asks for them, and reads which configuration each server uses."""
+
+from collections.abc import Callable, Iterable
+from random import Random
+from typing import Any
+
+import msgspec
+
+from raftkit.cluster.raft_group._applied_logs import is_same
+from raftkit.cluster.raft_group._group_view import AGREE_WAIT_NS, GroupView
+from raftkit.errors import RunFailed
+from raftkit.model import MS, ChangeRule, Configuration, seconds
+from raftkit.trace import ChangeAnswered, ChangeAsked, MembersRead, Started, StateRead
+
+READ_EVERY_NS = 200 * MS
+"""Shorter than an election, so that a wrong configuration is seen before it has done harm."""
+LOOK_NS = 20 * MS
+RETRY_NS = 100 * MS
+FEWEST_RANDOM_VOTERS = 2
+"""A single voter would commit whatever the faults are."""
+_MEMBERS = msgspec.msgpack.Decoder(tuple[list[int], list[int], list[int]])
+_ACCEPTED = msgspec.msgpack.Decoder(bool)
+
+
+class Membership:
+    """The members of a group in a test that changes them.
+
+    Attributes:
+        unfinished: The configurations that may be in force: the last that ``reach`` saw committed, and all that were
+            begun since.
+    """
+
+    def __init__(self, group: GroupView, first: Configuration) -> None:
+        self._group = group
+        self._cluster = group.cluster
+        self._first = first
+        self._reports: dict[int, Configuration] = {}
+        self._leader = (-1, -1)  # the latest term in which a server said that it leads, and that server
+        self.unfinished = {first}
+        self._cluster.trace.subscribe(self._note_leader, StateRead)
+        self._cluster.trace.subscribe(self._note_leader, Started)
+
+    @property
+    def current(self) -> Configuration:
+        """What the latest known leader has reported last."""
+        members = self._reports.get(self._leader[1])
+        return members if members is not None and members.voters else self._first
+
+    def _note_leader(self, event: Any) -> None:
+        if event.leader if type(event) is StateRead else event.accepted:
+            self._leader = max(self._leader, (event.term, event.server))
+
+    def watch(self) -> None:
+        """Read the configuration of each server again and again, for the oracles. A frozen one delays no other."""
+        for server in self._group.quorum.members:
+            self._cluster.spawn(self._watch, server, name=f"members of S{server}")
+
+    def _watch(self, server: int) -> None:
+        while True:
+            self.read(server)
+            self._cluster.sleep(READ_EVERY_NS)
+
+    # -- single calls --------------------------------------------------------
+
+    def read(self, server: int) -> Configuration | None:
+        """Return the configuration that a server uses; None if it is down or frozen."""
+        cluster, asked_ns = self._cluster, self._cluster.now_ns
+        answer = cluster.invoke(server, "get_members") if cluster.answers(server) else None
+        if answer is None:
+            return None
+        members = Configuration.of(*_MEMBERS.decode(answer))
+        is_new = members != self._reports.get(server, self._first)
+        self._reports[server] = members
+        cluster.trace.emit(MembersRead(cluster.now_ns, server, members, asked_ns, is_new))
+        return members
+
+    def ask(self, server: int, wanted: Configuration) -> bool:
+        """Ask a server once for a change, and return whether it has begun it."""
+        cluster, state = self._cluster, self._group.get_state(server)
+        if state is None or not cluster.answers(server):
+            return False
+        cluster.trace.emit(ChangeAsked(cluster.now_ns, server, state[0], wanted))
+        answer = cluster.invoke(server, "change_members", wanted.voters, wanted.learners)
+        is_accepted = answer is not None and _ACCEPTED.decode(answer)
+        if answer is not None:
+            cluster.trace.emit(ChangeAnswered(cluster.now_ns, server, wanted, is_accepted))
+        if is_accepted or answer is None:
+            self.unfinished.add(wanted)
+        return is_accepted
+
+    def ask_at_random(self, server: int, random: Random) -> None:
+        """If a server says that it leads, ask it for a random change that its Raft's rule allows."""
+        state = self._group.get_state(server)
+        members = self.read(server) if state is not None and state[1] else None
+        if members is None:
+            return
+        parts, servers = self._cluster.parts, self._group.quorum.members
+        wanted = members = Configuration.of(members.voters, members.learners)
+        for other in random.sample(servers, random.randint(1, len(servers))):
+            is_voter, is_learner = other in wanted.voters, other in wanted.learners
+            if is_voter and len(wanted.voters) <= FEWEST_RANDOM_VOTERS:
+                continue
+            learns = parts.has_learners and not is_learner and random.random() < 1 / 3
+            votes = not is_voter and not learns and (not is_learner or random.random() < 2 / 3)
+            wanted = _with_role(wanted, other, votes=votes, learns=learns)
+            if parts.changes is ChangeRule.SINGLE:
+                break
+        if wanted != members:
+            self.ask(server, wanted)
+
+    # -- waiting -------------------------------------------------------------
+
+    def reach(self, wanted: Configuration, next_command: Callable[[], Any], within_ns: int) -> None:
+        """Change the members by as many steps as the Raft's rule needs, until ``wanted`` is committed.
+
+        Only a committed command shows that. A leader may also need one before it may begin a change.
+
+        Raises:
+            RunFailed: ``ChangeNotFinished``, if one step takes longer than ``within_ns``.
+        """
+        cluster, seen = self._cluster, set[Configuration]()
+        deadline_ns, last = cluster.now_ns + within_ns, "no connected server said that it leads"
+        while cluster.now_ns < deadline_ns:
+            leader = self._find_leader()
+            members = None if leader is None else self.read(leader)
+            if leader is not None and members is not None:
+                if members not in seen:
+                    seen.add(members)
+                    deadline_ns = cluster.now_ns + within_ns
+                if not (hindrance := self._advance(leader, members, wanted, next_command())):
+                    self.unfinished = {wanted}
+                    return
+                last = f"the last leader, server {leader}, used {members}, and {hindrance}"
+            cluster.sleep(RETRY_NS)
+        raise RunFailed.of(
+            "ChangeNotFinished",
+            f"the members do not become {wanted}",
+            expected=f"a leader commits each step of the change within {seconds(within_ns)}",
+            observed=last,
+            advice="a leader sends entries to all members of its configuration, new ones too, and ends a joint "
+            "configuration once it is committed",
+        )
+
+    def _advance(self, leader: int, members: Configuration, wanted: Configuration, command: Any) -> str:
+        """Take the next step at a leader; return what is still missing, or nothing."""
+        if members == wanted:
+            is_done = self._commit(leader, command) and self.read(leader) == wanted
+            return "" if is_done else "committed no command with it"
+        hindrance = "did not leave this joint configuration"
+        if not members.old_voters:
+            is_joint = self._cluster.parts.changes is ChangeRule.JOINT
+            step = wanted if is_joint else _next_step(members, wanted, leader)
+            hindrance = f"{'began' if self.ask(leader, step) else 'refused'} the change to {step}"
+        self._commit(leader, command)
+        return hindrance
+
+    def _commit(self, leader: int, command: Any) -> bool:
+        """Offer a command to a leader, and return whether that server applies it in time."""
+        group, since_ns = self._group, self._cluster.now_ns
+        started = group.start(leader, command)
+        if started is None or not started[2]:
+            return False
+        index = started[0]
+        while group.last_applied(leader) < index and self._cluster.now_ns < since_ns + AGREE_WAIT_NS:
+            self._cluster.sleep(LOOK_NS)
+        return is_same(group.logs.applied[leader].get(index), command)
+
+    def _find_leader(self) -> int | None:
+        connected = filter(self._cluster.is_connected, self._group.quorum.members)
+        states = {server: self._group.get_state(server) for server in connected}
+        leaders = [(state[0], server) for server, state in states.items() if state and state[1]]
+        return max(leaders)[1] if leaders else None
+
+    def check(self, servers: Iterable[int], wanted: Configuration, within_ns: int) -> None:
+        """Wait until each of some servers reports a configuration.
+
+        Raises:
+            RunFailed: ``MembersDiffer``.
+        """
+        deadline_ns = self._cluster.now_ns + within_ns
+        for server in servers:
+            while (members := self.read(server)) != wanted:
+                if self._cluster.now_ns >= deadline_ns:
+                    raise RunFailed.of(
+                        "MembersDiffer",
+                        f"server {server} does not use the expected members",
+                        expected=f"get_members() gives {wanted}, within {seconds(within_ns)}",
+                        observed=f"it gives {members}" if members else "the server is down or frozen",
+                        advice="take the configuration from the log, or else from the snapshot",
+                        servers=[server],
+                    )
+                self._cluster.sleep(RETRY_NS)
+
+
+def _next_step(members: Configuration, wanted: Configuration, leader: int) -> Configuration:
+    """Change one server. New voters come first and the leader last, which keeps the group available."""
+    differing = (set(members.voters) ^ set(wanted.voters)) | (set(members.learners) ^ set(wanted.learners))
+    server = min(differing, key=lambda each: (each not in wanted.voters, each == leader, each))
+    return _with_role(members, server, votes=server in wanted.voters, learns=server in wanted.learners)
+
+
+def _with_role(members: Configuration, server: int, *, votes: bool, learns: bool) -> Configuration:
+    voters, learners = set(members.voters) - {server}, set(members.learners) - {server}
+    return Configuration.of(
+        voters | {server} if votes else voters, learners | {server} if learns else learners
+    )

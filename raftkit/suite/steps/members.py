@@ -1,0 +1,124 @@
+"""Steps that change the members, and check which configuration servers use. Their tests have the key ``voters``."""
+
+# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
+
+from dataclasses import dataclass
+
+from raftkit.cluster.raft_group import Membership
+from raftkit.model import Configuration
+from raftkit.suite._context import Context
+from raftkit.suite._field_types import Saved
+from raftkit.suite._fields import saves, value
+from raftkit.suite._step import Step, step
+from raftkit.suite.expressions import (
+    COMMAND,
+    DURATION,
+    MAYBE_SERVER,
+    MAYBE_SERVERS,
+    SERVERS,
+    Expression,
+    ValueKind,
+)
+
+
+class MembersStep(Step):
+    """A step of this file. The loader refuses it in a test without ``voters``."""
+
+    def membership(self, context: Context) -> Membership:
+        assert context.group.membership is not None
+        return context.group.membership
+
+
+@dataclass(frozen=True, kw_only=True)
+class ConfigurationStep(MembersStep):
+    """A step that names a configuration."""
+
+    voters: Expression = value(SERVERS, "The voters.")
+    learners: Expression | None = value(
+        SERVERS, "The learners: they get the log, and do not vote. Default: no learners.", optional=True
+    )
+
+    def configuration(self, context: Context) -> Configuration:
+        voters = context.servers(self.voters)
+        learners = [] if self.learners is None else context.servers(self.learners)
+        if not voters:
+            raise self.voters.place.error("a configuration needs at least one voter")
+        if both := set(voters) & set(learners):
+            raise self.place.error(f"server {min(both)} cannot be a voter and a learner")
+        return Configuration.of(voters, learners)
+
+    def members_words(self, n: int | None) -> str:
+        learners = "" if self.learners is None else f" and learners {self.learners.words(n)}"
+        return f"voters {self.voters.words(n)}{learners}"
+
+
+@step("change_members")
+@dataclass(frozen=True, kw_only=True)
+class ChangeMembers(ConfigurationStep):
+    """Change the members, and wait until the change is committed. If the Raft changes one server at a time, the step
+    asks for each change in turn. It asks again after a refusal or an election, and commits a command after each
+    request."""
+
+    within: Expression = value(DURATION, "How long each single change may take.", default="20s")
+    command: Expression = value(COMMAND, "The command to commit.", default="random")
+
+    def run(self, context: Context) -> None:
+        wanted, within_ns = self.configuration(context), context.duration(self.within)
+        self.membership(context).reach(wanted, lambda: context.command(self.command), within_ns)
+
+    def words(self, n: int | None) -> str:
+        return f"change the members to {self.members_words(n)}"
+
+
+@step("ask_change")
+@dataclass(frozen=True, kw_only=True)
+class AskChange(ConfigurationStep):
+    """Call `change_members()` of one server, once. Do not wait until the change is committed."""
+
+    server: Expression = value(MAYBE_SERVER, "The server to ask. With `none`, nothing happens.")
+    save_accepted: Saved | None = saves(
+        ValueKind.TRUTH, "Variable for the result: `true` if the server has begun the change."
+    )
+
+    def run(self, context: Context) -> None:
+        server, wanted = context.maybe_server(self.server), self.configuration(context)
+        context.save(self.save_accepted, server is not None and self.membership(context).ask(server, wanted))
+
+    def words(self, n: int | None) -> str:
+        return f"ask {self.server.words(n)} for {self.members_words(n)}"
+
+
+@step("ask_random_change", main="server")
+@dataclass(frozen=True, kw_only=True)
+class AskRandomChange(MembersStep):
+    """Ask each server that says that it leads for a random change of its members. Do not wait until the change is
+    committed. The change follows the Raft's declared rule, and removes no voter if only two are left."""
+
+    server: Expression = value(MAYBE_SERVERS, "The servers to look at.", default="each_alive")
+
+    def run(self, context: Context) -> None:
+        for server in context.servers(self.server):
+            self.membership(context).ask_at_random(server, context.rng)
+
+    def words(self, n: int | None) -> str:
+        return f"ask the leaders among {self.server.words(n)} for a random change of members"
+
+
+@step("check_members")
+@dataclass(frozen=True, kw_only=True)
+class CheckMembers(ConfigurationStep):
+    """Wait until servers say that they use a configuration."""
+
+    servers: Expression | None = value(
+        SERVERS, "The servers to ask. Default: the voters and the learners.", optional=True
+    )
+    within: Expression = value(DURATION, "How long to wait.", default="10s")
+
+    def run(self, context: Context) -> None:
+        wanted = self.configuration(context)
+        servers = wanted.servers if self.servers is None else context.servers(self.servers)
+        self.membership(context).check(servers, wanted, context.duration(self.within))
+
+    def words(self, n: int | None) -> str:
+        servers = "the members" if self.servers is None else self.servers.words(n)
+        return f"check that {servers} use {self.members_words(n)}"
