@@ -1,0 +1,423 @@
+# yaml-language-server: $schema=schema.json
+# Changes of members (thesis §4: Ongaro's dissertation). The tests hold for changes of one voter and for joint
+# consensus, in force when appended or when applied. So they seldom say whether a server must accept a change: the
+# oracles judge what it does. A removed server keeps running, and keeps its disk if it is added again.
+#
+# `leader % 4` is a number, so that `(a + 1) % 4` is another of four voters, and never a spare server.
+
+part: members
+title: changes of members
+shared:
+  commit:
+    parameters: [times]
+    steps:
+      - repeat: times
+        steps:
+          - agree: {command: random, servers: all, retry: true}
+
+  # The leader `a` of five gives a change to the next server only. Both are cut off, and the others commit without it.
+  lose_a_change:
+    parameters: [a]
+    steps:
+      - cut: {from: [a, a + 1], to: [a + 2, a + 3, a + 4]}
+      - ask_change: {server: a, voters: [a, a + 1, a + 2, a + 3]}
+      - sleep: 400ms
+      - disconnect: [a, a + 1]
+      - heal
+      - agree: {command: random, servers: 3, retry: true}
+
+  all_five_again:
+    steps:
+      - connect: all
+      - check_liveness
+      - {use: commit, with: {times: 1}}
+      - check_members: {voters: all}
+
+  changes_and_commands:
+    parameters: [most]
+    steps:
+      - repeat: 70
+        steps:
+          - ask_random_change
+          - start: {server: each_alive, command: random, times: 0..most}
+          - sleep: 20ms..200ms
+
+  calm:
+    steps:
+      - heal
+      - restart: crashed
+      - check_liveness: 10s
+      - change_members: {voters: all}
+      - check_members: {voters: all}
+      - check_liveness
+
+tests:
+  TestGrowAndShrinkMembers:
+    title: one voter becomes three, all are replaced, and one is left
+    source: thesis §4.1, §4.2.2
+    servers: 5
+    voters: [0]
+    must_happen: [members_changed, applied_everywhere]
+    steps:
+      - {use: commit, with: {times: 2}}
+      - for_each: [[0, 1, 2], [3, 4], [4], [0, 1, 2, 3, 4]]
+        as: next
+        steps:
+          - change_members: {voters: next}
+          - check_liveness
+          - check_members: {voters: next}
+
+  TestChangeInNewTermMembers:
+    title: a new leader is asked for a change before it has committed (the bug of 2015)
+    source: thesis §4.1, with Ongaro's correction of 2015
+    servers: 5
+    voters: [0, 1, 2, 3]
+    must_bite: any
+    must_happen: [leader_replaced]
+    steps:
+      - {use: commit, with: {times: 1}}
+      - check_one_leader: {save: first}
+      - let: {a: first % 4}
+      - let: {others: [(a + 1) % 4, (a + 2) % 4, (a + 3) % 4]}
+
+      # A adds the spare server, and only that server gets the entry.
+      - cut: {from: [a, 4], to: others}
+      - drop: {rpc: append_entries, from: others}
+      - ask_change: {server: a, voters: all}
+
+      # B wins with the votes of C and D, which have no entry of its term yet.
+      - attempts: 1000
+        pause: 20ms
+        or_fail: three of four voters elect no leader
+        steps:
+          - let: {b: current_leader}
+          - next_attempt_if: not (b in others)
+      - let: {rest: []}
+      - for_each: others
+        as: other
+        steps:
+          - {if: other != b, steps: [{append: {to: rest, value: other}}]}
+      - pick_server: {from: rest, save: d}
+
+      # B reaches only C. If it removes A now, the two are a majority, and commit.
+      - cut: {from: d, to: others}
+      - heal: drop
+      - ask_change: {server: b, voters: others}
+      - start: {server: b, command: random}
+      - sleep: 400ms
+
+      # A, D and the new server are a majority of A's configuration, and know nothing of B's entries.
+      - heal
+      - for_each: others
+        as: other
+        steps:
+          - {if: other != d, steps: [{disconnect: other}]}
+      - repeat: 6
+        steps:
+          - sleep: 500ms
+          - start: {server: a, command: random}
+      - connect: all
+      - check_liveness: 10s
+
+  TestOverwrittenChangeMembers:
+    title: a change is overwritten, and the configuration before it holds again
+    source: thesis §4.1
+    servers: 5
+    voters: [0, 1, 2, 3, 4]
+    must_happen: [change_overwritten]
+    steps:
+      - {use: commit, with: {times: 1}}
+      - check_one_leader: {save: a}
+      - {use: lose_a_change, with: {a: a}}
+      - use: all_five_again
+
+  TestOverwrittenAfterRestartMembers:
+    title: a server restarts with a change that is not committed, and then overwritten
+    source: thesis §4.1
+    servers: 5
+    voters: [0, 1, 2, 3, 4]
+    must_happen: [change_overwritten, restarted_with_state]
+    steps:
+      - {use: commit, with: {times: 1}}
+      - check_one_leader: {save: a}
+      - {use: lose_a_change, with: {a: a}}
+      - restart: [a, a + 1]
+      - use: all_five_again
+
+  TestOverwrittenAfterSnapshotMembers:
+    title: a server takes a snapshot while it has a change that is not committed
+    source: thesis §4.1, §5.1
+    servers: 5
+    voters: [0, 1, 2, 3, 4]
+    service: snapshotting
+    must_bite: any
+    must_happen: [change_overwritten, snapshot_taken, restarted_with_snapshot]
+    steps:
+      - {use: commit, with: {times: 8}}
+      - check_one_leader: {save: a}
+      # Services take a snapshot at the ninth command. It is committed only after the change was appended.
+      - delay: {to: a, from: [a + 2, a + 3, a + 4], by: 150ms}
+      - start: {server: a, command: random}
+      - sleep: 50ms
+      - drop: {from: a, to: [a + 2, a + 3, a + 4]}
+      - ask_change: {server: a, voters: [a, a + 1, a + 2, a + 3]}
+      - sleep: 400ms
+      - disconnect: [a, a + 1]
+      - heal
+      - agree: {command: random, servers: 3, retry: true}
+      - restart: a + 1
+      - use: all_five_again
+
+  TestSnapshotReplacesChangeMembers:
+    title: a snapshot replaces a log with a change that was never committed
+    source: thesis §4.1, §5.1
+    servers: 5
+    voters: [0, 1, 2, 3, 4]
+    service: snapshotting
+    must_happen: [members_changed, snapshot_installed]
+    steps:
+      - {use: commit, with: {times: 1}}
+      - check_one_leader: {save: a}
+      # A's change has a higher index than the one that the others commit.
+      - disconnect: a
+      - start: {server: a, command: random, times: 6}
+      - ask_change: {server: a, voters: [a, a + 1, a + 2, a + 3]}
+      - change_members: {voters: [a, a + 2, a + 3, a + 4]}
+      - repeat: 30
+        steps:
+          - agree: {command: random, servers: 3, retry: true}
+      - connect: a
+      - check_liveness
+      - {use: commit, with: {times: 1}}
+      - check_members: {voters: [a, a + 2, a + 3, a + 4]}
+
+  TestNewVoterVotesMembers:
+    title: the vote of a server is needed that has not heard that it was added
+    source: thesis §4.1
+    servers: 4
+    voters: [0, 1, 2]
+    must_happen: [members_changed, leader_crashed]
+    ruled_out_by: [change_refused]
+    steps:
+      - {use: commit, with: {times: 1}}
+      - disconnect: 3
+      - check_one_leader: {save: a}
+      # A Raft may wait until a new server has caught up (thesis §4.2.1). Then this situation cannot come about.
+      - ask_change: {server: a, voters: all}
+      - agree: {command: random, servers: 3, retry: true}
+      - sleep: 1s
+      - crash: a
+      - connect: 3
+      - check_majority: alive
+
+  TestPromotedLearnerMembers:
+    title: the vote of a learner is needed that has missed its promotion
+    source: thesis §4.1, §4.2.1
+    servers: 5
+    voters: [0, 1, 2]
+    needs: [learners]
+    must_happen: [members_changed, leader_crashed]
+    steps:
+      - change_members: {voters: [0, 1, 2], learners: [3, 4]}
+      - change_members: {voters: [0, 1, 2, 3], learners: [4]}
+      - {use: commit, with: {times: 1}}
+      - disconnect: 4
+      - change_members: {voters: all}
+      - agree: {command: random, servers: 4, retry: true}
+      - check_one_leader: {save: a}
+      - crash: [a, (a % 4 + 1) % 4]
+      - connect: 4
+      - check_majority: alive
+
+  TestRemovedLeaderMembers:
+    title: a leader removes itself, and one of the two other voters is cut off
+    source: thesis §4.2.2
+    servers: 3
+    voters: [0, 1, 2]
+    must_happen: [members_changed]
+    steps:
+      - {use: commit, with: {times: 1}}
+      - check_one_leader: {save: a}
+      - disconnect: a + 2
+      - ask_change: {server: a, voters: [a + 1, a + 2]}
+      - start: {server: a, command: random}
+      - sleep: 400ms
+      - connect: all
+      - change_members: {voters: [a + 1, a + 2]}
+      - sleep: 2s
+      - check_one_leader: {save: b}
+      - check: {that: b != a, text: a removed server still leads}
+      - check_liveness
+
+  TestRemovedServerStandsMembers:
+    title: only a server that has removed itself can win the election
+    source: thesis §4.2.2, Figure 4.6
+    servers: 2
+    voters: [0, 1]
+    must_happen: [leader_cut_off, restarted_with_state]
+    steps:
+      - {use: commit, with: {times: 1}}
+      - check_one_leader: {save: a}
+      - disconnect: a
+      - ask_change: {server: a, voters: [a + 1]}
+      - sleep: 100ms
+      - restart: a
+      - check_majority: all
+
+  TestCutOffLeaderMembers:
+    title: a leader that is cut off is asked to remove all others, one after the other
+    source: thesis §4.1
+    servers: 5
+    voters: [0, 1, 2, 3, 4]
+    must_happen: [leader_cut_off, change_overwritten]
+    steps:
+      - agree: {command: random, servers: all, retry: true, save: last}
+      - check_one_leader: {save: a}
+      - disconnect: a
+      - for_each: [[a, a + 1, a + 2, a + 3], [a, a + 1, a + 2], [a, a + 1], [a]]
+        as: fewer
+        steps:
+          - ask_change: {server: a, voters: fewer}
+          - sleep: 20ms
+      - start: {server: a, command: random}
+      - sleep: 500ms
+      - check_not_committed: last + 1
+      - agree: {command: random, servers: 4, retry: true}
+      - use: all_five_again
+
+  TestSeveralAtOnceMembers:
+    title: a leader is asked to replace two voters at once, and reaches only the new ones
+    source: thesis §4.1, §4.3, Figure 4.2
+    servers: 5
+    voters: [0, 1, 2]
+    must_bite: any
+    must_happen: [members_changed]
+    steps:
+      - agree: {command: random, servers: all, retry: true, save: last}
+      - check_one_leader: {save: first}
+      - let: {a: first % 3}
+      - cut: {from: [a, 3, 4], to: [(a + 1) % 3, (a + 2) % 3]}
+      - ask_change: {server: a, voters: [a, 3, 4]}
+      - start: {server: a, command: random}
+      - sleep: 1s
+      - check_not_committed: last + 1
+      - heal
+      - change_members: {voters: [0, 1, 2]}
+
+      # Now a leader reaches only the old voters.
+      - check_one_leader: {save: second}
+      - disconnect: [3, 4]
+      - ask_change: {server: second, voters: [second % 3, 3, 4]}
+      - start: {server: second, command: random}
+      - sleep: 1s
+      - connect: all
+      - change_members: {voters: [a, 3, 4]}
+      - check_liveness
+
+  TestLearnersDoNotCountMembers:
+    title: a leader reaches its learners, and no other voter
+    source: thesis §4.2.1
+    servers: 5
+    voters: [0, 1, 2]
+    needs: [learners]
+    must_happen: [members_changed, restarted_with_state]
+    steps:
+      - change_members: {voters: [0, 1, 2], learners: [3, 4]}
+      - agree: {command: random, servers: all, retry: true, save: last}
+      - check_one_leader: {save: a}
+      - crash: [(a % 3 + 1) % 3, (a % 3 + 2) % 3]
+      - start: {server: a, command: random}
+      - sleep: 3s
+      - check_not_committed: last + 1
+      - restart: crashed
+      - check_liveness
+
+  TestRemovedServerDisturbsMembers:
+    title: a server that does not know of its removal keeps asking for votes
+    source: thesis §4.2.3
+    servers: 4
+    voters: [0, 1, 2, 3]
+    must_happen: [members_changed]
+    steps:
+      - {use: commit, with: {times: 1}}
+      - check_one_leader: {save: a}
+      - disconnect: a + 3
+      - change_members: {voters: [a, a + 1, a + 2]}
+      - {use: commit, with: {times: 1}}
+      - check_terms: {save: before}
+      - connect: all
+      - sleep: 4s
+      - check_terms: {save: after}
+      - check:
+          that: after == before
+          text: a removed server has deposed the leader
+          unless: leadership_transferred
+
+  TestRestartMembers:
+    title: all servers restart after a change, with it in their logs and then in their snapshots
+    source: thesis §4.1, §5.1
+    servers: 5
+    voters: [0, 1, 2]
+    service: snapshotting
+    must_happen: [members_changed, restarted_with_state, restarted_with_snapshot]
+    steps:
+      - change_members: {voters: [0, 1, 2, 3]}
+      - {use: commit, with: {times: 1}}
+      - restart: all
+      - check_liveness
+      - check_members: {voters: [0, 1, 2, 3]}
+      - change_members: {voters: [2, 3, 4]}
+      - {use: commit, with: {times: 21}}
+      - crash: all
+      - restart: [2, 3, 4]
+      - check_majority: [2, 3, 4]
+      - check_members: {voters: [2, 3, 4]}
+
+  TestPartitionStormMembers:
+    title: random changes while leaders are cut off, and messages are late
+    source: thesis §4
+    servers: 5
+    voters: [0, 1, 2]
+    must_bite: any
+    must_happen: [leader_elected, members_changed]
+    background:
+      - {partition: {shape: minority, around: current_leader, for: 400ms..1100ms}, pause: 400ms..1200ms}
+      - {delay: {chance: 15%, by: 1ms..300ms}}
+      - {duplicate: {chance: 10%, after: 1ms..300ms}}
+    steps:
+      - {use: changes_and_commands, with: {most: 1}}
+      - use: calm
+
+  TestCrashStormMembers:
+    title: random changes while servers crash
+    source: thesis §4
+    servers: 5
+    voters: [0, 1, 2, 3]
+    must_bite: any
+    must_happen: [leader_elected, members_changed, restarted_with_state]
+    background:
+      - {crash: {servers: all, when: after_save, nth: 1..15, for: 100ms..600ms}, pause: 100ms..500ms}
+      - {partition: {shape: isolate, for: 300ms..900ms}, pause: 400ms..900ms}
+      - {delay: {chance: 10%, by: 1ms..200ms}}
+    steps:
+      - {use: changes_and_commands, with: {most: 1}}
+      - use: calm
+
+  TestSnapshotStormMembers:
+    title: random changes while servers fall behind snapshots, and crash
+    source: thesis §4, §5.1
+    servers: 5
+    voters: [0, 1, 2]
+    service: staggered
+    must_bite: any
+    must_happen: [leader_elected, members_changed, snapshot_taken]
+    background:
+      - {crash: {servers: all, when: after_save, nth: 5..30, for: 100ms..600ms}, pause: 300ms..900ms}
+      - {partition: {shape: isolate, for: 200ms..800ms}, pause: 300ms..900ms}
+      - {delay: {chance: 10%, by: 1ms..200ms}}
+    steps:
+      - {use: changes_and_commands, with: {most: 5}}
+      - use: calm
+      - {use: commit, with: {times: 11}}
+      - restart: all
+      - check_liveness
