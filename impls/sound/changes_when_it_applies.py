@@ -16,7 +16,9 @@ class Raft(Complete):
         return self.log.members_at(max(self.commit_index, last_but_one))
 
     def _may_begin_change(self) -> bool:
-        return not self._is_change_open()  # the old voters commit it, so they refuse an earlier leader's change
+        return (
+            not self._is_change_open()
+        )  # the old voters commit it, so they refuse an earlier leader's change
 
     def _may_stand(self) -> bool:
         return self._me in self._members().voters
