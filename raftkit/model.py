@@ -117,6 +117,7 @@ class Configuration:
         return (self.voters, self.old_voters) if self.old_voters else (self.voters,)
 
     def is_majority(self, servers: Collection[int]) -> bool:
+        """Whether the servers include a majority of each set of voters."""
         return all(Quorum(voters).is_majority(servers) for voters in self.voter_sets)
 
     def __str__(self) -> str:

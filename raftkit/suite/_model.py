@@ -99,7 +99,7 @@ class Test:
     @property
     def all_steps(self) -> Iterator[Step]:
         """Its steps, and those inside of them."""
-        return _every(self.steps)
+        return every_step(self.steps)
 
     @property
     def step_names(self) -> frozenset[str]:

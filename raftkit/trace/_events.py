@@ -34,10 +34,10 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     service: str
     deviations: int | None = None
     schedule: int = 1
-    voters: tuple[int, ...] | None = None
     clerks: int = 0
     data_model: str = ""
     max_raft_state: int = -1
+    voters: tuple[int, ...] | None = None
 
 
 class StepBegan(Event, frozen=True, tag="step_began"):

@@ -2,14 +2,16 @@
 
 import pytest
 
-from raftkit.model import MS, Quorum
+from raftkit.model import MS, Configuration, Quorum
 from raftkit.oracles import FACTS, RequiredEvents, describe_fact, explain_fact
 from raftkit.trace import (
     Applied,
+    ChangeAnswered,
     Connected,
     Disconnected,
     FaultBegan,
     FaultEnded,
+    MembersRead,
     NetworkChanged,
     RpcAnswered,
     RpcDelayed,
@@ -27,6 +29,19 @@ from raftkit.trace import (
 )
 
 BEGAN = TestBegan(0, 1, "T", "2X", 1, 3, "reliable", "plain")
+
+
+TWO = Configuration((0, 1))
+
+
+def first_entry(term, command):
+    args = {
+        "term": term,
+        "prev_log_index": 0,
+        "prev_log_term": 0,
+        "entries": [{"term": term, "command": command}],
+    }
+    return RpcSent(1, term, 0, 1, "append_entries", 10, args)
 
 
 def leads(server, term):
@@ -134,6 +149,9 @@ CASES = {
     "restarted_with_state": ([ServerCreated(1, 0, 2, 5, 0)], [ServerCreated(1, 0, 1, 5, 0), ServerCreated(1, 0, 2, 0, 0)]),
     "restarted_with_snapshot": ([ServerCreated(1, 0, 2, 5, 5)], [ServerCreated(1, 0, 2, 5, 0)]),
     "snapshot_taken": ([SnapshotTaken(1, 0, 9, 5)], [SnapshotApplied(1, 0, 1, 9, 1, 5)]),
+    "members_changed": ([MembersRead(1, 0, TWO, 1, True)], [MembersRead(1, 0, TWO, 1, False)]),
+    "change_refused": ([ChangeAnswered(1, 0, TWO, False)], [ChangeAnswered(1, 0, TWO, True)]),
+    "change_overwritten": ([first_entry(1, {"voters": [0, 1]}), first_entry(2, None)], [first_entry(1, "x"), first_entry(2, None)]),
     "snapshot_installed": ([SnapshotApplied(1, 0, 1, 9, 1, 5)], [SnapshotApplied(1, 0, 1, 0, 0, 0)]),
 }  # fmt: skip
 

@@ -8,7 +8,7 @@ from history import History
 
 from raftkit.contract import PAPER_FIELDS, PAPER_METHODS
 from raftkit.model import Limits, NotJudged, Result, Verdict
-from raftkit.oracles import ORACLES, MessageView, UnreadableMessages
+from raftkit.oracles import OF_MEMBERS, ORACLES, MessageView, UnreadableMessages
 from raftkit.report.totals import MOST_TOLD, UncheckedSummary
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
@@ -89,9 +89,9 @@ def test_all_who_see_no_entries_are_named(tmp_path: Path) -> None:
     text = text.replace("].term\n", "].epoch\n").replace("entry.term:", "entry.epoch:")
     (blind,) = run(tmp_path, text, "TestBasicAgree2B").not_judged
     assert (blind.instead, blind.missing) == ("an entry in append_entries has epoch, command", ("term",))
-    assert {name for name, make in ORACLES.items() if MessageView.APPEND in make().needs} == set(
-        blind.oracles
-    )
+    assert {name for name, make in ORACLES.items() if MessageView.APPEND in make().needs} - set(
+        OF_MEMBERS
+    ) == set(blind.oracles)
 
 
 def test_a_bug_is_seen_once_the_names_are_told(tmp_path: Path) -> None:

@@ -9,6 +9,7 @@ import msgspec
 import pytest
 
 import raftkit.trace as trace_room
+from raftkit.model import Configuration, OptionalParts
 from raftkit.trace import Applied, Event, Logged, RpcSent, StepBegan, Trace, decode_for_display, shorten
 
 EVENTS = [
@@ -101,6 +102,9 @@ def test_every_event_survives_the_journey_through_json() -> None:
             list[tuple[int, int]]: [(1, 2)],
             Any: [1, {"a": None}],
             int | None: None,
+            OptionalParts: OptionalParts(reads=True),
+            tuple[int, ...] | None: (0, 1),
+            Configuration: Configuration((0, 1), (2,), (0,)),
             dict[str, Any]: {"a": 1},
         }
         event = kind(**{field.name: values.get(field.type, "x") for field in msgspec.structs.fields(kind)})

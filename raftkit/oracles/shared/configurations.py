@@ -32,6 +32,8 @@ _ALL = 1 << 62
 
 
 class EntryId(NamedTuple):
+    """An entry of any log."""
+
     log_index: int
     term: int
 
@@ -146,6 +148,7 @@ class Configurations(TakesByKind):
         return None if entry is None else entry.term
 
     def evidence(self, change: EntryId) -> ChangeEntry:
+        """Return a configuration entry as explanations read it."""
         return ChangeEntry(change.log_index, change.term, self._calls.get(change))
 
     def describe(self, change: EntryId) -> str:

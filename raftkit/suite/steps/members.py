@@ -25,6 +25,7 @@ class MembersStep(Step):
     """A step of this file. The loader refuses it in a test without ``voters``."""
 
     def membership(self, context: Context) -> Membership:
+        """Return the group's members."""
         assert context.group.membership is not None
         return context.group.membership
 
@@ -39,6 +40,7 @@ class ConfigurationStep(MembersStep):
     )
 
     def configuration(self, context: Context) -> Configuration:
+        """Evaluate the voters and the learners."""
         voters = context.servers(self.voters)
         learners = [] if self.learners is None else context.servers(self.learners)
         if not voters:
@@ -48,6 +50,7 @@ class ConfigurationStep(MembersStep):
         return Configuration.of(voters, learners)
 
     def members_words(self, n: int | None) -> str:
+        """Name the voters and the learners."""
         learners = "" if self.learners is None else f" and learners {self.learners.words(n)}"
         return f"voters {self.voters.words(n)}{learners}"
 
