@@ -91,7 +91,9 @@ class Calls:
             shown = (result.value, str(result.version), result.error) if is_get else result.error
             if result.error == OK:
                 version = result.version if is_get else int(action.expected) + 1
-                self.versions[action.key] = max(self.versions[action.key], version)
+                self.versions[action.key] = max(
+                    self.versions[action.key], min(version, UNREACHED_VERSION - 1)
+                )
             elif result.error == MAYBE and not is_get:
                 outcome = Outcome.INFO
         self.history[number] = replace(called, returned_ns=cluster.now_ns, outcome=outcome, result=result)
