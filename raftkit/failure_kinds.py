@@ -172,6 +172,10 @@ KINDS = {
     "WrongMembersInSnapshot": FailureKind(rules.MEMBERS_FROM_LOG, _WRONG_CHANGE | _T.SNAPSHOTS),
     "MembersDiffer": FailureKind(rules.MEMBERS_FROM_LOG, _T.BY_STEP),
     "ChangeNotFinished": FailureKind(rules.AVAILABLE_MEMBERS, _T.BY_STEP | _T.PROGRESS),
+    # Reads that bypass the log
+    "StaleRead": FailureKind(rules.READ_INDEX, _T.SAFETY | _T.AT_EVENT | _T.DATED),
+    "ReadNotServed": FailureKind(rules.READ_INDEX, _T.BY_STEP | _T.DATED),
+    "ReadNeverEnds": FailureKind(rules.READ_INDEX, _T.BY_STEP | _T.DATED),
     # Clients, and the checks of a suite
     "NotLinearizable": FailureKind(rules.LINEARIZABILITY, _T.SERVICE),
     "CallNeverReturned": FailureKind(rules.ANSWERS, _T.SERVICE),

@@ -260,6 +260,20 @@ FOLLOWER_COMMIT = PaperRule(
     "Check the place where a follower sets commit_index. Use min() of these two numbers, and not the "
     "length of the log.",
 )
+READ_INDEX = PaperRule(
+    "thesis §6.4",
+    "For a read that bypasses the log, a leader first waits until it has committed an entry of its own term. Then it "
+    "notes its commit index, and waits until a majority has answered heartbeats that it sent after the read arrived. "
+    "The service reads when it has applied that index. A follower may ask the leader for the index.",
+    "Follow the read through these steps.",
+)
+LEASE = PaperRule(
+    "thesis §6.4.1",
+    "A leader with a lease reads without a round of heartbeats. The lease begins when it sends heartbeats that a "
+    "majority answers. It must end before any of these servers may vote again, even if clocks drift by the declared "
+    "bound. A leader gives up its lease before it transfers its leadership.",
+    "Compare the end of the lease with the first moment at which another server can win an election.",
+)
 LINEARIZABILITY = PaperRule(
     "Raft §8",
     "To its clients, a replicated service looks like one machine that does each operation exactly once, "

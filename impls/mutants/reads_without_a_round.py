@@ -2,7 +2,7 @@
 
 Written by somebody who thinks that the leader always has the latest state. A deposed leader does not know that it is.
 """
-# breaks: safety | dissertation §6.4, step 3: a round of heartbeats confirms the leader
+# breaks: safety | thesis §6.4, step 3: a round of heartbeats confirms the leader
 
 from complete import Raft as Complete
 

@@ -131,7 +131,7 @@ class SnapshottingRaft(Raft, Protocol):
 
 
 class ReadingRaft(Raft, Protocol):
-    """Optional: reads that bypass the log (dissertation §6.4).
+    """Optional: reads that bypass the log (thesis §6.4).
 
     A Raft with a lease declares by how much a clock may be fast or slow: ``lease_drift = 0.1`` allows 10%.
     """
@@ -145,7 +145,7 @@ class ReadingRaft(Raft, Protocol):
 
 
 class ChangingRaft(Raft, Protocol):
-    """Optional: changes of members (dissertation §4).
+    """Optional: changes of members (thesis §4).
 
     The constructor also gets ``voters``, those of the first configuration; the other peers are spare servers. Class
     attributes say which design it has: ``changes = "single"`` or ``"joint"``, ``in_force = "appended"`` or

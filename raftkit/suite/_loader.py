@@ -116,6 +116,8 @@ class _SuiteReader:
         _check_members_steps(steps, values)
         if values.get("max_raft_state", -1) > 0:
             values["service"] = "snapshotting"
+        called = (need for step in every_step(steps) for need in step.needs)
+        values["needs"] = tuple(dict.fromkeys((*values.get("needs", ()), *called)))
         test = Test(id=test_id, part=part, suite=self.file, line=key.place.line, steps=steps, **values)
         check_service_test(test, fields)
         return test

@@ -128,6 +128,7 @@ def _test() -> Schema:
             "needs": _described(
                 {"type": "array", "minItems": 1, "items": {"enum": list(NEEDS)}},
                 "Optional parts of the contract. For a Raft that lacks one of them, the test is *not applicable*. "
+                "A step that calls `read_index` or `transfer_leadership` adds its part by itself. "
                 + " ".join(f"`{name}`: {text}." for name, (text, _) in NEEDS.items()),
             ),
             "cost": _described(

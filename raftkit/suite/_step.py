@@ -32,6 +32,11 @@ class Step(Fielded):
         return False
 
     @property
+    def needs(self) -> tuple[str, ...]:
+        """The optional parts of the contract that it calls. Its test needs them, too."""
+        return ()
+
+    @property
     def excuse(self) -> str:
         """A fact by which a sound design rules out what the step looks for; mostly there is none."""
         return ""

@@ -275,6 +275,30 @@ class MembersRead(Event, frozen=True, tag="members_read"):
     is_new: bool
 
 
+class ReadBegan(Event, frozen=True, tag="read_began"):
+    """The test or a client calls ``read_index()`` of a server. ``read`` is the number of this read."""
+
+    server: int
+    read: int
+
+
+class ReadEnded(Event, frozen=True, tag="read_ended", omit_defaults=True):
+    """``read_index()`` has returned an ``index``, or null for a refusal. ``is_excused`` is true if the Raft has a
+    lease, and a clock has drifted by more than the Raft allows."""
+
+    server: int
+    read: int
+    index: int | None
+    is_excused: bool = False
+
+
+class TransferAsked(Event, frozen=True, tag="transfer_asked"):
+    """The test asks a server to transfer its leadership ``to`` another server."""
+
+    server: int
+    to: int
+
+
 class Applied(Event, frozen=True, tag="applied"):
     """A server applied a ``command``: it gave the command to its service."""
 

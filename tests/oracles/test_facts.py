@@ -13,6 +13,8 @@ from raftkit.trace import (
     FaultEnded,
     MembersRead,
     NetworkChanged,
+    ReadBegan,
+    ReadEnded,
     RpcAnswered,
     RpcDelayed,
     RpcDelivered,
@@ -97,6 +99,15 @@ ALONE = [(0, 1), (0, 2)]
 """What server 0 sends to the others."""
 
 CASES = {
+    "read_allowed": ([ReadEnded(1, 0, 1, 0)], [ReadEnded(1, 0, 1, None)]),
+    "read_at_old_leader": (
+        [leads(0, 1), leads(1, 2), applied(1, 1, "x"), ReadBegan(1, 0, 1)],
+        [leads(0, 1), leads(1, 2), applied(1, 1, "x"), applied(0, 1, "x"), ReadBegan(1, 0, 1), ReadBegan(1, 2, 2)],
+    ),
+    "read_at_new_leader": (
+        [leads(0, 1), applied(0, 1, "x"), leads(1, 2), ReadBegan(1, 1, 1)],
+        [leads(0, 1), applied(0, 1, "x"), ReadBegan(1, 1, 1), leads(1, 2)],
+    ),
     "leader_elected": ([*votes(1, 0), leads(0, 1)], [*votes(1, 0), leads(1, 1), follows(0, 1)]),
     "leader_replaced": (
         [leads(0, 1), Disconnected(1, 0), leads(1, 2)],

@@ -210,7 +210,7 @@ class FakeWorkload:
     def has_begun(self) -> bool:
         return bool(self.begun)
 
-    def begin(self, model: str, *, clients: int, keys: int) -> None:
+    def begin(self, model: str, *, clients: int, keys: int, by_read_index: bool = False) -> None:
         self.begun.append((model, clients, keys))
 
     def judge(self) -> None:

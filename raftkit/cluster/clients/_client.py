@@ -68,10 +68,18 @@ class Client:
 
     Args:
         replicas: Where gets look, when they do not go through the log; None when they do.
+        by_read_index: Whether such gets ask ``read_index`` first, and not only whether the server leads.
     """
 
     def __init__(
-        self, number: int, group: RaftGroup, router: RequestRouter, replicas: Replicas | None, rng: Random
+        self,
+        number: int,
+        group: RaftGroup,
+        router: RequestRouter,
+        replicas: Replicas | None,
+        rng: Random,
+        *,
+        by_read_index: bool = False,
     ) -> None:
         self._number = number
         self._group = group
@@ -80,6 +88,7 @@ class Client:
         self._router = router
         self._replicas = replicas
         self._rng = rng
+        self._by_read_index = by_read_index
         self._server = self._any_member()
 
     def work(self, is_stopping: Callable[[], bool], next_request: Callable[[int], Request]) -> None:
@@ -107,9 +116,10 @@ class Client:
         perhaps = False
         refusals = 0
         while self._cluster.now_ns < until_ns:
-            if self._replicas is not None and request.action.kind is Kind.GET and self._says_that_it_leads():
+            is_get = request.action.kind is Kind.GET
+            if is_get and self._replicas is not None and self._may_look():
                 return Outcome.OK, self._replicas.at(self._server).look(request.action)
-            accepted = self._offer(request)
+            accepted = False if is_get and self._trusts_read_index() else self._offer(request)
             perhaps = perhaps or accepted is not False
             if accepted:
                 answer = self._router.wait(self._server, request, self._rng.randint(*ATTEMPT_MS) * MS)
@@ -132,7 +142,13 @@ class Client:
         started = self._group.start(self._server, request.command)
         return None if started is None else started[2]
 
-    def _says_that_it_leads(self) -> bool:
+    def _trusts_read_index(self) -> bool:
+        return self._by_read_index and not self._cluster.breaks_drift_bound
+
+    def _may_look(self) -> bool:
+        if self._by_read_index:
+            patience_ns = self._rng.randint(*ATTEMPT_MS) * MS
+            return self._group.reads.may_look(self._server, patience_ns) and self._trusts_read_index()
         state = self._group.get_state(self._server)
         return state is not None and state[1]
 

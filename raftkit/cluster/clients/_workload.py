@@ -60,7 +60,7 @@ class Workload:
         """Whether clients are, or were, at work."""
         return self._model != ""
 
-    def begin(self, model: str, *, clients: int, keys: int) -> None:
+    def begin(self, model: str, *, clients: int, keys: int, by_read_index: bool = False) -> None:
         """Put clients to work on a service whose keys are of a model, by its name; once in a test."""
         assert not self.has_begun
         self._model = model
@@ -69,10 +69,10 @@ class Workload:
         router = RequestRouter(self._cluster, replicas)
         self._group.follow(router)
         self._cluster.trace.subscribe(self._recorder, *self._recorder.reads)
-        past_the_log = None if self._options.reads_through_log else replicas
+        past_the_log = None if self._options.reads_through_log and not by_read_index else replicas
         for number in range(clients):
             rng = random_stream(f"{self._seed}/workload/client {number}")
-            client = Client(number, self._group, router, past_the_log, rng)
+            client = Client(number, self._group, router, past_the_log, rng, by_read_index=by_read_index)
             work = partial(client.work, lambda: self._is_stopping, partial(requests.draw, rng=rng))
             self._tasks.append(self._cluster.spawn(work, name=f"client {number}"))
 

@@ -129,6 +129,7 @@ class MessageFilter:
     Attributes:
         links: Those on these links.
         rpc: Those of one of Raft's RPCs, however the implementation calls it.
+        is_other: Only those between servers that are none of these RPCs.
         of_clerks: Only those between clerks and servers, or only the others.
         is_reply: Only replies, or only requests.
         term: Those whose request is of this term.
@@ -139,6 +140,7 @@ class MessageFilter:
 
     links: frozenset[Link] | None = None
     rpc: MessageKind | None = None
+    is_other: bool = False
     of_clerks: bool | None = None
     is_reply: bool | None = None
     term: int | None = None
@@ -152,6 +154,7 @@ class MessageFilter:
             (self.links is None or message.link in self.links)
             and (self.is_reply is None or message.is_reply is self.is_reply)
             and (self.rpc is None or message.rpc is self.rpc)
+            and (not self.is_other or (message.rpc is None and not message.is_of_clerk))
             and (self.of_clerks is None or message.is_of_clerk is self.of_clerks)
             and (self.term is None or message.term == self.term)
         )

@@ -6,7 +6,7 @@ whatever its messages are called: which server says that it leads, which has hea
 applied, which faults struck.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Container
 
 from raftkit.model import Quorum
 from raftkit.oracles.must_happen._run_state import RunState
@@ -21,6 +21,8 @@ from raftkit.trace import (
     MembersRead,
     OperationCalled,
     OperationReturned,
+    ReadBegan,
+    ReadEnded,
     RpcAnswered,
     RpcDelayed,
     RpcDelivered,
@@ -183,6 +185,27 @@ def entry_overwritten(event: Event, history: RunState) -> bool:
     return any(command != event.command for command in history.accepted.get(event.index, ()))
 
 
+def read_allowed(event: Event, history: RunState) -> bool:
+    """read_index() returned an index"""
+    return type(event) is ReadEnded and event.index is not None
+
+
+def read_at_old_leader(event: Event, history: RunState) -> bool:
+    """a read began at a replaced leader, which had not applied the latest command"""
+    return _misses_a_command(event, history, history.leaders - {history.leader})
+
+
+def read_at_new_leader(event: Event, history: RunState) -> bool:
+    """a read began at the latest leader, before it had applied the latest command"""
+    return _misses_a_command(event, history, {history.leader})
+
+
+def _misses_a_command(event: Event, history: RunState, servers: Container[int | None]) -> bool:
+    if type(event) is not ReadBegan or event.server not in servers or not history.applied:
+        return False
+    return event.server not in history.appliers[max(history.applied)]
+
+
 def messages_lost(event: Event, history: RunState) -> bool:
     """the unreliable network lost a request or a reply"""
     return type(event) is RpcDropped and event.why == "unreliable network"
@@ -271,6 +294,9 @@ FACTS: dict[str, Fact] = {
     "election_had_reason": election_had_reason,
     "commands_in_flight": commands_in_flight,
     "entry_overwritten": entry_overwritten,
+    "read_allowed": read_allowed,
+    "read_at_old_leader": read_at_old_leader,
+    "read_at_new_leader": read_at_new_leader,
     "messages_lost": messages_lost,
     "replies_reordered": replies_reordered,
     "restarted_with_state": restarted_with_state,
@@ -296,6 +322,7 @@ class RequiredEvents:
     """
 
     reads = (
+        ReadBegan, ReadEnded,
         StateRead, Started, Applied, Connected, Disconnected, FaultBegan, FaultEnded, ServerCreated,
         ServerCrashed, SnapshotTaken, SnapshotApplied, RpcSent, RpcDelivered, RpcReplied, RpcAnswered, RpcDelayed,
         RpcDropped, OperationCalled, OperationReturned,

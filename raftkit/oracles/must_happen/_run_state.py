@@ -35,6 +35,8 @@ class RunState:
         self.connected = set(quorum.members)
         self.leader: int | None = None
         self.leader_term = 0
+        self.leaders: set[int | None] = set()
+        """The servers that have been ``leader``."""
         self.accepted: dict[int, list[object]] = {}
         self.accepted_in: dict[int, int] = {}
         """How many commands were accepted, by term."""
@@ -53,6 +55,7 @@ class RunState:
 
     def note(self, event: Event) -> None:
         """Take in an event, after the facts have seen it."""
+        self.leaders.add(self.leader)
         match event:
             case StateRead() if event.leader and event.term >= self.leader_term:
                 self.leader, self.leader_term = event.server, event.term

@@ -10,6 +10,8 @@ from raftkit.trace import (
     Logged,
     Persisted,
     Raised,
+    ReadBegan,
+    ReadEnded,
     Restored,
     RpcAnswered,
     RpcDelivered,
@@ -23,6 +25,7 @@ from raftkit.trace import (
     SnapshotTaken,
     Started,
     StateRead,
+    TransferAsked,
 )
 from raftkit.trace.causality import server_of
 from raftkit.trace.messages import field, message_name, number, places_to_retry
@@ -57,6 +60,12 @@ def _step_text(event: Event) -> str:
             return f" refused {short_repr(event.command)}, since it is not the leader"
         case StateRead():
             return f" said that it {'leads' if event.leader else 'is in'} term {event.term}"
+        case ReadBegan():
+            return " was asked for a read"
+        case ReadEnded():
+            return " refused a read" if event.index is None else f" allowed a read at index {event.index}"
+        case TransferAsked():
+            return f" was asked to transfer its leadership to S{event.to}"
         case Applied():
             return f" applied {short_repr(event.command)} at index {event.index}"
         case SnapshotApplied():

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from raftkit.course_names import rename_tests, shown_part
-from raftkit.model import MS
+from raftkit.model import MS, NEEDS
 from raftkit.report.log_view.line import Line, LineStyle, safe
 from raftkit.report.log_view.rpc_texts import format_value, number, pairs, plain_fields
 from raftkit.trace import (
@@ -29,9 +29,12 @@ from raftkit.trace import (
     NetworkChanged,
     OperationCalled,
     OperationReturned,
+    PartsDeclared,
     Persisted,
     Raised,
     RanOn,
+    ReadBegan,
+    ReadEnded,
     Restored,
     SaveFailed,
     ServerCrashed,
@@ -44,6 +47,7 @@ from raftkit.trace import (
     TestBegan,
     TestEnded,
     TimeoutDrawn,
+    TransferAsked,
     UnknownEvent,
     Warned,
 )
@@ -138,6 +142,29 @@ def _save_failed(event: SaveFailed) -> Texts:
 
 def _timeout_drawn(event: TimeoutDrawn) -> Texts:
     return _by_server(event, "TIMR", "draws a timeout", "draw", "a timeout", LineStyle.QUIET)
+
+
+def _read_began(event: ReadBegan) -> Texts:
+    return _by_server(event, "CLNT", f"read {event.read} begins", "get", "a read", LineStyle.QUIET)
+
+
+def _read_ended(event: ReadEnded) -> Texts:
+    if event.index is None:
+        return _by_server(event, "CLNT", f"read {event.read} → refused", "refuse", "a read", LineStyle.QUIET)
+    line = f"read {event.read} → index {event.index}"
+    return _by_server(event, "CLNT", line, "allow", f"a read at index {event.index}")
+
+
+def _transfer_asked(event: TransferAsked) -> Texts:
+    what = f"a request to transfer its leadership to S{event.to}"
+    return _by_server(event, "LEAD", f"transfer_leadership({event.to})", "get", what)
+
+
+def _parts_declared(event: PartsDeclared) -> Texts:
+    parts = ", ".join(need for need in NEEDS if not event.parts.lacks([need])) or "none"
+    return _by_test(
+        event, f"optional parts: {parts}", "find", f"the optional parts: {parts}", LineStyle.QUIET
+    )
 
 
 def _started(event: Started) -> Texts:
@@ -338,6 +365,10 @@ _TEXTS: dict[type[Event], Callable[[Any], Texts]] = {
     Persisted: _persisted,
     SaveFailed: _save_failed,
     TimeoutDrawn: _timeout_drawn,
+    ReadBegan: _read_began,
+    ReadEnded: _read_ended,
+    TransferAsked: _transfer_asked,
+    PartsDeclared: _parts_declared,
     Started: _started,
     StateRead: _state_read,
     ChangeAsked: _change_asked,

@@ -2,11 +2,12 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from fractions import Fraction
 from typing import Protocol
 
-from raftkit.model import SECOND, Quorum
+from raftkit.model import PPM, SECOND, Quorum
 from raftkit.suite._cluster_interface import ClusterProtocol, GroupProtocol
-from raftkit.suite.expressions._values import Duration, ServerNumber, Value, ValueKind
+from raftkit.suite.expressions._values import Duration, Percentage, ServerNumber, Value, ValueKind
 
 ELECTION_TIMEOUT = Duration(SECOND)
 """The tester's idea of an election timeout (the lab's RaftElectionTimeout); no server is told of it."""
@@ -100,6 +101,11 @@ NAMES: dict[str, KnownName] = {
         ValueKind.DURATION,
         f"{ELECTION_TIMEOUT}, the election timeout that the tests assume",
         lambda n: ELECTION_TIMEOUT,
+    ),
+    "lease_drift": KnownName(
+        ValueKind.PERCENTAGE,
+        "by how much the Raft's lease allows a clock to be fast or slow; 0% without a lease",
+        lambda c, _: Percentage(Fraction(c.parts.lease_drift_ppm or 0, PPM)),
     ),
     "now": KnownName(
         ValueKind.DURATION, "the virtual time since the test began", lambda c, _: Duration(c.now_ns)

@@ -7,6 +7,7 @@ The order of the imports is the order of the reference page.
 from raftkit.suite.steps._fault_step import FaultStep
 from raftkit.suite.steps import commands
 from raftkit.suite.steps import checks
+from raftkit.suite.steps import reads
 from raftkit.suite.steps import servers
 from raftkit.suite.steps import members
 from raftkit.suite.steps import link_faults
@@ -31,6 +32,7 @@ __all__ = [
     "link_faults",
     "members",
     "message_faults",
+    "reads",
     "repeats",
     "rpc_limits",
     "server_faults",

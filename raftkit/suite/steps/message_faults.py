@@ -25,6 +25,7 @@ from raftkit.suite.steps._counts import share_of
 from raftkit.suite.steps._fault_step import FaultStep, check_ends
 
 CLERK = "clerk"
+OTHER = "other"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -34,9 +35,10 @@ class AimedStep(FaultStep):
     rpc: str | None = declared(
         WordSpec(
             doc="The fault affects only messages of this RPC, even if the implementation uses another "
-            "name for the RPC. `clerk` means all RPCs from clerks to servers; then `from` and `to` name only the "
+            "name for the RPC. `other` means all other RPCs between servers, such as TimeoutNow. "
+            "`clerk` means all RPCs from clerks to servers; then `from` and `to` name only the "
             "server's end.",
-            words=(*RPCS, CLERK),
+            words=(*RPCS, OTHER, CLERK),
         ),
         optional=True,
     )
@@ -78,7 +80,7 @@ class AimedStep(FaultStep):
     def assumes_pushed_entries(self) -> bool:
         """Whether it is aimed at a leader's RPC, or tells requests from replies on certain links."""
         if self.rpc is not None:
-            return self.rpc not in ("request_vote", CLERK)
+            return self.rpc not in ("request_vote", OTHER, CLERK)
         return self.reply is not None and (self.from_ or self.to or self.around) is not None
 
     def check(self, scope: Scope) -> None:
@@ -108,6 +110,7 @@ class AimedStep(FaultStep):
         return MessageFilter(
             links=self._links(context),
             rpc=RPCS.get(self.rpc or ""),
+            is_other=self.rpc == OTHER,
             of_clerks=True if self.rpc == CLERK else None,
             is_reply=None if self.reply is None else context.truth(self.reply),
             term=None if self.term is None else context.number(self.term),

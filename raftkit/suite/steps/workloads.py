@@ -40,6 +40,19 @@ class StartWorkload(Step):
         default="3",
     )
 
+    gets: str = declared(
+        WordSpec(
+            doc="With `log`, a get is a command, like every other operation. With `read_index`, a client calls "
+            "`read_index()` of a server, waits until that server's service has applied the index, and reads there.",
+            default="log",
+            words=("log", "read_index"),
+        )
+    )
+
+    @property
+    def needs(self) -> tuple[str, ...]:
+        return ("reads",) if self.gets == "read_index" else ()
+
     def check(self, scope: Scope) -> None:
         """Refuse absurd numbers."""
         check_count(self.clients, scope, MAX_CLIENTS, least=1, what="clients")
@@ -54,12 +67,12 @@ class StartWorkload(Step):
             )
         clients = count_of(self.clients, context, MAX_CLIENTS, least=1, what="clients")
         keys = count_of(self.keys, context, MAX_KEYS, least=1, what="keys")
-        context.workload.begin(self.model, clients=clients, keys=keys)
+        context.workload.begin(self.model, clients=clients, keys=keys, by_read_index=bool(self.needs))
 
     def words(self, n: int | None) -> str:
         return (
             f"start {self.clients.words(n)} clients of a {self.model} service with {self.keys.words(n)} keys"
-        )
+        ) + (", whose gets use read_index()" if self.needs else "")
 
 
 @step("check_linearizable")

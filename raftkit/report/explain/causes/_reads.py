@@ -1,0 +1,243 @@
+"""Thesis §6.4: which step of a read that bypasses the log was left out."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from raftkit.paper_rules import LEASE
+from raftkit.report.explain._cause import Absence, Cause, FailureContext, at, each_of, no_request, who
+from raftkit.report.explain._history import Call, RunHistory
+from raftkit.text import listed
+from raftkit.trace import (
+    Applied,
+    Event,
+    FaultBegan,
+    FaultEnded,
+    PartsDeclared,
+    ReadBegan,
+    ReadEnded,
+    RpcAnswered,
+    RpcDelivered,
+    TransferAsked,
+)
+
+OWN_COMMIT = (
+    "let a read wait until the leader has committed an entry of its own term, and note the index after that"
+)
+NEW_ROUND = "count only answers to requests that were sent after the read arrived"
+
+
+@dataclass(frozen=True, slots=True)
+class _StaleRead:
+    """A read, and the command that it misses.
+
+    Attributes:
+        term: The latest term that the server had shown when it answered.
+        sent: Its requests as leader of that term; none if it does not lead.
+    """
+
+    history: RunHistory
+    began: ReadBegan
+    ended: ReadEnded
+    missed: Applied
+    term: int
+    sent: list[Call]
+
+    def is_before(self, event: Event | None) -> bool:
+        return event is not None and self.history.line(event) < self.history.line(self.began)
+
+    def cause(
+        self, name: str, text: str, advice: str, *proofs: Event, absent: Absence | None = None
+    ) -> Cause:
+        return Cause(
+            name,
+            (self.ended.server,),
+            f"{who(self.ended)}: it allowed a read at index {self.ended.index} {text}",
+            advice,
+            self.ended,
+            [self.began, self.missed, *proofs],
+            [absent] if absent else [],
+            LEASE if name.startswith("lease") else None,
+        )
+
+
+def stale_read(context: FailureContext) -> Iterator[Cause]:
+    """A server allowed a read as a follower, as a deposed leader, or as a leader with an old commit index."""
+    history, ended = context.history, context.last
+    missed = next((event for event in history.all(Applied) if event.index == context.failure.index), None)
+    if type(ended) is not ReadEnded or missed is None:
+        return
+    began = next(event for event in history.all(ReadBegan) if event.read == ended.read)
+    term = max((shown.term for shown in history.terms[ended.server]), default=0)
+    leading = [call for call in history.calls if call.is_append and call.term is not None]
+    sent = [call for call in leading if (call.source, call.term) == (ended.server, term)]
+    read = _StaleRead(history, began, ended, missed, term, sent)
+    successor = next((call for call in leading if (call.term or 0) > term), None)
+    if not sent:
+        yield from _at_follower(read, leading)
+    elif successor is not None and read.is_before(successor.request):
+        yield from _at_old_leader(read, successor)
+    else:
+        yield from _at_leader(read)
+
+
+def _at_follower(read: _StaleRead, leading: list[Call]) -> Iterator[Cause]:
+    server = read.ended.server
+    if leader := next((call for call in leading if call.term == read.term), None):
+        text = f"while S{leader.source} led its term {read.term}"
+        yield read.cause(
+            "read_at_follower",
+            f"{text}, and had sent no request since the read began at {at(read.began)}",
+            "a server that does not lead must refuse a read, or ask the leader for the index",
+            leader.request,
+            absent=no_request(read.history, server, lambda _: True, read.began, read.ended),
+        )
+        advice = "use only an index that the leader has confirmed after this read arrived"
+        yield read.cause("forwarded_read", text, advice, leader.request)
+
+
+def _at_leader(read: _StaleRead) -> Iterator[Cause]:
+    first = read.sent[0]
+    if read.history.line(first.request) > read.history.line(read.began):
+        text = f"as leader of term {read.term}, which it did not lead yet when the read began at {at(read.began)}"
+        advice = each_of("refuse the waiting reads when a leader steps down", OWN_COMMIT)
+        yield read.cause("read_before_term", text, advice, first.request)
+    inherited = first.prev
+    acknowledged = {
+        call.target
+        for call in read.sent
+        if call.accepted and read.is_before(call.answer) and (call.last or 0) > (inherited or 0)
+    }
+    if inherited is not None and not _is_majority(read, acknowledged):
+        text = (
+            f"as the new leader of term {read.term}. When the read began at {at(read.began)}, no majority had "
+            "acknowledged an entry of that term, so it could not know what was committed"
+        )
+        yield read.cause("no_commit_in_term", text, OWN_COMMIT, first.request)
+    text = f"as leader of term {read.term}; no later leader had sent anything"
+    advice = "return the commit index of a moment after the read arrived; last_applied may be lower"
+    yield read.cause("read_below_commit", text, advice)
+
+
+def _at_old_leader(read: _StaleRead, successor: Call) -> Iterator[Cause]:
+    deposed = (
+        f"as leader of term {read.term}, though S{successor.source} had led term {successor.term} since "
+        f"{at(successor.request)}"
+    )
+    answers = [call for call in read.sent if call.answer and not read.is_before(call.answer)]
+    fresh = {call.target: call for call in answers if not read.is_before(call.request)}
+    old = {call.target: call for call in answers if call.target not in fresh}
+    since = f"since the read began at {at(read.began)}"
+    has_lease = any(event.parts.lease_drift_ppm is not None for event in read.history.all(PartsDeclared))
+    if has_lease and not answers:
+        yield _by_lease(read, successor, deposed)
+    if refusal := next((call for call in answers if call.original and call.original.is_outdated), None):
+        text = f"{deposed}. At {at(refusal.answer or read.ended)}, S{refusal.target} had answered with a later term"
+        advice = "step down at an answer with a later term, and refuse the reads that wait"
+        yield read.cause("refusal_counted", text, advice, successor.request, *_answers([refusal]))
+    if old and _is_majority(read, {*fresh, *old}):
+        latest = max(old.values(), key=lambda call: call.request.at_ns)
+        text = (
+            f"{deposed}. The answers from {_names(old)} arrived during the read, but their requests were sent before "
+            f"it, at {at(latest.request)} or earlier"
+        )
+        advice = each_of(
+            NEW_ROUND, "a lease begins when the request is sent, not when its answer arrives" * has_lease
+        )
+        yield read.cause("old_answers", text, advice, successor.request, *_answers(list(old.values())))
+    if answers and not _is_majority(read, {*fresh, *old}):
+        text = (
+            f"{deposed}. Only {_names({*fresh, *old})} had answered it {since}; with itself, that is no majority of "
+            "the voters"
+        )
+        advice = each_of("count each voter once, and no learner", "wait for more than half of the voters")
+        proofs = _answers([*fresh.values(), *old.values()])
+        yield read.cause("too_few_answers", text, advice, successor.request, *proofs)
+    yield read.cause(
+        "no_round",
+        f"{deposed}. No answer or request had reached it {since}",
+        "for each read, wait until a majority has answered new heartbeats; a periodic check is not enough",
+        successor.request,
+        absent=Absence(
+            read.ended.server,
+            lambda event: type(event) in (RpcAnswered, RpcDelivered),
+            read.began,
+            read.ended,
+        ),
+    )
+
+
+def _by_lease(read: _StaleRead, successor: Call, deposed: str) -> Cause:
+    """Say on which heartbeat a lease could rest, and name each event of the run that may have cut it short."""
+    history, server = read.history, read.ended.server
+    answered: set[int] = set()
+    for last in reversed(read.sent):
+        if last.answer and last.original and not last.original.is_outdated:
+            answered.add(last.target)
+            if _is_majority(read, answered):
+                break
+    else:
+        return read.cause("lease", f"{deposed}. No majority had answered it in that term", NEW_ROUND)
+    assert last.answer is not None
+    text = f"{deposed}. The last request that a majority answered was sent at {at(last.request)}"
+    proofs: list[Event] = [successor.request, last.answer]
+    if transfer := history.latest(TransferAsked, server, after=read.sent[0].request):
+        text += f". At {at(transfer)}, it was asked to transfer its leadership"
+        advice = (
+            "after a TimeoutNow, use no lease for the rest of the term: the message may arrive at any time"
+        )
+        return read.cause("lease_after_transfer", text, advice, *proofs, transfer)
+    voters = [
+        call.target
+        for call in history.calls
+        if call.is_vote and call.term == successor.term and call.accepted
+    ]
+    for voter in answered.intersection([*voters, successor.source]):
+        if restart := history.restart(voter, last.request, successor.request):
+            text += (
+                f". S{voter} had answered it, restarted at {at(restart)}, and voted in term {successor.term}"
+            )
+            advice = "after a restart, ignore candidates for the shortest election timeout"
+            return read.cause("lease_after_restart", text, advice, *proofs, restart)
+    over = {event.fault for event in history.all(FaultEnded) if event.at_ns < last.request.at_ns}
+    faults = [
+        event
+        for event in history.all(FaultBegan)
+        if event.kind in ("clock", "freeze") and event.fault not in over
+    ]
+    text += f", and the answer arrived at {at(last.answer)}"
+    text += f". Meanwhile: {'; '.join(event.text for event in faults)}" if faults else ""
+    advice = each_of(
+        "a lease begins when the request is sent, by the monotonic clock",
+        "it lasts less than the shortest election timeout, by lease_drift for each of two clocks",
+        "for that timeout, followers ignore candidates",
+    )
+    return read.cause("lease_too_long", text, advice, *proofs, *faults)
+
+
+def no_entry_in_term(context: FailureContext) -> Iterator[Cause]:
+    """A leader that serves no read has not begun its term with an entry."""
+    history, server = context.history, context.failure.servers[0]
+    term = max((shown.term for shown in history.terms[server]), default=0)
+    sent = [call for call in history.calls if call.is_append and (call.source, call.term) == (server, term)]
+    if context.failure.index is None and sent and sent[0].is_heartbeat:
+        first_new = (sent[0].prev or 0) + 1
+        yield Cause(
+            "no_entry_in_term",
+            (server,),
+            f"S{server} has led term {term} since {at(sent[0].request)}, and has sent no new entry in that term",
+            "let each leader begin its term with a no-op: reads wait for a commit in the leader's own term",
+            proofs=[sent[0].request],
+            absences=[no_request(history, server, lambda call: call.carries(first_new), sent[0].request)],
+        )
+
+
+def _is_majority(read: _StaleRead, answered: set[int]) -> bool:
+    return read.history.quorum.is_majority({read.ended.server, *answered})
+
+
+def _answers(calls: list[Call]) -> list[Event]:
+    return [call.answer for call in calls if call.answer]
+
+
+def _names(servers: "dict[int, Call] | set[int]") -> str:
+    return listed(f"S{server}" for server in sorted(servers))

@@ -1,0 +1,86 @@
+"""Steps for reads that bypass the log, and for transfers of leadership."""
+
+# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
+
+from dataclasses import dataclass
+
+from raftkit.suite._context import Context
+from raftkit.suite._field_types import Saved
+from raftkit.suite._fields import saves, value
+from raftkit.suite._step import Step, step
+from raftkit.suite.expressions import DURATION, MAYBE_SERVER, MAYBE_SERVERS, Expression, ValueKind
+
+
+class ReadStep(Step):
+    """A step that calls ``read_index``."""
+
+    @property
+    def needs(self) -> tuple[str, ...]:
+        return ("reads",)
+
+
+@step("read", main="server")
+@dataclass(frozen=True, kw_only=True)
+class Read(ReadStep):
+    """Call `read_index()` of servers. A server may refuse, or let the read wait. The oracle `fresh_reads` checks each
+    answer, even if it comes after this step. A paused server gets the call when it continues."""
+
+    server: Expression = value(MAYBE_SERVERS, "One server, or several. With `none`, nothing happens.")
+    wait: Expression = value(DURATION, "How long the step waits for the answers.", default="0ms")
+    save_index: Saved | None = saves(
+        ValueKind.ANY,
+        "Variable for the index from the last server that returned one in time. Otherwise it gets `none`.",
+    )
+
+    def run(self, context: Context) -> None:
+        until_ns = context.cluster.now_ns + context.duration(self.wait)
+        reads = [context.group.reads.begin(server) for server in context.servers(self.server)]
+        for read in reads:
+            context.group.reads.wait(read, until_ns)
+        indexes = [read.index for read in reads if read.index is not None]
+        context.save(self.save_index, indexes[-1] if indexes else None)
+
+    def words(self, n: int | None) -> str:
+        return f"ask {self.server.words(n)} for a read"
+
+
+@step("check_reads", main="within")
+@dataclass(frozen=True, kw_only=True)
+class CheckReads(ReadStep):
+    """Check that the leader serves a read, although the step sends no command: `read_index()` returns an index, and
+    the leader's service applies that index. The leader's earlier reads must end, too. If no fault is left, every other
+    server must also serve or refuse a read, and end its earlier reads."""
+
+    within: Expression = value(
+        DURATION,
+        "How long each of these may take. An RPC to a disconnected server can take 7 s to fail.",
+        default="15s",
+    )
+
+    def run(self, context: Context) -> None:
+        is_calm = not context.cluster.troubles() and not context.nemesis.troubles()
+        context.group.reads.check(context.duration(self.within), is_calm=is_calm)
+
+    def words(self, n: int | None) -> str:
+        return f"check that a read is served within {self.within.words(n)}, without a command"
+
+
+@step("transfer_leadership")
+@dataclass(frozen=True, kw_only=True)
+class TransferLeadership(Step):
+    """Call `transfer_leadership()` of a server. Do not wait for the new leader. The server may ignore the call."""
+
+    server: Expression = value(MAYBE_SERVER, "The server that gets the call. With `none`, nothing happens.")
+    to: Expression = value(MAYBE_SERVER, "The server that is to lead. With `none`, nothing happens.")
+
+    @property
+    def needs(self) -> tuple[str, ...]:
+        return ("transfer",)
+
+    def run(self, context: Context) -> None:
+        server, to = context.maybe_server(self.server), context.maybe_server(self.to)
+        if server is not None and to is not None:
+            context.group.transfer_leadership(server, to)
+
+    def words(self, n: int | None) -> str:
+        return f"ask {self.server.words(n)} to transfer its leadership to {self.to.words(n)}"
