@@ -106,7 +106,6 @@ def test_every_event_survives_the_journey_through_json() -> None:
             tuple[int, ...] | None: (0, 1),
             Configuration: Configuration((0, 1), (2,), (0,)),
             dict[str, Any]: {"a": 1},
-            OptionalParts: OptionalParts(reads=True),
         }
         event = kind(**{field.name: values.get(field.type, "x") for field in msgspec.structs.fields(kind)})
         assert msgspec.json.decode(msgspec.json.encode(event), type=kind) == event
