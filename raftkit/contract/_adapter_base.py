@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any, ClassVar, cast
 
-from raftkit.contract import ApplyChannel, ApplyMsg, Peer, Persister
+from raftkit.contract import ApplyChannel, ApplyMsg, Members, Peer, Persister
 
 Message = dict[str, Any]
 WAITS = 4
@@ -43,8 +43,10 @@ class AdapterBase:
         reorder_seconds: How long a message waits for an earlier one of the same sender that it has overtaken. If the
             earlier one comes later still, it is lost.
         tick_seconds: The time between two ticks.
+        read_seconds: After this time, a read for which ``read_done`` was not called is refused.
         me: This server's number.
         others: The numbers of all other servers.
+        first_voters: The voters of the first configuration, if the subclass has ``begin_change``.
         persister: Where the node's state is kept.
         applied: How many commands the service has got. If a snapshot was saved, ``open`` sets this to the number of
             commands in the snapshot. A subclass may keep a value of its own here.
@@ -55,8 +57,10 @@ class AdapterBase:
     reply_seconds = 0.2
     reorder_seconds = 0.0
     tick_seconds = 0.05
+    read_seconds = 1.0
     me: int
     others: list[int]
+    first_voters: list[int]
     persister: Persister
     applied: Any
     _raftkit: "Driver"
@@ -85,6 +89,10 @@ class AdapterBase:
         """The node's term, and whether it leads."""
         raise NotImplementedError
 
+    def current_members(self) -> Members:
+        """The configuration in force at the node. Only an adapter with ``begin_change`` needs this."""
+        raise NotImplementedError
+
     def refusal(self, kind: str) -> Message:
         """The reply to a message of this kind if the node does not answer it."""
         return {}
@@ -110,6 +118,11 @@ class AdapterBase:
         self._raftkit.committed.put_nowait(
             ApplyMsg(snapshot_valid=True, snapshot=snapshot, snapshot_term=term, snapshot_index=applied)
         )
+
+    def read_done(self, token: int, index: int | None) -> None:
+        """End a read: the service may serve it once it has the first ``index`` commands. None refuses the read."""
+        if (answers := self._raftkit.reads.pop(token, None)) is not None:
+            answers.put_nowait(index)
 
     # -- the contract ----------------------------------------------------------
 
@@ -168,6 +181,7 @@ class Driver:
     Attributes:
         committed: A queue of messages for the service; None ends it.
         compacted: How many commands the latest snapshot has.
+        reads: By token, the queue that takes the answer to each open read.
     """
 
     committed: Any
@@ -179,6 +193,7 @@ class Driver:
         me: int,
         persister: Persister,
         apply_ch: ApplyChannel,
+        voters: Sequence[int] | None,
     ) -> None:
         self.adapter, self.peers, self.me, self.apply_ch = adapter, peers, me, apply_ch
         self.others = [peer for peer in range(len(peers)) if peer != me]
@@ -186,7 +201,9 @@ class Driver:
         self.is_dead = False
         self.applied = AppliedCount(adapter, persister)
         self.compacted = 0
+        self.reads: dict[int, Any] = {}
         self._stamp = (time.time_ns(), 0)
+        self._token = self._stamp[0] // 1000
         self.reorder_seconds = adapter.reorder_seconds
         self._sent: dict[int, int] = {}  # by receiver: the number of the last message
         self._heard: dict[int, tuple[int, ...]] = {}
@@ -194,6 +211,18 @@ class Driver:
         for name, value in {"me": me, "others": [*self.others], "persister": persister}.items():
             if not callable(getattr(type(adapter), name, None)):
                 vars(adapter).setdefault(name, value)
+        if voters is not None:
+            adapter.first_voters = list(voters)
+
+    def open_read(self, answers: Any) -> int:
+        """Return the token for a new read, whose answer goes into this queue.
+
+        Libraries send tokens in their messages. So no other server uses the same one, and no later incarnation.
+        """
+        self._token += 1
+        token = self._token * len(self.peers) + self.me
+        self.reads[token] = answers
+        return token
 
     def method(self, name: str) -> Any:
         """A method that the subclass writes, even if the instance has an attribute of the same name."""

@@ -1,6 +1,7 @@
 """Reads the text of Go files. Nothing is compiled, so a file with a syntax error is read as well."""
 
 import re
+from collections.abc import Iterator
 from pathlib import Path
 
 LARGEST_BYTES = 1 << 20
@@ -46,6 +47,14 @@ def apply_msg_fields(code: str) -> frozenset[str]:
 def package_code(folder: Path) -> str:
     """Return the code of all files of a package, without tests and comments."""
     return "\n".join(without_comments(read_text(file)) for file in built_files(folder))
+
+
+def go_directives(file: Path, name: str) -> Iterator[tuple[str, str]]:
+    """Yield the place and the rest of each comment ``//raftkit:NAME`` in the package of a file."""
+    for path in built_files(file.parent):
+        text = read_text(path)
+        for line in re.finditer(rf"^[ \t]*//raftkit:{name}\b(.*)$", text, re.MULTILINE):
+            yield f"{path}:{text.count(chr(10), 0, line.start()) + 1}", line[1].strip()
 
 
 def built_files(folder: Path) -> list[Path]:

@@ -9,7 +9,7 @@ from types import ModuleType
 from typing import Any
 
 from raftkit.contract._mismatches import all_mismatches
-from raftkit.contract._optional_parts import optional_parts
+from raftkit.contract._optional_parts import has_method, optional_parts
 from raftkit.contract._other_raft import ADAPTER
 from raftkit.contract._rpc_names import check_names
 from raftkit.contract._types import Clerk, KVServer, SnapshottingRaft
@@ -60,6 +60,14 @@ ADAPTER_METHODS = {
     ),
 }
 """What the base class of an adapter calls."""
+_ADAPTER_PARTS = {
+    "begin_read": _MethodSpec(("token",), "def begin_read(self, token) -> None"),
+    "begin_change": _MethodSpec(("voters", "learners"), "def begin_change(self, voters, learners) -> bool"),
+    "begin_transfer": _MethodSpec(("to",), "def begin_transfer(self, to) -> None"),
+}
+"""Its optional methods. Each counts only with exactly these parameters."""
+_CURRENT_MEMBERS = _MethodSpec((), "def current_members(self) -> Members   # since it has begin_change")
+_NEVER_ASYNC = ("state", "current_members")
 
 SERVICE_METHODS = {
     "KVServer": {
@@ -228,15 +236,18 @@ def _adapter_mismatches(cls: type, file: str) -> list[ContractError]:
     errors: list[ContractError] = []
     optional: list[ContractError] = []  # no reason to refuse: elections can be tested without these
     is_async = any(base.__name__ == "AsyncAdapter" and _is_raftkits(base) for base in cls.__mro__)
-    for name, plain in ADAPTER_METHODS.items():
-        must_be_async = is_async and name != "state"
+    parts = {name: spec for name, spec in _ADAPTER_PARTS.items() if has_method(cls, name, spec.parameters)}
+    if "begin_change" in parts:
+        parts["current_members"] = _CURRENT_MEMBERS
+    for name, plain in (ADAPTER_METHODS | parts).items():
+        must_be_async = is_async and name not in _NEVER_ASYNC
         wanted = replace(plain, text=f"async {plain.text}") if must_be_async else plain
         method = getattr(cls, name)
         if not _is_raftkits(method):
             errors += _wrong_parameters(cls, name, wanted, file)
             # A plain function may return a coroutine, as a decorator's does.
             if inspect.iscoroutinefunction(method) and not must_be_async:
-                base = "" if is_async or name == "state" else ", but the base class is not AsyncAdapter"
+                base = "" if is_async or name in _NEVER_ASYNC else ", but the base class is not AsyncAdapter"
                 message = f"{cls.__name__}.{name} is async{base}"
                 errors.append(ContractError(message, where=f"{file}:{_line(method)}", wanted=wanted.text))
         elif _is_called(cls, name, is_async=is_async) and not _may_assign(cls, name):

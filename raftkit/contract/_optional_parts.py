@@ -18,6 +18,13 @@ OPTIONAL_METHODS = {
     "transfer_leadership": ("to",),
 }
 """The parameters of each, after ``self``."""
+_IN_ADAPTERS = {
+    "read_index": ("begin_read", ("token",)),
+    "change_members": ("begin_change", ("voters", "learners")),
+    "get_members": ("begin_change", ("voters", "learners")),
+    "transfer_leadership": ("begin_transfer", ("to",)),
+}
+"""The base class of an adapter makes each of them, if the subclass has this method with these parameters."""
 
 _Choice = TypeVar("_Choice", bound=StrEnum)
 
@@ -28,7 +35,9 @@ def optional_parts(cls: type, *, file: str = "") -> OptionalParts:
     Raises:
         ContractError: A part is incomplete, or a class attribute that describes it has a wrong value.
     """
-    methods = [name for name, parameters in OPTIONAL_METHODS.items() if _has_method(cls, name, parameters)]
+    methods = [
+        name for name, wanted in OPTIONAL_METHODS.items() if has_method(cls, method_name(cls, name), wanted)
+    ]
     if "change_members" in methods and "get_members" not in methods:
         raise ContractError(
             f"{cls.__name__} has change_members, but no method get_members without arguments",
@@ -38,7 +47,16 @@ def optional_parts(cls: type, *, file: str = "") -> OptionalParts:
     return _declared(cls, methods, file)
 
 
-def _has_method(cls: type, name: str, parameters: tuple[str, ...]) -> bool:
+def method_name(cls: type, name: str) -> str:
+    """Return the attribute under which a class has a method of the contract: only an adapter's may differ."""
+    is_made = (
+        name in _IN_ADAPTERS and hasattr(cls, "_raftkit_handlers") and has_method(cls, *_IN_ADAPTERS[name])
+    )
+    return f"_raftkit_{name}" if is_made else name
+
+
+def has_method(cls: type, name: str, parameters: tuple[str, ...]) -> bool:
+    """Whether a class has a method with exactly these parameters after ``self``."""
     try:
         return tuple(inspect.signature(getattr(cls, name)).parameters)[1:] == parameters
     except (AttributeError, TypeError, ValueError):

@@ -18,10 +18,10 @@ index messages have the first entry that a leader adds.
 
 import difflib
 import re
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from raftkit.contract._go_text import go_directives
 from raftkit.errors import ContractError
 
 PAPER_METHODS = ("request_vote", "append_entries", "install_snapshot")
@@ -45,9 +45,7 @@ PAPER_FIELDS = (
 _KNOWN = (*PAPER_METHODS, *PAPER_FIELDS)
 _MOST = 100
 """Names; the paper has seventeen."""
-_DIRECTIVE = re.compile(r"^[ \t]*//raftkit:names\b(.*)$", re.MULTILINE)
 FIRST_INDEXES = range(1 << 32)
-_FIRST_INDEX = re.compile(r"^[ \t]*//raftkit:first_index\b(.*)$", re.MULTILINE)
 _IN_GO = {name.title().replace("_", ""): name for name in _KNOWN}
 
 
@@ -112,7 +110,7 @@ def go_rpc_names(file: Path) -> dict[str, str]:
         ContractError: A line is not understood.
     """
     names: dict[str, str] = {}
-    for where, line in _comments(file, _DIRECTIVE):
+    for where, line in go_directives(file, "names"):
         for pair in line.split():
             own, _, papers = pair.partition("=")
             if not own or papers not in _IN_GO:
@@ -134,16 +132,8 @@ def go_first_index(file: Path) -> int | None:
     Raises:
         ContractError: It is not an index.
     """
-    for where, line in _comments(file, _FIRST_INDEX):
+    for where, line in go_directives(file, "first_index"):
         if not re.fullmatch("[0-9]{1,10}", line) or int(line) not in FIRST_INDEXES:
             raise _not_an_index("the value after //raftkit:first_index", where, line[:60] or "nothing")
         return int(line)
     return None
-
-
-def _comments(file: Path, pattern: re.Pattern[str]) -> Iterator[tuple[str, str]]:
-    """Yield the place and the rest of each such comment in a Go package."""
-    for path in sorted(file.parent.glob("*.go")):
-        text = "" if path.name.endswith("_test.go") else path.read_text(encoding="utf-8", errors="replace")
-        for line in pattern.finditer(text):
-            yield f"{path}:{text.count(chr(10), 0, line.start()) + 1}", line[1].strip()

@@ -13,6 +13,13 @@ A subclass makes the library's node, gives it messages and ticks, and passes on 
 
 It calls ``send`` and ``apply``. For part 2D it also has ``compact``, and calls ``apply_snapshot``. The adapter
 holds one lock during all of these calls, so the node needs no lock.
+
+Reads, changes of members and transfers are optional. Each method counts only with exactly these parameters::
+
+        def begin_read(self, token): ...               # later, call self.read_done(token, index)
+        def begin_change(self, voters, learners): ...  # returns whether the node, which leads, has begun the change
+        def current_members(self): ...                 # returns the Members in force
+        def begin_transfer(self, to): ...              # the node, which leads, hands leadership to this server
 """
 
 import queue
@@ -32,8 +39,15 @@ class Adapter(AdapterBase):
 
     _raftkit: "_Driver"
 
-    def __init__(self, peers: Sequence[Peer], me: int, persister: Persister, apply_ch: ApplyChannel) -> None:
-        self._raftkit = _Driver(self, peers, me, persister, apply_ch)
+    def __init__(
+        self,
+        peers: Sequence[Peer],
+        me: int,
+        persister: Persister,
+        apply_ch: ApplyChannel,
+        voters: Sequence[int] | None = None,
+    ) -> None:
+        self._raftkit = _Driver(self, peers, me, persister, apply_ch, voters)
         self._raftkit.run()
 
     # -- for the subclass to write ---------------------------------------------
@@ -50,8 +64,11 @@ class Adapter(AdapterBase):
         """Give a message to the node."""
         raise NotImplementedError
 
-    def propose(self, command: Any) -> int:
-        """Give a command to the node, which leads; return how many of the service's commands its log then has."""
+    def propose(self, command: Any) -> int | None:
+        """Give a command to the node, which leads; return how many of the service's commands its log then has.
+
+        Return None if the node refuses the command, as during a transfer.
+        """
         raise NotImplementedError
 
     def compact(self, applied: int, snapshot: bytes) -> None:
@@ -75,7 +92,8 @@ class Adapter(AdapterBase):
         """Propose a command, if this server leads."""
         with self._raftkit.lock:
             term, leads = self._raftkit.method("state")()
-            return (self._raftkit.method("propose")(command), term, True) if leads else (-1, term, False)
+            index = self._raftkit.method("propose")(command) if leads else None
+            return (-1, term, False) if index is None else (index, term, True)
 
     def get_state(self) -> tuple[int, bool]:
         """The term, and whether this server leads."""
@@ -89,6 +107,34 @@ class Adapter(AdapterBase):
             if index > self._raftkit.compacted:
                 self._raftkit.compacted = index
                 self._raftkit.method("compact")(index, snapshot)
+
+    # -- the optional parts of the contract: a subclass gets those that it has written -----
+
+    def _raftkit_read_index(self) -> int | None:
+        answers: queue.SimpleQueue[int | None] = queue.SimpleQueue()
+        with self._raftkit.lock:
+            token = self._raftkit.open_read(answers)
+            self._raftkit.method("begin_read")(token)
+        try:
+            return answers.get(timeout=self.read_seconds)
+        except queue.Empty:
+            self._raftkit.reads.pop(token, None)
+            return None
+
+    def _raftkit_change_members(self, voters: Sequence[int], learners: Sequence[int]) -> Any:
+        with self._raftkit.lock:
+            _, leads = self._raftkit.method("state")()
+            return leads and self._raftkit.method("begin_change")(voters, learners)
+
+    def _raftkit_get_members(self) -> Any:
+        with self._raftkit.lock:
+            return self._raftkit.method("current_members")()
+
+    def _raftkit_transfer_leadership(self, to: int) -> None:
+        with self._raftkit.lock:
+            _, leads = self._raftkit.method("state")()
+            if leads:
+                self._raftkit.method("begin_transfer")(to)
 
     # -- inside ----------------------------------------------------------------
 
@@ -104,10 +150,8 @@ class Adapter(AdapterBase):
 class _Driver(Driver):
     """Runs an adapter with threads."""
 
-    def __init__(
-        self, adapter: Adapter, peers: Sequence[Peer], me: int, persister: Persister, apply_ch: ApplyChannel
-    ) -> None:
-        super().__init__(adapter, peers, me, persister, apply_ch)
+    def __init__(self, adapter: Adapter, *arguments: Any) -> None:
+        super().__init__(adapter, *arguments)
         self.lock = threading.RLock()
         self._turns = {peer: threading.Lock() for peer in self.others if self.replies}
         self.committed = queue.SimpleQueue()

@@ -1,7 +1,7 @@
 """A base class for adapters of libraries that use asyncio.
 
-It works like :class:`raftkit.contract.adapter.Adapter`, but ``open``, ``tick``, ``step``, ``propose`` and ``compact``
-are coroutines. Only one of them runs at a time, so none of them may wait for another server.
+It works like :class:`raftkit.contract.adapter.Adapter`, but ``open``, ``tick``, ``step``, ``propose``, ``compact``
+and the optional ``begin_`` methods are coroutines. Only one runs at a time, so none may wait for another server.
 """
 
 import asyncio
@@ -18,8 +18,15 @@ class AsyncAdapter(AdapterBase):
 
     _raftkit: "_Driver"
 
-    def __init__(self, peers: Sequence[Peer], me: int, persister: Persister, apply_ch: ApplyChannel) -> None:
-        self._raftkit = _Driver(self, peers, me, persister, apply_ch)
+    def __init__(
+        self,
+        peers: Sequence[Peer],
+        me: int,
+        persister: Persister,
+        apply_ch: ApplyChannel,
+        voters: Sequence[int] | None = None,
+    ) -> None:
+        self._raftkit = _Driver(self, peers, me, persister, apply_ch, voters)
         self._raftkit.run()
 
     # -- for the subclass to write ---------------------------------------------
@@ -35,8 +42,11 @@ class AsyncAdapter(AdapterBase):
         """Give a message to the node."""
         raise NotImplementedError
 
-    async def propose(self, command: Any) -> int:
-        """Give a command to the node, which leads; return how many of the service's commands its log then has."""
+    async def propose(self, command: Any) -> int | None:
+        """Give a command to the node, which leads; return how many of the service's commands its log then has.
+
+        Return None if the node refuses the command, as during a transfer.
+        """
         raise NotImplementedError
 
     async def compact(self, applied: int, snapshot: bytes) -> None:
@@ -49,9 +59,8 @@ class AsyncAdapter(AdapterBase):
         """Propose a command, if this server leads."""
         async with self._raftkit.lock:
             term, leads = self._raftkit.method("state")()
-            return (
-                (await self._raftkit.method("propose")(command), term, True) if leads else (-1, term, False)
-            )
+            index = await self._raftkit.method("propose")(command) if leads else None
+            return (-1, term, False) if index is None else (index, term, True)
 
     async def get_state(self) -> tuple[int, bool]:
         """The term, and whether this server leads."""
@@ -65,6 +74,34 @@ class AsyncAdapter(AdapterBase):
             if index > self._raftkit.compacted:
                 self._raftkit.compacted = index
                 await self._raftkit.method("compact")(index, snapshot)
+
+    # -- the optional parts of the contract: a subclass gets those that it has written -----
+
+    async def _raftkit_read_index(self) -> int | None:
+        answers: asyncio.Queue[int | None] = asyncio.Queue()
+        async with self._raftkit.lock:
+            token = self._raftkit.open_read(answers)
+            await self._raftkit.method("begin_read")(token)
+        try:
+            return await asyncio.wait_for(answers.get(), self.read_seconds)
+        except TimeoutError:
+            self._raftkit.reads.pop(token, None)
+            return None
+
+    async def _raftkit_change_members(self, voters: Sequence[int], learners: Sequence[int]) -> Any:
+        async with self._raftkit.lock:
+            _, leads = self._raftkit.method("state")()
+            return leads and await self._raftkit.method("begin_change")(voters, learners)
+
+    async def _raftkit_get_members(self) -> Any:
+        async with self._raftkit.lock:
+            return self._raftkit.method("current_members")()
+
+    async def _raftkit_transfer_leadership(self, to: int) -> None:
+        async with self._raftkit.lock:
+            _, leads = self._raftkit.method("state")()
+            if leads:
+                await self._raftkit.method("begin_transfer")(to)
 
     # -- inside ----------------------------------------------------------------
 
@@ -80,15 +117,8 @@ class AsyncAdapter(AdapterBase):
 class _Driver(Driver):
     """Runs an adapter in an event loop."""
 
-    def __init__(
-        self,
-        adapter: AsyncAdapter,
-        peers: Sequence[Peer],
-        me: int,
-        persister: Persister,
-        apply_ch: ApplyChannel,
-    ) -> None:
-        super().__init__(adapter, peers, me, persister, apply_ch)
+    def __init__(self, adapter: AsyncAdapter, *arguments: Any) -> None:
+        super().__init__(adapter, *arguments)
         self.lock = asyncio.Lock()
         self._turns = {peer: asyncio.Lock() for peer in self.others}
         self.committed = asyncio.Queue()

@@ -5,8 +5,10 @@ import re
 from collections.abc import Collection
 from pathlib import Path
 
-from raftkit.contract import Location, built_files
-from raftkit.model import Clock
+import msgspec
+
+from raftkit.contract import Location, built_files, go_parts
+from raftkit.model import Clock, OptionalParts
 from raftkit.worlds.go._course_files import is_harness
 from raftkit.worlds.go._lab_layout import LabLayout, read_shape
 from raftkit.worlds.go._modules import write_requirements
@@ -23,6 +25,7 @@ OLDEST_GO = (1, 21)
 """Our driver's Go. From 1.22 on loop variables mean something else: a student's line is never raised that far."""
 _PACKAGE = re.compile(r"^package\s+(\w+)", re.MULTILINE)
 _WITH_PERSISTER = re.compile(r"^.*// only with a persister$", re.MULTILINE)
+_WITH_CHANGES = re.compile(r"^.*// only with changes of members$", re.MULTILINE)
 _GO_LINE = re.compile(r"^go\s+(\d+)\.(\d+)(\S*)", re.MULTILINE)
 
 
@@ -46,7 +49,7 @@ def write_overlay(
     put_in_module(seen, root, module, toolchain)
     texts = {file: seen.read(file) for file in built_files(package)}
     shape = read_shape(location, texts, module)
-    _put_driver(seen, root, shape, location.module, module)
+    _put_driver(seen, root, shape, location, module)
     _put_package(seen, root / shape.peers.removeprefix(f"{module}/"), "labrpc.go")
     for file, text in texts.items():
         if file in left_out or is_harness(text):
@@ -57,17 +60,22 @@ def write_overlay(
         tester = root / shape.persister.removeprefix(f"{module}/")
         _put_package(seen, tester, "persister.go", "annotations.go")
         if shape.peers == shape.persister == shape.messages:  # no lab: an adapter for a library
-            _put_package(seen, tester, "adapter.go", "memory.go", "messages.go", "service.go")
+            _put_package(seen, tester, "adapter.go", "memory.go", "messages.go", "parts.go", "service.go")
     return seen, write_module(seen, root, module, folder)
 
 
-def _put_driver(seen: Replacements, root: Path, shape: LabLayout, package: str, module: str) -> None:
-    names = {"LABRPC": shape.peers, "MESSAGES": shape.messages, "PERSISTER": shape.persister, "RAFT": package}
-    names["RECORDER"] = f"{module}/{RECORDER}"
+def _put_driver(seen: Replacements, root: Path, shape: LabLayout, location: Location, module: str) -> None:
+    names = {"LABRPC": shape.peers, "MESSAGES": shape.messages, "PERSISTER": shape.persister}
+    names |= {"RAFT": location.module, "RECORDER": f"{module}/{RECORDER}"}
+    parts = go_parts(location.path)
+    declared = b"" if parts == OptionalParts() else msgspec.msgpack.encode(parts)
     for file in sorted((SOURCE / "world").glob("*.go")):
         text = file.read_text(encoding="utf-8")
         if not shape.persister:
             text = _WITH_PERSISTER.sub("", text)
+        if not parts.changes:
+            text = _WITH_CHANGES.sub("", text)
+        text = text.replace("RAFTKIT_PARTS", "".join(f"\\x{byte:02x}" for byte in declared))
         for name, path in names.items():
             text = text.replace(f'"RAFTKIT_{name}"', json.dumps(path))
         seen.put(root / DRIVER / file.name, text)

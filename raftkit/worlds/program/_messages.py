@@ -17,7 +17,7 @@ class _Event(msgspec.Struct, frozen=True, kw_only=True, tag_field="type", gc=Fal
     time: int
 
 
-class Init(_Event, frozen=True, kw_only=True, tag="init", gc=False):
+class Init(_Event, frozen=True, kw_only=True, tag="init", gc=False, omit_defaults=True):
     """The first line: the program's server number, and what it saved before it crashed."""
 
     server: int
@@ -25,6 +25,7 @@ class Init(_Event, frozen=True, kw_only=True, tag="init", gc=False):
     seed: int
     state: msgspec.Raw
     snapshot: str | None
+    voters: tuple[int, ...] | None = None
 
 
 class Wake(_Event, frozen=True, kw_only=True, tag="wake", gc=False):
@@ -65,7 +66,33 @@ class TakeSnapshot(_Event, frozen=True, kw_only=True, tag="snapshot", gc=False):
     snapshot: str
 
 
-ToProgram = Init | Wake | Request | Reply | Start | GetState | TakeSnapshot
+class Read(_Event, frozen=True, kw_only=True, tag="read", gc=False):
+    """The service wants to read; wants a ReadDone, now or at a later event."""
+
+    token: int
+
+
+class ChangeMembers(_Event, frozen=True, kw_only=True, tag="change_members", gc=False):
+    """The tester asks for this configuration; wants a Change."""
+
+    voters: list[int]
+    learners: list[int]
+
+
+class GetMembers(_Event, frozen=True, kw_only=True, tag="get_members", gc=False):
+    """The tester asks for the configuration in force; wants Members."""
+
+
+class TransferLeadership(_Event, frozen=True, kw_only=True, tag="transfer_leadership", gc=False):
+    """The tester asks this server to hand leadership to another."""
+
+    to: int
+
+
+ToProgram = (
+    Init | Wake | Request | Reply | Start | GetState | TakeSnapshot
+    | Read | ChangeMembers | GetMembers | TransferLeadership
+)  # fmt: skip
 
 
 # -- from a program -----------------------------------------------------------------
@@ -134,8 +161,42 @@ class Names(_Output, frozen=True, kw_only=True, tag="names", gc=False, omit_defa
     first_index: int | None = None
 
 
+class Parts(_Output, frozen=True, kw_only=True, tag="parts", gc=False):
+    """The optional parts that the program has; only at ``init``."""
+
+    reads: bool = False
+    lease_drift: float | None = None
+    changes: str | None = None
+    in_force: str = "appended"
+    has_learners: bool = False
+    transfers: bool = False
+
+
+class ReadDone(_Output, frozen=True, kw_only=True, tag="read_done", gc=False):
+    """The service may serve this read once it has applied ``index``; null refuses the read."""
+
+    token: int
+    index: int | None
+
+
+class Change(_Output, frozen=True, kw_only=True, tag="change", gc=False):
+    """Whether this server has begun the change of members."""
+
+    begun: bool
+
+
+class Members(_Output, frozen=True, kw_only=True, tag="members", gc=False):
+    """The configuration in force at this server."""
+
+    voters: tuple[int, ...]
+    learners: tuple[int, ...] = ()
+    old_voters: tuple[int, ...] = ()
+
+
 class Done(_Output, frozen=True, kw_only=True, tag="done", gc=False):
     """That was all: time may go on."""
 
 
-FromProgram = Send | Respond | Save | Apply | WakeAt | Answer | Names | Done
+FromProgram = (
+    Send | Respond | Save | Apply | WakeAt | Answer | Names | Parts | ReadDone | Change | Members | Done
+)

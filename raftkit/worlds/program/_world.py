@@ -11,7 +11,7 @@ from typing import Any
 
 import msgspec
 
-from raftkit.contract import FIRST_INDEXES, PAPER_FIELDS, PAPER_METHODS
+from raftkit.contract import FIRST_INDEXES, PAPER_FIELDS, PAPER_METHODS, PART_NAMES, declared_parts
 from raftkit.model import Verdict
 from raftkit.simulator import NEVER, TRUE_RATE, DriftingClock
 from raftkit.text import shorten
@@ -19,6 +19,7 @@ from raftkit.worlds.messages import (
     AfterKillState,
     ApplyMessage,
     CreateServer,
+    Declared,
     DeliverReply,
     DeliverRequest,
     FailSave,
@@ -26,6 +27,7 @@ from raftkit.worlds.messages import (
     GetState,
     GrownList,
     Idle,
+    Invoke,
     KillServer,
     LogLine,
     NamesGiven,
@@ -54,6 +56,12 @@ LONGEST_NAME = 1_000
 LONGEST_LOG_LINE = 2_000
 LONGEST_SHOWN = 300
 _NUMBER = 1 << 62
+_QUESTIONS: dict[type, str] = {
+    said.Answer: "`start` or `get_state`",
+    said.Change: "`change_members`",
+    said.Members: "`get_members`",
+}
+"""The lines that answer an event before its `done`, and these events."""
 _pack = msgspec.msgpack.Encoder().encode
 _unpack = msgspec.msgpack.Decoder().decode
 _from_json = msgspec.json.Decoder().decode
@@ -82,8 +90,11 @@ class ProgramWorld:
         self._sent: dict[int, said.Send] = {}
         """Messages whose replies may still come."""
         self._request: DeliverRequest | None = None
-        self._question: Start | GetState | None = None
-        """What the program is to answer before it is done."""
+        self._question: tuple[Start | GetState | Invoke, type] | None = None
+        """What the program is to answer before it is done, and with which line."""
+        self._reads: set[int] = set()
+        """The tokens of the open reads: the numbers of the harness's calls, which no restart repeats."""
+        self._may_declare = True
         self._is_frozen = self._is_over = False
         self._saves_left = -1
         """How many saves go well before one fails; below 0, none does."""
@@ -95,6 +106,10 @@ class ProgramWorld:
             said.WakeAt: self._on_wake,
             said.Answer: self._on_answer,
             said.Names: self._on_names,
+            said.Parts: self._on_parts,
+            said.ReadDone: self._on_read_done,
+            said.Change: self._on_change,
+            said.Members: self._on_members,
         }
 
     # -- the World protocol --------------------------------------------------
@@ -201,11 +216,13 @@ class ProgramWorld:
             case DeliverReply(call=call, reply=reply):
                 self._deliver_reply(self._sent.pop(call), reply)
             case Start(command=command):
-                self._question = message
+                self._question = message, said.Answer
                 self._tell(said.Start(time=self._time, command=_unpack(command)))
             case GetState():
-                self._question = message
+                self._question = message, said.Answer
                 self._tell(said.GetState(time=self._time))
+            case Invoke():
+                self._invoke(message)
             case Snapshot(call=call, index=index, snapshot=snapshot):
                 self._tell(said.TakeSnapshot(time=self._time, index=index, snapshot=_to_text(snapshot)))
                 self._answer(call, None)
@@ -224,9 +241,26 @@ class ProgramWorld:
                 seed=self._seed,
                 state=msgspec.Raw(message.state or b"null"),
                 snapshot=_to_text(message.snapshot) if message.snapshot else None,
+                voters=message.voters,
             )
         )
+        self._may_declare = False
         self._answer(message.call, None)
+
+    def _invoke(self, message: Invoke) -> None:
+        match message.method, _unpack(message.args):
+            case "read_index", []:
+                self._reads.add(message.call)
+                self._tell(said.Read(time=self._time, token=message.call))
+            case "change_members", [voters, learners]:
+                self._question = message, said.Change
+                self._tell(said.ChangeMembers(time=self._time, voters=voters, learners=learners))
+            case "get_members", []:
+                self._question = message, said.Members
+                self._tell(said.GetMembers(time=self._time))
+            case "transfer_leadership", [to]:
+                self._tell(said.TransferLeadership(time=self._time, to=to))
+                self._answer(message.call, None)
 
     def _deliver_reply(self, sent: said.Send, reply: bytes | None) -> None:
         if reply is not None:  # a program is not told about lost messages
@@ -252,7 +286,7 @@ class ProgramWorld:
                 if not self._is_over:  # its disk may have failed
                     self._takers[type(output)](output)
             if self._question is not None and not self._is_over:
-                raise _no_answer(event)
+                raise _no_answer(event, self._question[1])
         except Nonsense as nonsense:
             self._take_log(self._process)
             self._break(nonsense)
@@ -317,12 +351,16 @@ class ProgramWorld:
             span_ns = self._wake_at_us * US - self._clock.at(self._now_ns)
             self._wake_ns = min(self._now_ns + max(self._clock.true_ns(span_ns), SHORTEST_NAP_NS), NEVER)
 
-    def _on_answer(self, output: said.Answer) -> None:
+    def _question_of(self, output: said.Answer | said.Change | said.Members) -> Start | GetState | Invoke:
+        """Close the question that a line answers."""
         question, self._question = self._question, None
-        if question is None:
-            raise _wrong(
-                output, "answered without a question", "one `answer` to each `start` or `get_state` event"
-            )
+        if question is None or question[1] is not type(output):
+            wanted = f"one `{_tag(type(output))}` to each {_QUESTIONS[type(output)]} event"
+            raise _wrong(output, "answered without a question", wanted)
+        return question[0]
+
+    def _on_answer(self, output: said.Answer) -> None:
+        question = self._question_of(output)
         if max(abs(output.index), abs(output.term)) >= _NUMBER:
             raise _wrong(
                 output, "answered with an index or a term that is out of range", "an index and a term"
@@ -340,6 +378,34 @@ class ProgramWorld:
         if (output.first_index or 0) not in FIRST_INDEXES:
             raise _wrong(output, "gave a first_index that is out of range", f"0 to {FIRST_INDEXES[-1]}")
         self._outputs.append(NamesGiven(self._server, self._incarnation, output.names, output.first_index))
+
+    def _on_parts(self, output: said.Parts) -> None:
+        if not self._may_declare:
+            raise _wrong(output, "declared its parts twice, or too late", "one line `parts`, at `init`")
+        self._may_declare = False
+        try:
+            parts = declared_parts(msgspec.structs.asdict(output))
+        except ValueError as error:
+            raise _wrong(output, f"declared parts that are not understood: {error}", PART_NAMES) from None
+        self._outputs.append(Declared(self._server, self._incarnation, parts))
+
+    def _on_read_done(self, output: said.ReadDone) -> None:
+        if output.token not in self._reads:
+            raise _wrong(output, "ended a read that is not open", "at most one `read_done` for each `read`")
+        if not 0 <= (output.index or 0) < _NUMBER:
+            raise _wrong(output, "ended a read with an index that is out of range", "0 or more, or null")
+        self._reads.remove(output.token)
+        self._answer(output.token, output.index)
+
+    def _on_change(self, output: said.Change) -> None:
+        self._answer(self._question_of(output).call, output.begun)
+
+    def _on_members(self, output: said.Members) -> None:
+        question = self._question_of(output)
+        sets = [sorted(set(each)) for each in (output.voters, output.learners, output.old_voters)]
+        if any(not 0 <= server < self._servers for each in sets for server in each):
+            raise _wrong(output, "named a member that does not exist", f"servers 0 to {self._servers - 1}")
+        self._answer(question.call, sets)
 
     def _answer(self, call: int, value: Any) -> None:
         if not self._is_over:
@@ -387,13 +453,17 @@ def _wrong(output: said.FromProgram, summary: str, wanted: str) -> Nonsense:
     return Nonsense("WrongMessage", summary, line, wanted)
 
 
-def _no_answer(event: said.ToProgram) -> Nonsense:
+def _tag(line: Any) -> str:
+    return str(line.__struct_config__.tag)
+
+
+def _no_answer(event: said.ToProgram, answer: type) -> Nonsense:
     line = shorten(msgspec.json.encode(event).decode("utf-8", "replace"), LONGEST_SHOWN)
     return Nonsense(
         "NoAnswer",
         "did not answer",
         f"only `done` as the answer to {line}",
-        'a line {"type": "answer", ...} before `done`',
+        f'a line {{"type": "{_tag(answer)}", ...}} before `done`',
     )
 
 

@@ -9,17 +9,19 @@ import msgspec
 import pytest
 
 from raftkit.errors import RunFailed
-from raftkit.model import Limits, Verdict
+from raftkit.model import ChangeRule, InForce, Limits, OptionalParts, Verdict
 from raftkit.runner.child.watchdog import Watchdog
 from raftkit.worlds import (
     Answer,
     ApplyMessage,
     CreateServer,
+    Declared,
     DeliverReply,
     DeliverRequest,
     FailSave,
     FreezeServer,
     GetState,
+    Invoke,
     LogLine,
     Persisted,
     RpcReply,
@@ -54,14 +56,20 @@ def begin(tmp_path: Path) -> Iterator[Begin]:
     """Start server 1 of 3 as a program that writes these lines at these events, and let it begin."""
     worlds = []
 
-    def begin(*, saved: tuple[bytes, bytes] = (b"", b""), text: str = "", **lines: str) -> ProgramWorld:
+    def begin(
+        *,
+        saved: tuple[bytes, bytes] = (b"", b""),
+        text: str = "",
+        voters: tuple[int, ...] | None = None,
+        **lines: str,
+    ) -> ProgramWorld:
         program = tmp_path / "program"
         cases = "\n".join(f"    *'\"type\":\"{event}\"'*) echo '{line}' ;;" for event, line in lines.items())
         program.write_text(text or SCRIPT % cases)
         program.chmod(0o755)
         start = lambda: ProgramProcess(program, LIMITS, lambda now, sample: Watchdog(LIMITS, now, sample))  # noqa: E731
         worlds.append(world := ProgramWorld(start, seed=5))
-        world.send(CreateServer(1, 1, 1, 3, *saved))
+        world.send(CreateServer(1, 1, 1, 3, *saved, voters=voters))
         return world
 
     yield begin
@@ -200,6 +208,13 @@ WRONG = {
     "index-too-large": ('{"type":"apply","index":9000000000000000000,"command":1}', "WrongMessage"),
     "name-unknown": ('{"type":"names","names":{"ask":"judge"}}', "WrongMessage"),
     "first-index-negative": ('{"type":"names","names":{},"first_index":-1}', "WrongMessage"),
+    "part-unknown": ('{"type":"parts","writes":true}', "WrongMessage"),
+    "changes-unknown": ('{"type":"parts","changes":"all"}', "WrongMessage"),
+    "drift-too-large": ('{"type":"parts","reads":true,"lease_drift":2.5}', "WrongMessage"),
+    "lease-without-reads": ('{"type":"parts","lease_drift":0.1}', "WrongMessage"),
+    "read-unknown": ('{"type":"read_done","token":7,"index":1}', "WrongMessage"),
+    "change-unasked": ('{"type":"change","begun":true}', "WrongMessage"),
+    "members-unasked": ('{"type":"members","voters":[0]}', "WrongMessage"),
     "done-twice": (f"{DONE}\n{DONE}", "SpokeUnasked"),
 }
 
@@ -220,6 +235,67 @@ def test_who_does_not_answer_a_question_is_told_which(begin: Begin) -> None:
     (raised,) = said(world)
     assert raised.kind == "NoAnswer"
     assert "get_state" in raised.observed
+
+
+def test_a_program_declares_its_parts_and_is_told_the_first_voters(begin: Begin) -> None:
+    line = '{"type":"parts","reads":true,"lease_drift":0.1,"changes":"joint","in_force":"applied"}'
+    logged, declared, _ = everything(begin(voters=(0, 2), init=line), 0)
+    assert json.loads(logged.text)["voters"] == [0, 2]
+    parts = OptionalParts(
+        reads=True, lease_drift_ppm=100_000, changes=ChangeRule.JOINT, in_force=InForce.APPLIED
+    )
+    assert declared == Declared(1, 1, parts)
+
+
+@pytest.mark.parametrize("index", [4, None])
+def test_a_read_ends_at_a_later_event_and_only_once(begin: Begin, index: int | None) -> None:
+    world = begin(request=json.dumps({"type": "read_done", "token": 7, "index": index}))
+    said(world)
+    world.send(Invoke(7, 1, "read_index", pack([])))
+    assert events(world) == [{"type": "read", "time": 0, "token": 7}]
+    world.send(DeliverRequest(9, 0, 1, "confirm", b"[]"))
+    assert said(world) == [Answer(7, 1, pack(index))]
+    world.send(DeliverRequest(10, 0, 1, "confirm", b"[]"))
+    assert [each.summary for each in said(world)] == ["server 1 ended a read that is not open"]
+
+
+@pytest.mark.parametrize(
+    ("method", "fields", "line", "answer"),
+    [
+        ("change_members", {"voters": [0, 1], "learners": [2]}, '{"type":"change","begun":true}', True),
+        ("get_members", {}, '{"type":"members","voters":[1,0],"old_voters":[2]}', [[0, 1], [], [2]]),
+        ("transfer_leadership", {"to": 2}, "", None),
+    ],
+)
+def test_questions_about_members_are_answered_at_once(
+    begin: Begin, method: str, fields: dict[str, Any], line: str, answer: Any
+) -> None:
+    world = begin(**{method: line})
+    said(world)
+    world.send(Invoke(7, 1, method, pack([*fields.values()])))
+    logged, answered = everything(world, 0)
+    assert json.loads(logged.text) == {"type": method, "time": 0, **fields}
+    assert answered == Answer(7, 1, pack(answer))
+
+
+@pytest.mark.parametrize(
+    ("method", "lines", "summary"),
+    [
+        ("get_members", {}, "did not answer"),
+        ("get_members", {"get_members": '{"type":"change","begun":true}'}, "answered without a question"),
+        ("get_members", {"get_members": '{"type":"members","voters":[3]}'}, "member that does not exist"),
+        ("read_index", {"read": '{"type":"read_done","token":7,"index":-1}'}, "out of range"),
+        ("read_index", {"read": '{"type":"parts","reads":true}'}, "too late"),
+    ],
+)
+def test_a_wrong_answer_about_an_optional_part_is_shown(
+    begin: Begin, method: str, lines: dict[str, str], summary: str
+) -> None:
+    world = begin(**lines)
+    said(world)
+    world.send(Invoke(7, 1, method, pack([])))
+    (raised,) = said(world)
+    assert summary in raised.summary
 
 
 def test_a_program_that_ends_is_shown_with_its_last_words(begin: Begin) -> None:

@@ -25,11 +25,15 @@ func (n network) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.
 }
 
 func (n network) AppendEntries(_ raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, reply *raft.AppendEntriesResponse) error {
-	return n.call(to, "Raft.AppendEntries", args, reply)
+	return n.call(to, "Raft.AppendEntries", (*AppendEntriesRequest)(args), reply)
 }
 
 func (n network) RequestVote(_ raft.ServerID, to raft.ServerAddress, args *raft.RequestVoteRequest, reply *raft.RequestVoteResponse) error {
 	return n.call(to, "Raft.RequestVote", args, reply)
+}
+
+func (n network) TimeoutNow(_ raft.ServerID, to raft.ServerAddress, args *raft.TimeoutNowRequest, reply *raft.TimeoutNowResponse) error {
+	return n.call(to, "Raft.TimeoutNow", args, reply)
 }
 
 // A Snapshot is a message of the library's with what goes behind it.
@@ -68,6 +72,10 @@ func (rf *Raft) AppendEntries(args *raft.AppendEntriesRequest, reply *raft.Appen
 func (rf *Raft) RequestVote(args *raft.RequestVoteRequest, reply *raft.RequestVoteResponse) {
 	defer rf.save()
 	rf.requests.RequestVote("", "", args, reply)
+}
+
+func (rf *Raft) TimeoutNow(args *raft.TimeoutNowRequest, reply *raft.TimeoutNowResponse) {
+	rf.requests.TimeoutNow("", "", args, reply)
 }
 
 func (rf *Raft) InstallSnapshot(args *Snapshot, reply *raft.InstallSnapshotResponse) {

@@ -11,6 +11,9 @@ import (
 // For part 2D it also has Compact(image []byte): the node forgets the entries that it has applied, and keeps the image
 // in their place. If the node wants to know which messages were lost, it has Lost(message M). If commands are saved in
 // another form than they were proposed in, it has Waiting() int: how many in the log are not yet applied.
+//
+// For the optional parts that the comment raftkit:parts declares, it has BeginRead, BeginChange, CurrentMembers and
+// BeginTransfer: see parts.go.
 type Library[M any] interface {
 	Tick()                            // time has passed
 	Step(message M) error             // a message has arrived
@@ -22,6 +25,8 @@ type Library[M any] interface {
 // An Adapter has all that the lab wants of a Raft: embed it in yours.
 type Adapter[M any] struct {
 	*Service
+	ReadTimeout time.Duration // after which a read is refused, unless ReadDone was called
+
 	lock   sync.Mutex // over the library
 	raft   Library[M]
 	peers  []*ClientEnd
@@ -29,11 +34,13 @@ type Adapter[M any] struct {
 	asker  int      // the server whose message is being handled, or -1
 	answer *Message // to that one
 	isDead bool
+	token  uint64   // of the last read
+	reads  sync.Map // by token, the channel for the answer to each open read
 }
 
 // New returns an adapter that does nothing before Run.
 func New[M any](peers []*ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg) *Adapter[M] {
-	return &Adapter[M]{Service: NewService(persister, applyCh), peers: peers, me: me, asker: -1}
+	return &Adapter[M]{Service: NewService(persister, applyCh), ReadTimeout: time.Second, peers: peers, me: me, asker: -1}
 }
 
 // Run lets the library live, with a tick at every interval.

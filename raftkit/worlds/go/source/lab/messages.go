@@ -12,7 +12,8 @@ type Fields struct {
 	LogTerm uint64      // the term of the entry at Index
 	Entries interface{} // a slice of structs, with Term and Command; docs/contract.md says how to declare other names
 	Commit  uint64
-	Accepts bool // of an answer: it grants a vote, or the logs agree up to Index
+	Accepts bool     // of an answer: it grants a vote, or the logs agree up to Index
+	Members *Members // of a snapshot: the configuration at Index
 }
 
 // A Message is one of the library's, on its way.
@@ -62,6 +63,11 @@ func (a *Adapter[M]) InstallSnapshot(message *Message, reply *Message) {
 // Other takes what is none of these.
 func (a *Adapter[M]) Other(message *Message, reply *Message) { a.receive(message, reply, "") }
 
+// OneWay takes what has no reply, such as TimeoutNow: all that the library then sends are requests.
+func (a *Adapter[M]) OneWay(message *Message, reply *Message) {
+	a.do(func() { a.raft.Step(decode[M](message.Content)) })
+}
+
 func (a *Adapter[M]) receive(message *Message, reply *Message, answer string) {
 	a.do(func() {
 		a.asker, a.answer = message.Sender, nil
@@ -84,6 +90,9 @@ func (m *Message) RaftkitView() interface{} {
 		shown["CandidateId"], shown["LastLogIndex"], shown["LastLogTerm"] = m.Sender, fields.Index, fields.LogTerm
 	case "InstallSnapshot":
 		shown["LastIncludedIndex"], shown["LastIncludedTerm"] = fields.Index, fields.LogTerm
+		if fields.Members != nil {
+			shown["Members"] = fields.Members
+		}
 	case "AppendEntries", "Heartbeat":
 		shown["PrevLogIndex"], shown["PrevLogTerm"] = fields.Index, fields.LogTerm
 		shown["Entries"], shown["LeaderCommit"] = fields.Entries, fields.Commit
@@ -95,8 +104,8 @@ func (m *Message) RaftkitView() interface{} {
 			shown["MatchIndex"] = fields.Index
 		}
 	}
-	if m.Content == nil {
-		delete(shown, "Term") // the library has not answered
+	if m.Content == nil || m.kind == "OneWay" && m.Term == 0 {
+		delete(shown, "Term") // the library has not answered, or has not said its term
 	}
 	return shown
 }
