@@ -342,6 +342,46 @@ class Code:
     lines: tuple[SourceLine, ...] = ()
 
 
+class Layer(StrEnum):
+    """Where the bug of a failed key/value service is."""
+
+    RAFT = "raft"
+    SERVICE = "service"
+    UNDECIDED = "undecided"
+
+
+class Basis(StrEnum):
+    """What a blame rests on."""
+
+    RULE = "rule"  # a rule is broken that only one of the two can break
+    LINE = "line"  # the line of an exception or of a deadlock
+    REFERENCE = "reference"  # the test fails with raftkit's own code in place of the other layer
+    RATES = "rates"  # it fails much more often on the user's Raft than on raftkit's; this is no proof
+    NONE = "none"
+
+
+@dataclass(frozen=True, slots=True)
+class Blame:
+    """Whether Raft or the key/value service above it has failed.
+
+    Attributes:
+        text: What shows it, for people.
+        is_final: Whether all runs have been made that raftkit would make for this question.
+    """
+
+    layer: Layer
+    basis: Basis
+    text: str
+    is_final: bool = False
+
+    @property
+    def words(self) -> str:
+        """What follows the failure's kind in its first line."""
+        if self.layer is Layer.RAFT:
+            return "probably in Raft" if self.basis is Basis.RATES else "in Raft"
+        return "in the service" if self.layer is Layer.SERVICE else "in Raft or the service"
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Failure:
     """What broke. The texts are for people; explanations read ``servers``, ``term``, ``index`` and ``evidence``.
@@ -359,6 +399,7 @@ class Failure:
         servers: The servers that it is about; the first is the one to look at.
         code: The line that took the wrong step, if a watched run has found it.
         is_watch_deferred: Whether a watched run would have taken too long; ``raftkit why`` makes it.
+        blame: Raft or the service, if the implementation is a key/value service.
     """
 
     kind: str
@@ -378,6 +419,12 @@ class Failure:
     evidence: Evidence | None = None
     code: Code | None = None
     is_watch_deferred: bool = False
+    blame: Blame | None = None
+
+    @property
+    def title(self) -> str:
+        """How its first line begins: ``NotLinearizable in the service``."""
+        return f"{self.kind} {self.blame.words}" if self.blame else self.kind
 
     @property
     def findings(self) -> Evidence:

@@ -282,6 +282,13 @@ LINEARIZABILITY = PaperRule(
     "Find the commands of the operations that are shown. At which index was each command applied, on "
     "which servers, and in which term was that entry committed?",
 )
+SERVICE_DUTIES = PaperRule(
+    "Raft §5.3, §7",
+    "Raft keeps its rules only if the service leaves its log and its saved state alone. A command belongs to the "
+    "log once it is started, and a snapshot covers only commands that the service has applied.",
+    "check that the service never changes a command after start() or after it was applied, never saves through the "
+    "persister, and gives snapshot() the last index that it has applied",
+)
 ANSWERS = PaperRule(
     "Raft §8, §5.4",
     "If a majority of the servers run and can reach each other, they elect a leader, and requests of "

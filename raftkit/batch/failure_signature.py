@@ -7,7 +7,8 @@ failure and its *place*:
 * for a deadlock, the own line at which each thread of the circle stands;
 * for a check of the test, the test and its step;
 * for an invariant of Raft (two leaders in one term, a lost entry), nothing: it breaks in whatever test
-  happens to run. The failure's variant says in which way it broke.
+  happens to run. The failure's variant says in which way it broke;
+* for a check of a key/value service, nothing; the cause that its trace shows takes the place of the variant.
 """
 
 import os
@@ -82,6 +83,9 @@ def failure_signature(result: Result, implementation: str) -> FailureSignature |
     frames = _innermost_own_frames(failure, implementation)
     place = " + ".join(frames)
     functions = " + ".join(f"{frame.file} in {frame.function}" for frame in frames.values())
+    if has_trait(failure.kind, Trait.SERVICE) and failure.blame:  # the threads that wait say little
+        place = functions = ""
+        failure = replace(failure, variant=failure.explanation.cause if failure.explanation else "")
     if not place and (has_trait(failure.kind, Trait.BY_STEP) or result.verdict is Verdict.VACUOUS):
         place = _step(result, failure)
     moment_ns = failure.where.at_ns if failure.where else result.lab_ns

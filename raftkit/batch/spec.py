@@ -37,6 +37,7 @@ class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
         title: The lab's title.
         cost: Processor time relative to an ordinary test.
         chaos: The options for drawing a suite from each seed; None if the test has a suite.
+        has_clerks: Whether it tests a key/value service.
     """
 
     name: str
@@ -48,6 +49,7 @@ class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
     servers: int
     cost: float
     chaos: ChaosOptions | None = None
+    has_clerks: bool = False
 
 
 class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):

@@ -32,6 +32,7 @@ def name_tests(tests: Sequence[Test]) -> tuple[PlannedTest, ...]:
             title=test.title,
             servers=test.servers,
             cost=test.cost,
+            has_clerks=bool(test.clerks),
         )
     return tuple(found.values())
 

@@ -5,6 +5,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+import msgspec
+
 from raftkit.batch.counts import Line, counts_table
 from raftkit.batch.failure_groups import Group
 from raftkit.batch.failure_signature import FailureSignature
@@ -13,7 +15,8 @@ from raftkit.batch.run_folder import repeat_run
 from raftkit.batch.spec import BatchSpec
 from raftkit.batch.statistics import sentence
 from raftkit.contract import title_of
-from raftkit.past_runs.text import watched_lines
+from raftkit.model import Blame
+from raftkit.past_runs.text import blame_in, watched_lines
 from raftkit.paths import RUNS
 from raftkit.report.console import WORDS
 from raftkit.report.failure_layout import relative_path
@@ -23,10 +26,11 @@ from raftkit.report.totals import RunVerdict
 from raftkit.text import format_count, format_duration, pluralize, sanitize_line
 
 
-def failure_title(broke: FailureSignature) -> str:
+def failure_title(broke: FailureSignature, blame: Blame | None = None) -> str:
     """What broke, in one line: ``LeaderCompletenessViolated: the leader of term 2 lacks ...``."""
     place = f" at {broke.place}" if broke.place else ""
-    return sanitize_line(f"{broke.kind}{place}: {short_headline(broke.summary)}")
+    layer = f" {blame.words}" if blame else ""
+    return sanitize_line(f"{broke.kind}{layer}{place}: {short_headline(broke.summary)}")
 
 
 def first_test(group: Group) -> str:
@@ -55,6 +59,7 @@ def group_report(progress: RunProgress, group: Group) -> dict[str, Any]:
         "kind": group.broke.kind,
         "place": group.broke.place,
         "summary": group.broke.summary,
+        **({"blame": msgspec.to_builtins(blame)} if (blame := _blame(progress, group)) else {}),
         "verdict": group.verdict.value,
         "count": group.count,
         "tests": group.tests,
@@ -152,7 +157,7 @@ def _name_in_shell(folder: Path) -> str:
 
 def _group(progress: RunProgress, group: Group, width: int | None) -> Iterator[Line]:
     style = "yellow" if group.verdict.is_inconclusive else "red"
-    yield f"{format_count(group.count):>5} ×  {failure_title(group.broke)}", style
+    yield f"{format_count(group.count):>5} ×  {failure_title(group.broke, _blame(progress, group))}", style
     first, kept = group.first[0], group.kept[0] if group.kept else None
     for entry in group.kept:
         if lines := watched_lines(progress.folder / entry.folder, 9, width):
@@ -167,6 +172,11 @@ def _group(progress: RunProgress, group: Group, width: int | None) -> Iterator[L
             yield f"         more     raftkit why {run_name(progress)}/{kept.folder}", ""
         elif not group.verdict.is_inconclusive:
             yield f"         smaller  raftkit shrink {run_name(progress)}/{kept.folder}", ""
+
+
+def _blame(progress: RunProgress, group: Group) -> Blame | None:
+    """Raft or the service, as found for the first failure that is kept."""
+    return blame_in(progress.folder / group.kept[0].folder) if group.kept else None
 
 
 def _inconclusive(progress: RunProgress) -> Iterator[str]:

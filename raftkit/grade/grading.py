@@ -126,7 +126,7 @@ class Grading:
         for key, prepared in self._prepared.items():
             if not self._journal.knows(key, prepared.digest):
                 remove_run_folder(evidence_folder(self.folder, key) / TRACES)  # of what was handed in before
-        self.warnings = tuple(same_code(self.prepared))
+        self.warnings = tuple(same_code(self.prepared, [test.test for test in self.rubric.tests]))
         for key, prepared in self._prepared.items():
             missing = self._remaining(prepared)
             self._left[key] = len(missing)

@@ -163,7 +163,7 @@ def _look(
     """Say what would be graded, and how long that takes; no submission is run, and nothing stays."""
     with tempfile.TemporaryDirectory(prefix="raftkit-grade-") as folder:
         prepared = [prepare(one, Path(folder) / one.key) for one in delivery.submissions]
-        alike = list(same_code(prepared))
+        alike = list(same_code(prepared, [test.test for test in rubric.tests]))
         if not (options.trust or options.trust_go):
             prepared = [with_go_checked(one, trust_go=False) for one in prepared]
     for text, style in preview(delivery, prepared, decisions.has_points):

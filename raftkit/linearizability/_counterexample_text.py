@@ -6,6 +6,7 @@
 Distances are those of reading, not of time: moments keep their order, and labels find room.
 """
 
+import re
 from collections.abc import Callable, Iterable
 from itertools import pairwise
 
@@ -94,7 +95,13 @@ def shown(value: Result) -> str:
     text = "[" + " ".join(value) + "]" if isinstance(value, tuple) else str(value)
     if text in ("", "[]"):
         return "nothing"
+    text = without_padding(text)
     return text if len(text) <= LONGEST_VALUE else "…" + text[-LONGEST_VALUE:]
+
+
+def without_padding(text: str) -> str:
+    """Shorten the dashes that make a value long, so that its other characters stay in view."""
+    return re.sub("-{10,}", "-…", text)
 
 
 def _is_before(operation: Operation, other: Operation) -> bool:

@@ -130,6 +130,8 @@ def _raising(error: TraceError) -> Lines:
 
 def _servers(lines: list[Line | None]) -> int:
     """How many servers there are, as far as these lines show."""
+    if stated := next((line.servers for line in lines if line is not None), 0):
+        return stated  # the other machines are clerks
     numbers = (
         max(len(line.life), (line.server if line.server is not None else -1) + 1, (line.target or -1) + 1)
         for line in lines

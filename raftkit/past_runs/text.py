@@ -10,7 +10,7 @@ from pathlib import Path
 import msgspec
 
 from raftkit.errors import NoSuchRun
-from raftkit.model import Result, Verdict
+from raftkit.model import Blame, Result, Verdict
 from raftkit.past_runs.history import OUTPUT_FILE, RUN_NAME, RunReport, SavedRun, TestReport
 from raftkit.past_runs.store import is_under_way
 from raftkit.report.decided import load_decided
@@ -151,6 +151,12 @@ def watched_lines(folder: Path, margin: int, width: int | None) -> list[str]:
     test = SavedRun(folder.parent).load_test(TestReport(folder=folder.name))
     recipe = _recipe(test)
     return cause_and_code(_result(test).failure, recipe.implementation.spec if recipe else "", margin, width)
+
+
+def blame_in(folder: Path) -> Blame | None:
+    """Return whether Raft or the service is blamed for the failure in a folder."""
+    failure = _result(SavedRun(folder.parent).load_test(TestReport(folder=folder.name))).failure
+    return failure.blame if failure else None
 
 
 def _is_worth_a_search(test: TestReport) -> bool:

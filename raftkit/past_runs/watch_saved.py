@@ -16,7 +16,7 @@ from raftkit.past_runs.replay import plan_replay
 from raftkit.paths import RESULT_FILE, states_file
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.request import RunRequest
-from raftkit.runner.watch_limits import can_be_watched
+from raftkit.runner.watch_limits import can_be_watched, has_open_blame
 from raftkit.stored_texts import read_failure
 
 
@@ -45,8 +45,8 @@ class SavedWatch:
         from raftkit.report.timeline import draw_beside  # slow to import
 
         with closing(RunnerClient()) as child:
-            self.make(child)
-        if states_file(self._folder / TRACE_FILE).exists():
+            failure = self.make(child)
+        if failure != self.result.failure or states_file(self._folder / TRACE_FILE).exists():
             with suppress(OSError):
                 draw_beside(self._folder / TRACE_FILE, self._folder / RESULT_FILE)
 
@@ -79,6 +79,8 @@ def find_unwatched(run: SavedRun) -> SavedWatch | None:
         failure=read_failure(kept.failure),
     )
     request = replace(plan.request, trace_file=str(trace))
-    if recipe.implementation.changed_files or not can_be_watched(request, result):
+    if recipe.implementation.changed_files or not (
+        can_be_watched(request, result) or has_open_blame(result.failure)
+    ):
         return None
     return SavedWatch(folder, request, result)

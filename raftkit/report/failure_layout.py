@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Sequence
 from textwrap import fill, wrap
 
-from raftkit.model import Clock, Code, ExplanationStep, Failure, FailureLocation, seconds
+from raftkit.model import Clock, Code, ExplanationStep, Failure, FailureLocation, Layer, seconds
 from raftkit.report.decided import NOT_THE_BUG, Decided, finding, steps
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.server_names import short_headline, short_server_names
@@ -56,8 +56,9 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
         *record.files,
         ("try", _prose(failure.advice, room)),
     )
-    head = f"{sanitize_line(failure.kind)}: {sanitize_line(short_headline(failure.summary))}"
+    head = f"{sanitize_line(failure.title)}: {sanitize_line(short_headline(failure.summary))}"
     lines = _hanging(head, width, "    ")
+    lines += [_row("blame", _prose(blame_text(record), room))] if failure.blame else []
     lines += [_row("cause", _prose(blamed, room))] if blamed else []
     lines += code_lines(failure.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width)
     lines += [_row(label, value) for label, value in rows if value]
@@ -80,6 +81,14 @@ def code_lines(code: Code | None, implementation: str, label: str, width: int | 
 def deferred_watch(record: ReportedResult) -> str:
     """Say how the line is found, if the failure has not been watched to save time."""
     return f"`raftkit why {record.result.id}` runs the test again, and looks for the line"
+
+
+def blame_text(record: ReportedResult) -> str:
+    """Say why Raft or the service is blamed, and how to get further if that is not decided."""
+    blame = record.result.failure.blame if record.result.failure else None
+    if blame is None or blame.is_final or blame.layer is not Layer.UNDECIDED:
+        return blame.text if blame else ""
+    return f"{blame.text}. `raftkit why {record.result.id}` makes more runs"
 
 
 def assumptions(failure: Failure) -> str:

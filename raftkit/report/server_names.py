@@ -6,9 +6,17 @@ Results and traces keep ``server 1``, word for word: these names are for what is
 import re
 
 _ONE = re.compile(r"\bserver (\d+)\b")
+_CLERK = re.compile(r"\bclerk (\d+)\b")
 _SEVERAL = re.compile(r"(?:\bthe )?\bservers (\d+(?:(?:, | and )\d+)*)\b")
 _HEADLINE = re.compile(r"(?:[A-Z]\w+: )?[^:]*")
 """What broke, behind its kind. An exception's own message comes after another colon."""
+
+
+def with_clerks(text: str, servers: int) -> str:
+    """Return a text with ``clerk 0`` for the first machine after the servers, which worlds call a server, too."""
+    return _ONE.sub(
+        lambda found: f"clerk {n - servers}" if (n := int(found[1])) >= servers else found[0], text
+    )
 
 
 def short_headline(text: str) -> str:
@@ -17,6 +25,6 @@ def short_headline(text: str) -> str:
 
 
 def short_server_names(text: str) -> str:
-    """Return a text with ``S0, S1 and S2`` for ``servers 0, 1 and 2``, and ``S3`` for ``server 3``."""
+    """Return a text with ``S0 and S1`` for ``servers 0 and 1``, ``S3`` for ``server 3``, ``C1`` for ``clerk 1``."""
     text = _SEVERAL.sub(lambda found: re.sub(r"(\d+)", r"S\1", found[1]), text)
-    return _ONE.sub(r"S\1", text)
+    return _CLERK.sub(r"C\1", _ONE.sub(r"S\1", text))

@@ -9,7 +9,7 @@ from textwrap import wrap
 from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import Clock, Explanation, Failure, Verdict, seconds
 from raftkit.paths import is_library_file
-from raftkit.report.failure_layout import assumptions, code_lines, deferred_watch, relative_path
+from raftkit.report.failure_layout import assumptions, blame_text, code_lines, deferred_watch, relative_path
 from raftkit.report.first_to_do import first_to_do
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.server_names import short_headline, short_server_names
@@ -63,7 +63,7 @@ class FailureGroup:
 def in_short(record: ReportedResult, implementation: str, width: int | None) -> list[str]:
     """Return what broke, its cause, the place in the code, and what to try."""
     room, failure = _room(width), _failure(record)
-    head = _cut("", sanitize_line(f"{failure.kind}: {_summary(failure)}"), room, LONGEST_HEAD)
+    head = _cut("", sanitize_line(f"{failure.title}: {_summary(failure)}"), room, LONGEST_HEAD)
     has_line = failure.code or own_line(failure)
     to_do = "" if has_line else first_to_do(implementation, record.result.part)
     place = _row("to do", to_do, room) if to_do else []
@@ -77,15 +77,20 @@ def in_short(record: ReportedResult, implementation: str, width: int | None) -> 
     cause = _row(label, text, room, LONGEST_TEXT) if text else []
     to_try = failure.advice or ("" if has_line else _look(failure))
     advice = [] if to_do or not to_try else _row("try", to_try, room, LONGEST_TEXT)
-    return [*head, *cause, *place, *advice]
+    blame = _row("blame", blame_text(record), room, LONGEST_TEXT) if failure.blame else []
+    return [*head, *blame, *cause, *place, *advice]
 
 
 def cause_and_code(failure: Failure | None, implementation: str, margin: int, width: int | None) -> list[str]:
-    """Return these two rows after ``margin`` spaces; nothing if no watched run has found the line."""
-    if failure is None or failure.code is None:
+    """Return these rows, and a service's blame, after ``margin`` spaces. For a Raft, only if the line is known."""
+    if failure is None or not (failure.code or failure.blame):
         return []
-    label, text = cause_of(failure)
-    cause = _cut(f"{'':{margin}}{label:<9}", sanitize_line(text), _room(width), LONGEST_TEXT)
+    rows = [("blame", failure.blame.text if failure.blame else ""), cause_of(failure)]
+    cause = [
+        line
+        for label, text in rows
+        for line in _cut(f"{'':{margin}}{label:<9}", sanitize_line(text), _room(width), LONGEST_TEXT)
+    ]
     return [*cause, *code_lines(failure.code, implementation, f"{'':{margin}}{'code':<9}", width)]
 
 
@@ -97,12 +102,12 @@ def cause_key(record: ReportedResult) -> tuple[str, ...]:
     """Return what is equal for failures of one cause."""
     failure = _failure(record)
     if code := own_line(failure):
-        return failure.kind, code
+        return failure.title, code
     explanation = failure.explanation or Explanation(source="", rule="")
     own = record.result.id if record.result.verdict is Verdict.VACUOUS or failure.kind == "SuiteError" else ""
     if explanation.cause:  # one about the whole cluster is the same, whichever check has noticed it
-        return (failure.kind, explanation.cause, own) if explanation.servers else (explanation.cause,)
-    return failure.kind, without_numbers(failure.variant), own
+        return (failure.title, explanation.cause, own) if explanation.servers else (explanation.cause,)
+    return failure.title, without_numbers(failure.variant), own
 
 
 def cause_of(failure: Failure) -> tuple[str, str]:

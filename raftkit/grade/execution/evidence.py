@@ -3,6 +3,7 @@
 import re
 import shlex
 import sys
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path, PurePath
 
@@ -10,7 +11,9 @@ import msgspec
 
 from raftkit.batch.failure_signature import FailureSignature
 from raftkit.batch.run_folder import case_folder, remove_run_folder, repeat_test, write_run_folder
+from raftkit.errors import ContractError
 from raftkit.grade.rubric import GradedTest
+from raftkit.grade.submissions.layers import spec_for
 from raftkit.grade.submissions.submission import UnpackedSubmission
 from raftkit.model import Failure, Limits, Result, RunMode, Verdict
 from raftkit.paths import RESULT_FILE
@@ -77,6 +80,8 @@ class Evidence:
 
     def _leave(self, folder: Path, test: GradedTest, prepared: UnpackedSubmission, result: Result) -> None:
         spec, mode = str(prepared.folder / prepared.implementation), prepared.mode(self._mode)
+        with suppress(ContractError):  # then that is the failure
+            spec = spec_for(spec, test.test)
         version = implementation(spec, spec)
         run = recipe(version, test.test.suite, result.seed, self._limits, mode)
         write_run_folder(

@@ -4,6 +4,7 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Callable
+from dataclasses import replace
 from functools import cache
 from pathlib import Path
 from typing import TypeAlias
@@ -15,6 +16,7 @@ from raftkit.batch.task import RunTask, TaskOutcome
 from raftkit.errors import ContractError, Refusal
 from raftkit.grade.execution.machine_health import machine_problem, possible_machine_fault
 from raftkit.grade.gradebook import STARVED
+from raftkit.grade.submissions.layers import spec_for
 from raftkit.model import SCHEDULE, Failure, Result, RunMode, Verdict
 from raftkit.past_runs.history import TRACE_FILE
 from raftkit.runner.child.abnormal_result import RunInfo
@@ -126,10 +128,18 @@ class GradingWorker:
     def _run(self, task: GradingTask, test: PlannedTest, *, is_claim: bool = False) -> Result:
         folder = Path(task.folder)
         folder.mkdir(parents=True, exist_ok=True)
+        try:
+            spec = spec_for(task.implementation, test)
+            if test.has_clerks:  # the check of the submission has seen only its Raft
+                self._child.check(spec, isolate=task.mode.isolate)
+        except ContractError as error:
+            if error.refusal is Refusal.UNFINISHED:
+                raise
+            return _cannot_run(test, task.seed, error)
         request = RunRequest(
             suite=test.suite,
             test=test.id,
-            implementation=task.implementation,
+            implementation=spec,
             seed=task.seed,
             limits=task.limits,
             trace_file=str(folder / TRACE_FILE),
@@ -181,6 +191,21 @@ def _starved(task: GradingTask, problem: str) -> GradingOutcome:
     why = f"loading the implementation did not finish; this happened twice, and {problem}"
     result = None if task.test is None else _not_judged(task.test, task.seed, STARVED, why)
     return GradingOutcome(task=task, result=result, unjudged=why, tries=2)
+
+
+def _cannot_run(test: PlannedTest, seed: int, error: ContractError) -> Result:
+    """The result of a test whose layer is missing or broken. The tests of the other layer still count."""
+    failure = Failure(
+        kind="ContractBroken",
+        summary=error.message,
+        expected=error.wanted,
+        observed=error.found,
+        advice=error.advice,
+        details=error.where,
+    )
+    return replace(
+        _not_judged(test, seed, failure.kind, failure.summary), verdict=Verdict.FAILED, failure=failure
+    )
 
 
 def _not_judged(test: PlannedTest, seed: int, kind: str, why: str) -> Result:

@@ -255,7 +255,7 @@ class _Reader:
                 raise
             raise key.place.error(
                 f"`{key.text}` is not a part of the lab",
-                advice="write 2A, 2B, 2C or 2D; for another file, add `suite:` with its name",
+                advice="write 2A, 2B, 2C, 2D or kv; for another file, add `suite:` with its name",
             ) from None
 
 

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import groupby
 from pathlib import PurePosixPath
 
+from raftkit.contract import SERVICE_FILE
 from raftkit.grade.submissions.archives import SubmissionError
 
 WANTED = ("raft.py", "raft/raft.py", "raft/__init__.py")
@@ -24,7 +25,8 @@ def implementation_in(
     """Return the implementation's path among these, which are relative to the submission's folder.
 
     Looked for are ``raft.py`` and a package ``raft``, those at the top before those in folders; then a Go lab;
-    and at last the one file with a Raft in it. A lone Python file is it.
+    and at last the one file with a Raft in it. A lone Python file is it. A key/value service is found beside its
+    Raft later; without a Raft, it is the implementation.
 
     Args:
         is_raft: Whether a Python file defines a Raft; asked only where names do not tell.
@@ -49,6 +51,8 @@ def implementation_in(
         raise SeveralImplementations([top + file for file in rafts])
     if rafts:
         return top + rafts[0]
+    if SERVICE_FILE in inside:
+        return top + SERVICE_FILE
     raise SubmissionError(
         "the submission has no implementation\n"
         "  looked for  raft.py or a package raft, a Go lab with `type Raft struct`, or a single Python file",

@@ -2,6 +2,7 @@
 
 ``_history`` pairs the events. The finders in ``causes/`` propose causes, ``_finders`` says which are asked for a
 kind of failure, and ``_cause`` checks each proposal against the trace. ``moments/`` tells what led to the failure.
+``service/`` does both for a key/value service.
 """
 
 from collections.abc import Sequence
@@ -9,7 +10,7 @@ from dataclasses import replace
 from heapq import merge
 
 from raftkit.failure_kinds import Trait, has_trait, is_overdue, rule_of
-from raftkit.model import BareCause, Explanation, ExplanationStep, Failure
+from raftkit.model import BareCause, Explanation, ExplanationStep, Failure, Layer
 from raftkit.report.explain._cause import Cause, FailureContext, at
 from raftkit.report.explain._finders import find_cause
 from raftkit.report.explain._go_words import go_text, result_in_go
@@ -24,9 +25,11 @@ from raftkit.report.explain.moments._key_events import key_lines, with_requests
 from raftkit.report.explain.moments._servers import snapshots_of, steps_of, terms_of, who_lacks_what
 from raftkit.report.explain.moments._standstill import standstill
 from raftkit.report.explain.moments._traffic import busiest, followers
+from raftkit.report.explain.service import follow
+from raftkit.report.server_names import with_clerks
 from raftkit.trace import Event
 
-__all__ = ["explain", "go_text", "lacks_candidates", "result_in_go"]
+__all__ = ["explain", "follows_service", "go_text", "lacks_candidates", "result_in_go"]
 
 
 def explain(failure: Failure, events: Sequence[Event]) -> Failure:
@@ -36,9 +39,16 @@ def explain(failure: Failure, events: Sequence[Event]) -> Failure:
     """
     history = RunHistory(events)
     context = context_of(failure, history)
-    cause = find_cause(context)
+    if follows_service(failure):
+        cause, moments = follow(context)
+        keys = tuple(moment.line for moment in moments if moment.line)
+        summary, details = (with_clerks(text, history.size) for text in (failure.summary, failure.details))
+        failure = replace(failure, summary=summary, details=details)
+    else:
+        cause = find_cause(context)
+        moments = _moments(context, cause)
+        keys = key_lines(context, cause, moments)
     rule, step = cause.rule or rule_of(failure.kind), cause.step
-    moments = _moments(context, cause)
     explanation = Explanation(
         source=rule.source,
         rule=rule.text,
@@ -47,7 +57,7 @@ def explain(failure: Failure, events: Sequence[Event]) -> Failure:
         evidence=tuple(sorted({history.line(event) for event in (*context.ends, *cause.events)})),
         look="" if cause.advice else rule.look,  # two that differ send the reader to two places
         cause_line=history.line(step) if step else 0,
-        key_lines=key_lines(context, cause, moments),
+        key_lines=keys,
         copy_reply=vote_of_copy(failure) if step else None,
         bare_cause=_bare(context, cause),
         cause=cause.name,
@@ -62,6 +72,16 @@ def explain(failure: Failure, events: Sequence[Event]) -> Failure:
         details="\n".join(filter(None, (cause.thread, failure.details))),
         explanation=explanation,
     )
+
+
+def follows_service(failure: Failure) -> bool:
+    """Whether the explanation is about a key/value service. What is said of Raft might be false there."""
+    if failure.blame is None:
+        return False
+    is_code = failure.kind == "Deadlock" or has_trait(failure.kind, Trait.RAISED)
+    if failure.blame.layer is Layer.SERVICE or has_trait(failure.kind, Trait.SERVICE):
+        return True
+    return is_code and failure.blame.layer is Layer.UNDECIDED
 
 
 def lacks_candidates(failure: Failure, events: Sequence[Event]) -> bool:

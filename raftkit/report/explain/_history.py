@@ -152,7 +152,7 @@ class RunHistory:
     """The events of one run, paired and indexed.
 
     Attributes:
-        calls: In the order in which they were sent.
+        calls: Those of servers, in the order in which they were sent. Those of clerks are not Raft's.
         replies: The handlings that have returned, in that order.
         terms: By server, each event that shows its term.
     """
@@ -171,6 +171,8 @@ class RunHistory:
         self._handlings: dict[int, Handling] = {}
         self._highest: dict[int, TermEvidence] = {}
         for event in events:
+            if self.size and (getattr(event, "source", 0) >= self.size or _is_new_clerk(event, self.size)):
+                continue
             self._by_type[type(event)].append(event)
             self._by_server[server_of(event)].append(event)
             self._pair(event)
@@ -267,6 +269,11 @@ class RunHistory:
         return [event for event in self.all(Started) if event.accepted]
 
     @cached_property
+    def first_applied(self) -> dict[int, Applied]:
+        """By index, the first time that a service got it."""
+        return {event.index: event for event in reversed(self.all(Applied))}
+
+    @cached_property
     def reached(self) -> dict[int, tuple[int, Event]]:
         """By living server, the last index that its service has, and the event that shows it."""
         reached: dict[int, tuple[int, Event]] = {}
@@ -294,6 +301,10 @@ class RunHistory:
                     commands[index].append(entry[key])
         known = [event for event in self.all(Applied)[:3] if event.index in commands]
         return bool(known) and not any(event.command in commands[event.index] for event in known)
+
+
+def _is_new_clerk(event: Event, servers: int) -> bool:
+    return type(event) is ServerCreated and event.server >= servers
 
 
 def _read(request: RpcSent) -> Call:

@@ -136,7 +136,7 @@ class _Tracks:
     def _introduce(self, track: int) -> Iterator[Slice]:
         if track not in self._known:
             self._known.add(track)
-            name = TESTER if track == _TESTER_TRACK else f"S{track - 1}"
+            name = TESTER if track == _TESTER_TRACK else self._labels.name(track - 1)
             yield {"ph": "M", "tid": track, "name": "thread_name", "args": {"name": name}}
             yield {"ph": "M", "tid": track, "name": "thread_sort_index", "args": {"sort_index": track}}
 

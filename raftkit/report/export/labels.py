@@ -1,5 +1,8 @@
 """What an event is called in a viewer, in few words."""
 
+import sys
+
+from raftkit.model import machine_name
 from raftkit.report.log_view.event_texts import event_texts
 from raftkit.report.log_view.line import safe
 from raftkit.report.log_view.rpc_texts import (
@@ -30,6 +33,11 @@ class Labels:
     def __init__(self) -> None:
         self._calls: dict[int, str] = {}
         self._duplicates: dict[int, str] = {}
+        self._servers = sys.maxsize
+
+    def name(self, machine: int) -> str:
+        """``S2`` or ``C0``."""
+        return machine_name(machine, self._servers)
 
     def label(self, event: Event) -> str:
         """Return the words for an event; empty for one that says nothing by itself."""
@@ -40,17 +48,17 @@ class Labels:
                 remember(self._calls, event.call, words)
                 return f"→ S{event.target} {words}"
             case RpcDelivered():
-                return f"from S{event.source} {self._name(event)}"
+                return f"from {self.name(event.source)} {self._name(event)}"
             case RpcReplied():
                 answer = reply_text(plain_name(event.method), event.reply, None)[0]
-                return f"answers S{event.source} {self._name(event)}: {answer}".rstrip(": ")
+                return f"answers {self.name(event.source)} {self._name(event)}: {answer}".rstrip(": ")
             case RpcDropped():
                 return safe(
-                    f"{event.lost} lost, S{event.source} → S{event.target} {self._name(event)}: {event.why}"
+                    f"{event.lost} lost, {self.name(event.source)} → S{event.target} {self._name(event)}: {event.why}"
                 )
             case RpcDuplicated():
                 remember(self._duplicates, event.call, duplicate_text(self._name(event), event.at_ns))
-                return f"duplicated, S{event.source} → S{event.target} {self._name(event)}"
+                return f"duplicated, {self.name(event.source)} → S{event.target} {self._name(event)}"
             case RpcAnswered():
                 return f"✓ S{event.target} {self._take(event)}"
             case RpcFailed():
@@ -58,6 +66,7 @@ class Labels:
             case RpcDelayed():
                 return ""
             case TestBegan():
+                self._servers = event.servers if event.clerks else sys.maxsize
                 self._calls.clear()
                 self._duplicates.clear()
         texts = event_texts(event)

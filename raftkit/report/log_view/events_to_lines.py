@@ -25,6 +25,7 @@ from raftkit.report.log_view.rpc_texts import (
     request_text,
 )
 from raftkit.trace import (
+    Connected,
     Event,
     RpcAnswered,
     RpcDelivered,
@@ -33,6 +34,7 @@ from raftkit.trace import (
     RpcFailed,
     RpcReplied,
     RpcSent,
+    ServerCreated,
     TestBegan,
     TraceError,
 )
@@ -85,6 +87,7 @@ class _Story:
         self._roles = Roles()
         self._leaders: dict[int, int] = {}
         self._lives = Lifelines()
+        self._servers = 0  # if there are clerks, too
 
     # --- events come in ---
 
@@ -94,6 +97,10 @@ class _Story:
         yield from self._ready()
 
     def _note(self, event: Event) -> None:
+        if type(event) is TestBegan and event.clerks:
+            self._servers = event.servers
+        if isinstance(event, ServerCreated | Connected) and 0 < self._servers <= event.server:
+            return  # a clerk is there from the beginning to the end
         self._lives.note(event)
         change = self._roles.note(event)
         if change is not None:
@@ -111,7 +118,7 @@ class _Story:
         self._hold(line)
 
     def _hold(self, line: Line) -> None:
-        line.life = self._lives.text
+        line.life, line.servers = self._lives.text, self._servers
         self._held.append(line)
 
     def _state_line(self, at_ns: int, server: int, state: State) -> Line:

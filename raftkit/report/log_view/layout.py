@@ -110,7 +110,7 @@ class Page:
     # --- one under the other ---
 
     def _listed(self, line: Line) -> Iterator[str]:
-        spans = [(f"S{line.server}", BOLD), *self._spans(line)]
+        spans = [(line.name(line.server), BOLD), *self._spans(line)]
         spans[1] = (f" {spans[1][0]}", spans[1][1])
         gutter = self._gutter(line)
         room = None if self.width is None else self.width - GUTTER
@@ -129,7 +129,7 @@ class Page:
     def _in_column(self, line: Line, column: int) -> Iterator[str]:
         spans = self._spans(line)
         if line.server != self.columns[column]:
-            spans.insert(0, (f"S{line.server} ", BOLD))
+            spans.insert(0, (f"{line.name(line.server)} ", BOLD))
         rows = wrap(spans, self._room)
         if len(rows) > MOST_ROWS:
             rows[MOST_ROWS - 1 :] = [[("…", DIM)]]

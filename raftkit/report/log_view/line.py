@@ -3,6 +3,7 @@
 from dataclasses import dataclass, field
 from enum import Enum, auto
 
+from raftkit.model import machine_name
 from raftkit.text import sanitize_line
 
 LONGEST_TEXT = 4000
@@ -73,6 +74,7 @@ class Line:
         run: Indexes and commands that were applied, one after the other.
         change: What the test did to the servers in ``changed``, such as ``cut off``.
         life: What each server's lifeline looks like at that moment, one character a server.
+        servers: How many servers there are, if the run has clerks, too; else 0.
     """
 
     at_ns: int
@@ -91,6 +93,11 @@ class Line:
     change: str = ""
     changed: tuple[int, ...] = ()
     life: str = ""
+    servers: int = 0
+
+    def name(self, machine: int | None) -> str:
+        """``S2`` or ``C0``."""
+        return machine_name(machine, self.servers) if self.servers and machine is not None else f"S{machine}"
 
     @property
     def words(self) -> str:
@@ -99,7 +106,7 @@ class Line:
             return self.text
         if self.run:
             return f"S{self.server} {self.text}  " + " ".join(command for _, command in self.run)
-        who = f"S{self.server}" if self.target is None else f"S{self.server} → S{self.target}"
+        who = self.name(self.server) + ("" if self.target is None else f" → S{self.target}")
         return f"{who} {self.text}  {self.fate}" if self.fate else f"{who} {self.text}"
 
 
@@ -136,7 +143,7 @@ def _join_faults(line: Line, following: Line) -> bool:
     if not line.change or line.change != following.change or following.changed[0] in line.changed:
         return False
     line.changed += following.changed
-    line.text = f"{', '.join(f'S{server}' for server in line.changed)} {line.change}"
+    line.text = f"{', '.join(map(line.name, line.changed))} {line.change}"
     return True
 
 

@@ -19,6 +19,7 @@ from typing import Any
 import msgspec
 
 from raftkit.errors import RaftkitError
+from raftkit.model import Failure
 from raftkit.paths import suites_dir
 from raftkit.report.decided import NOT_THE_BUG, finding, load_decided, steps
 from raftkit.report.failure_layout import relative_path
@@ -88,8 +89,11 @@ def _shown(result: Mapping[str, Any] | Path | None) -> dict[str, Any]:
     if "reason" in shown:
         shown["reason"] = short_headline(str(shown["reason"]))
     failure = shown.get("failure")
-    if answer := _answer(failure):
-        shown["answer"] = answer
+    if known := read_failure(failure):  # not for a result that is not of our making
+        shown["answer"] = _answer(known)
+        if known.blame:
+            shown["blame"] = {"title": known.title, "text": known.blame.text}
+            shown["operations"] = known.findings.operations
     if isinstance(failure, dict):
         texts = {name: failure[name] for name in _TEXTS if isinstance(failure.get(name), str)}
         shown["failure"] = failure = failure | {
@@ -110,10 +114,8 @@ def _suite_path(path: str) -> str:
     return relative_path(path)
 
 
-def _answer(failure: Any) -> dict[str, Any]:
-    """Return the cause as the console says it; nothing for a result that is not of our making."""
-    if (known := read_failure(failure)) is None:
-        return {}
+def _answer(known: Failure) -> dict[str, Any]:
+    """Return the cause as the console says it."""
     label, text = cause_of(known)
     if known.code is None:
         return {"label": label, "text": text, "code": code_of(known)}

@@ -35,8 +35,15 @@ from raftkit.runner.child.messages import (
 )
 from raftkit.runner.child.process import GOODBYE_SECONDS, Process, can_copy
 from raftkit.runner.child.watchdog import LimitHit, Watchdog, harness_limits
+from raftkit.runner.first_blame import with_first_blame
 from raftkit.runner.request import LogEvent, RunRequest
-from raftkit.runner.watch_limits import WATCH_FACTOR, WATCH_SECONDS, can_be_watched, expected_seconds
+from raftkit.runner.watch_limits import (
+    WATCH_FACTOR,
+    WATCH_SECONDS,
+    can_be_watched,
+    expected_seconds,
+    has_open_blame,
+)
 from raftkit.text import describe_exit_code
 
 LISTEN_SECONDS = 0.1
@@ -146,14 +153,23 @@ class RunnerClient:
         """
         answer = self._ask(RunCommand(request), request, about, on_log)
         assert isinstance(answer, Result), answer
-        return answer
+        return answer if answer.trace_digest else with_first_blame(answer, request)  # else the child has
 
     def watch(self, request: RunRequest, result: Result, seconds: float = WATCH_SECONDS) -> Result:
         """Repeat a failed run watched, and return its result with what was found. Only its ``failure`` can change.
 
         If that takes more than ``seconds`` of processor time, or is cancelled, the failure says that the watch is
-        deferred. If it fails in any other way, the failure stays as it is.
+        deferred. If it fails in any other way, the failure stays as it is. For a key/value service, further runs first
+        decide whether its Raft is to blame; only then is it watched.
         """
+        about = abnormal_result.RunInfo(part=result.part, title=result.title, servers=result.servers)
+        if has_open_blame(result.failure):
+            from raftkit.runner.side_runs.raft_or_service import with_final_blame  # slow to import
+
+            with suppress(RunCancelled):
+                result = with_final_blame(
+                    request, result, lambda side_run: self.run(side_run, about), seconds
+                )
         if result.failure is None or not can_be_watched(request, result):
             return result
         deferred = replace(result, failure=replace(result.failure, is_watch_deferred=True))
@@ -164,7 +180,6 @@ class RunnerClient:
         most_seconds = WATCH_FACTOR * limits.cpu_seconds
         limits = replace(limits, cpu_seconds=min(seconds, most_seconds))
         request = replace(request, limits=limits, trace_file="")
-        about = abnormal_result.RunInfo(part=result.part, title=result.title, servers=result.servers)
         try:
             answer: Result = self._ask(WatchCommand(request, result), request, about, None)
         except ContractError:

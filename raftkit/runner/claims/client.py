@@ -10,9 +10,9 @@ from raftkit.model import Result, Verdict
 from raftkit.runner import progress
 from raftkit.runner.child.watchdog import Watchdog
 from raftkit.runner.claims.messages import Answer, Assignment, LessonMissing, NotPassed, Passed, read_answer
+from raftkit.runner.find_test import find_test
 from raftkit.runner.isolation import hidden_from
 from raftkit.runner.request import RunRequest
-from raftkit.runner.run_test import find_test
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import Test
 from raftkit.worlds.sandbox import Payload, SandboxProcess, spawn_request_for, startup_progress, zygote_for

@@ -4,7 +4,19 @@ Each event of a host is counted on the host's own clock. The receiver of a messa
 sender knew when it sent it: a request's arrival merges the caller's clock, an answer's the server's.
 """
 
-from raftkit.trace import Event, RpcAnswered, RpcDelivered, RpcDropped, RpcFailed, RpcReplied, RpcSent
+import sys
+
+from raftkit.model import machine_name
+from raftkit.trace import (
+    Event,
+    RpcAnswered,
+    RpcDelivered,
+    RpcDropped,
+    RpcFailed,
+    RpcReplied,
+    RpcSent,
+    TestBegan,
+)
 from raftkit.trace.causality.calls import InFlight
 
 # -- The host of an event
@@ -26,10 +38,10 @@ def server_of(event: Event) -> int | None:
     return server if type(server) is int else None
 
 
-def host_of(event: Event) -> str:
-    """Return the name of the place: ``S2``, or ``tester``."""
+def host_of(event: Event, servers: int = sys.maxsize) -> str:
+    """Return the name of the place: ``S2``, ``C0`` for the first machine after the servers, or ``tester``."""
     server = server_of(event)
-    return TESTER if server is None else f"S{server}"
+    return TESTER if server is None else machine_name(server, servers)
 
 
 Clock = dict[str, int]
@@ -41,10 +53,13 @@ class VectorClocks:
     def __init__(self) -> None:
         self._clocks: dict[str, Clock] = {}
         self._messages: InFlight[Clock] = InFlight()
+        self._servers = sys.maxsize
 
     def tick(self, event: Event) -> tuple[str, Clock]:
         """Return the host of an event and its clock there."""
-        host = host_of(event)
+        if type(event) is TestBegan:
+            self._servers = event.servers if event.clerks else sys.maxsize
+        host = host_of(event, self._servers)
         clock = self._clocks.setdefault(host, {host: 0})
         for other, count in (self._messages.receive(event) or {}).items():
             if count > clock.get(other, 0):

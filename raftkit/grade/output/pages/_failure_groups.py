@@ -38,6 +38,8 @@ class Problem:
         """``LeaderCompletenessViolated: the leader of term 2 lacks ...``."""
         broke = self.told.broke
         kind = broke.kind.replace("_", " ") if broke.kind.islower() else broke.kind
+        if (failure := self.told.run.failure) and failure.blame:
+            kind = failure.title
         return f"{kind}: {short_headline(broke.summary)}" if broke.summary else kind
 
     @property

@@ -31,6 +31,7 @@ def rows(failure: Failure) -> Sequence[tuple[str, str]]:
     told = failure.explanation
     labelled = (
         ("cause", told.broken_by if told else ""),
+        ("blame", failure.blame.text if failure.blame else ""),
         ("code", code_place(failure.code) if failure.code else ""),
         ("where", str(failure.where) if failure.where else ""),
         ("expected", short_server_names(failure.expected)),

@@ -4,6 +4,7 @@
  */
 
 import { byId, el } from "./dom.js";
+import { nameOf } from "./names.js";
 import { copyable, copyText } from "./panel_failure.js";
 import { duration, micros, moment, visible } from "./text.js";
 
@@ -24,7 +25,7 @@ export function setUpAnswer(app) {
   const { failure } = app.result;
   if (!failure || !app.failure) return;
   const rows = keyEvents(app);
-  byId("answer-head").replaceChildren(el("b", {}, visible(failure.kind)), " ", visible(failure.summary));
+  byId("answer-head").replaceChildren(el("b", {}, visible(app.result.blame?.title ?? failure.kind)), " ", visible(failure.summary));
   byId("answer-body").replaceChildren(reason(app), ...source(app.result), ...(rows.length ? [diagram(app, rows)] : []));
   byId("answer").classList.toggle("has-source", Boolean(app.result.answer?.source?.length));
   byId("answer").hidden = false;
@@ -36,6 +37,7 @@ function reason({ result }) {
   const cause = answer?.text || failure?.explanation?.broken_by || failure?.observed;
   return el("div", { class: "reason" },
     ...part(answer?.label === "seen" ? "what was seen" : "cause", cause && el("p", { class: "cause" }, visible(cause))),
+    ...part("Raft or service", result.blame && el("p", {}, visible(result.blame.text))),
     ...part("when it was decided", result.decided && el("p", {}, visible(`${result.decided.finding} ${result.decided.note}`))),
     ...part("in your code", !answer?.source?.length && answer?.code ? el("p", { class: "code" }, visible(answer.code)) : undefined),
     ...part("try", failure?.advice && el("p", {}, visible(failure.advice))),
@@ -72,9 +74,9 @@ function diagram(app, events) {
   const copied = result.failure?.explanation?.copy_reply;
   const arrows = events.map((event) => arrowOf(app, event));
   const involved = new Set(events.flatMap((event, row) => [model.lane[event], arrows[row]?.from ?? -1, arrows[row]?.to ?? -1]).concat(copied ? [copied.server, copied.peer] : []));
-  const all = Array.from({ length: model.servers }, (_, server) => server);
+  const all = Array.from({ length: model.servers + model.clerks }, (_, server) => server);
   const servers = all.length <= MOST_LANES ? all : all.filter((server) => involved.has(server));
-  const names = lanes(servers, (server) => `S${server}`);
+  const names = lanes(servers, nameOf);
   return el("div", { class: "told" },
     el("div", { class: "row names", "aria-hidden": "true" }, names),
     el("ol", {}, ...events.map((event, row) => el("li", {}, step(app, servers, event, arrows[row]))), copyStep(app, servers)));
@@ -136,7 +138,7 @@ function arrowOf({ model }, event) {
 
 /** What is unusual about a message's way. @param {Arrow} arrow @param {number} at  The time of the event. */
 function way({ isLost, isPending, leaves, arrives, to }, at) {
-  if (isLost) return el("em", {}, ` (the message to S${to} was lost)`);
+  if (isLost) return el("em", {}, ` (the message to ${nameOf(to)} was lost)`);
   if (isPending) return el("em", {}, " (had not arrived at the end of the test)");
   if (arrives - leaves <= USUAL_WAY_NS) return null;
   return el("em", {}, at === arrives ? ` (sent ${duration(arrives - leaves)} earlier)` : ` (arrives ${duration(arrives - leaves)} later)`);

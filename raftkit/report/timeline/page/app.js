@@ -36,7 +36,7 @@ export class App {
     this.verdict = verdictOf(model, result);
     this.flags = flagsOf(model, result);
     this.failure = this.flags.find((flag) => flag.what === "failure");
-    this.filter = new Filter(model);
+    this.filter = new Filter(model, new Set(result.operations));
     this.past = new Past(model, past);
     this.search = new Search(model);
     this.view = new View(model.end);
@@ -118,6 +118,13 @@ export class App {
   /** The wrong step and the messages that tell it; the failure where no step is known to be wrong. */
   showCause() {
     const { cause_line: line = 0, key_lines: lines = [] } = this.result.failure?.explanation ?? {};
+    const calls = this.model.spans.calls.flat().filter((call) => this.filter.marked.has(call.operation));
+    if (calls.length) {
+      const [from, to] = [Math.min(...calls.map((call) => call.from)), Math.min(Math.max(...calls.map((call) => call.to)), this.model.end)];
+      this.view.show(from - (to - from) / 8, to + (to - from) / 4);
+      this.select((line || lines.at(-1) || 0) - 1, { reveal: false });
+      return;
+    }
     if (!(line > 0 && line <= this.model.count)) {
       this.showFailure();
       return;

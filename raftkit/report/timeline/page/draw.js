@@ -3,6 +3,7 @@
  */
 
 import { drawAxis, drawGrid } from "./draw_axis.js";
+import { drawCalls } from "./draw_calls.js";
 import { drawHeadings } from "./draw_headings.js";
 import { drawLanes, drawLaneTexts } from "./draw_lanes.js";
 import { drawMarks } from "./draw_marks.js";
@@ -39,6 +40,7 @@ export function draw(scene) {
     drawMessages(scene);
     drawMarks(scene);
     drawLaneTexts(scene);
+    drawCalls(scene);
     fadeBehindTheEnd(scene);
   });
   clipped(scene, left, 0, () => {

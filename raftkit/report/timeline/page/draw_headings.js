@@ -3,6 +3,7 @@
  */
 
 import { STEP } from "./layout.js";
+import { nameOf } from "./names.js";
 import { fitting, font } from "./pen.js";
 import { roleName } from "./states.js";
 
@@ -34,6 +35,9 @@ export function drawHeadings(scene) {
       small(scene, `${roleName(state)}${state.role === "down" ? "" : term}`, start, y + 9);
     }
   }
+  font(scene, 13, "650");
+  ink.fillStyle = theme.colours.ink;
+  for (const clerk of filter.clerks) ink.fillText(nameOf(clerk), start, layout.y(clerk));
   ink.restore();
 }
 

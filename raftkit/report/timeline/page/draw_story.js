@@ -31,7 +31,7 @@ export function drawStory(scene) {
   }
   for (const [server, numbers] of lanes) {
     makeRoom(numbers, layout.width - GAP);
-    for (const number of numbers) drawNumber(scene, number, layout.y(server));
+    for (const number of numbers) drawNumber(scene, number, server);
   }
 }
 
@@ -49,9 +49,10 @@ function makeRoom(numbers, edge) {
   }
 }
 
-/** @param {Scene} scene @param {Numbered} number @param {number} laneY */
-function drawNumber({ ink, layout, theme }, { label, half, x, at }, laneY) {
-  const y = laneY - Math.min(layout.laneHeight / 2 - SIZE / 2 - 1, 34);
+/** @param {Scene} scene @param {Numbered} number @param {number} server */
+function drawNumber({ ink, layout, theme }, { label, half, x, at }, server) {
+  const laneY = layout.y(server);
+  const y = laneY - Math.min(layout.half(server) - SIZE / 2 - 1, 34);
   ink.strokeStyle = theme.colours.bad;
   ink.beginPath();
   ink.moveTo(x, laneY - BAR);

@@ -2,6 +2,7 @@
  * The vocabulary of a trace: which events there are, where each belongs, and how each reads as a sentence.
  */
 
+import { clientName, nameOf } from "./names.js";
 import { brief, moment, visible } from "./text.js";
 
 /**
@@ -12,12 +13,12 @@ import { brief, moment, visible } from "./text.js";
 /**
  * @typedef {object} Kind
  * @property {string} family  What the filter calls it.
- * @property {"server" | "source" | "target" | "dropped" | "call" | ""} lane  Which field names its server.
+ * @property {"server" | "source" | "target" | "dropped" | "call" | "client" | ""} lane  Which field names its server.
  * @property {(e: Event) => string} sentence
  */
 
 /** @param {Event} e */
-const route = (e) => `S${e.source} → S${e.target}`;
+const route = (e) => `${nameOf(e.source)} → ${nameOf(e.target)}`;
 /** The paper's names of its messages, by how a handler may be called. */
 const MESSAGES = new Map([["requestvote", "RequestVote"], ["appendentries", "AppendEntries"], ["installsnapshot", "InstallSnapshot"]]);
 
@@ -40,36 +41,36 @@ export const KINDS = {
   fault_bit: { family: "Faults", lane: "", sentence: (e) => `fault ${e.fault} takes effect: ${visible(e.text)}` },
   fault_ended: { family: "Faults", lane: "", sentence: (e) => `fault ${e.fault} is over, ${e.bites ? `took effect ${e.bites}×` : "without effect"}` },
   test_ended: { family: "Test", lane: "", sentence: (e) => `the test ends: ${visible(e.verdict)}${e.reason ? `: ${visible(e.reason)}` : ""}` },
-  server_created: { family: "Faults", lane: "server", sentence: (e) => (e.incarnation > 1 ? `S${e.server} restarts with ${e.state_bytes} bytes of state` : `S${e.server} starts`) },
-  server_crashed: { family: "Faults", lane: "server", sentence: (e) => `S${e.server} crashes` },
-  connected: { family: "Faults", lane: "server", sentence: (e) => `S${e.server} is connected` },
-  disconnected: { family: "Faults", lane: "server", sentence: (e) => `S${e.server} is disconnected` },
+  server_created: { family: "Faults", lane: "server", sentence: (e) => (e.incarnation > 1 ? `${nameOf(e.server)} restarts with ${e.state_bytes} bytes of state` : `${nameOf(e.server)} starts`) },
+  server_crashed: { family: "Faults", lane: "server", sentence: (e) => `${nameOf(e.server)} crashes` },
+  connected: { family: "Faults", lane: "server", sentence: (e) => `${nameOf(e.server)} is connected` },
+  disconnected: { family: "Faults", lane: "server", sentence: (e) => `${nameOf(e.server)} is disconnected` },
   rpc_sent: { family: "Messages", lane: "source", sentence: (e) => `${route(e)}  ${method(e)}${inWords(e.args)}` },
   rpc_delivered: { family: "Messages", lane: "target", sentence: (e) => `${route(e)}  ${method(e)} arrives` },
-  rpc_replied: { family: "Messages", lane: "target", sentence: (e) => `S${e.target} → S${e.source}  reply to ${method(e)}${inWords(e.reply)}` },
+  rpc_replied: { family: "Messages", lane: "target", sentence: (e) => `${nameOf(e.target)} → ${nameOf(e.source)}  reply to ${method(e)}${inWords(e.reply)}` },
   rpc_delayed: { family: "Messages", lane: "call", sentence: (e) => `the ${visible(e.held ?? "reply")} is held back until ${moment(e.until_ns)}` },
   rpc_dropped: { family: "Messages", lane: "dropped", sentence: (e) => `${route(e)}  ${method(e)}: ${visible(e.lost)} lost (${visible(e.why)})` },
   rpc_duplicated: { family: "Messages", lane: "source", sentence: (e) => `${route(e)}  ${method(e)}: a duplicate will arrive at ${moment(e.until_ns)}` },
-  rpc_answered: { family: "Messages", lane: "source", sentence: (e) => `S${e.source} gets S${e.target}’s reply to ${method(e)}` },
-  rpc_failed: { family: "Messages", lane: "source", sentence: (e) => `S${e.source} learns that ${method(e)} to S${e.target} failed (${visible(e.why)})` },
-  persisted: { family: "Saves", lane: "server", sentence: (e) => `S${e.server} saves ${e.state_bytes} bytes${e.snapshot_bytes === null ? "" : ` and a snapshot of ${e.snapshot_bytes} bytes`}` },
-  save_failed: { family: "Faults", lane: "server", sentence: (e) => `S${e.server} cannot save: its disk fails` },
-  timeout_drawn: { family: "Other", lane: "server", sentence: (e) => `S${e.server} draws a timeout` },
+  rpc_answered: { family: "Messages", lane: "source", sentence: (e) => `${nameOf(e.source)} gets ${nameOf(e.target)}’s reply to ${method(e)}` },
+  rpc_failed: { family: "Messages", lane: "source", sentence: (e) => `${nameOf(e.source)} learns that ${method(e)} to ${nameOf(e.target)} failed (${visible(e.why)})` },
+  persisted: { family: "Saves", lane: "server", sentence: (e) => `${nameOf(e.server)} saves ${e.state_bytes} bytes${e.snapshot_bytes === null ? "" : ` and a snapshot of ${e.snapshot_bytes} bytes`}` },
+  save_failed: { family: "Faults", lane: "server", sentence: (e) => `${nameOf(e.server)} cannot save: its disk fails` },
+  timeout_drawn: { family: "Other", lane: "server", sentence: (e) => `${nameOf(e.server)} draws a timeout` },
   parts_declared: { family: "Test", lane: "", sentence: (e) => `the Raft’s optional parts:${inWords(e.parts)}` },
-  read_began: { family: "Commands", lane: "server", sentence: (e) => `read ${e.read} begins on S${e.server}` },
-  read_ended: { family: "Commands", lane: "server", sentence: (e) => `read ${e.read} on S${e.server}: ${e.index === null ? "refused" : `index ${e.index}`}` },
-  transfer_asked: { family: "Commands", lane: "server", sentence: (e) => `S${e.server} is asked to transfer its leadership to S${e.to}` },
-  started: { family: "Commands", lane: "server", sentence: (e) => `start(${brief(e.command)}) on S${e.server}: ${e.accepted ? `index ${e.index}, term ${e.term}` : "not the leader"}` },
-  state_read: { family: "Commands", lane: "server", sentence: (e) => `S${e.server} says: term ${e.term}, ${e.leader ? "leader" : "not leader"}` },
-  applied: { family: "Applied", lane: "server", sentence: (e) => `S${e.server} applies ${e.index}: ${brief(e.command)}` },
-  snapshot_applied: { family: "Snapshots", lane: "server", sentence: (e) => `S${e.server} installs a snapshot up to ${e.index}` },
-  snapshot_taken: { family: "Snapshots", lane: "server", sentence: (e) => `S${e.server} makes a snapshot up to ${e.index}` },
-  restored: { family: "Snapshots", lane: "server", sentence: (e) => `S${e.server} restores its snapshot up to ${e.index}` },
-  operation_called: { family: "Clients", lane: "", sentence: (e) => `client ${e.client} #${e.operation}: ${visible([e.kind, e.key, e.expected, e.value].filter(Boolean).join(" "))}` },
-  operation_returned: { family: "Clients", lane: "", sentence: (e) => `client ${e.client} #${e.operation}: ${visible(e.outcome)}${e.result === null ? "" : ` ${brief(e.result)}`}` },
-  logged: { family: "Log", lane: "server", sentence: (e) => `S${e.server} ${visible(e.topic)} ${visible(e.text)}${pairs(e.fields)}` },
-  lock_over_call: { family: "Log", lane: "server", sentence: (e) => `S${e.server} holds ${visible(e.lock)} while it waits for ${visible(e.over)}` },
-  ran_on: { family: "Log", lane: "server", sentence: (e) => `S${e.server} still runs after kill(): thread ${visible(e.thread)}` },
+  read_began: { family: "Commands", lane: "server", sentence: (e) => `read ${e.read} begins on ${nameOf(e.server)}` },
+  read_ended: { family: "Commands", lane: "server", sentence: (e) => `read ${e.read} on ${nameOf(e.server)}: ${e.index === null ? "refused" : `index ${e.index}`}` },
+  transfer_asked: { family: "Commands", lane: "server", sentence: (e) => `${nameOf(e.server)} is asked to transfer its leadership to S${e.to}` },
+  started: { family: "Commands", lane: "server", sentence: (e) => `start(${brief(e.command)}) on ${nameOf(e.server)}: ${e.accepted ? `index ${e.index}, term ${e.term}` : "not the leader"}` },
+  state_read: { family: "Commands", lane: "server", sentence: (e) => `${nameOf(e.server)} says: term ${e.term}, ${e.leader ? "leader" : "not leader"}` },
+  applied: { family: "Applied", lane: "server", sentence: (e) => `${nameOf(e.server)} applies ${e.index}: ${brief(e.command)}` },
+  snapshot_applied: { family: "Snapshots", lane: "server", sentence: (e) => `${nameOf(e.server)} installs a snapshot up to ${e.index}` },
+  snapshot_taken: { family: "Snapshots", lane: "server", sentence: (e) => `${nameOf(e.server)} makes a snapshot up to ${e.index}` },
+  restored: { family: "Snapshots", lane: "server", sentence: (e) => `${nameOf(e.server)} restores its snapshot up to ${e.index}` },
+  operation_called: { family: "Clients", lane: "client", sentence: (e) => `${clientName(e.client)} #${e.operation}: ${visible([e.kind, e.key, e.expected, e.value].filter(Boolean).join(" "))}` },
+  operation_returned: { family: "Clients", lane: "client", sentence: (e) => `${clientName(e.client)} #${e.operation}: ${visible(e.outcome)}${e.result === null ? "" : ` ${brief(e.result)}`}` },
+  logged: { family: "Log", lane: "server", sentence: (e) => `${nameOf(e.server)} ${visible(e.topic)} ${visible(e.text)}${pairs(e.fields)}` },
+  lock_over_call: { family: "Log", lane: "server", sentence: (e) => `${nameOf(e.server)} holds ${visible(e.lock)} while it waits for ${visible(e.over)}` },
+  ran_on: { family: "Log", lane: "server", sentence: (e) => `${nameOf(e.server)} still runs after kill(): thread ${visible(e.thread)}` },
   raised: { family: "Faults", lane: "server", sentence: (e) => visible(e.summary).replace(/^server (?=\d)/, "S") },
 };
 

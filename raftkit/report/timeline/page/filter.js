@@ -10,9 +10,12 @@ import { runningMaximum } from "./columns.js";
 /** @typedef {"families" | "topics" | "servers" | "methods"} Criterion */
 
 export class Filter {
-  /** @param {Model} model */
-  constructor(model) {
+  /** @param {Model} model @param {Set<number>} marked  The operations of the failure. */
+  constructor(model, marked) {
     this.model = model;
+    this.marked = marked;
+    /** @type {number[]} Clerks that have a lane, by the numbers of their machines; those of the failure first. */
+    this.clerks = [];
     /** @type {Record<Criterion, Set<number>>} What is left out. */
     this.hidden = { families: new Set(), topics: new Set(), servers: new Set(), methods: new Set() };
     /** @type {number[]} Servers that have a lane. */
@@ -57,9 +60,11 @@ export class Filter {
   apply() {
     const { model, hidden } = this;
     this.servers = Array.from({ length: model.servers }, (_, s) => s).filter((s) => !hidden.servers.has(s));
+    const clerks = model.spans.calls.map((calls, clerk) => ({ lane: model.servers + clerk, rank: calls.some((call) => this.marked.has(call.operation)) ? 0 : 1 }));
+    this.clerks = clerks.sort((a, b) => a.rank - b.rank).map(({ lane }) => lane).filter((lane) => !hidden.servers.has(lane));
     const shown = new Int32Array(model.count);
     /** @type {number[][]} */
-    const lanes = Array.from({ length: model.servers }, () => []);
+    const lanes = Array.from({ length: model.servers + model.clerks }, () => []);
     let count = 0;
     for (let i = 0; i < model.count; i += 1) {
       if (!this.shows(i)) continue;

@@ -4,6 +4,7 @@
 
 import { byId, el } from "./dom.js";
 import { messageName } from "./events.js";
+import { nameOf } from "./names.js";
 import { visible } from "./text.js";
 
 /** @typedef {import("./app.js").App} App */
@@ -15,7 +16,7 @@ export function setUpFilter(app) {
   const button = byId("filter-button");
   const { model } = app;
   const groups = [
-    group(app, "servers", "Servers", Array.from({ length: model.servers }, (_, server) => `S${server}`), model.lane),
+    group(app, "servers", model.clerks ? "Servers and clerks" : "Servers", Array.from({ length: model.servers + model.clerks }, (_, machine) => nameOf(machine)), model.lane),
     group(app, "methods", "RPC methods", model.methods.list.map(messageName), model.method),
     group(app, "families", "Events", model.families.list, model.family),
     group(app, "topics", "Log topics", model.topics.list, model.topic),

@@ -95,8 +95,9 @@ function toEnd(app, end) {
 /** @param {App} app @param {1 | -1} direction */
 function otherLane(app, direction) {
   const { filter, model, selected } = app;
-  const row = filter.servers.indexOf(model.lane[selected]);
-  const server = filter.servers[row < 0 ? (direction > 0 ? 0 : filter.servers.length - 1) : row + direction];
+  const lanes = [...filter.servers, ...filter.clerks];
+  const row = lanes.indexOf(model.lane[selected]);
+  const server = lanes[row < 0 ? (direction > 0 ? 0 : lanes.length - 1) : row + direction];
   if (server === undefined) return;
   const at = selected >= 0 ? model.at[selected] : app.view.from;
   let best = -1;

@@ -18,6 +18,8 @@ export const BELOW = 15;
 const LANE_LOWEST = 66;
 const LANE_LOWEST_NARROW = 54;
 const LANE_HIGHEST = 132;
+const CLERK_LANE = 38;
+const CLERKS_IN_VIEW = 4;
 const MOST_STEP_ROWS = 5;
 const NARROW = 560;
 
@@ -44,15 +46,19 @@ export class Layout {
     this.stepRows = Math.min(spans.steps.length, this.isNarrow ? 3 : MOST_STEP_ROWS);
     this.lanesY = this.stepsY + this.stepRows * STEP + 6;
 
-    const room = height - this.lanesY;
+    const clerks = filter.clerks.length * CLERK_LANE;
+    const room = height - this.lanesY - Math.min(clerks, CLERKS_IN_VIEW * CLERK_LANE);
     const lanes = Math.max(filter.servers.length, 1);
-    this.laneHeight = Math.min(Math.max(room / lanes, this.isNarrow ? LANE_LOWEST_NARROW : LANE_LOWEST), LANE_HIGHEST);
+    this.laneHeight = Math.min(Math.max(room / lanes, this.isNarrow || clerks ? LANE_LOWEST_NARROW : LANE_LOWEST), LANE_HIGHEST);
     /** How far lanes can be scrolled. */
-    this.scrollable = Math.max(lanes * this.laneHeight - room, 0);
+    this.scrollable = Math.max(lanes * this.laneHeight + clerks - (height - this.lanesY), 0);
     this.scroll = Math.min(Math.max(scroll, 0), this.scrollable);
     /** @type {Map<number, number>} The middle of each server's lane. */
     this.laneY = new Map();
     filter.servers.forEach((server, row) => this.laneY.set(server, this.lanesY + (row + 0.5) * this.laneHeight - this.scroll));
+    /** @private */
+    this.clerksY = this.lanesY + lanes * this.laneHeight - this.scroll;
+    filter.clerks.forEach((clerk, row) => this.laneY.set(clerk, this.clerksY + (row + 0.7) * CLERK_LANE));
     /** @private */
     this.scale = this.plotWidth / view.span;
   }
@@ -81,8 +87,13 @@ export class Layout {
   serverAt(y) {
     if (y < this.lanesY) return -1;
     for (const [server, middle] of this.laneY) {
-      if (Math.abs(y - middle) <= this.laneHeight / 2) return server;
+      if (Math.abs(y - middle) <= this.half(server)) return server;
     }
     return -1;
+  }
+
+  /** Half the height of a lane. @param {number} machine */
+  half(machine) {
+    return this.y(machine) > this.clerksY ? CLERK_LANE * 0.7 : this.laneHeight / 2;
   }
 }

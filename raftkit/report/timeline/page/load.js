@@ -53,6 +53,8 @@
  * @property {string} [repeat]
  * @property {string[]} [warnings]
  * @property {Failure} [failure]
+ * @property {{title: string, text: string}} [blame]  Raft or the service: the failure's kind with these words, and why.
+ * @property {number[]} [operations]  The calls of clerks that cannot be ordered, or the one that has not returned.
  * @property {{label: string, text: string, code: string, source?: SourceRow[]}} [answer]  As the console says it.
  * @property {{finding: string, steps: {text: string, at_ns: number | null, line: number}[], note: string}} [decided]  When chance decided it.
  */

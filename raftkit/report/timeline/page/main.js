@@ -50,7 +50,7 @@ function head({ model, result, verdict }) {
   badge.textContent = verdict.verdict;
   badge.classList.add(verdict.isGood ? "good" : "bad");
   byId("facts").textContent = [
-    `seed ${began.seed}`, plural(model.servers, "server"), duration(model.end), plural(model.count, "event"), result.title && visible(result.title),
+    `seed ${began.seed}`, plural(model.servers, "server"), model.clerks && plural(model.clerks, "clerk"), duration(model.end), plural(model.count, "event"), result.title && visible(result.title),
   ].filter(Boolean).join("  ·  ");
 }
 

@@ -6,6 +6,7 @@
 import { Names } from "./columns.js";
 import { kindOf, sentence } from "./events.js";
 import { eventsOf, Messages } from "./messages.js";
+import { nameClerksAfter } from "./names.js";
 import { Spans } from "./spans.js";
 import { reduce, unborn } from "./states.js";
 
@@ -48,7 +49,9 @@ export class Model {
 
     this.began = this.record(0);
     this.servers = Math.min(Math.max(Number(this.began.servers) || 0, 1), MOST_SERVERS);
-    this.spans = new Spans(this.servers);
+    this.clerks = Math.min(Math.max(Number(this.began.clerks) || 0, 0), MOST_SERVERS);
+    if (this.clerks) nameClerksAfter(this.servers);
+    this.spans = new Spans(this.servers, this.clerks);
     this.read();
     this.end = this.count ? this.at[this.count - 1] : 0;
     this.spans.finish(this.end);
@@ -155,16 +158,18 @@ export class Model {
     let lane = -1;
     if (field === "dropped") lane = e.lost === "reply" ? e.source : e.target;
     else if (field === "call") lane = message < 0 ? -1 : this.lane[this.messages.list[message].replied];
+    else if (field === "client") lane = this.servers + e.client;
     else if (field) lane = e[field];
-    return Number.isInteger(lane) && lane >= 0 && lane < this.servers ? lane : -1;
+    return Number.isInteger(lane) && lane >= 0 && lane < this.servers + this.clerks ? lane : -1;
   }
 }
 
 /** Whether a message that is sent now can arrive. @param {Event} e @param {ServerState[]} states */
 function isCut(e, states) {
   if (e.event !== "rpc_sent" && e.event !== "rpc_replied") return false;
-  const source = states[e.source];
   const target = states[e.target];
+  const source = states[e.source];
+  if (!source) return !target || target.role === "down"; // a clerk
   return !source?.connected || !target?.connected || source.role === "down" || target.role === "down";
 }
 

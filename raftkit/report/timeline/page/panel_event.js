@@ -79,7 +79,7 @@ function servers({ model, states, selected }) {
   const table = el("table", { class: "states" },
     el("thead", {}, el("tr", {}, ...heads.map((head) => el("th", { scope: "col" }, head)))),
     el("tbody", {}, ...rows));
-  const log = own >= 0 && states[own].tail.length
+  const log = states[own]?.tail.length
     ? el("p", { class: "tail" }, el("b", {}, `S${own}’s log ends with `), logText(states[own]))
     : null;
   return section("servers at this moment", el("div", { class: "scroll", tabindex: 0, role: "group", "aria-label": "Servers at this moment" }, table), log);

@@ -15,12 +15,13 @@ import { micros, moment, visible, visibleLines } from "./text.js";
 export function failureContent(app) {
   const { result, verdict } = app;
   const failure = result.failure;
-  const kind = failure?.kind ?? verdict.verdict;
+  const kind = result.blame?.title ?? failure?.kind ?? verdict.verdict;
   const summary = failure?.summary ?? verdict.reason;
   const where = failure?.where;
   const explanation = failure?.explanation;
   const seen = [
     row("cause", result.answer?.text === failure?.observed ? "" : explanation?.broken_by),
+    row("Raft or service", result.blame?.text),
     row("code", result.answer?.source && result.answer.code),
     row("expected", failure?.expected),
     row("observed", failure?.observed),

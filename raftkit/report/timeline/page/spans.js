@@ -3,6 +3,7 @@
  */
 
 import { weather } from "./events.js";
+import { brief, visible } from "./text.js";
 
 /** @typedef {import("./events.js").Event} Event */
 /** @typedef {import("./states.js").ServerState} ServerState */
@@ -10,11 +11,16 @@ import { weather } from "./events.js";
 /** @typedef {Span & {role: ServerState["role"], term: number | null}} RoleSpan */
 /** @typedef {Span & {name: string}} WeatherSpan */
 /** @typedef {Span & {step: string, text: string, line: number, event: number}} StepSpan */
+/** @typedef {Span & {operation: number, text: string}} CallSpan */
 /** @typedef {{at: number[], value: number[]}} Rises */
 
+const LONGEST_RESULT = 40;
+
 export class Spans {
-  /** @param {number} servers */
-  constructor(servers) {
+  /** @param {number} servers @param {number} clerks */
+  constructor(servers, clerks) {
+    /** @type {CallSpan[][]} By clerk. */
+    this.calls = Array.from({ length: clerks }, () => []);
     /** @type {RoleSpan[][]} */
     this.roles = Array.from({ length: servers }, () => []);
     /** @type {Span[][]} Between a crash and the next start. */
@@ -64,6 +70,10 @@ export class Spans {
         this.setWeather(at);
         break;
       case "step_began": this.beginStep(e, number); break;
+      case "operation_called":
+        this.calls[e.client]?.push({ from: at, to: Infinity, operation: e.operation, text: brief([e.kind, e.key, e.value, e.expected && `version ${e.expected}`].filter(Boolean).join(" ")) });
+        break;
+      case "operation_returned": this.endCall(e); break;
       default:
     }
     for (let server = 0; server < states.length; server += 1) this.follow(server, states[server], at);
@@ -75,6 +85,15 @@ export class Spans {
    */
   finish(at) {
     for (const steps of this.steps) close(steps, at);
+  }
+
+  /** A long value shows its end: appends make it grow there. @private @param {Event} e */
+  endCall(e) {
+    const call = this.calls[e.client]?.at(-1);
+    if (!call) return;
+    call.to = e.at_ns;
+    const result = visible(Array.isArray(e.result) ? e.result.join(" ") : e.result ?? "done") || "nothing";
+    call.text += ` → ${result.length > LONGEST_RESULT ? `…${result.slice(-LONGEST_RESULT)}` : result}`;
   }
 
   /** @private @param {number} at @param {string} name */
