@@ -63,6 +63,14 @@ class ChangeEntry:
     call: int | None
 
 
+@dataclass(frozen=True, slots=True)
+class Count:
+    """The servers that a candidate or leader could count, and all voters of the configurations that it may use."""
+
+    counted: tuple[int, ...]
+    voters: tuple[int, ...]
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Evidence:
     """The findings of one failure; most failures have only one of them.
@@ -95,6 +103,7 @@ class Evidence:
     was_killed: bool = False
     changes: tuple[ChangeEntry, ...] = ()
     is_change_replaced: bool = False
+    count: Count | None = None
     operations: tuple[int, ...] = ()
 
 

@@ -234,13 +234,18 @@ tests:
     source: thesis §4.2.2
     servers: 3
     voters: [0, 1, 2]
+    must_bite: any
     must_happen: [members_changed]
     steps:
       - {use: commit, with: {times: 1}}
       - check_one_leader: {save: a}
+      # The change and a command arrive together, so that a wrong commit shows in what is applied.
       - disconnect: a + 2
+      - drop: {from: a}
       - ask_change: {server: a, voters: [a + 1, a + 2]}
       - start: {server: a, command: random}
+      - sleep: 30ms
+      - heal
       - sleep: 400ms
       - connect: all
       - change_members: {voters: [a + 1, a + 2]}
@@ -278,7 +283,7 @@ tests:
         as: fewer
         steps:
           - ask_change: {server: a, voters: fewer}
-          - sleep: 20ms
+          - sleep: 120ms
       - start: {server: a, command: random}
       - sleep: 500ms
       - check_not_committed: last + 1

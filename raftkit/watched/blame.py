@@ -9,7 +9,7 @@ from raftkit import paper_rules as paper
 from raftkit.failure_kinds import Trait, has_trait, rule_of
 from raftkit.model import SECOND, Explanation, Failure
 from raftkit.stack_text import stack_frames
-from raftkit.trace import Event, Raised, RpcSent, StepBegan
+from raftkit.trace import Event, Raised, RpcSent, StepBegan, TestBegan
 from raftkit.trace.causality import past, server_of
 from raftkit.watched.breaches import SAFETY, Breach, Harm
 from raftkit.watched.finding import STALL_NS, Finding, Taken
@@ -17,7 +17,7 @@ from raftkit.watched.history import History
 from raftkit.watched.life import END, Message, Place
 from raftkit.watched.lines import Program, code_of
 from raftkit.watched.records import Recording
-from raftkit.watched.rules import RULES, WITHOUT_TERM
+from raftkit.watched.rules import RULES, WHEN_MEMBERS_CHANGE, WITHOUT_TERM
 from raftkit.watched.server_states import states_of
 from raftkit.watched.states import ServerState
 from raftkit.watched.variables import Field
@@ -127,6 +127,8 @@ def first_finding(history: History, failure: Failure) -> Finding | None:
     """Return the first forbidden step in the causal past of a failure; or else the step whose delays explain it."""
     harm, events = _harm_of(failure), history.events
     rules = RULES if Field.TERM in history.layout.paths else WITHOUT_TERM
+    if any(type(event) is TestBegan and event.voters for event in events[:1]):
+        rules = WHEN_MEMBERS_CHANGE
     by_rule = [
         [*islice((each for each in rule(history) if each.harm & harm), MOST_FINDINGS)] for rule in rules
     ]

@@ -12,7 +12,7 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from raftkit.evidence import ChangeEntry
+from raftkit.evidence import ChangeEntry, Count, Evidence
 from raftkit.model import Configuration, InForce
 from raftkit.oracles.shared.by_kind import TakesByKind
 from raftkit.oracles.shared.record import Call, Record
@@ -163,13 +163,8 @@ class Configurations(TakesByKind):
     def of_server(self, server: int, since_ns: int = _ALL) -> list[EntryId] | None:
         """Return the entries that may be in force at a server, the latest first; None if it changed after a moment."""
         state = self._servers[server]
-        if state.asked or state.changed_ns >= since_ns:
+        if state.asked or state.changed_ns >= since_ns or (found := self._sent_changes(state)) is None:
             return None
-        found: set[EntryId] = set()
-        for end in state.ends.union(*state.arriving.values()):
-            if (changes := self.back_to(end, self._passed(state.applied))) is None:
-                return None
-            found.update(changes)
         if state.led and any(self.members[change].old_voters for change in found):
             return None  # a leader ends a joint configuration by itself
         if self.in_force is InForce.APPLIED and not state.led:
@@ -208,8 +203,25 @@ class Configurations(TakesByKind):
 
     def may_be_alone(self, server: int) -> bool:
         """Whether a server may be the only voter, which leads and commits without any message."""
-        changes = self.of_server(server)
-        return changes is None or any(self.members[change].is_majority([server]) for change in changes)
+        state = self._servers[server]
+        if (changes := self._sent_changes(state)) is None:
+            return True
+        return any(
+            each.voters == (server,) for each in (*map(self.members.__getitem__, changes), *state.asked)
+        )
+
+    def index_of(self, command: object) -> int:
+        """Return the lowest index at which a command was sent; 0 if it never was."""
+        return self._places.get(command, 0) if type(command) in (int, str) else 0
+
+    def _sent_changes(self, state: _Server) -> set[EntryId] | None:
+        """Among the entries that were sent, those that may be in force at a server."""
+        found: set[EntryId] = set()
+        for end in state.ends.union(*state.arriving.values()):
+            if (changes := self.back_to(end, self._passed(state.applied))) is None:
+                return None
+            found.update(changes)
+        return found
 
     def _passed(self, applied: int) -> int:
         """Up to which index of its log a server has surely put configurations in force."""
@@ -306,10 +318,7 @@ class Configurations(TakesByKind):
 
     def _on_applied(self, event: Applied) -> None:
         state = self._servers[event.server]
-        if (
-            type(event.command) in (int, str)
-            and (index := self._places.get(event.command, 0)) > state.applied
-        ):
+        if (index := self.index_of(event.command)) > state.applied:
             state.applied, state.changed_ns = index, event.at_ns
 
     def _on_crashed(self, event: ServerCrashed) -> None:
@@ -323,6 +332,12 @@ class Configurations(TakesByKind):
 def majority_of(configurations: list[Configuration]) -> str:
     """``a majority of its configuration (voters 0 1 2)``."""
     return f"a majority of its configuration ({'; or '.join(dict.fromkeys(map(str, configurations)))})"
+
+
+def count_evidence(counted: list[int], configurations: list[Configuration]) -> Evidence:
+    """Return the evidence for servers that are a majority of none of some configurations."""
+    voters = {voter for each in configurations for voter in (*each.voters, *each.old_voters)}
+    return Evidence(count=Count(tuple(sorted(counted)), tuple(sorted(voters))))
 
 
 def entry_named(message: object, index_field: str, term_field: str) -> EntryId | None:

@@ -22,7 +22,13 @@ from raftkit.report.explain.causes._votes import vote_of_copy
 from raftkit.report.explain.moments._causal_chain import causal_chain
 from raftkit.report.explain.moments._elections import last_elections
 from raftkit.report.explain.moments._key_events import key_lines, with_requests
-from raftkit.report.explain.moments._servers import snapshots_of, steps_of, terms_of, who_lacks_what
+from raftkit.report.explain.moments._servers import (
+    snapshots_of,
+    steps_of,
+    terms_of,
+    who_lacks_what,
+    who_uses_what,
+)
 from raftkit.report.explain.moments._standstill import standstill
 from raftkit.report.explain.moments._traffic import busiest, followers
 from raftkit.report.explain.service import follow
@@ -46,7 +52,7 @@ def explain(failure: Failure, events: Sequence[Event]) -> Failure:
         failure = replace(failure, summary=summary, details=details)
     else:
         cause = find_cause(context)
-        moments = _moments(context, cause)
+        moments = [*who_uses_what(history), *_moments(context, cause)]
         keys = key_lines(context, cause, moments)
     rule, step = cause.rule or rule_of(failure.kind), cause.step
     explanation = Explanation(

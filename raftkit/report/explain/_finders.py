@@ -10,6 +10,7 @@ from raftkit.report.explain.causes import (
     _commits,
     _elections,
     _logs,
+    _members,
     _reads,
     _repetition,
     _replication,
@@ -92,6 +93,28 @@ BY_TRAIT: dict[Trait, tuple[Finder, ...]] = {
 }
 """Asked after those of the kind."""
 
+_NO_MEMBERS_PROGRESS = (
+    _code.lock_over_call,
+    _members.non_voter_blocks_election,
+    _members.leader_out_of_step,
+    _repetition.lagging_follower,
+)
+WHEN_MEMBERS_CHANGE: dict[str, tuple[Finder, ...]] = {
+    "ElectionSafetyViolated": (_votes.second_vote,),
+    "ElectedWithoutMajority": (_members.miscounted_members,),
+    "CommittedWithoutMajority": (_members.miscounted_members,),
+    "ChangeWhileOpen": (_members.wrong_change,),
+    "UnsafeChange": (_members.wrong_change,),
+    "ChangeBeforeCommit": (_members.wrong_change,),
+    "CommittedTooEarly": (_members.changes_without_answers,),
+    "WrongMembers": (_members.wrong_members,),
+    "MembersDiffer": (_members.leader_out_of_step,),
+    "CheckFailed": (_members.leader_out_of_step, _members.deposed_by_non_member),
+    "NoAttemptSucceeded": _NO_MEMBERS_PROGRESS,
+    "NoLeader": _NO_MEMBERS_PROGRESS,
+}
+"""These replace the finders that count all servers, or that expect each server to stand and to get heartbeats."""
+
 
 def find_cause(context: FailureContext) -> Cause:
     """Return the first cause that the trace proves."""
@@ -104,5 +127,10 @@ def find_cause(context: FailureContext) -> Cause:
 
 def _finders_for(context: FailureContext) -> list[Finder]:
     kind = context.failure.kind
+    if context.history.changes_members:
+        if kind in WHEN_MEMBERS_CHANGE:
+            return [*WHEN_MEMBERS_CHANGE[kind]]
+        if has_trait(kind, Trait.PROGRESS) or _elections.is_refused_everywhere(context):
+            return [*_NO_MEMBERS_PROGRESS]
     finders = BY_KIND.get("NoLeader" if _elections.is_refused_everywhere(context) else kind, ())
     return [*finders, *(each for trait, more in BY_TRAIT.items() if has_trait(kind, trait) for each in more)]

@@ -161,6 +161,7 @@ class RunHistory:
         self.events = events
         self.end_ns = events[-1].at_ns if events else 0
         self.size = next((event.servers for event in events if type(event) is TestBegan), 0)
+        self.changes_members = any(type(event) is TestBegan and event.voters for event in events[:1])
         self.calls: list[Call] = []
         self.replies: list[Handling] = []
         self.terms: dict[int, list[TermEvidence]] = defaultdict(list)
@@ -211,6 +212,7 @@ class RunHistory:
 
     @property
     def quorum(self) -> Quorum:
+        """All servers. Finders that read it are not asked if members change."""
         return Quorum.of_size(self.size)
 
     def line(self, event: Event) -> int:
@@ -290,6 +292,8 @@ class RunHistory:
     @cached_property
     def has_own_indexes(self) -> bool:
         """Whether messages number entries differently from the service: from 0, or with entries of their own."""
+        if self.changes_members:
+            return True
         commands: dict[int, list[Any]] = defaultdict(list)
         for call in self.calls:
             if (call.prev or 0) < 0:

@@ -5,9 +5,11 @@ from raftkit.report.explain._history import Call, Handling, RunHistory
 from raftkit.text import listed, short_repr
 from raftkit.trace import (
     Applied,
+    ChangeAsked,
     Event,
     LockOverCall,
     Logged,
+    MembersRead,
     Persisted,
     Raised,
     ReadBegan,
@@ -66,6 +68,10 @@ def _step_text(event: Event) -> str:
             return " refused a read" if event.index is None else f" allowed a read at index {event.index}"
         case TransferAsked():
             return f" was asked to transfer its leadership to S{event.to}"
+        case ChangeAsked():
+            return f" was asked for {event.members}"
+        case MembersRead():
+            return f" said that it uses {event.members}"
         case Applied():
             return f" applied {short_repr(event.command)} at index {event.index}"
         case SnapshotApplied():

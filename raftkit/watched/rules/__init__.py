@@ -19,6 +19,8 @@ from raftkit.watched.rules import (
     votes,
 )
 
+WHEN_MEMBERS_CHANGE = (threads.held_locks, threads.swallowed_errors)
+"""The other rules assume that every server is a voter, or that every entry is a command."""
 WITHOUT_TERM = (
     threads.held_locks,
     threads.swallowed_errors,

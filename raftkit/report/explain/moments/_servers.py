@@ -2,14 +2,16 @@
 
 from collections.abc import Iterable
 
-from raftkit.model import ExplanationStep
+from raftkit.model import Configuration, ExplanationStep
 from raftkit.report.explain._cause import at
 from raftkit.report.explain._history import RunHistory
 from raftkit.report.explain._messages import event_text
 from raftkit.report.server_names import short_server_names
+from raftkit.text import listed
 from raftkit.trace import (
     Applied,
     Event,
+    MembersRead,
     Restored,
     RpcDelivered,
     RpcFailed,
@@ -60,6 +62,18 @@ def who_lacks_what(history: RunHistory) -> list[ExplanationStep]:
     )
     others = ", ".join(f"S{server}" for server in sorted(reached.keys() - behind.keys()))
     return [ExplanationStep(text=f"{lacking}; {others} applied index {most}")]
+
+
+def who_uses_what(history: RunHistory) -> list[ExplanationStep]:
+    """Return a sentence on the members that the running servers have reported last; nothing in most tests."""
+    last = {
+        event.server: event.members for event in history.all(MembersRead) if event.server in history.reached
+    }
+    users: dict[Configuration, list[str]] = {}
+    for server, members in sorted(last.items()):
+        users.setdefault(members, []).append(f"S{server}")
+    text = "; ".join(f"{listed(names)} used {members}" for members, names in users.items())
+    return [ExplanationStep(text=f"when last asked, {text}")] if users else []
 
 
 def terms_of(history: RunHistory, server: int) -> list[ExplanationStep]:

@@ -31,13 +31,25 @@ export function drawLaneTexts(scene) {
       if (span.role !== "down") roleText(scene, span, left, right, y);
     });
     drawCommits(scene, server, y);
+    drawMembers(scene, server, y);
   }
+}
+
+/** Above the bar: the configuration that the server uses. @param {Scene} scene @param {number} server @param {number} y */
+function drawMembers(scene, server, y) {
+  const { ink, layout, theme } = scene;
+  const top = y - Math.min(layout.laneHeight / 2 - 8, 26);
+  eachInView(scene, scene.model.spans.members[server], (span, left, right) => {
+    ink.fillStyle = theme.colours.accent;
+    ink.fillRect(left, top - 6, 2, y - BAR - top + 6);
+    tag(scene, span.name, left, right, top);
+  });
 }
 
 /** @param {Scene} scene @param {number} server @param {number} y */
 function drawFaults(scene, server, y) {
   const { ink, layout, theme, model } = scene;
-  const half = Math.min(layout.laneHeight / 2 - 4, 34);
+  const half = Math.min(layout.laneHeight / 2 - 4, model.spans.members[server].length ? 48 : 34);
   const crashes = new Set(model.spans.down[server].map((span) => span.from)); // a crash cuts a server off, too
   eachInView(scene, model.spans.cut[server], (span, left, right) => {
     ink.fillStyle = theme.stripes(ink, theme.colours.down, "", 7, -1);

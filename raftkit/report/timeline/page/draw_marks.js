@@ -27,6 +27,7 @@ const MARKS = {
   read_began: { dy: ABOVE, colour: "accent", shape: arrowhead, isHollow: true },
   read_ended: { dy: ABOVE, colour: "accent", shape: dot },
   transfer_asked: { dy: ABOVE, colour: "leader", shape: arrowhead },
+  change_asked: { dy: ABOVE, colour: "accent", shape: arrowhead },
   logged: { dy: ABOVE, colour: "muted", shape: square },
   applied: { dy: BELOW, colour: "leader", shape: dot },
   persisted: { dy: BAR - 2, colour: "muted", shape: tick },

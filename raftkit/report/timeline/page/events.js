@@ -71,8 +71,24 @@ export const KINDS = {
   logged: { family: "Log", lane: "server", sentence: (e) => `${nameOf(e.server)} ${visible(e.topic)} ${visible(e.text)}${pairs(e.fields)}` },
   lock_over_call: { family: "Log", lane: "server", sentence: (e) => `${nameOf(e.server)} holds ${visible(e.lock)} while it waits for ${visible(e.over)}` },
   ran_on: { family: "Log", lane: "server", sentence: (e) => `${nameOf(e.server)} still runs after kill(): thread ${visible(e.thread)}` },
+  change_asked: { family: "Members", lane: "server", sentence: (e) => `${nameOf(e.server)} is asked for ${membersText(e.members)}` },
+  change_answered: { family: "Members", lane: "server", sentence: (e) => `${nameOf(e.server)} ${e.accepted ? "begins" : "refuses"} the change to ${membersText(e.members)}` },
+  members_read: { family: "Members", lane: "server", sentence: (e) => `${nameOf(e.server)} says that it uses ${membersText(e.members)}` },
   raised: { family: "Faults", lane: "server", sentence: (e) => visible(e.summary).replace(/^server (?=\d)/, "S") },
 };
+
+/**
+ * A configuration in words: ``voters 0 1 2, learners 3``.
+ * @param {unknown} members
+ * @returns {string}
+ */
+export function membersText(members) {
+  const roles = ["voters", "old voters", "learners"].map((role) => {
+    const servers = field(members, role.replace(" ", ""));
+    return Array.isArray(servers) && servers.length ? `${role} ${visible(servers.join(" "))}` : "";
+  });
+  return roles.filter(Boolean).join(", ") || "no members";
+}
 
 /** What this page does not know yet is shown all the same. @type {Kind} */
 const UNKNOWN = { family: "Other", lane: "server", sentence: (e) => visible(e.event) };

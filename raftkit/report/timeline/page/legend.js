@@ -27,6 +27,7 @@ export function setUpLegend(app) {
   });
   const marks = [["▼", "start()"], ["▽", "start() refused"], ["○", "state read"], ["▪", "log line"], ["•", "applied"], ["✕", "lost"]];
   const signs = marks.map(([sign, name]) => item(el("i", { class: name === "lost" ? "sign lost" : "sign" }, sign), name));
+  if (spans.members.some((list) => list.length)) signs.push(item(el("i", { class: "sign members" }, "▼"), "change_members()"));
   const duplicates = app.model.messages.arrows.some((arrow) => arrow.isDuplicate) ? [item(el("i", { class: "line duplicate" }), "duplicate")] : [];
   byId("legend").replaceChildren(...swatches, ...lines, item(el("i", { class: "line reply" }), "reply"), ...duplicates, ...signs);
 }

@@ -82,7 +82,11 @@ function servers({ model, states, selected }) {
   const log = states[own]?.tail.length
     ? el("p", { class: "tail" }, el("b", {}, `S${own}’s log ends with `), logText(states[own]))
     : null;
-  return section("servers at this moment", el("div", { class: "scroll", tabindex: 0, role: "group", "aria-label": "Servers at this moment" }, table), log);
+  const uses = [...new Set(states.map((state) => state.members).filter(Boolean))].map((members) => {
+    const users = states.flatMap((state, server) => (state.members === members ? [`S${server}`] : []));
+    return el("p", { class: "tail" }, el("b", {}, `${users.join(" ")}: `), members);
+  });
+  return section("servers at this moment", el("div", { class: "scroll", tabindex: 0, role: "group", "aria-label": "Servers at this moment" }, table), ...uses, log);
 }
 
 /** @param {ServerState} state */

@@ -29,6 +29,8 @@ export class Spans {
     this.cut = Array.from({ length: servers }, () => []);
     /** @type {Rises[]} Of its commit index; it begins anew after a restart. */
     this.commits = Array.from({ length: servers }, () => ({ at: [], value: [] }));
+    /** @type {WeatherSpan[][]} The configuration that it uses. */
+    this.members = Array.from({ length: servers }, () => []);
     /** @type {WeatherSpan[]} */
     this.weather = [];
     /** @type {StepSpan[][]} By depth: a step inside another is a row below it. */
@@ -128,6 +130,11 @@ export class Spans {
     if (!last || last.role !== state.role || last.term !== state.term) {
       close(spans, at);
       spans.push({ from: at, to: Infinity, role: state.role, term: state.term });
+    }
+    const members = this.members[server];
+    if (state.members !== (members.at(-1)?.name ?? "")) {
+      close(members, at);
+      members.push({ from: at, to: Infinity, name: state.members });
     }
     const commits = this.commits[server];
     if (state.commit !== (commits.value.at(-1) ?? 0)) {

@@ -4,7 +4,7 @@
  * an implementation that does things its own way; the records beside it are what happened.
  */
 
-import { entriesOf, field, plain } from "./events.js";
+import { entriesOf, field, membersText, plain } from "./events.js";
 
 /** @typedef {import("./events.js").Event} Event */
 /** @typedef {{index: number, term: number | null, command: unknown}} Entry */
@@ -22,6 +22,7 @@ import { entriesOf, field, plain } from "./events.js";
  * @property {number} commit
  * @property {number} applied
  * @property {number} snapshot  The index its last snapshot reaches.
+ * @property {string} members  The configuration that it has reported last; empty in a test that changes no members.
  */
 
 /** @typedef {{args: unknown, reply: unknown}} Call */
@@ -32,7 +33,7 @@ const TAIL = 8;
 export function unborn() {
   return {
     role: "down", connected: false, incarnation: 0, term: null, votes: [], votedFor: null,
-    lastIndex: 0, tail: [], commit: 0, applied: 0, snapshot: 0,
+    lastIndex: 0, tail: [], commit: 0, applied: 0, snapshot: 0, members: "",
   };
 }
 
@@ -67,6 +68,7 @@ const RULES = {
       return;
     }
     s.role = "leader";
+    if (s.members) return; // its log has configurations, which the service's indexes leave out
     extend(s, e.index - 1, 1, [{ index: e.index, term: e.term, command: e.command }]);
   }),
   applied: on((s, e) => {
@@ -77,6 +79,7 @@ const RULES = {
   snapshot_taken: on((s, e) => void (s.snapshot = Math.max(s.snapshot, e.index))),
   snapshot_applied: on(snapshotReaches),
   restored: on(snapshotReaches),
+  members_read: on((s, e) => void (s.members = membersText(e.members))),
   logged: on(readLog),
 
   rpc_sent(servers, e) {
@@ -271,6 +274,7 @@ const SHOWN = [
   { what: "commit", show: (s) => String(s.commit) },
   { what: "applied", show: (s) => String(s.applied) },
   { what: "snapshot", show: (s) => String(s.snapshot) },
+  { what: "members", show: (s) => s.members || "–" },
 ];
 
 /** @param {ServerState} s */
