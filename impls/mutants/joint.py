@@ -1,0 +1,1 @@
+../sound/changes_by_joint_consensus.py
