@@ -179,6 +179,7 @@ KINDS = {
     # Clients, and the checks of a suite
     "NotLinearizable": FailureKind(rules.LINEARIZABILITY, _T.SERVICE),
     "CallNeverReturned": FailureKind(rules.ANSWERS, _T.SERVICE),
+    "CallOutlivesKill": FailureKind(rules.ANSWERS, _T.SERVICE),
     "ServiceStateTooLarge": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE),
     "SnapshotTooLarge": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE),
     "SnapshotAhead": FailureKind(rules.SERVICE_SNAPSHOT, _T.SERVICE),

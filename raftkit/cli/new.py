@@ -61,5 +61,6 @@ def _copy_go(folder: Path) -> None:
     from raftkit.paths import impls_dir
 
     source = folder / "src"
-    shutil.copytree(impls_dir() / "go" / "2025" / "src", source, ignore=shutil.ignore_patterns("raft1"))
+    solutions = shutil.ignore_patterns("raft1", "kv*", "service.go")
+    shutil.copytree(impls_dir() / "go" / "2025" / "src", source, ignore=solutions)
     shutil.copytree(impls_dir() / "skeleton_go", source / "raft1")

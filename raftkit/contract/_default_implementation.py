@@ -9,6 +9,7 @@ import shlex
 from pathlib import Path
 
 from raftkit.contract._go_lab import go_labs, refuse_go_without_raft, usual_go_labs
+from raftkit.contract._go_service import go_service
 from raftkit.contract._other_raft import refuse_other_raft
 from raftkit.contract._program import program_in
 from raftkit.contract._raft_class import defines_raft, defines_service, is_test, modules_imported_by
@@ -39,7 +40,9 @@ def implementations_in(folder: Path) -> list[Path]:
 
 
 def services_in(folder: Path) -> list[Path]:
-    """Find the key/value services in a folder, or else in the folders directly in it."""
+    """Find the key/value services in a folder, or else in the folders directly in it; in Go, the package itself."""
+    if (found := go_service(folder)) is not None:
+        return [found[0]]
     if defines_service(folder / SERVICE_FILE):
         return [folder / SERVICE_FILE]
     own = [file for file in sorted(folder.glob("*.py")) if not is_test(file) and defines_service(file)]

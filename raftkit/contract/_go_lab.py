@@ -28,12 +28,12 @@ def go_labs(top: Path) -> list[Path]:
     Clones have old copies, too. So a package with ``Make`` is preferred, then one named raft or raft1. A lab hides the
     labs below its own root: ``src/raft`` hides ``old/src/raft``.
     """
-    if (own := _of_folder(top)) is not None:
+    if (own := raft_file(top)) is not None:
         return [own]
     folders = (folder for folder, names in walk(top) if any(name.endswith(".go") for name in names))
     ranks = {
         file: (_has_make(file.parent), file.parent.name in PACKAGES)
-        for file in filter(None, map(_of_folder, folders))
+        for file in filter(None, map(raft_file, folders))
     }
     best = max(ranks.values(), default=None)
     roots = {file: _root(file.parent) for file, rank in ranks.items() if rank == best}
@@ -43,14 +43,14 @@ def go_labs(top: Path) -> list[Path]:
 
 def usual_go_labs(folder: Path) -> list[Path]:
     """Find the Go labs in a folder itself, or else in the usual places below it."""
-    if (own := _of_folder(folder)) is not None:
+    if (own := raft_file(folder)) is not None:
         return [own]
-    return [file for name in PACKAGES if (file := _of_folder(folder / name)) is not None]
+    return [file for name in PACKAGES if (file := raft_file(folder / name)) is not None]
 
 
 def go_file(file: Path) -> Path | None:
     """Return the file with ``type Raft struct`` in the package of a Go file; None for another language."""
-    return _of_folder(file.parent) or file if file.suffix == ".go" else None
+    return raft_file(file.parent) or file if file.suffix == ".go" else None
 
 
 def refuse_go_without_raft(path: Path) -> None:
@@ -120,7 +120,8 @@ def go_files(file: Path, root: Path) -> list[Path]:
     return list(dict.fromkeys([file, *module, *inside]))[:MOST_FILES]
 
 
-def _of_folder(folder: Path) -> Path | None:
+def raft_file(folder: Path) -> Path | None:
+    """Return a package's file with ``type Raft struct``, if it has one."""
     files = sorted(built_files(folder), key=lambda file: file.name != "raft.go")
     return next((file for file in files if _RAFT.search(read_text(file))), None)
 

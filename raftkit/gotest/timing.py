@@ -9,21 +9,25 @@ import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from raftkit.gotest.go_loops import OpenLoop, backward_gotos, bare_code, open_loops, range_bodies
 from raftkit.gotest.one_process import SOURCE
 from raftkit.worlds.go import Replacements, imports_of
+from raftkit.worlds.go.loop_turns import (
+    LOOPS,
+    TIMING,
+    Insertion,
+    each_turn,
+    in_own_file,
+    quoted_place,
+    with_calls,
+)
+from raftkit.worlds.go.loops import bare_code, open_loops, range_bodies
 
 FIRST_SCHEDULE = 3
 """Under earlier schedules, only the lab's own sleeps take time."""
-_PACKAGE = "raftkit_timing"
 _LIBRARY = re.compile(r"labrpc|labgob|models\d*|sockrpc|demux")
 _TESTER = re.compile(r"(?:tester|kvtest)\d*")
-_PACKAGE_CLAUSE = re.compile(r"^\ufeff?\s*package\s+\w+")
 _WRAPPED = re.compile(r"(?<![\w.])(?:time\.(Sleep|Since)|runtime\.(ReadMemStats))\(")
 _WAITS = re.compile(r"\b(?:Sleep|After)\(")
-
-_Insertion = tuple[int, str]
-"""An offset in a file's text, and what is inserted there."""
 
 
 def add_timing(
@@ -46,86 +50,56 @@ def add_timing(
         elif _TESTER.fullmatch(package) or "testing" in imports_of(text).values():
             insertions = _in_tester(text, code, file.relative_to(root))
         else:
-            insertions = _in_own_file(text, code, file.relative_to(root))
+            insertions = in_own_file(text, code, file.relative_to(root))
             own_files.append(json.dumps(f"/{file.relative_to(root).as_posix()}", ensure_ascii=False))
-        if (found := [*insertions, *_in_persister(code)]) and (clause := _PACKAGE_CLAUSE.match(code)):
-            seen.put(file, _inserted(text, [(clause.end(), f'; import "{module}/{_PACKAGE}"'), *found]))
-    for source in (SOURCE / "timing").glob("*.go"):
-        seen.put(root / _PACKAGE / source.name, source.read_text("utf-8"))
+        if found := [*insertions, *_in_persister(code)]:
+            seen.put(file, with_calls(text, code, module, found))
+    for source in (LOOPS, *(SOURCE / "timing").glob("*.go")):
+        seen.put(root / TIMING / source.name, source.read_text("utf-8"))
     facts = (
         f"var ownFiles = []string{{{', '.join(own_files)}}}\n\nconst hasDaemons = {json.dumps(has_daemons)}"
     )
-    seen.put(root / _PACKAGE / "lab.go", f"package {_PACKAGE}\n\n{facts}\n")
+    seen.put(root / TIMING / "lab.go", f"package {TIMING}\n\n{facts}\n")
 
 
-def _inserted(text: str, insertions: list[_Insertion]) -> str:
-    pieces, position = [], 0
-    for offset, addition in sorted(insertions, key=lambda each: each[0]):
-        pieces += [text[position:offset], addition]
-        position = offset
-    return "".join([*pieces, text[position:]])
-
-
-def _in_own_file(text: str, code: str, file: Path) -> Iterator[_Insertion]:
-    for loop in open_loops(code):
-        yield from _each_turn(loop, "Turn", _place(text, loop.body, file))
-    for goto in backward_gotos(code):
-        yield goto, f"{_PACKAGE}.Jump({_place(text, goto, file)}); "
-
-
-def _in_tester(text: str, code: str, file: Path) -> Iterator[_Insertion]:
+def _in_tester(text: str, code: str, file: Path) -> Iterator[Insertion]:
     for loop in open_loops(code):
         # A client works until a flag or a channel stops it. The other loops count, or wait by the clock.
         waits = _WAITS.search(code, loop.body, loop.end)
         is_client = not loop.compares and ("atomic." in loop.header or not waits)
-        yield from _each_turn(
-            loop, "ClientTurn" if is_client else "TesterTurn", _place(text, loop.body, file)
+        yield from each_turn(
+            loop, "ClientTurn" if is_client else "TesterTurn", quoted_place(text, loop.body, file)
         )
     for body in range_bodies(code):
-        yield body, f"{_PACKAGE}.Progress();"
+        yield body, f"{TIMING}.Progress();"
     for call in _WRAPPED.finditer(code):
         # Sleep(time.Sleep)(d) keeps the file's import of time in use.
-        yield call.start(), f"{_PACKAGE}.{call[1] or call[2]}("
+        yield call.start(), f"{TIMING}.{call[1] or call[2]}("
         yield call.end() - 1, ")"
 
 
-def _in_network(code: str, has_daemons: bool) -> Iterator[_Insertion]:
-    yield from _at_start_of(r"Network\) [pP]rocessReq", code, f"{_PACKAGE}.Travel();")
+def _in_network(code: str, has_daemons: bool) -> Iterator[Insertion]:
+    yield from _at_start_of(r"Network\) [pP]rocessReq", code, f"{TIMING}.Travel();")
     for reply in re.finditer(r":= <-\w+\.replyCh(?=[ \t\r]*\n)", code):
-        yield reply.end(), f"; {_PACKAGE}.Travel()"
+        yield reply.end(), f"; {TIMING}.Travel()"
     if not has_daemons:  # there, the tester's own calls come this way, too; see sockrpc.go
-        yield from _at_start_of(r"Service\) dispatch", code, f"{_PACKAGE}.Serve();")
+        yield from _at_start_of(r"Service\) dispatch", code, f"{TIMING}.Serve();")
 
 
-def _in_persister(code: str) -> Iterator[_Insertion]:
+def _in_persister(code: str) -> Iterator[Insertion]:
     for save in re.finditer(
         r"^func \(\w+ \*Persister\) Save\w*\(([a-zA-Z]\w*) \[\]byte[^{\n]*\{", code, re.MULTILINE
     ):
-        yield save.end(), f"{_PACKAGE}.Saved(len({save[1]}));"
+        yield save.end(), f"{TIMING}.Saved(len({save[1]}));"
 
 
-def _in_search(code: str) -> Iterator[_Insertion]:
+def _in_search(code: str) -> Iterator[Insertion]:
     for step in re.finditer(r"\bif atomic\.LoadInt32\(kill\)", code):
-        yield step.start(), f"{_PACKAGE}.SearchStep(); "
+        yield step.start(), f"{TIMING}.SearchStep(); "
     for result in re.finditer(r"\bresult = Unknown\b", code):
-        yield result.start(), f"{_PACKAGE}.SearchGaveUp(); "
+        yield result.start(), f"{TIMING}.SearchGaveUp(); "
 
 
-def _at_start_of(method: str, code: str, statement: str) -> Iterator[_Insertion]:
+def _at_start_of(method: str, code: str, statement: str) -> Iterator[Insertion]:
     for found in re.finditer(rf"^func \(\w+ \*{method}\(.*\{{(?=[ \t\r]*\n)", code, re.MULTILINE):
         yield found.end(), statement
-
-
-def _each_turn(loop: OpenLoop, method: str, place: str) -> Iterator[_Insertion]:
-    if loop.is_goto_target:  # Go forbids a jump into the block that would hold the variable
-        yield loop.body, f"{_PACKAGE}.Jump({place});"
-        return
-    yield loop.start, f"{{ var raftkitLoop {_PACKAGE}.Loop; "
-    yield loop.body, f"raftkitLoop.{method}({place});"
-    yield loop.end, "}"
-
-
-def _place(text: str, offset: int, file: Path) -> str:
-    """A string of Go's with the file and the line."""
-    line = text.count("\n", 0, offset) + 1
-    return json.dumps(f"{file.as_posix()}:{line}", ensure_ascii=False)

@@ -18,12 +18,22 @@ _STUDENTS = re.compile(
     r"^func[ \t]*\((?:\w+[ \t]+)?\*?Raft\)|^type[ \t]+Raft[ \t]+struct\b|^func[ \t]+Make[ \t]*\(",
     re.MULTILINE,
 )
+_OF_RSM_TESTS = re.compile(r"^type (?:rsmSrv|RSMproxy) struct\b", re.MULTILINE)
+_OF_SERVICE = re.compile(
+    r"^type (?:KVServer|Clerk|RSM) struct\b|^func (?:StartKVServer|MakeClerk)\(", re.MULTILINE
+)
 _BROKEN = re.compile(r"^(?:\./)?(\S[^:\n]*\.go):\d+:\d+: (.*)$", re.MULTILINE)
 
 
 def is_harness(text: str) -> bool:
     """Whether a file is one that the course's harness has in the package raft."""
     return _KNOWN.search(text) is not None and _STUDENTS.search(text) is None
+
+
+def is_service_harness(text: str) -> bool:
+    """Whether a file is one that the course's harness has in a package above Raft."""
+    is_for_tests = "testing" in imports_of(text).values() or _OF_RSM_TESTS.search(text) is not None
+    return is_for_tests and not _OF_SERVICE.search(text) and not _STUDENTS.search(text)
 
 
 def harness_in(said: str, texts: Mapping[Path, str], root: Path, module: str) -> dict[Path, str]:

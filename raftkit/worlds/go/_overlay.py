@@ -2,7 +2,7 @@
 
 import json
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from pathlib import Path
 
 import msgspec
@@ -50,7 +50,7 @@ def write_overlay(
     texts = {file: seen.read(file) for file in built_files(package)}
     shape = read_shape(location, texts, module)
     _put_driver(seen, root, shape, location, module)
-    _put_package(seen, root / shape.peers.removeprefix(f"{module}/"), "labrpc.go")
+    put_package(seen, root / shape.peers.removeprefix(f"{module}/"), "labrpc.go")
     for file, text in texts.items():
         if file in left_out or is_harness(text):
             seen.hide(file)
@@ -58,38 +58,43 @@ def write_overlay(
         _put_persister(seen, package, texts)
     elif shape.persister:
         tester = root / shape.persister.removeprefix(f"{module}/")
-        _put_package(seen, tester, "persister.go", "annotations.go")
+        put_package(seen, tester, "persister.go", "annotations.go")
         if shape.peers == shape.persister == shape.messages:  # no lab: an adapter for a library
-            _put_package(seen, tester, "adapter.go", "memory.go", "messages.go", "parts.go", "service.go")
+            put_package(seen, tester, "adapter.go", "memory.go", "messages.go", "parts.go", "service.go")
     return seen, write_module(seen, root, module, folder)
 
 
 def _put_driver(seen: Replacements, root: Path, shape: LabLayout, location: Location, module: str) -> None:
-    names = {"LABRPC": shape.peers, "MESSAGES": shape.messages, "PERSISTER": shape.persister}
-    names |= {"RAFT": location.module, "RECORDER": f"{module}/{RECORDER}"}
+    paths = import_paths(shape, location.module) | {"RECORDER": f"{module}/{RECORDER}"}
     parts = go_parts(location.path)
     declared = b"" if parts == OptionalParts() else msgspec.msgpack.encode(parts)
     for file in sorted((SOURCE / "world").glob("*.go")):
-        text = file.read_text(encoding="utf-8")
+        text = our_source(f"world/{file.name}", "main", paths)
         if not shape.persister:
             text = _WITH_PERSISTER.sub("", text)
         if not parts.changes:
             text = _WITH_CHANGES.sub("", text)
         text = text.replace("RAFTKIT_PARTS", "".join(f"\\x{byte:02x}" for byte in declared))
-        for name, path in names.items():
-            text = text.replace(f'"RAFTKIT_{name}"', json.dumps(path))
         seen.put(root / DRIVER / file.name, text)
 
 
-def _put_package(seen: Replacements, folder: Path, *ours: str) -> None:
+def import_paths(shape: LabLayout, package: str) -> dict[str, str]:
+    """The lab's packages, by the names under which our own files import them."""
+    return {"LABRPC": shape.peers, "MESSAGES": shape.messages, "PERSISTER": shape.persister, "RAFT": package}
+
+
+def put_package(seen: Replacements, folder: Path, *ours: str) -> None:
     """Let there be nothing in a package but files of ours."""
-    name = folder.name.rstrip("0123456789")  # the course's rule, for a submission that lacks the folder
     for file in built_files(folder):
-        if (named := _PACKAGE.search(_text(file))) is not None:
-            name = named[1]
         seen.hide(file)
     for each in ours:
-        seen.put(folder / each, _ours(each, name))
+        seen.put(folder / each, our_source(f"lab/{each}", package_name(folder)))
+
+
+def package_name(folder: Path) -> str:
+    """The name that a package's files give it; for a submission that lacks them, the name by the course's rule."""
+    clauses = (_PACKAGE.search(_text(file)) for file in reversed(built_files(folder)))
+    return next((clause[1] for clause in clauses if clause), folder.name.rstrip("0123456789"))
 
 
 def _put_persister(seen: Replacements, package: Path, texts: dict[Path, str]) -> None:
@@ -97,11 +102,15 @@ def _put_persister(seen: Replacements, package: Path, texts: dict[Path, str]) ->
     for file, text in texts.items():
         if declares_persister(text):
             seen.put(file, set_persister_aside(text))
-    seen.put(package / "raftkit_persister.go", _ours("persister.go", "raft"))
+    seen.put(package / "raftkit_persister.go", our_source("lab/persister.go", "raft"))
 
 
-def _ours(file: str, package: str) -> str:
-    return (SOURCE / "lab" / file).read_text(encoding="utf-8").replace("RAFTKIT_PACKAGE", package, 1)
+def our_source(file: str, package: str, paths: Mapping[str, str] | None = None) -> str:
+    """Return a file of ``source/``, with the name of its package and the paths of its imports filled in."""
+    text = (SOURCE / file).read_text(encoding="utf-8").replace("RAFTKIT_PACKAGE", package, 1)
+    for name, path in (paths or {}).items():
+        text = text.replace(f'"RAFTKIT_{name}"', json.dumps(path))
+    return text
 
 
 def module_of(location: Location) -> str:

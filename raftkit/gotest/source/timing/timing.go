@@ -33,13 +33,6 @@ func init() {
 	}()
 }
 
-// now reads the clock without counting as one of the program's own readings.
-func now() time.Duration { return time.Duration(runtime.RaftkitNow()) }
-
-func between(low, high time.Duration) time.Duration {
-	return low + time.Duration(chance.Int63n(int64(high-low)))
-}
-
 // report prints a line for raftkit; build.py lists them.
 func report(kind, text string) { os.Stdout.WriteString("\nraftkit: " + kind + ": " + text + "\n") }
 

@@ -25,6 +25,22 @@ func RaftkitLabels(each func(goid uint64, label unsafe.Pointer)) {
 	})
 }
 
+// RaftkitOnReceive is called by each goroutine that has received a value from a channel. It must not keep the pointer.
+var RaftkitOnReceive func(channel unsafe.Pointer, value unsafe.Pointer)
+
+func chanrecv(c *hchan, ep unsafe.Pointer, block bool) (selected, received bool) {
+	if selected, received = raftkitChanrecv(c, ep, block); received {
+		raftkitReceived(c, ep)
+	}
+	return
+}
+
+func raftkitReceived(c *hchan, value unsafe.Pointer) {
+	if RaftkitOnReceive != nil && value != nil && getg().labels != nil {
+		RaftkitOnReceive(noescape(unsafe.Pointer(c)), noescape(value))
+	}
+}
+
 // RaftkitRead and RaftkitWrite are the runtime's own calls. They return a count of bytes, or a negated errno.
 func RaftkitRead(fd int, p []byte) int32 {
 	return read(int32(fd), unsafe.Pointer(&p[0]), int32(min(len(p), 1<<30)))

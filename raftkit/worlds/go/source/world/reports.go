@@ -23,7 +23,15 @@ func clip(text string) string {
 	return text
 }
 
-func speaker() *server { return (*server)(runtime.RaftkitLabel()) }
+func speaker() *server { return labelled(runtime.RaftkitLabel()) }
+
+// labelled returns the server of a label. The runtime has one of its own for goroutines that a lab's init starts.
+func labelled(label unsafe.Pointer) *server {
+	if label == nil || *(*int64)(label) < 0 {
+		return nil
+	}
+	return (*server)(label)
+}
 
 // printed is what servers have printed: of each the line that is not complete, and the last that was, of all.
 var printed = struct {
@@ -80,7 +88,7 @@ func (w *world) exits() {
 	last := printed.last
 	printed.Unlock()
 	s.cut.Store(false)
-	summary := fmt.Sprintf("server %d ended the process, by os.Exit or log.Fatal", s.number)
+	summary := s.nameOf(s.number) + " ended the process, by os.Exit or log.Fatal"
 	if last != "" {
 		summary += ": " + last
 	}
@@ -96,7 +104,7 @@ func ownFrames(stack string) string {
 	all := strings.Split(stack, "\n")
 	for i := 1; i+1 < len(all); i += 2 {
 		function, place := all[i], strings.TrimSpace(all[i+1])
-		isOurs := strings.Contains(place, "/raftkit_world/") || strings.HasPrefix(function, peersPackage+".")
+		isOurs := strings.Contains(strings.TrimPrefix(place, os.Args[1]), "/raftkit_") || strings.HasPrefix(function, peersPackage+".")
 		if isOurs || !strings.HasPrefix(place, os.Args[1]+"/") {
 			continue
 		}
@@ -117,40 +125,59 @@ func place(stack string) string {
 	return strings.TrimSpace(lines[1])
 }
 
-// look describes every goroutine of every live server.
-func (w *world) look() []byte {
-	owners := map[uint64]*server{}
-	runtime.RaftkitLabels(func(goid uint64, label unsafe.Pointer) { owners[goid] = (*server)(label) })
+// A goroutine is one of a server's that stands in the student's code.
+type goroutine struct {
+	question
+	server       *server
+	state, stack string
+}
+
+// goroutines describes those that are wanted. One that answers no question has no time in it.
+func (w *world) goroutines(isWanted func(s *server, q question) bool) (found []goroutine) {
+	wanted := map[uint64]goroutine{}
+	w.locked(func() {
+		runtime.RaftkitLabels(func(goid uint64, label unsafe.Pointer) {
+			q, isAsked := w.asked[goid]
+			if !isAsked {
+				q = question{fmt.Sprintf("goroutine %d", goid), -1}
+			}
+			if s := labelled(label); s != nil && isWanted(s, q) {
+				wanted[goid] = goroutine{question: q, server: s}
+			}
+		})
+	})
+	if len(wanted) == 0 {
+		return nil
+	}
 	buffer := make([]byte, 1<<22)
 	buffer = buffer[:runtime.Stack(buffer, true)]
-	threads, count := packer{}, 0
 	for _, block := range strings.Split(string(buffer), "\n\n") {
 		var goid uint64
 		head, _, _ := strings.Cut(block, "\n")
 		if _, err := fmt.Sscanf(head, "goroutine %d [", &goid); err != nil {
 			continue
 		}
-		s := owners[goid]
-		stack := ownFrames(block)
-		if s == nil || s.cut.Load() || stack == "" {
-			continue // the driver's own, and the service's
+		each, ok := wanted[goid]
+		if each.stack = ownFrames(block); ok && each.stack != "" {
+			_, state, _ := strings.Cut(head, "[")
+			each.state, _, _ = strings.Cut(strings.TrimSuffix(state, "]:"), ",")
+			found = append(found, each)
 		}
-		_, state, _ := strings.Cut(head, "[")
-		state, _, _ = strings.Cut(strings.TrimSuffix(state, "]:"), ",")
-		q := question{fmt.Sprintf("goroutine %d", goid), -1}
-		w.locked(func() {
-			if asked, ok := w.asked[goid]; ok {
-				q = asked
-			}
-		})
+	}
+	return found
+}
+
+// look describes every goroutine of every live server.
+func (w *world) look() []byte {
+	threads, found := packer{}, w.goroutines(func(s *server, _ question) bool { return !s.cut.Load() })
+	for _, each := range found {
 		threads.table(6)
 		threads.fields([]field{
-			{"server", s.number}, {"name", q.name}, {"waits_for", state}, {"stack", clip(stack)},
-			{"asked_ns", q.askedAt}, {"has_ended", false},
+			{"server", each.server.number}, {"name", each.name}, {"waits_for", each.state}, {"stack", clip(each.stack)},
+			{"asked_ns", each.askedAt}, {"has_ended", false},
 		})
-		count++
 	}
 	p := packer{}
-	p.message("Seen", field{"threads", list{count, threads}})
+	p.message("Seen", field{"threads", list{len(found), threads}})
 	return p
 }

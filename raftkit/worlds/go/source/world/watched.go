@@ -34,9 +34,9 @@ func watchStop()                { recorder.Stop() }
 
 // watchOutput is called before an output of a server.
 func (s *server) watchOutput(kind string) {
-	if kind == "ApplyMessage" {
+	if kind == "ApplyMessage" || kind == "ApplySeen" {
 		recorder.Applies(unsafe.Pointer(s))
-	} else if kind != "LogLine" {
+	} else if kind != "LogLine" && kind != "SnapshotSeen" {
 		recorder.Emits()
 	}
 }

@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from raftkit.gotest.go_loops import backward_gotos, bare_code, open_loops, range_bodies
+from raftkit.worlds.go.loops import backward_gotos, bare_code, open_loops, range_bodies
 
 OPEN = [
     "for {}",

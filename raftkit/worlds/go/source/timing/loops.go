@@ -1,4 +1,5 @@
 // Loops that never wait. Virtual time stands still while a goroutine runs, so such a loop must be interrupted.
+// The rest of the package is that of `raftkit gotest`, or that of a key/value service. It has chance and report.
 
 package raftkit_timing
 
@@ -27,6 +28,13 @@ const (
 // The places whose loops have been seen to spin, and whether each has been reported. Counting to spinningTurns takes
 // processor time, so it is done once for a place.
 var spinners = map[string]bool{}
+
+// now reads the clock without counting as one of the program's own readings.
+func now() time.Duration { return time.Duration(runtime.RaftkitNow()) }
+
+func between(low, high time.Duration) time.Duration {
+	return low + time.Duration(chance.Int63n(int64(high-low)))
+}
 
 // A Loop is one execution of a for statement that does not count to a bound.
 type Loop struct {

@@ -1,0 +1,59 @@
+"""Lets a loop that never waits take virtual time: each turn begins with a call of ``source/timing/loops.go``.
+
+Each call is added within a line, so stacks keep their line numbers.
+"""
+
+import json
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+from raftkit.worlds.go._patched_stdlib import SOURCE
+from raftkit.worlds.go.loops import OpenLoop, backward_gotos, open_loops
+
+TIMING = "raftkit_timing"
+"""The package that is added to the module."""
+LOOPS = SOURCE / "timing" / "loops.go"
+_PACKAGE_CLAUSE = re.compile(r"^\ufeff?\s*package\s+\w+")
+
+Insertion = tuple[int, str]
+"""An offset in a file's text, and what is inserted there."""
+
+
+def with_calls(text: str, code: str, module: str, calls: list[Insertion]) -> str:
+    """Return a file's text with calls of the added package, and with its import."""
+    clause = _PACKAGE_CLAUSE.match(code)
+    return inserted(text, [(clause.end(), f'; import "{module}/{TIMING}"'), *calls]) if clause else text
+
+
+def inserted(text: str, insertions: list[Insertion]) -> str:
+    """Return the text with the insertions; those at one offset keep their order."""
+    pieces, position = [], 0
+    for offset, addition in sorted(insertions, key=lambda each: each[0]):
+        pieces += [text[position:offset], addition]
+        position = offset
+    return "".join([*pieces, text[position:]])
+
+
+def in_own_file(text: str, code: str, file: Path) -> Iterator[Insertion]:
+    """Yield the calls for the loops in a file of the student's; ``code`` is its bare code."""
+    for loop in open_loops(code):
+        yield from each_turn(loop, "Turn", quoted_place(text, loop.body, file))
+    for goto in backward_gotos(code):
+        yield goto, f"{TIMING}.Jump({quoted_place(text, goto, file)}); "
+
+
+def each_turn(loop: OpenLoop, method: str, place: str) -> Iterator[Insertion]:
+    """Yield what lets each turn of a loop begin with a method of ``Loop``."""
+    if loop.is_goto_target:  # Go forbids a jump into the block that would hold the variable
+        yield loop.body, f"{TIMING}.Jump({place});"
+        return
+    yield loop.start, f"{{ var raftkitLoop {TIMING}.Loop; "
+    yield loop.body, f"raftkitLoop.{method}({place});"
+    yield loop.end, "}"
+
+
+def quoted_place(text: str, offset: int, file: Path) -> str:
+    """A string of Go's with the file and the line."""
+    line = text.count("\n", 0, offset) + 1
+    return json.dumps(f"{file.as_posix()}:{line}", ensure_ascii=False)

@@ -1,0 +1,110 @@
+// What passes between a key/value server and its Raft. Nothing stands between the two, so the channel keeps its size, and
+// may be closed: the runtime reports each receive, and the build adds a call to Make, Start, Snapshot and
+// CondInstallSnapshot.
+
+package main
+
+import (
+	"reflect"
+	"runtime"
+	"unsafe"
+
+	messages "RAFTKIT_MESSAGES"
+	raft "RAFTKIT_RAFT"
+)
+
+type observed struct {
+	applyCh unsafe.Pointer
+	offered *offeredSnapshot // one that the server has taken, and of which CondInstallSnapshot has not yet been asked
+	applied int64
+}
+
+type offeredSnapshot struct{ index, term, size int64 }
+
+func init() {
+	runtime.RaftkitOnReceive = func(channel unsafe.Pointer, value unsafe.Pointer) {
+		if m := running(); m != nil && m.applyCh == channel {
+			m.received(reflect.ValueOf(*(*messages.ApplyMsg)(value)))
+		}
+	}
+	raft.RaftkitObserver = observer{}
+}
+
+// running returns the machine of this goroutine, if it has one.
+func running() *machine {
+	if s := speaker(); s != nil && s.kv != nil {
+		return s.kv.(*machine)
+	}
+	return nil
+}
+
+type observer struct{}
+
+func (observer) Makes(applyCh interface{}) {
+	if m := running(); m != nil {
+		m.applyCh = reflect.ValueOf(applyCh).UnsafePointer()
+		m.watch(applyCh)
+	}
+}
+
+func (observer) Made(rf interface{}, state func() (int64, bool)) {
+	if m := running(); m != nil {
+		m.rf, m.state = rf, state
+		watchMade(rf)
+	}
+}
+
+func (observer) Started(command interface{}, index int64, term int64, leads bool) {
+	if m := running(); m != nil {
+		m.emit("StartSeen", append(m.from(),
+			field{"command", view(command)}, field{"index", index}, field{"term", term}, field{"is_accepted", leads})...)
+	}
+}
+
+func (observer) Snapshots(index int64, size int) {
+	if m := running(); m != nil {
+		m.settleOffer()
+		m.emit("SnapshotSeen", append(m.from(), field{"index", index}, field{"size", size})...)
+	}
+}
+
+func (observer) Installs(agrees bool) {
+	if m := running(); m != nil && m.offered != nil {
+		if agrees {
+			m.installed(*m.offered)
+		}
+		m.offered = nil
+	}
+}
+
+func (m *machine) received(message reflect.Value) {
+	m.settleOffer()
+	m.watchApply()
+	if index, isCommand := commandIndex(message); isCommand {
+		m.applied = index
+		m.emit("ApplySeen", append(m.from(), field{"index", index}, field{"command", view(fieldOf(message, "Command"))})...)
+	} else if flagOf(message, "SnapshotValid") {
+		snapshot := offeredSnapshot{
+			numberOf(message, "SnapshotIndex"), numberOf(message, "SnapshotTerm"), int64(len(bytesOf(message, "Snapshot"))),
+		}
+		if asksBeforeInstalling {
+			m.offered = &snapshot
+		} else {
+			m.installed(snapshot)
+		}
+	}
+}
+
+// settleOffer is for a server that goes on without having asked: it has installed a new snapshot, or ignored an old one.
+func (m *machine) settleOffer() {
+	if m.offered != nil && m.offered.index > m.applied {
+		m.installed(*m.offered)
+	}
+	m.offered = nil
+}
+
+func (m *machine) installed(snapshot offeredSnapshot) {
+	m.applied = snapshot.index
+	m.emit("ApplySeen", append(m.from(),
+		field{"index", snapshot.index}, field{"snapshot_size", snapshot.size}, field{"term", snapshot.term})...)
+}
