@@ -13,6 +13,8 @@ from raftkit.trace import (
     FaultEnded,
     MembersRead,
     NetworkChanged,
+    OperationCalled,
+    OperationReturned,
     ReadBegan,
     ReadEnded,
     RpcAnswered,
@@ -98,7 +100,16 @@ def cut(fault, *links):
 ALONE = [(0, 1), (0, 2)]
 """What server 0 sends to the others."""
 
+CALLED = OperationCalled(1, 0, 0, "put", "k", "v", "0")
 CASES = {
+    "write_acknowledged": (
+        [CALLED, OperationReturned(2, 0, 0, "ok", "OK")],
+        [CALLED, OperationReturned(2, 0, 0, "info", "ErrMaybe")],
+    ),
+    "crashed_during_call": (
+        [CALLED, ServerCrashed(2, 0, 1)],
+        [CALLED, OperationReturned(2, 0, 0, "ok", "OK"), ServerCrashed(2, 0, 1)],
+    ),
     "read_allowed": ([ReadEnded(1, 0, 1, 0)], [ReadEnded(1, 0, 1, None)]),
     "read_at_old_leader": (
         [leads(0, 1), leads(1, 2), applied(1, 1, "x"), ReadBegan(1, 0, 1)],
