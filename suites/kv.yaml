@@ -561,7 +561,7 @@ tests:
     title: snapshots arrive late and twice
     source: Raft §7
     servers: 3
-    clerks: 2
+    clerks: 1
     max_raft_state: 1000
     cost: 10
     must_bite: any
@@ -576,14 +576,18 @@ tests:
       - partition: {shape: isolate, around: leader + 1}
       - {use: begin, with: {writes: 12}}
       - heal: partition
-      - start_clerks: {keys: 2, pause: 10ms..150ms}
-      - sleep: 1s
-      # The server that got the snapshots may lead next, and then answers from them.
+      - repeat: 15
+        steps:
+          - call: append
+          - sleep: 40ms
+      # Only the server that got the snapshots has the next write. So it leads next, and answers from its state.
       - partition: {shape: isolate, around: leader + 2}
-      - sleep: 200ms
-      - heal: partition
-      - partition: {shape: isolate, around: current_leader}
-      - sleep: 1s
+      - limit_clerk: {clerk: 0, to: [leader, leader + 1]}
+      - call: {kind: append, key: 1}
+      - heal
+      - partition: {shape: isolate, around: leader}
+      - limit_clerk: {clerk: 0, to: [leader + 1, leader + 2]}
+      - call: get
       - use: calm
 
   TestRefusedCallsStormKV:

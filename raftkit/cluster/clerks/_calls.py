@@ -14,8 +14,7 @@ from raftkit.model import US
 from raftkit.text import short_repr
 from raftkit.trace import OperationCalled, OperationReturned, decode_for_display
 
-MISSING_KEY = "never-written-" + "x" * 50
-"""It is long, so that few calls make a log too large."""
+MISSING_KEY = "a-key-that-no-clerk-writes-and-whose-long-name-soon-fills-the-log"
 UNREACHED_VERSION = 1_000_000
 
 

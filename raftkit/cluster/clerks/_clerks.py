@@ -21,9 +21,9 @@ PATIENCE_NS = 20 * SECOND
 """How long a call may take without faults: a few elections, and a clerk's timeout at each server."""
 LOOK_NS = 10 * MS
 QUIET_NS = 2 * SECOND
-NUDGE_NS = 200 * MS
-"""After calls have been open for ``QUIET_NS``, the last clerk writes this often. The lab allows a handler to wait until
-another command takes its index."""
+WRITE_EVERY_NS = 200 * MS
+"""After a test has waited ``QUIET_NS`` for a call, another clerk writes this often. The lab allows a handler to wait
+until another command takes its index."""
 STATE_FACTOR = 8
 """The lab's bound on the saved state, in times of the limit that the service is given."""
 TRIM_NS = 5 * SECOND
@@ -32,7 +32,7 @@ MIX = {CallKind.GET: 40, CallKind.APPEND: 50, CallKind.PUT: 5, CallKind.REFUSED:
 
 
 class Clerks:
-    """The clerks of a cluster, numbered from 0. The last one belongs to :meth:`check`."""
+    """The clerks of a cluster, numbered from 0. Steps cannot use the last one: it makes the calls of the checks."""
 
     def __init__(self, cluster: Cluster, model: DataModel, seed: str) -> None:
         self._cluster = cluster
@@ -54,9 +54,9 @@ class Clerks:
         Raises:
             RunFailed: It does not return in time.
         """
-        task = self._begin(clerk, self._calls.make, clerk, kind, key, size)
-        if wait and not task.join(PATIENCE_NS):
-            self._fail_waiting([clerk])
+        self._begin(clerk, self._calls.make, clerk, kind, key, size)
+        if wait:
+            self._wait([clerk], writer=0 if clerk == self.count else self.count)
 
     def start(self, clerks: Sequence[int], keys: int, pause_ns: tuple[int, int]) -> None:
         """Let idle clerks make random calls until :meth:`check`."""
@@ -77,11 +77,15 @@ class Clerks:
         """
         for clerk in range(self.count):
             self.limit(clerk, range(self._cluster.n))
-        self._finish()
+        self._is_stopping = True
+        self._wait(range(self.count), writer=self.count)
+        self._wait([self.count], writer=None)
+        self._is_stopping = False
         self.judge()
         self._check_sizes(snapshot_bytes)
         for key in list(self._calls.versions):
             self.call(self.count, CallKind.GET, key, wait=True)
+        self._wait([0], writer=None)
         self.judge()
 
     def judge(self) -> None:
@@ -99,10 +103,9 @@ class Clerks:
         if found is not None:
             raise not_linearizable(found, history)
 
-    def _begin(self, clerk: int, work: Callable[..., None], *args: object) -> ClusterTask:
+    def _begin(self, clerk: int, work: Callable[..., None], *args: object) -> None:
         assert not self.is_busy(clerk)
-        task = self._tasks[clerk] = self._cluster.spawn(work, *args, name=f"clerk {clerk}")
-        return task
+        self._tasks[clerk] = self._cluster.spawn(work, *args, name=f"clerk {clerk}")
 
     def _work(self, clerk: int, keys: int, pause_ns: tuple[int, int], rng: Random) -> None:
         while True:
@@ -117,34 +120,22 @@ class Clerks:
                 if not self._is_stopping:
                     self._calls.make(clerk, kind, key)
 
-    def _finish(self) -> None:
-        """Wait until all clerks have ended their calls."""
+    def _wait(self, clerks: Sequence[int], *, writer: int | None) -> None:
+        """Wait until these clerks are idle. If that takes long, ``writer`` makes writes meanwhile."""
         cluster, began_ns = self._cluster, self._cluster.now_ns
-        self._is_stopping = True
-        nudge_ns = began_ns + QUIET_NS
-        while busy := [clerk for clerk in self._tasks if self.is_busy(clerk)]:
-            is_working = any(clerk != self.count for clerk in busy)
-            if cluster.now_ns >= began_ns + PATIENCE_NS and self._open_calls(
-                busy, cluster.now_ns - PATIENCE_NS
-            ):
-                self._fail_waiting(busy)
-            if is_working and cluster.now_ns >= nudge_ns and self.count not in busy:
-                self.call(self.count, CallKind.PUT, "other", wait=False)
-                nudge_ns = cluster.now_ns + NUDGE_NS
-            cluster.sleep(LOOK_NS)
-        self._is_stopping = False
+        for clerk in clerks:
+            while self.is_busy(clerk) and not self._tasks[clerk].join(WRITE_EVERY_NS):
+                if cluster.now_ns >= began_ns + PATIENCE_NS:
+                    self._check_overdue(clerks)
+                if writer is not None and cluster.now_ns >= began_ns + QUIET_NS and not self.is_busy(writer):
+                    self.call(writer, CallKind.PUT, "other", wait=False)
 
-    def _open_calls(self, clerks: Sequence[int], until_ns: int) -> list[int]:
-        return [
-            number
-            for number, each in enumerate(self._calls.history)
-            if each.returned_ns is None and each.client in clerks and each.called_ns <= until_ns
-        ]
-
-    def _fail_waiting(self, clerks: Sequence[int]) -> None:
-        self.judge()  # a wrong answer says more than a missing one
-        now_ns = self._cluster.now_ns
-        raise never_returned(self._calls.history, self._open_calls(clerks, now_ns), now_ns, PATIENCE_NS)
+    def _check_overdue(self, clerks: Sequence[int]) -> None:
+        history, now_ns = self._calls.history, self._cluster.now_ns
+        numbers = [n for n, each in enumerate(history) if each.returned_ns is None and each.client in clerks]
+        if numbers and history[numbers[0]].called_ns <= now_ns - PATIENCE_NS:
+            self.judge()  # a wrong answer says more than a missing one
+            raise never_returned(history, numbers, now_ns, PATIENCE_NS)
 
     def _check_sizes(self, snapshot_bytes: int | None) -> None:
         cluster, limit = self._cluster, self._cluster.options.max_state
