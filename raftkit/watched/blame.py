@@ -17,7 +17,7 @@ from raftkit.watched.history import History
 from raftkit.watched.life import END, Message, Place
 from raftkit.watched.lines import Program, code_of
 from raftkit.watched.records import Recording
-from raftkit.watched.rules import RULES, WHEN_MEMBERS_CHANGE, WITHOUT_TERM
+from raftkit.watched.rules import NOT_BELOW_A_SERVICE, RULES, WHEN_MEMBERS_CHANGE, WITHOUT_TERM
 from raftkit.watched.server_states import states_of
 from raftkit.watched.states import ServerState
 from raftkit.watched.variables import Field
@@ -129,6 +129,8 @@ def first_finding(history: History, failure: Failure) -> Finding | None:
     rules = RULES if Field.TERM in history.layout.paths else WITHOUT_TERM
     if any(type(event) is TestBegan and event.voters for event in events[:1]):
         rules = WHEN_MEMBERS_CHANGE
+    if failure.blame:
+        rules = tuple(rule for rule in rules if rule not in NOT_BELOW_A_SERVICE)
     by_rule = [
         [*islice((each for each in rule(history) if each.harm & harm), MOST_FINDINGS)] for rule in rules
     ]

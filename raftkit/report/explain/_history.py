@@ -172,7 +172,7 @@ class RunHistory:
         self._handlings: dict[int, Handling] = {}
         self._highest: dict[int, TermEvidence] = {}
         for event in events:
-            if self.size and (getattr(event, "source", 0) >= self.size or _is_new_clerk(event, self.size)):
+            if 0 < self.size <= getattr(event, "source", 0):
                 continue
             self._by_type[type(event)].append(event)
             self._by_server[server_of(event)].append(event)
@@ -305,10 +305,6 @@ class RunHistory:
                     commands[index].append(entry[key])
         known = [event for event in self.all(Applied)[:3] if event.index in commands]
         return bool(known) and not any(event.command in commands[event.index] for event in known)
-
-
-def _is_new_clerk(event: Event, servers: int) -> bool:
-    return type(event) is ServerCreated and event.server >= servers
 
 
 def _read(request: RpcSent) -> Call:

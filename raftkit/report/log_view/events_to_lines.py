@@ -25,7 +25,6 @@ from raftkit.report.log_view.rpc_texts import (
     request_text,
 )
 from raftkit.trace import (
-    Connected,
     Event,
     RpcAnswered,
     RpcDelivered,
@@ -34,7 +33,6 @@ from raftkit.trace import (
     RpcFailed,
     RpcReplied,
     RpcSent,
-    ServerCreated,
     TestBegan,
     TraceError,
 )
@@ -99,8 +97,6 @@ class _Story:
     def _note(self, event: Event) -> None:
         if type(event) is TestBegan and event.clerks:
             self._servers = event.servers
-        if isinstance(event, ServerCreated | Connected) and 0 < self._servers <= event.server:
-            return  # a clerk is there from the beginning to the end
         self._lives.note(event)
         change = self._roles.note(event)
         if change is not None:

@@ -37,7 +37,7 @@ def record(request: RunRequest) -> tuple[Result, Recording]:
     watcher = Watcher()
     result = run_test(replace(request, is_watched=True), watcher=watcher)
     progress.progress = time.monotonic_ns  # reading a long recording must not look like a hang
-    location = locate(request.implementation)
+    location = locate(request.implementation).raft
     return result, watcher.parts.assemble(location, result.servers, request.mode.clock_factor)
 
 

@@ -21,6 +21,8 @@ from raftkit.watched.rules import (
 
 WHEN_MEMBERS_CHANGE = (threads.held_locks, threads.swallowed_errors)
 """The other rules assume that every server is a voter, or that every entry is a command."""
+NOT_BELOW_A_SERVICE = (applying.order, applying.due, tester.answers)
+"""Below a key/value service, the trace shows when the service took a message or an answer, not when Raft gave it."""
 WITHOUT_TERM = (
     threads.held_locks,
     threads.swallowed_errors,

@@ -74,7 +74,8 @@ def _text(event: Event) -> str:
 def _in_raft(context: FailureContext, cause: Cause) -> Cause:
     """Advice about the service would mislead. If nothing was committed any more, Raft's own causes apply."""
     if context.failure.kind == "CallNeverReturned":
-        found = find_cause(replace(context, failure=replace(context.failure, kind="NothingCommits")))
+        kind = "NoLeader" if cause.name == "nothing_started" else "NothingCommits"
+        found = find_cause(replace(context, failure=replace(context.failure, kind=kind)))
         cause = found if found.text else replace(cause, advice="")
         return replace(cause, advice=cause.advice or _TEST_RAFT)
     return replace(cause, advice=_TEST_RAFT)

@@ -175,6 +175,7 @@ class Recorder:
         self.outermost: Call | None = None
         self.last_taking: _Taking | None = None
         self._kernel = world.kernel
+        self._watched: set[int] = set()
         self._records: list[Record] = []
         self._room = MOST_RECORDED_BYTES
         self._takings: WeakKeyDictionary[Any, _Taking] = WeakKeyDictionary()
@@ -190,6 +191,7 @@ class Recorder:
     def enter(self, server: "Server") -> None:
         """Watch a server, before its code is loaded."""
         space = server.space
+        self._watched.add(server.number)
 
         def is_own(kind: type) -> bool:
             module = space.modules.get(kind.__module__)
@@ -246,8 +248,8 @@ class Recorder:
     # -- for calls -----------------------------------------------------------
 
     def is_recording(self, server: "Server") -> bool:
-        """Whether the server has not crashed, and there is room for records."""
-        return not server.cut and self._room > 0
+        """Whether it is a server and no clerk, has not crashed, and there is room for records."""
+        return server.number in self._watched and not server.cut and self._room > 0
 
     def begin_turn(self, server: "Server", thread: int) -> bool:
         """Let the next records be of this thread; return False if nothing is recorded of it."""

@@ -34,8 +34,12 @@ class Sources:
     """Compiles the implementation's files as they are imported, and numbers their statements."""
 
     def __init__(self, location: Location) -> None:
-        self._folder = location.path.parent
-        self._roots = tuple(map(str, location.roots))
+        self._folder = location.raft.path.parent
+        self._roots = tuple(map(str, location.raft.roots))
+        service = location.service
+        self._service_file = (
+            str(service.code.path) if service and service.code.path != service.raft.path else ""
+        )
         self._files: dict[str, _File] = {}
         self._definitions = Definitions()
         self._sites: dict[tuple[int, int], int] = {}
@@ -48,8 +52,12 @@ class Sources:
         return filename in self._files
 
     def compile(self, source: bytes, filename: str, instrument: Instrumentation) -> CodeType:
-        """Compile a module like ``compile_source``; with the recorder's calls, unless it belongs to a library."""
-        if is_library_file(filename) or not is_implementation_file(filename, self._roots):
+        """Compile a module like ``compile_source``; with the recorder's calls, if it belongs to the Raft."""
+        if (
+            filename == self._service_file
+            or is_library_file(filename)
+            or not is_implementation_file(filename, self._roots)
+        ):
             return compile_source(source, filename, instrument)
         if filename not in self._files:
             tree = ast.parse(source, filename)
