@@ -9,7 +9,9 @@ Each answer is a list of all that is possible, or None if an entry on the way wa
 """
 
 from collections import defaultdict
+from collections.abc import Callable
 from dataclasses import dataclass, field
+from itertools import pairwise
 from typing import NamedTuple
 
 from raftkit.evidence import ChangeEntry, Count, Evidence
@@ -72,7 +74,7 @@ class Configurations(TakesByKind):
 
     Attributes:
         members: The configuration in each entry that has one.
-        committed: The highest index that a message has called committed.
+        committed: The highest index that messages show to be committed.
         news: The configuration entries that the latest request was the first to send.
     """
 
@@ -177,8 +179,14 @@ class Configurations(TakesByKind):
         changes = self.of_server(server) if end is None else self.back_to(end, self._passed(applied))
         return None if changes is None else [self.members[change] for change in changes]
 
-    def of_commit(self, leader: int, term: int, index: int) -> list[Configuration] | None:
-        """Return the configurations by which a leader may have committed an index; it shows that only later."""
+    def of_commit(
+        self, term: int, index: int, holders: Callable[[int], list[int]]
+    ) -> list[Configuration] | None:
+        """Return the configurations by which a term's leader may have committed an index; it shows that only later.
+
+        Args:
+            holders: The servers that have an index, as far as that leader can know.
+        """
         reign, end = self._record.reigns[term], self._leader_ends.get(term)
         if end is None or index not in reign.terms:
             return None
@@ -186,16 +194,25 @@ class Configurations(TakesByKind):
         changes = self.back_to(end, min(index, self._passed(applied)))
         if changes is None or (before := self.previous(changes[-1])) is None:
             return None
-        found = [self.members[change] for change in changes]
-        if found[0].old_voters:
-            found.append(
-                Configuration(found[0].voters)
-            )  # it may have ended that one and not sent the entry yet
+        changes.reverse()
+        found = [self.members[changes[0]]]
         # A single voter commits an entry while it appends it, so perhaps just before a change comes into force.
-        is_at_once = self.in_force is InForce.APPLIED or index == changes[-1].log_index
-        if is_at_once and self.members[before].is_majority([leader]):
+        is_at_once = self.in_force is InForce.APPLIED or index == changes[0].log_index
+        if is_at_once and self.members[before].is_majority([reign.leader]):
             found.append(self.members[before])
-        return found + self._servers[leader].asked
+
+        # Each later configuration comes into force only after a commit: its own, or that of the one before it.
+        steps = [(change, self.members[change]) for change in changes[1:]]
+        if self.in_force is InForce.APPENDED:
+            steps = [(earlier, self.members[change]) for earlier, change in pairwise(changes)]
+            unsent = [*self._servers[reign.leader].asked, Configuration(self.members[changes[-1]].voters)]
+            steps += [(changes[-1], members) for members in unsent]
+        for needed, members in steps:
+            if needed.term == term and not any(each.is_majority(holders(needed.log_index)) for each in found):
+                break
+            if all(each.voter_sets != members.voter_sets for each in found):
+                found.append(members)
+        return found
 
     def last_term(self, server: int) -> int:
         """Return the lowest term that the last entry of a server's log may have."""
@@ -260,6 +277,10 @@ class Configurations(TakesByKind):
             if entry.log_index > self.given and (members := configuration_in(command)) is not None:
                 self.members[entry], self._calls[entry] = members, event.call
                 self.news.append(entry)
+                if term < append.term and (
+                    before := self.previous(entry)
+                ):  # its leader knew, and told no server
+                    self.committed = max(self.committed, before.log_index)
                 if members in leader.asked:
                     del leader.asked[: leader.asked.index(members) + 1]
             elif type(command) in (int, str):
