@@ -152,7 +152,9 @@ class _WatchedWorld:
                 return events.SaveFailed, output.server
             case messages.ServerRaised():
                 return events.Raised, output.server
-            case messages.ApplyMessage():
+            case messages.StartSeen():
+                return events.Started, output.server, output.index, output.term, output.is_accepted
+            case messages.ApplyMessage() | messages.ApplySeen():
                 kind = events.SnapshotApplied if output.command is None else events.Applied
                 return kind, output.server, output.incarnation, output.index
             case messages.Answer() if output.call in self._questions:
