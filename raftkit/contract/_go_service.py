@@ -1,6 +1,7 @@
 """Where a key/value service in Go is: a package with ``StartKVServer`` that uses a Raft of its own module."""
 
 import re
+from os.path import isdir, join, normpath
 from pathlib import Path
 
 from raftkit.contract._go_lab import go_module, raft_file
@@ -12,7 +13,7 @@ _USUAL = ("kvraft", "kvraft1")
 _SERVER = re.compile(r"^func[ \t]+StartKVServer\(", re.MULTILINE)
 _WITH_CLNT = re.compile(r"^func[ \t]+MakeClerk\([^)]*\.Clnt\b", re.MULTILINE)
 _IMPORT = re.compile(r'^(?:import)?[ \t]*(?:[\w.]+[ \t]+)?"([^"\s]+)"', re.MULTILINE)
-_OF_THE_TESTER = re.compile(r"(?:tester|kvtest)\d*")
+_OF_THE_COURSE = re.compile(r"/(?:labrpc|labgob|tester\d*|kvtest\d*)$")
 
 
 def go_service(folder: Path) -> tuple[Path, Path] | None:
@@ -50,7 +51,9 @@ def _raft_below(server: Path) -> Path | None:
             return raft
         heads = (read_text(file).partition("\nfunc ")[0] for file in built_files(folder))
         for path in dict.fromkeys(_IMPORT.findall("\n".join(heads))):
-            used = (folder / path if path.startswith(".") else root / path.removeprefix(module)).resolve()
-            if used.is_relative_to(root) and used not in folders and not _OF_THE_TESTER.fullmatch(used.name):
-                folders.append(used)
+            used = normpath(
+                join(folder, path) if path.startswith(".") else join(root, path.removeprefix(module))
+            )
+            if used.startswith(f"{root}/") and isdir(used) and not _OF_THE_COURSE.search(used):
+                folders += [] if Path(used) in folders else [Path(used)]
     return None

@@ -1,6 +1,7 @@
 """Reads the text of Go files. Nothing is compiled, so a file with a syntax error is read as well."""
 
 import re
+from functools import lru_cache
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -24,6 +25,7 @@ def read_text(file: Path) -> str:
         return ""
 
 
+@lru_cache(maxsize=64)  # each run locates its lab several times
 def without_comments(text: str) -> str:
     """Return Go code without its comments."""
     return _STRING_OR_COMMENT.sub(lambda found: found[1] or "", text)

@@ -20,9 +20,13 @@ def name_for_tests(named: str | None, *, service: bool) -> str:
     if location.service is None:
         return named
     if not service:
-        return REFERENCE if location.service.on_reference else os.path.relpath(location.service.raft.spec)
+        return REFERENCE if location.service.on_reference else _shortest(location.service.raft.spec)
     is_named = location.class_name or locate(named, impls=impls_dir()).service is not None
-    return named if is_named else os.path.relpath(location.spec)
+    return named if is_named else _shortest(location.spec)
+
+
+def _shortest(spec: str) -> str:
+    return min(os.path.relpath(spec), spec, key=len)
 
 
 def has_own_service(location: Location) -> bool:
