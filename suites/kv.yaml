@@ -514,20 +514,26 @@ tests:
       - sleep: 3s
       - use: calm
 
-  TestPausedLeaderStormKV:
-    title: a leader is paused, and then all that was due happens at once
+  TestPausedHandlersStormKV:
+    title: results come before their handlers wait for them, and after these have given up
     servers: 3
-    clerks: 4
-    cost: 8
-    must_bite: any
+    clerks: 2
+    network: steady
+    cost: 10
     must_happen: [write_acknowledged]
-    background:
-      - {freeze: {servers: current_leader, for: 20ms..150ms}, pause: 10ms..100ms}
-      - {freeze: {servers: current_leader, for: 700ms..1200ms}, pause: 1s..2s}
     steps:
-      - call: put
-      - start_clerks: {keys: 2, pause: 10ms..200ms}
-      - sleep: 2500ms
+      # Threads are paused now and then. A commit on this network takes less than a millisecond.
+      - parallel: 2
+        as: me
+        steps:
+          - repeat: 25
+            steps:
+              - call: {kind: put, clerk: me, key: me}
+      # The leader stays, but learns late that its followers have the entries.
+      - delay: {to: current_leader, by: 1100ms..1200ms}
+      - call: {kind: append, clerk: 0, wait: false}
+      - call: {kind: get, clerk: 1, wait: false}
+      - sleep: 1300ms
       - use: calm
 
   TestRestartAfterSnapshotStormKV:
