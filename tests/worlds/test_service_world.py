@@ -6,7 +6,7 @@ import msgspec
 import pytest
 
 from raftkit.errors import ContractError
-from raftkit.worlds import Answer, CreateServer, DeliverReply, DeliverRequest, Invoke, RpcReply, RpcRequest
+from raftkit.worlds import Answer, CreateServer, DeliverRequest, Invoke, RpcReply, RpcRequest
 from raftkit.worlds.inline import check_implementation
 from raftkit.worlds.messages import ApplyMessage, ApplySeen, Persisted, Role, SnapshotSeen, StartSeen
 from raftkit.worlds.sandbox._messages import Advanced
@@ -188,16 +188,6 @@ def test_a_crash_kills_both_halves(service, half):
     world = service(**{half: f"def kill(self): raise KeyError('{half}')"})
     assert f"KeyError: '{half}' in kill()" in world.kill(0)[0].summary
     assert world.kill(1) == []
-
-
-def test_a_clerk_that_retries_without_a_pause_is_slowed_down(service):
-    world = service().world
-    world.send(Invoke(9, 1, "put", pack(("a", "b"))))
-    end_ns, requests = world.kernel.now_ns + SECOND, 0
-    while outputs := world.run_until(end_ns).outputs:
-        requests += 1
-        world.send(DeliverReply(outputs[0].call, None))
-    assert 200 <= requests <= 210
 
 
 @pytest.mark.parametrize(

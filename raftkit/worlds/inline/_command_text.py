@@ -84,7 +84,7 @@ class CommandText:
         if not is_plain_record(kind):
             return None
         if issubclass(kind, msgspec.Struct):
-            return kind.__struct_fields__
+            return tuple(kind.__struct_fields__)
         return tuple(field.name for field in dataclasses.fields(kind))
 
     def _rebuild(self, fields: dict[str, Any]) -> Any:

@@ -14,19 +14,13 @@ from raftkit.errors import ContractError
 from raftkit.simulator import Task
 from raftkit.worlds.inline._answers import is_int
 from raftkit.worlds.inline._command_text import CommandText
-from raftkit.worlds.inline._server import Handler, LocalApplyChannel, LocalPeer, LocalPersister, Server, Wait
+from raftkit.worlds.inline._server import Handler, LocalApplyChannel, LocalPersister, Server, Wait
 from raftkit.worlds.inline._tracebacks import safe_repr
 from raftkit.worlds.messages import ApplyMessage, ApplySeen, CreateServer, SnapshotSeen, StartSeen
 
 if TYPE_CHECKING:
     from raftkit.worlds.inline._world import InlineWorld
 
-QUICK_TRIES = 8
-RETRY_NS = 5_000_000
-"""After ``QUICK_TRIES`` requests for one call, a clerk's requests leave at least this far apart.
-
-A clerk may retry without a pause. It would then send thousands of requests during each election.
-"""
 _encode = msgspec.msgpack.Encoder().encode
 _GET_WAIT = Wait("the next ApplyMsg of its Raft")
 
@@ -86,6 +80,7 @@ class ObservedRaft:
         self._server = server
 
     def start(self, command: Any) -> tuple[int, int, bool]:
+        """Give the command to the Raft as text, and report the answer."""
         server = self._server
         text = server.commands.encode(command)
         index, term, is_leader = server.world.call_raft(server, "start", text)
@@ -95,10 +90,12 @@ class ObservedRaft:
         return index, term, is_leader
 
     def get_state(self) -> tuple[int, bool]:
+        """The Raft's term, and whether it leads."""
         term, is_leader = self._server.world.call_raft(self._server, "get_state")
         return term, is_leader
 
     def snapshot(self, index: int, snapshot: bytes) -> None:
+        """Report a snapshot, and give it to the Raft."""
         server = self._server
         if not is_int(index) or not isinstance(snapshot, bytes | bytearray | memoryview):
             found = f"{safe_repr(index, 60)} and {type(snapshot).__name__}"
@@ -182,6 +179,7 @@ class ApplyReceiver:
         self._channel = channel
 
     def get(self) -> ApplyMsg:
+        """Wait for the next message of the Raft."""
         return self._channel.take()
 
     def __reduce_ex__(self, protocol: Any) -> NoReturn:
@@ -196,6 +194,7 @@ class ReadOnlyPersister:
         self.raft_state_size, self.snapshot_size = persister.raft_state_size, persister.snapshot_size
 
     def save_raft_state(self, *_: Any, **__: Any) -> NoReturn:
+        """Refuse to save."""
         raise ContractError(
             "the service saves with the persister",
             wanted="only the Raft saves",
@@ -211,9 +210,6 @@ class ClerkMachine(Server):
     def __init__(self, world: "InlineWorld", number: int, incarnation: int, servers: int) -> None:
         super().__init__(world, number, incarnation, servers)
         self.name = f"clerk {number - servers}"
-        self.peers = [ClerkPeer(self, target) for target in range(servers)]
-        self._tries = 0
-        self._last_try_ns = 0
 
     def load(self) -> None:
         self._kv_class, self.cls = _load_classes(self)
@@ -231,28 +227,14 @@ class ClerkMachine(Server):
         self.instance = self.cls([self.peers[server] for server in message.peers])
 
     def method(self, name: str) -> Callable[..., Any]:
-        self._tries = 0  # the harness begins a call
-        return (lambda: None) if name == "kill" else getattr(self.instance, name)
+        def call(*args: Any) -> Any:
+            # Each call has a new thread, but it begins after the one before has ended: that is no data race.
+            self.world.take_over(self.service)
+            result = getattr(self.instance, name)(*args)
+            self.world.hand_over(self.service)
+            return result
+
+        return (lambda: None) if name == "kill" else call
 
     def handler(self, method: str) -> Handler:
         return self.cached_handler(self._handlers, self._kv_class, method)
-
-    def pace(self) -> None:
-        """Wait until the next request may leave."""
-        kernel = self.world.kernel
-        self._tries += 1
-        wait_ns = self._last_try_ns + RETRY_NS - kernel.now_ns if self._tries > QUICK_TRIES else 0
-        if wait_ns > 0:
-            kernel.sleep(wait_ns)
-        self._last_try_ns = kernel.now_ns
-
-
-class ClerkPeer(LocalPeer):
-    """``servers[i]`` of a clerk."""
-
-    __slots__ = ()
-    _server: ClerkMachine
-
-    def call(self, method: str, args: Any) -> Any:
-        self._server.pace()
-        return super().call(method, args)

@@ -43,6 +43,7 @@ class PythonFile(msgspec.Struct, frozen=True, gc=False):
 
     @classmethod
     def of(cls, location: Location) -> "PythonFile":
+        """Return a location in a form that can be sent."""
         return cls(str(location.path), [str(root) for root in location.roots], location.module)
 
     @property
@@ -91,6 +92,7 @@ class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def location(self) -> Location:
+        """The implementation, as far as a world needs to know it."""
         halves = [half.location for half in self.service]
         service = Service(DataModel.APPEND, halves[0], halves[1]) if halves else None
         roots = tuple(map(Path, self.roots))
