@@ -98,6 +98,8 @@ COLUMNS = {
     )
 }
 """All columns, from left to right."""
+SERVICE_COLUMN = Column(name="kv", title="the tests of a key/value service", suites=("kv",), mode=USUAL_MODE)
+"""The only column for mutants of a service."""
 USUAL = ("lab", "oracles", "chaos")
 """The default columns; the others cost several times as much."""
 

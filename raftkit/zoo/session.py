@@ -11,6 +11,7 @@ from pathlib import Path
 from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
 from raftkit.batch.folder_lock import lock_folder
 from raftkit.batch.pool import LocalPool
+from raftkit.contract import defines_raft, defines_service
 from raftkit.exit_codes import Exit
 from raftkit.files import AtomicFile, check_writable
 from raftkit.model import Limits
@@ -29,7 +30,7 @@ from raftkit.zoo import (
     ZooError,
     read_mutants,
 )
-from raftkit.zoo.columns import columns_named
+from raftkit.zoo.columns import SERVICE_COLUMN, columns_named
 from raftkit.zoo.markdown import page
 from raftkit.zoo.matrix import read_known
 from raftkit.zoo.mutants import with_header
@@ -63,8 +64,11 @@ def run_zoo(options: ZooOptions) -> int:
         check_writable(name, path)
     folder = options.mutants or impls_dir() / "mutants"
     mutants = read_mutants(folder, options.names)
-    columns = columns_named(options.columns)
-    control = _control()
+    is_service = any(defines_service(mutant.path) and not defines_raft(mutant.path) for mutant in mutants)
+    if is_service and (options.columns or options.update or options.headers):
+        raise ZooError(f"{folder} has key/value services\n  try: leave out --columns, --update and --headers")
+    columns = (SERVICE_COLUMN,) if is_service else columns_named(options.columns)
+    control = _control("kv/kv.py" if is_service else "reference/raft.py")
     mutant_runs = [
         MutantRun(mutant=row, column=column, seeds=options.seeds, limits=Limits())
         for row in (*(() if options.names else (control,)), *mutants)
@@ -83,10 +87,10 @@ def run_zoo(options: ZooOptions) -> int:
     return _finish(options, matrix, screen, _verdict(matrix))
 
 
-def _control() -> Mutant:
+def _control(name: str) -> Mutant:
     """Return the reference as the control: a test that it fails proves nothing about a mutant."""
-    path = impls_dir() / "reference"
-    return Mutant(path=path, caught={}, digest=hashlib.sha256((path / "raft.py").read_bytes()).hexdigest())
+    file = impls_dir() / name
+    return Mutant(path=file.parent, caught={}, digest=hashlib.sha256(file.read_bytes()).hexdigest())
 
 
 def _matrix_of_before(

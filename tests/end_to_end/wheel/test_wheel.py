@@ -76,6 +76,14 @@ def test_an_autograder_can_be_made(installed, tmp_path):
         assert (package / file).is_file()
 
 
+def test_a_service_finds_the_raft_in_the_package_also_when_it_is_isolated(installed, tmp_path):
+    """The isolated process sees both halves, although the rest of the package's data is hidden."""
+    assert raftkit(installed, tmp_path, "new", "--kv", "mine").returncode == 0
+    (tmp_path / "mine/kv.py").write_text((installed / "raftkit/_data/impls/kv/mutants/kv.py").read_text())
+    done = raftkit(installed, tmp_path, "test", "TestBasic3A", "--impl", "mine", "--isolate")
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
 def test_the_package_is_the_wheels(installed, tmp_path):
     """The tests above test something."""
     done = raftkit(installed, tmp_path, "doctor")
