@@ -1,5 +1,6 @@
 """``raftkit new``: a folder to start from."""
 
+import os
 import shlex
 import shutil
 from pathlib import Path
@@ -8,6 +9,11 @@ from typing import Annotated
 import typer
 
 from raftkit.report.terminal import print_text
+
+_GO_SERVICE = (
+    "a service in Go begins with the course's package kvraft or kvraft1: run `raftkit test` in that folder"
+)
+_SERVICE_ON_ADAPTER = "run `raftkit new --adapter DIR` first, and then `raftkit new --kv DIR`"
 
 
 def new(
@@ -19,14 +25,23 @@ def new(
         bool,
         typer.Option("--adapter", help="Make an adapter for a Raft that you already have. It runs as it is."),
     ] = False,
+    kv: Annotated[
+        bool,
+        typer.Option("--kv", help="Make an unfinished key/value service in Python. DIR may hold your Raft."),
+    ] = False,
 ) -> None:
     """Make a folder with an unfinished Raft, for you to complete, or with an adapter for your own Raft."""
-    if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
+    if kv and (go or adapter):
+        raise typer.BadParameter(_GO_SERVICE if go else _SERVICE_ON_ADAPTER, param_hint="--kv")
+    target = folder / "kv.py" if kv else folder
+    if os.path.lexists(target) and (not target.is_dir() or any(target.iterdir())):
         raise typer.BadParameter(
-            f"{folder} already exists, and raftkit does not overwrite it", param_hint="DIR"
+            f"{target} already exists, and raftkit does not overwrite it", param_hint="DIR"
         )
     try:
-        if adapter:
+        if kv:
+            _copy_service(target)
+        elif adapter:
             _copy_skeleton("skeleton_adapter_go" if go else "skeleton_adapter", folder)
         elif go:
             _copy_go(folder)
@@ -34,6 +49,13 @@ def new(
             _copy_skeleton("skeleton", folder)
     except OSError as error:
         raise typer.BadParameter(f"{folder} cannot be made: {error.strerror}", param_hint="DIR") from None
+    if kv:
+        print_text(f"made {target}")
+        print_text("next:")
+        print_text(
+            f"  raftkit test TestBasic3A --impl {shlex.quote(str(folder))}   see the first test fail, and why"
+        )
+        return
     print_text(f"made {folder}/")
     for path in sorted(folder.rglob("*")):
         if path.is_file():
@@ -54,6 +76,13 @@ def _copy_skeleton(name: str, folder: Path) -> None:
 
     ignored = shutil.ignore_patterns("__pycache__", "*.pyc")
     shutil.copytree(impls_dir() / name, folder, dirs_exist_ok=True, ignore=ignored)
+
+
+def _copy_service(file: Path) -> None:
+    from raftkit.paths import impls_dir
+
+    file.parent.mkdir(parents=True, exist_ok=True)
+    shutil.copyfile(impls_dir() / "skeleton_kv" / file.name, file)
 
 
 def _copy_go(folder: Path) -> None:

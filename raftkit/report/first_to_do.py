@@ -36,3 +36,8 @@ def first_to_do(implementation: str, part: str) -> str:
         return ""
     _, number, text = min(open_ones)
     return f"{relative_path(str(path))}:{number}  {text}"
+
+
+def first_to_do_of_service(spec: str, *, in_raft: bool) -> str:
+    """The same for a key/value service, or for the Raft below it. Its tests need all to-dos of either."""
+    return first_to_do(str(Path(spec).parent / ("raft.py" if in_raft else "kv.py")), "kv")

@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from textwrap import wrap
 
 from raftkit.failure_kinds import Trait, has_trait
-from raftkit.model import Clock, Explanation, Failure, Verdict, seconds
+from raftkit.model import Clock, Explanation, Failure, Layer, Verdict, seconds
 from raftkit.paths import is_library_file
 from raftkit.report.failure_layout import assumptions, blame_text, code_lines, deferred_watch, relative_path
-from raftkit.report.first_to_do import first_to_do
+from raftkit.report.first_to_do import first_to_do, first_to_do_of_service
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.server_names import short_headline, short_server_names
 from raftkit.stack_text import stack_frames
@@ -65,7 +65,7 @@ def in_short(record: ReportedResult, implementation: str, width: int | None) -> 
     room, failure = _room(width), _failure(record)
     head = _cut("", sanitize_line(f"{failure.title}: {_summary(failure)}"), room, LONGEST_HEAD)
     has_line = failure.code or own_line(failure)
-    to_do = "" if has_line else first_to_do(implementation, record.result.part)
+    to_do = "" if has_line else _to_do(record, implementation)
     place = _row("to do", to_do, room) if to_do else []
     if failure.code:
         place = code_lines(failure.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width)
@@ -217,3 +217,9 @@ def paragraphs(groups: Sequence[FailureGroup], implementation: str, width: int |
     lines = [line for group in groups for line in [*group.lines(implementation, width), ""]]
     has_folder = any(group.first.trace for group in groups)
     return [*lines, HOW_TO_READ_ON] if has_folder else lines[:-1]
+
+
+def _to_do(record: ReportedResult, implementation: str) -> str:
+    if blame := _failure(record).blame:
+        return first_to_do_of_service(record.implementation, in_raft=blame.layer is Layer.RAFT)
+    return first_to_do(implementation, record.result.part)

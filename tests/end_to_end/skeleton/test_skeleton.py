@@ -8,6 +8,9 @@ import pytest
 from raftkit_command import run_raftkit
 
 from raftkit.cli.commands import run
+from raftkit.model import USUAL_MODE, Limits, Verdict
+from raftkit.runner.request import RunRequest
+from raftkit.runner.run_test import run_test
 
 ROOT = Path(__file__).parents[3]
 PARTS = {
@@ -73,3 +76,38 @@ def test_the_to_dos_lead_through_the_lab(
         )
         if done.returncode:
             pytest.fail(f"{part} fails:\n{done.stdout}{done.stderr}")
+
+
+SERVICE_STEPS = ["TestBasic3A", "TestLostRepliesStormKV", "TestCutOffLeaderStormKV", "TestSnapshotRPC3B"]
+"""For each step of the service's skeleton, a test that needs it."""
+
+
+@pytest.mark.slow
+def test_each_step_of_the_service_makes_its_test_pass(tmp_path: Path) -> None:
+    assert run(["new", "--kv", str(tmp_path / "mine")]) == 0
+    file = tmp_path / "mine" / "kv.py"
+    first = run_raftkit("test", SERVICE_STEPS[0], "--impl", "mine", "--seed", "1", cwd=tmp_path)
+    assert re.search(r"to do +mine/kv.py:\d+  send the request", first.stdout), first.stdout
+    for step, test in enumerate(SERVICE_STEPS, 1):
+        request = RunRequest(
+            suite=str(ROOT / "suites/kv.yaml"),
+            test=test,
+            implementation=str(file),
+            seed=1,
+            limits=Limits(),
+            mode=USUAL_MODE,
+        )
+        assert run_test(request).verdict.is_failure
+        file.write_text(follow(file.read_text(), Path(__file__).parent / "kv" / f"{step}.txt", "#"))
+        assert run_test(request).verdict is Verdict.PASSED
+
+
+def test_a_service_is_added_to_a_raft_and_never_overwritten(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert run(["new", str(tmp_path)]) == 0
+    assert run(["new", "--kv", str(tmp_path)]) == 0
+    assert sorted(file.name for file in tmp_path.iterdir()) == ["kv.py", "raft.py"]
+    for more, said in (([], "already exists"), (["--go"], "kvraft1"), (["--adapter"], "first")):
+        assert run(["new", "--kv", *more, str(tmp_path)]) != 0
+        assert said in capsys.readouterr().err
