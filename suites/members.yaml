@@ -59,13 +59,17 @@ tests:
     voters: [0]
     must_happen: [members_changed, applied_everywhere]
     steps:
-      - {use: commit, with: {times: 2}}
+      - {use: commit, with: {times: 1}}
+      - restart: 0
+      - {use: commit, with: {times: 1}}
       - for_each: [[0, 1, 2], [3, 4], [4], [0, 1, 2, 3, 4]]
         as: next
         steps:
           - change_members: {voters: next}
           - check_liveness
           - check_members: {voters: next}
+          - restart: next
+      - check_liveness
 
   TestChangeInNewTermMembers:
     title: a new leader is asked for a change before it has committed (the bug of 2015)
@@ -215,7 +219,6 @@ tests:
     source: thesis §4.1, §4.2.1
     servers: 5
     voters: [0, 1, 2]
-    needs: [learners]
     must_happen: [members_changed, leader_crashed]
     steps:
       - change_members: {voters: [0, 1, 2], learners: [3, 4]}
@@ -324,7 +327,6 @@ tests:
     source: thesis §4.2.1
     servers: 5
     voters: [0, 1, 2]
-    needs: [learners]
     must_happen: [members_changed, restarted_with_state]
     steps:
       - change_members: {voters: [0, 1, 2], learners: [3, 4]}

@@ -27,7 +27,7 @@ from raftkit.suite._yaml_nodes import (
     suggest,
 )
 from raftkit.suite.expressions import DURATION, MAX_NESTING, Budget, Duration, Scope, ValueKind, Variable
-from raftkit.suite.steps.members import ConfigurationStep, MembersStep
+from raftkit.suite.steps.members import MembersStep
 
 assert _steps
 
@@ -223,8 +223,6 @@ def _check_members_steps(steps: tuple[Step, ...], values: dict[str, Any]) -> Non
                 f"`{step.name}` needs the test's first configuration",
                 advice="add to the test: voters: [0, 1, 2]",
             )
-        if isinstance(step, ConfigurationStep) and step.learners and "learners" not in values["needs"]:
-            raise step.place.error("not every Raft has learners", advice="add to the test: needs: [learners]")
 
 
 def _cost(node: YamlNode) -> float:

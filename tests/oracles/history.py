@@ -3,8 +3,8 @@
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from raftkit.model import Quorum
-from raftkit.oracles import JudgesAtEnd, Oracle, ReadsTheRecord
+from raftkit.model import Configuration, Quorum
+from raftkit.oracles import Configurations, JudgesAtEnd, Oracle, ReadsTheRecord
 from raftkit.trace import (
     Applied,
     Event,
@@ -140,5 +140,9 @@ def show(oracle: Oracle, events: Iterable[Event]) -> None:
             record.quorum = Quorum.of_size(event.servers)
         if record is not None and type(event) in record.reads:
             record(event)
+        if record is not None and type(event) is TestBegan and event.voters:
+            record.configurations = Configurations(record, Configuration(event.voters))
+        if record is not None and record.configurations and type(event) in record.configurations.reads:
+            record.configurations(event)
         if type(event) in oracle.reads:
             oracle(event)

@@ -227,6 +227,12 @@ class Configurations(TakesByKind):
             each.voters == (server,) for each in (*map(self.members.__getitem__, changes), *state.asked)
         )
 
+    def was_ever_alone(self, server: int) -> bool:
+        """Whether a server may have led some term without any message."""
+        return any(
+            each.voters == (server,) for each in (*self.members.values(), *self._servers[server].asked)
+        )
+
     def index_of(self, command: object) -> int:
         """Return the lowest index at which a command was sent; 0 if it never was."""
         return self._places.get(command, 0) if type(command) in (int, str) else 0

@@ -39,6 +39,10 @@ class ConfigurationStep(MembersStep):
         SERVERS, "The learners: they get the log, and do not vote. Default: no learners.", optional=True
     )
 
+    @property
+    def needs(self) -> tuple[str, ...]:
+        return () if self.learners is None else ("learners",)
+
     def configuration(self, context: Context) -> Configuration:
         """Evaluate the voters and the learners."""
         voters = context.servers(self.voters)

@@ -1,0 +1,153 @@
+"""The suite ``members``: sound designs pass it, and each mutant fails its scenario with the right cause."""
+
+from pathlib import Path
+from random import Random
+
+import pytest
+
+from raftkit.cluster.faults import among_voters
+from raftkit.contract import locate
+from raftkit.errors import SuiteError
+from raftkit.model import USUAL_MODE, Limits, OracleSet, Result, RunMode, Verdict
+from raftkit.paths import impls_dir
+from raftkit.runner import RunRequest
+from raftkit.runner.run_test import run_test
+from raftkit.suite import load_suite, suites_dir
+
+SUITE = suites_dir() / "members.yaml"
+DESIGNS = ("complete/raft.py", "sound/changes_by_joint_consensus.py", "sound/changes_when_it_applies.py")
+CAUSES = [
+    ("changes_before_it_commits", "ChangeInNewTerm", "change_before_commit"),
+    ("keeps_an_overwritten_change", "OverwrittenChange", "overwritten_change_kept"),
+    ("takes_saved_members_for_committed", "OverwrittenAfterRestart", "change_kept_after_restart"),
+    ("puts_an_open_change_in_its_snapshot", "OverwrittenAfterSnapshot", "change_kept_in_snapshot"),
+    ("keeps_its_members_over_a_snapshot", "SnapshotReplacesChange", "change_kept_over_snapshot"),
+    ("votes_only_as_a_voter", "NewVoterVotes", "non_voter_refuses_vote"),
+    ("votes_only_as_a_voter", "PromotedLearner", "non_voter_refuses_vote"),
+    ("counts_itself_after_its_removal", "RemovedLeader", "non_voter_counted"),
+    ("leads_after_its_removal", "RemovedLeader", "removed_leader_stays"),
+    ("stands_only_as_a_voter", "RemovedServerStands", "removed_server_does_not_stand"),
+    ("changes_while_a_change_is_open", "CutOffLeader", "change_while_open"),
+    ("changes_several_voters_at_once", "SeveralAtOnce", "unsafe_change"),
+    ("counts_old_and_new_voters_together", "SeveralAtOnce", "too_few_voters"),
+    ("counts_its_learners", "LearnersDoNotCount", "non_voter_counted"),
+    ("listens_to_removed_servers", "RemovedServerDisturbs", "deposed_by_non_member"),
+    ("restarts_with_its_first_members", "Restart", "members_lost_at_restart"),
+    ("sends_nothing_to_its_learners", "LearnersDoNotCount", "member_left_out"),
+]
+
+
+def run(
+    implementation: str, test: str, trace: Path | str = "", *, suite: Path = SUITE, mode: RunMode = USUAL_MODE
+) -> Result:
+    spec = locate(str(impls_dir() / implementation)).spec
+    return run_test(
+        RunRequest(
+            suite=str(suite),
+            test=test,
+            implementation=spec,
+            seed=1,
+            limits=Limits(),
+            mode=mode,
+            trace_file=str(trace),
+        )
+    )
+
+
+def suite_text(steps: str, keys: str = "voters: [0, 1, 2]") -> str:
+    return f"part: mine\ntests:\n  TestIt:\n    servers: 5\n    {keys}\n    steps: [{steps}]\n"
+
+
+def run_steps(folder: Path, steps: str, implementation: str = DESIGNS[0]) -> Result:
+    (folder / "mine.yaml").write_text(suite_text(steps))
+    return run(implementation, "TestIt", suite=folder / "mine.yaml")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("design", DESIGNS)
+def test_a_sound_design_passes_with_all_oracles(design: str) -> None:
+    results = {test.id: run(design, test.id) for test in load_suite(SUITE).tests}
+    ends = {name: (each.verdict, each.not_judged, each.remarks) for name, each in results.items()}
+    assert ends == dict.fromkeys(results, (Verdict.PASSED, (), ()))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("mutant", "test", "cause"), CAUSES)
+def test_a_mutant_fails_with_its_cause_and_the_members(
+    mutant: str, test: str, cause: str, tmp_path: Path
+) -> None:
+    failure = run(f"mutants/{mutant}.py", f"Test{test}Members", tmp_path / "trace.jsonl").failure
+    assert failure is not None
+    assert failure.explanation is not None
+    assert failure.explanation.cause == cause
+    assert "used voters" in failure.explanation.moments[0].text
+
+
+@pytest.mark.parametrize(
+    ("mutant", "test", "kind", "cause"),
+    [
+        ("changes_before_it_commits", "ChangeInNewTerm", "StateMachineSafetyViolated", "other_command"),
+        ("changes_while_a_change_is_open", "CutOffLeader", "CommittedTooEarly", "change_while_open"),
+    ],
+)
+def test_without_oracles_the_scenario_goes_on_to_the_harm(
+    mutant: str, test: str, kind: str, cause: str, tmp_path: Path
+) -> None:
+    mode = RunMode(schedule=USUAL_MODE.schedule, oracles=OracleSet.LAB)
+    failure = run(f"mutants/{mutant}.py", f"Test{test}Members", tmp_path / "trace.jsonl", mode=mode).failure
+    assert failure is not None
+    assert failure.explanation is not None
+    assert (failure.kind, failure.explanation.cause) == (kind, cause)
+
+
+def test_a_raft_without_changes_is_not_tested() -> None:
+    assert run("reference/raft.py", "TestGrowAndShrinkMembers").verdict is Verdict.NOT_APPLICABLE
+
+
+def test_checks_wait_for_the_members_and_not_for_spare_servers(tmp_path: Path) -> None:
+    steps = (
+        "{agree: {command: 1, servers: all, retry: true}}, {check: majority == 2}, check_terms, "
+        "{change_members: {voters: [0, 1, 2, 3], learners: [4]}}, {check: majority == 3}, "
+        "{agree: {command: 2, servers: all, save: last}}, {check_committed: {index: last, servers: 5}}, check_liveness"
+    )
+    assert run_steps(tmp_path, steps).verdict is Verdict.PASSED
+
+
+@pytest.mark.parametrize(
+    ("steps", "kind"),
+    [
+        ("{check_members: {voters: [0, 1], within: 300ms}}", "MembersDiffer"),
+        ("{crash: 3}, {change_members: {voters: [3], within: 2s}}", "ChangeNotFinished"),
+        ("{ask_change: {server: 0, voters: [0], learners: [0]}}", "SuiteError"),
+        ("{check_majority: [2, 3, 4]}", "SuiteError"),
+    ],
+)
+def test_a_step_fails_if_its_members_cannot_be(steps: str, kind: str, tmp_path: Path) -> None:
+    assert run_steps(tmp_path, steps).reason.startswith(kind)
+
+
+@pytest.mark.parametrize(
+    ("keys", "message"),
+    [
+        ("title: no voters", "needs the test's first configuration"),
+        ("voters: []", "expected a list of servers"),
+        ("voters: [0, 5]", "there is no server 5"),
+        ("voters: [1, 1]", "in this list twice"),
+    ],
+)
+def test_wrong_voters_are_refused_before_the_run(keys: str, message: str) -> None:
+    with pytest.raises(SuiteError, match=message):
+        load_suite("mine.yaml", text=suite_text("ask_random_change", keys).encode())
+
+
+def test_a_test_needs_what_its_voters_and_learners_imply() -> None:
+    text = suite_text("{change_members: {voters: [0, 1, 2], learners: [3]}}")
+    assert load_suite("mine.yaml", text=text.encode()).tests[0].needs == ("members", "learners")
+
+
+@pytest.mark.parametrize(("shape", "size"), [("minority", 1), ("majority", 2)])
+def test_a_side_of_a_partition_has_its_size_among_the_voters(shape: str, size: int) -> None:
+    for seed in range(35):
+        inside = among_voters(shape, (1, 3, 5), 7, seed % 7, Random(seed)).inside
+        assert seed % 7 in inside
+        assert len({1, 3, 5}.intersection(inside)) == size
