@@ -1,6 +1,6 @@
 """Whether the value of a field agrees with an event. Each function returns None if the event says nothing of it."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -86,7 +86,7 @@ def match_agrees(sample: Sample, value: Mapping[int, int]) -> bool | None:
     return 0 <= value.get(call.sent.target, -2) + 1 <= call.last + 2 if call else None
 
 
-def log_agrees(sample: Sample, log: Log | None, snapshots: set[int], slack: int) -> float | None:
+def log_agrees(sample: Sample, log: Log | None, snapshots: Collection[int], slack: int) -> float | None:
     """How well a log ends where the event says, and begins after a snapshot. With slack, it need only reach there."""
     event, call = sample.event, sample.call
     if type(event) is Started and event.accepted:

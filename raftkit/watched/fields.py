@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from statistics import fmean
 from typing import Any
 
@@ -65,8 +65,10 @@ class Layout:
         self,
         samples: Sequence[Sample],
         shapes: Mapping[str, set[type]],
-        snapshots: set[int],
+        snapshots: Collection[int],
         constants: Mapping[object, str],
+        *,
+        hides_entries: bool = False,
     ) -> None:
         """Choose the fields.
 
@@ -74,8 +76,10 @@ class Layout:
             shapes: The types that each path has had.
             snapshots: The indexes at which a log may begin.
             constants: The roles that numbers stand for, as far as the source has names for them.
+            hides_entries: Whether the log is known to have entries that the service does not count.
         """
         self._samples, self._shapes = samples, shapes
+        self.snapshots, self.hides_entries = snapshots, hides_entries
         self.paths: dict[Field, str] = {}
         self._roles: dict[object, str] = {}
         self._choose(Field.TERM, int, term_agrees)
@@ -86,7 +90,9 @@ class Layout:
         self._choose(Field.MATCH, dict, match_agrees)
         self._choose_role(constants)
         self._numbering = self._choose_log(snapshots)
-        self.counts_commands = self._numbering is not None and self._share(self._start_agrees) >= AGREEMENT
+        self.counts_commands = (
+            not hides_entries and self._numbering is not None and self._share(self._start_agrees) >= AGREEMENT
+        )
 
     def name(self, variable: Field) -> str:
         """Return what the source calls a variable."""
@@ -162,7 +168,7 @@ class Layout:
                 self.paths[Field.ROLE] = path
                 self._roles = {value: role for role, value in usual.items()}
 
-    def _choose_log(self, snapshots: set[int]) -> Numbering | None:
+    def _choose_log(self, snapshots: Collection[int]) -> Numbering | None:
         is_started = any(type(each.event) is Started and each.event.accepted for each in self._samples)
         numberings = [  # without a command, only its name tells a log from a list of requests
             Numbering(path, source, shift, has_dummy, *later)

@@ -6,7 +6,7 @@ from operator import attrgetter
 from typing import Any, NamedTuple
 
 from raftkit.model import Quorum
-from raftkit.trace import Event, Restored, RpcReplied, ServerCreated, SnapshotTaken, Started
+from raftkit.trace import Event, Restored, RpcReplied, ServerCreated, Started
 from raftkit.trace.messages import MessageKind
 from raftkit.watched.calls import VOTE, Call, read_calls
 from raftkit.watched.life import Change, Life, Message, Place
@@ -51,7 +51,7 @@ class History:
         self._restored = {
             (each.server, each.incarnation): each.index for each in events if type(each) is Restored
         }
-        self.snapshots = {each.index for each in events if type(each) is SnapshotTaken}
+        self.snapshots = self.layout.snapshots
         self._votes: dict[tuple[int, int], dict[int, int]] = defaultdict(dict)
         for place, _, call, _, is_granted in self.replies(VOTE):
             if is_granted:

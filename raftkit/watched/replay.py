@@ -1,13 +1,25 @@
 """Turns a recording and its trace into the lives of the servers."""
 
+import sys
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cache
 from typing import Any
 
 from raftkit.model import MS
-from raftkit.trace import Event, RpcDelivered, RpcReplied, ServerCrashed, ServerCreated, SnapshotTaken
+from raftkit.trace import (
+    Applied,
+    Event,
+    PartsDeclared,
+    RpcDelivered,
+    RpcReplied,
+    ServerCrashed,
+    ServerCreated,
+    SnapshotTaken,
+    Started,
+)
+from raftkit.trace.messages import parse_append_request
 from raftkit.watched.agreement import Sample
 from raftkit.watched.calls import Call
 from raftkit.watched.fields import Layout, may_be_watched
@@ -86,8 +98,22 @@ def find_layout(recording: Recording, events: Sequence[Event], calls: Mapping[in
             event = events[record.line - 1]
             if position % every == 0 or type(event) is ServerCreated:
                 samples.append(Sample(turn.server, event, calls.get(getattr(event, "call", -1)), dict(own)))
-    snapshots = {each.index for each in events if type(each) is SnapshotTaken}
-    return Layout(samples, shapes, snapshots, _role_constants(recording))
+    snapshots: Collection[int] = {each.index for each in events if type(each) is SnapshotTaken}
+    if hides_entries := _hides_entries(events, calls):  # then the service's indexes say nothing of the log
+        samples = [each for each in samples if not isinstance(each.event, Started | Applied)]
+        snapshots = snapshots and range(sys.maxsize)
+    return Layout(samples, shapes, snapshots, _role_constants(recording), hides_entries=hides_entries)
+
+
+def _hides_entries(events: Sequence[Event], calls: Mapping[int, Call]) -> bool:
+    """Whether the log may have entries that the service does not count: no-ops, or configurations."""
+    if any(type(each) is PartsDeclared for each in events):
+        return True
+    appends = (parse_append_request(call.sent.args) for call in calls.values() if call.entries)
+    has_no_op = any(
+        (append.term, None) in zip(append.terms, append.commands, strict=True) for append in appends if append
+    )
+    return has_no_op and not any(type(each) is Applied and each.command is None for each in events)
 
 
 def _role_constants(recording: Recording) -> dict[object, str]:

@@ -29,3 +29,11 @@ def test_nothing_is_blamed_in_a_storm(implementation: Path, tmp_path: Path) -> N
     # A rule is silent anyway if its field is not found. The asyncio reference has no last_applied.
     assert set(Field) - set(history.layout.paths) <= {Field.APPLIED}
     assert accusations(history) == []
+
+
+@pytest.mark.parametrize("test", ["TestReadAtFollower", "TestReadAtSingleServer"])
+def test_no_ops_are_not_taken_for_wrong_indexes(test: str, tmp_path: Path) -> None:
+    """The service of the complete Raft counts only commands, so its indexes are not those of the log."""
+    run = watch(impls_dir() / "complete", f"reads::{test}", tmp_path)
+    assert run.result.verdict is Verdict.PASSED
+    assert accusations(run.history()) == []

@@ -142,7 +142,7 @@ def _restoring(history: History, save: Message | None, born: Message, variable: 
 
 def lost_snapshots(history: History) -> Iterator[Finding]:
     """A log is saved without its first entries only together with the snapshot that replaces them."""
-    for life in history.lives:
+    for life in () if history.layout.hides_entries else history.lives:
         born, log, loaded = life.born, life.first.log, history.restored(life)
         applied = next(
             (each.event for each in life.emitted if isinstance(each.event, Applied | SnapshotApplied)), None
