@@ -148,9 +148,10 @@ tests:
     must_happen: [read_at_old_leader]
     steps:
       # The leader stands still, so that no check of its quorum ends its term before the answers come.
-      - repeat: 2
+      - repeat: 4
         steps:
           - use: calm
+          - sleep: 0ms..500ms
           - check_one_leader: {save: old}
           - delay: {to: old, reply: true, by: 4s, for: 150ms}
           - read: old
@@ -163,7 +164,16 @@ tests:
             steps:
               - sleep: thaw - now
           - {use: read_often, with: {old: old}}
-      # The leader runs, and old answers keep coming.
+      - use: calm
+      - check_reads
+
+  TestReadAfterLateAnswers:
+    title: a leader is cut off, and its late answers keep coming
+    source: thesis §6.4, step 3
+    servers: 3
+    must_bite: any
+    must_happen: [read_at_old_leader]
+    steps:
       - repeat: 3
         steps:
           - use: calm
@@ -191,6 +201,25 @@ tests:
           - let: {others: [old + 2, old + 3, old + 4]}
           - cut: {from: [old, old + 1], to: others}
           - {use: write_and_read, with: {old: [old, old + 1], others: others}}
+      - use: calm
+      - check_reads
+
+  TestReadWithLearners:
+    title: a leader keeps only its learners
+    source: thesis §4.2.1, §6.4
+    servers: 5
+    voters: [0, 1, 2]
+    needs: [learners]
+    must_happen: [read_at_old_leader]
+    steps:
+      - change_members: {voters: [0, 1, 2], learners: [3, 4]}
+      - repeat: 3
+        steps:
+          - use: calm
+          - check_one_leader: {save: old}
+          - let: {others: [(old % 3 + 1) % 3, (old % 3 + 2) % 3]}
+          - cut: {from: [old, 3, 4], to: others}
+          - {use: write_and_read, with: {old: [old, 3], others: others}}
       - use: calm
       - check_reads
 
@@ -342,7 +371,7 @@ tests:
       - use: storm
 
   TestReadCrashStorm:
-    title: clients read while servers crash, stand still and take snapshots
+    title: clients read while servers crash and take snapshots
     source: thesis §6.4
     servers: 3
     service: staggered
@@ -351,7 +380,29 @@ tests:
     must_happen: [read_allowed]
     background:
       - {down: {servers: current_leader, for: 50ms..600ms}, pause: 1s..2s}
-      - {freeze: {servers: current_leader, for: 300ms..1200ms}, pause: 1s..2s}
+      - {partition: {shape: isolate, for: 300ms..1200ms}, pause: 1s..2s}
       - {delay: {chance: 20%, by: 1ms..200ms}}
     steps:
       - use: storm
+
+  TestReadStormWithChanges:
+    title: clients read while the members change
+    source: thesis §4, §6.4
+    servers: 5
+    voters: [0, 1, 2]
+    cost: 2
+    must_bite: any
+    must_happen: [read_allowed, members_changed]
+    background:
+      - {partition: {shape: minority, around: current_leader, for: 600ms..1500ms}, pause: 600ms..1500ms}
+      - {delay: {chance: 10%, by: 1ms..200ms}}
+    steps:
+      - background: 1
+        steps:
+          - repeat: 40
+            steps:
+              - ask_random_change
+              - sleep: 50ms..150ms
+      - use: storm
+      - change_members: {voters: all}
+      - check_reads

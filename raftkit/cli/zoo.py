@@ -27,8 +27,8 @@ def zoo(
         typer.Option(
             metavar="LIST",
             help="What to run: lab (2A to 2D with the lab's checks), oracles (2A to 2D with all checks), "
-            "storm, chaos (random and named scenarios) or race (2A to 2D with --race). Default: "
-            "lab,oracles,chaos.",
+            "storm, chaos (random and named scenarios), race (2A to 2D with --race) or library (the suites reads and "
+            "members). Default: lab,oracles,chaos,library.",
         ),
     ] = "",
     mutants: Annotated[

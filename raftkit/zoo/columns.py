@@ -7,11 +7,12 @@ from pathlib import Path
 from threading import get_ident
 
 from raftkit.chaos import ChaosOptions, draw_suite
-from raftkit.model import USUAL_MODE, OracleSet, RunMode
+from raftkit.model import MEMBERS, READS, USUAL_MODE, OracleSet, RunMode
 from raftkit.suite import Test, find_tests, load_suite, suites_dir
-from raftkit.zoo.mutants import ZooError
+from raftkit.zoo.mutants import Mutant, ZooError
 
 LAB_PARTS = ("2A", "2B", "2C", "2D")
+LIBRARY = "library"
 DRAWN = Path(".raftkit/zoo/drawn")
 """The folder for the scenarios that are generated from seeds."""
 
@@ -24,6 +25,7 @@ class Column:
         name: The column's name in headers and on the command line.
         draws: Whether each seed also draws a scenario of its own.
         follows: A column that makes the same runs and judges them more strictly: what passed there passes here.
+        control: The correct Raft in ``impls/`` that must pass its tests.
     """
 
     name: str
@@ -32,6 +34,13 @@ class Column:
     mode: RunMode
     draws: bool = False
     follows: str = ""
+    control: str = "reference"
+
+    def fits(self, mutant: Mutant) -> bool:
+        """Whether it tries a mutant. A bug in an optional method can only be found by the column that calls it."""
+        if mutant.is_control:
+            return True
+        return mutant.has_parts if self.name == LIBRARY else not mutant.caught.get(LIBRARY)
 
     def tests(self, seed: int) -> Sequence[Test]:
         """The tests of a seed, in the order of their suites.
@@ -95,12 +104,21 @@ COLUMNS = {
             suites=LAB_PARTS,
             mode=replace(USUAL_MODE, race=True),
         ),
+        Column(
+            name=LIBRARY,
+            title="the suites reads and members, for the mutants of the complete Raft, which is this column's control",
+            suites=(READS, MEMBERS),
+            mode=USUAL_MODE,
+            control="complete",
+        ),
     )
 }
 """All columns, from left to right."""
-SERVICE_COLUMN = Column(name="kv", title="the tests of a key/value service", suites=("kv",), mode=USUAL_MODE)
+SERVICE_COLUMN = Column(
+    name="kv", title="the tests of a key/value service", suites=("kv",), mode=USUAL_MODE, control="kv"
+)
 """The only column for mutants of a service."""
-USUAL = ("lab", "oracles", "chaos")
+USUAL = ("lab", "oracles", "chaos", LIBRARY)
 """The default columns; the others cost several times as much."""
 
 

@@ -32,7 +32,8 @@ the bug is not found by then, the exit code is 1. `tests/zoo` checks the fastest
 ## A mutant of your own
 
 Write a file beside the others. It imports the reference, and changes one thing. If you use a folder of your own, first
-copy `impls/reference/raft.py` to it, as `reference.py`.
+copy `impls/reference/raft.py` to it, as `reference.py`. For a bug in reads or changes of members, import `complete`
+instead, and use `--columns library`; once that column has found the bug, the other columns skip the mutant.
 
 ```text
 '''A sentence that says what is wrong.
@@ -86,7 +87,10 @@ def _table(matrix: KillMatrix, folder: str) -> str:
     heads = ["mutant", "what is wrong", "what that breaks", *(column.name for column in matrix.columns)]
     lines = [_line(heads), _line(["---"] * len(heads))]
     for row in matrix.rows:
-        cells = [_cell(matrix.cells.get((row.name, column.name))) for column in matrix.columns]
+        cells = [
+            _cell(matrix.cells.get((row.name, column.name))) if column.fits(row) else ""
+            for column in matrix.columns
+        ]
         lines.append(_line([*_about(row, folder, is_control=row is matrix.control), *cells]))
     return "\n".join(lines) + "\n"
 

@@ -78,7 +78,13 @@ class KillMatrix:
     @property
     def is_complete(self) -> bool:
         """Whether every cell is known."""
-        return all((row.name, column.name) in self.cells for row in self.rows for column in self.columns)
+        return all(
+            (row.name, column.name) in self.cells for row in self.rows for column in self.columns_of(row)
+        )
+
+    def columns_of(self, mutant: Mutant) -> list[Column]:
+        """The columns that try a mutant."""
+        return [column for column in self.columns if column.fits(mutant)]
 
     def kill(self, mutant: Mutant, column: Column) -> MutantTestRun | None:
         """The run that convicts, if one did."""
@@ -102,9 +108,10 @@ class KillMatrix:
         return [
             mutant
             for mutant in self.mutants
-            if all(
+            if self.columns_of(mutant)
+            and all(
                 (found := self.cells.get((mutant.name, column.name))) and found.kill is None
-                for column in self.columns
+                for column in self.columns_of(mutant)
             )
         ]
 

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from raftkit.model import Limits, Result, Verdict
+from raftkit.paths import impls_dir
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.request import RunRequest
@@ -28,6 +29,12 @@ class MutantRun:
     seeds: int
     limits: Limits
 
+    @property
+    def _implementation(self) -> str:
+        return str(
+            impls_dir() / self.column.control if self.mutant.is_control else self.mutant.path.absolute()
+        )
+
     def run(self, child: RunnerClient, journal: RunJournal) -> Cell:
         """Run until a test convicts or all have run; runs that are in the journal are not repeated.
 
@@ -42,7 +49,7 @@ class MutantRun:
             run = self._known(journal, seed, test.id)
             if run is None:
                 if not is_loaded:  # otherwise a mutant that cannot be loaded would count as caught
-                    child.check(str(self.mutant.path.absolute()))
+                    child.check(self._implementation)
                     is_loaded = True
                 run = self.judge(child, seed, test)
                 journal.note(run)
@@ -80,7 +87,7 @@ class MutantRun:
         request = RunRequest(
             suite=os.path.abspath(test.suite),
             test=test.id,
-            implementation=str(self.mutant.path.absolute()),
+            implementation=self._implementation,
             seed=seed,
             limits=self.limits,
             mode=self.column.mode,

@@ -32,6 +32,7 @@ _BREAKS = re.compile(r"^# breaks: (?P<harm>\w+) \| (?P<rule>.+)$", re.MULTILINE)
 _CAUGHT = re.compile(r"^# caught: (?P<cells>.+)$", re.MULTILINE)
 _CELL = re.compile(r"(?P<column>\w+) (?:-|(?P<seeds>[1-9][0-9]{0,5}) (?P<test>\w+))")
 _MISSED = re.compile(r"^# missed: (?P<why>.+)$", re.MULTILINE)
+_OPTIONAL_METHOD = re.compile(rb"\bdef (?:read_index|change_members)\(")
 _EXPECTS = re.compile(r"^# expect: (?P<test>\w+) ", re.MULTILINE)
 
 
@@ -66,7 +67,9 @@ class Mutant:
         caught: What its header says of each column; None if the column does not convict it.
         missed: Why no column convicts it, and what would; empty when it does not say.
         suspects: Tests that its other headers name.
-        digest: SHA-256 of its statements, and of the files that it may import.
+        digest: SHA-256 of its statements, and of the files that it imports.
+        has_parts: Whether it has reads or changes of members.
+        is_control: Whether it stands for the correct Raft of each column.
     """
 
     path: Path
@@ -78,6 +81,8 @@ class Mutant:
     missed: str = ""
     suspects: frozenset[str] = frozenset()
     digest: str = ""
+    has_parts: bool = False
+    is_control: bool = False
 
     @property
     def name(self) -> str:
@@ -102,8 +107,20 @@ def read_mutants(folder: Path, names: Sequence[str] = ()) -> list[Mutant]:
         close = get_close_matches(Path(unknown[0]).stem, mutants, 3)
         advice = f"did you mean {' or '.join(close)}?" if close else f"a name from {folder}, without .py"
         raise ZooError(f"{folder} has no mutant {unknown[0]!r}\n  try: {advice}")
-    shared = b"".join(path.read_bytes() for path in helpers)
-    return [_read(path, trees[path], shared) for name, path in mutants.items() if not names or name in names]
+    wanted = (path for name, path in mutants.items() if not names or name in names)
+    return [_read(path, trees[path], _imported_text(path, trees)) for path in wanted]
+
+
+def _imported_text(path: Path, trees: dict[Path, ast.Module]) -> bytes:
+    """Return the files of its folder that a mutant imports, directly or not."""
+    found, waiting = set[Path](), [path]
+    while waiting:
+        new = {path.parent / f"{name}.py" for name in _imports(trees[waiting.pop()])}.intersection(
+            trees
+        ) - found
+        found |= new
+        waiting += new
+    return b"".join(each.read_bytes() for each in sorted(found))
 
 
 def with_header(text: str, caught: dict[str, Detection | None], order: Sequence[str]) -> str:
@@ -161,6 +178,7 @@ def _read(path: Path, tree: ast.Module, shared: bytes) -> Mutant:
         missed=missed["why"] if missed else "",
         suspects=frozenset(found["test"] for found in _EXPECTS.finditer(text)),
         digest=hashlib.sha256(_statements(tree) + shared).hexdigest(),
+        has_parts=_OPTIONAL_METHOD.search(text.encode() + shared) is not None,
     )
 
 

@@ -68,11 +68,14 @@ def run_zoo(options: ZooOptions) -> int:
     if is_service and (options.columns or options.update or options.headers):
         raise ZooError(f"{folder} has key/value services\n  try: leave out --columns, --update and --headers")
     columns = (SERVICE_COLUMN,) if is_service else columns_named(options.columns)
+    if not options.columns:
+        columns = tuple(column for column in columns if any(map(column.fits, mutants)))
     control = _control("kv/kv.py" if is_service else "reference/raft.py")
     mutant_runs = [
         MutantRun(mutant=row, column=column, seeds=options.seeds, limits=Limits())
         for row in (*(() if options.names else (control,)), *mutants)
         for column in sorted(columns, key=lambda column: bool(column.follows))
+        if column.fits(row)
     ]
     if options.update is None:
         matrix = KillMatrix(mutants=mutants, columns=columns, control=None if options.names else control)
@@ -90,7 +93,8 @@ def run_zoo(options: ZooOptions) -> int:
 def _control(name: str) -> Mutant:
     """Return the reference as the control: a test that it fails proves nothing about a mutant."""
     file = impls_dir() / name
-    return Mutant(path=file.parent, caught={}, digest=hashlib.sha256(file.read_bytes()).hexdigest())
+    digest = hashlib.sha256(file.read_bytes()).hexdigest()
+    return Mutant(path=file.parent, caught={}, digest=digest, is_control=True)
 
 
 def _matrix_of_before(

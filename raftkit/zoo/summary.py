@@ -41,7 +41,10 @@ def table(matrix: KillMatrix, only: Sequence[str] = ()) -> list[str]:
     for row in matrix.rows:
         if only and row.name not in only:
             continue
-        cells = (short_cell(matrix.cells.get((row.name, column.name))) for column in matrix.columns)
+        cells = (
+            short_cell(matrix.cells.get((row.name, column.name))) if column.fits(row) else ""
+            for column in matrix.columns
+        )
         name = f"{row.name} (control)" if row is matrix.control else row.name
         lines.append(f"{name:<{NAME_WIDTH}} " + " ".join(f"{cell:<{CELL_WIDTH}}" for cell in cells))
     return [line.rstrip() for line in lines]

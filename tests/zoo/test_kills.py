@@ -27,7 +27,7 @@ from raftkit.zoo import COLUMNS, Column, Detection, Mutant, MutantRun, read_muta
 pytestmark = pytest.mark.slow
 
 MUTANTS = read_mutants(impls_dir() / "mutants")
-CONTROL = Mutant(path=impls_dir() / "reference", caught={})
+CONTROL = Mutant(path=impls_dir() / "reference", caught={}, is_control=True)
 LIMITS = Limits(idle_seconds=1.0)
 
 
@@ -92,7 +92,7 @@ def test_a_mutant_says_what_is_wrong_and_which_rule_that_breaks(mutant: Mutant) 
     assert mutant.wrong.endswith(".")
     assert mutant.story.startswith("Written by ")
     assert mutant.rule
-    assert {"lab", "oracles"} <= set(mutant.caught) <= set(COLUMNS)
+    assert ({"library"} if mutant.has_parts else {"lab", "oracles"}) <= set(mutant.caught) <= set(COLUMNS)
 
 
 @pytest.mark.parametrize(

@@ -77,7 +77,7 @@ BY_KIND: dict[str, tuple[Finder, ...]] = {
     "CommandLost": (*_MISPLACED, _applying.never_applied),
     "CheckFailed": (*_MISPLACED, _timers.needless_term, _elections.no_acceptor),
     "StaleRead": (_reads.stale_read, _code.last_step),
-    "ReadNotServed": (_reads.no_entry_in_term,),
+    "ReadNotServed": (_reads.index_of_entry, _reads.no_entry_in_term),
     "ReadNeverEnds": (_code.lock_over_call, _reads.no_entry_in_term),
     "RpcFlood": (_terms.hidden_term, _repetition.flood),
     "TestLimitExceeded": (_code.lock_over_call,),

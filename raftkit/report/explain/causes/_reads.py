@@ -1,10 +1,20 @@
 """Thesis §6.4: which step of a read that bypasses the log was left out."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from raftkit.model import MS, PPM, Configuration
 from raftkit.paper_rules import LEASE
-from raftkit.report.explain._cause import Absence, Cause, FailureContext, at, each_of, no_request, who
+from raftkit.report.explain._cause import (
+    Absence,
+    Cause,
+    FailureContext,
+    Suspect,
+    at,
+    each_of,
+    no_request,
+    who,
+)
 from raftkit.report.explain._history import Call, RunHistory
 from raftkit.text import listed
 from raftkit.trace import (
@@ -12,6 +22,7 @@ from raftkit.trace import (
     Event,
     FaultBegan,
     FaultEnded,
+    MembersRead,
     PartsDeclared,
     ReadBegan,
     ReadEnded,
@@ -24,6 +35,12 @@ OWN_COMMIT = (
     "let a read wait until the leader has committed an entry of its own term, and note the index after that"
 )
 NEW_ROUND = "count only answers to requests that were sent after the read arrived"
+FROM_REQUEST = "begin a lease when the request is sent, not when its answer arrives"
+WITHIN_TIMEOUT = (
+    "end a lease before the shortest election timeout, and let followers ignore candidates that long"
+)
+SOON_NS = 200 * MS
+"""More than a heartbeat takes, and less than an election timeout."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,6 +58,15 @@ class _StaleRead:
     missed: Applied
     term: int
     sent: list[Call]
+
+    @property
+    def members(self) -> Configuration:
+        """The configuration that the server has reported last."""
+        said = self.history.latest(MembersRead, self.ended.server)
+        return said.members if said else Configuration(self.history.quorum.members)
+
+    def is_majority(self, answered: set[int]) -> bool:
+        return self.members.is_majority({self.ended.server, *answered})
 
     def is_before(self, event: Event | None) -> bool:
         return event is not None and self.history.line(event) < self.history.line(self.began)
@@ -83,7 +109,7 @@ def stale_read(context: FailureContext) -> Iterator[Cause]:
 def _at_follower(read: _StaleRead, leading: list[Call]) -> Iterator[Cause]:
     server = read.ended.server
     if leader := next((call for call in leading if call.term == read.term), None):
-        text = f"while S{leader.source} led its term {read.term}"
+        text = f"as a follower of S{leader.source} in term {read.term}"
         yield read.cause(
             "read_at_follower",
             f"{text}, and had sent no request since the read began at {at(read.began)}",
@@ -107,7 +133,7 @@ def _at_leader(read: _StaleRead) -> Iterator[Cause]:
         for call in read.sent
         if call.accepted and read.is_before(call.answer) and (call.last or 0) > (inherited or 0)
     }
-    if inherited is not None and not _is_majority(read, acknowledged):
+    if inherited is not None and not read.is_majority(acknowledged):
         text = (
             f"as the new leader of term {read.term}. When the read began at {at(read.began)}, no majority had "
             "acknowledged an entry of that term, so it could not know what was committed"
@@ -120,41 +146,39 @@ def _at_leader(read: _StaleRead) -> Iterator[Cause]:
 
 def _at_old_leader(read: _StaleRead, successor: Call) -> Iterator[Cause]:
     deposed = (
-        f"as leader of term {read.term}, though S{successor.source} had led term {successor.term} since "
+        f"after its term {read.term}: S{successor.source} had led term {successor.term} since "
         f"{at(successor.request)}"
     )
     answers = [call for call in read.sent if call.answer and not read.is_before(call.answer)]
     fresh = {call.target: call for call in answers if not read.is_before(call.request)}
     old = {call.target: call for call in answers if call.target not in fresh}
     since = f"since the read began at {at(read.began)}"
-    has_lease = any(event.parts.lease_drift_ppm is not None for event in read.history.all(PartsDeclared))
-    if has_lease and not answers:
-        yield _by_lease(read, successor, deposed)
+    drift_ppm = next((event.parts.lease_drift_ppm for event in read.history.all(PartsDeclared)), None)
+    if drift_ppm is not None and not answers:
+        yield _by_lease(read, successor, deposed, drift_ppm)
     if refusal := next((call for call in answers if call.original and call.original.is_outdated), None):
         text = f"{deposed}. At {at(refusal.answer or read.ended)}, S{refusal.target} had answered with a later term"
         advice = "step down at an answer with a later term, and refuse the reads that wait"
         yield read.cause("refusal_counted", text, advice, successor.request, *_answers([refusal]))
-    if old and _is_majority(read, {*fresh, *old}):
+    if old and read.is_majority({*fresh, *old}):
         latest = max(old.values(), key=lambda call: call.request.at_ns)
         text = (
             f"{deposed}. The answers from {_names(old)} arrived during the read, but their requests were sent before "
             f"it, at {at(latest.request)} or earlier"
         )
-        advice = each_of(
-            NEW_ROUND, "a lease begins when the request is sent, not when its answer arrives" * has_lease
-        )
-        yield read.cause("old_answers", text, advice, successor.request, *_answers(list(old.values())))
-    if answers and not _is_majority(read, {*fresh, *old}):
+        advice = NEW_ROUND if drift_ppm is None else each_of(NEW_ROUND, FROM_REQUEST)
+        yield read.cause("old_answers", text, advice, successor.request, *_answers(old.values()))
+    if answers and not read.is_majority({*fresh, *old}):
         text = (
-            f"{deposed}. Only {_names({*fresh, *old})} had answered it {since}; with itself, that is no majority of "
-            "the voters"
+            f"{deposed}. Only {_names({*fresh, *old})} had answered {since}; with S{read.ended.server} itself, that "
+            f"is no majority of {read.members}"
         )
         advice = each_of("count each voter once, and no learner", "wait for more than half of the voters")
-        proofs = _answers([*fresh.values(), *old.values()])
+        proofs = _answers((old | fresh).values())
         yield read.cause("too_few_answers", text, advice, successor.request, *proofs)
     yield read.cause(
         "no_round",
-        f"{deposed}. No answer or request had reached it {since}",
+        f"{deposed}. No answer or request had reached S{read.ended.server} {since}",
         "for each read, wait until a majority has answered new heartbeats; a periodic check is not enough",
         successor.request,
         absent=Absence(
@@ -166,52 +190,73 @@ def _at_old_leader(read: _StaleRead, successor: Call) -> Iterator[Cause]:
     )
 
 
-def _by_lease(read: _StaleRead, successor: Call, deposed: str) -> Cause:
+def _by_lease(read: _StaleRead, successor: Call, deposed: str, drift_ppm: int) -> Cause:
     """Say on which heartbeat a lease could rest, and name each event of the run that may have cut it short."""
     history, server = read.history, read.ended.server
     answered: set[int] = set()
     for last in reversed(read.sent):
         if last.answer and last.original and not last.original.is_outdated:
             answered.add(last.target)
-            if _is_majority(read, answered):
+            if read.is_majority(answered):
                 break
     else:
-        return read.cause("lease", f"{deposed}. No majority had answered it in that term", NEW_ROUND)
+        return read.cause("lease", f"{deposed}. No majority had answered S{server} in that term", NEW_ROUND)
     assert last.answer is not None
-    text = f"{deposed}. The last request that a majority answered was sent at {at(last.request)}"
-    proofs: list[Event] = [successor.request, last.answer]
+    suspects: dict[str, Suspect] = {}
     if transfer := history.latest(TransferAsked, server, after=read.sent[0].request):
-        text += f". At {at(transfer)}, it was asked to transfer its leadership"
         advice = (
             "after a TimeoutNow, use no lease for the rest of the term: the message may arrive at any time"
         )
-        return read.cause("lease_after_transfer", text, advice, *proofs, transfer)
-    voters = [
-        call.target
-        for call in history.calls
-        if call.is_vote and call.term == successor.term and call.accepted
-    ]
-    for voter in answered.intersection([*voters, successor.source]):
-        if restart := history.restart(voter, last.request, successor.request):
-            text += (
-                f". S{voter} had answered it, restarted at {at(restart)}, and voted in term {successor.term}"
-            )
+        suspects["transfer"] = Suspect(transfer, f"At {at(transfer)}, it was asked for a transfer", advice)
+    for voter in sorted(answered):
+        restart = history.restart(voter, last.request, successor.request)
+        if restart and successor.request.at_ns - restart.at_ns < SOON_NS:
+            fact = f"S{voter} had answered, and restarted at {at(restart)}"
             advice = "after a restart, ignore candidates for the shortest election timeout"
-            return read.cause("lease_after_restart", text, advice, *proofs, restart)
-    over = {event.fault for event in history.all(FaultEnded) if event.at_ns < last.request.at_ns}
-    faults = [
-        event
-        for event in history.all(FaultBegan)
-        if event.kind in ("clock", "freeze") and event.fault not in over
-    ]
-    text += f", and the answer arrived at {at(last.answer)}"
-    text += f". Meanwhile: {'; '.join(event.text for event in faults)}" if faults else ""
-    advice = each_of(
-        "a lease begins when the request is sent, by the monotonic clock",
-        "it lasts less than the shortest election timeout, by lease_drift for each of two clocks",
-        "for that timeout, followers ignore candidates",
+            suspects["restart"] = Suspect(restart, fact, advice)
+    answer, request = max(
+        ((call.answer, call.request) for call in read.sent if call.answer), key=lambda each: each[0].at_ns
     )
-    return read.cause("lease_too_long", text, advice, *proofs, *faults)
+    if answer.at_ns - request.at_ns > SOON_NS:
+        fact = f"The latest answer arrived at {at(answer)}, for a request of {at(request)}"
+        suspects["late_answer"] = Suspect(answer, fact, FROM_REQUEST)
+    over = {event.fault for event in history.all(FaultEnded) if event.at_ns < last.request.at_ns}
+    for fault in (event for event in history.all(FaultBegan) if event.fault not in over):
+        if fault.kind == "freeze" and server in fault.servers:
+            fact = f"S{server} was paused at {at(fault)}"
+            suspects["pause"] = Suspect(
+                fault, fact, "compare the lease with a clock at each read; count no ticks"
+            )
+        elif fault.kind == "clock":
+            fact = f"Clocks were wrong, and their drift was within the declared {drift_ppm / PPM * 100:g}%"
+            advice = (
+                "use the monotonic clock, and shorten the lease for a slow leader and for a fast follower"
+            )
+            suspects["drift"] = Suspect(fault, fact, advice)
+    facts = [f"The last request that a majority answered was sent at {at(last.request)}"]
+    return read.cause(
+        "_".join(["lease", *suspects]),
+        ". ".join([deposed, *facts, *(each.text for each in suspects.values())]),
+        each_of(*(each.advice for each in suspects.values()), "" if transfer else WITHIN_TIMEOUT),
+        successor.request,
+        last.answer,
+        *(each.event for each in suspects.values()),
+    )
+
+
+def index_of_entry(context: FailureContext) -> Iterator[Cause]:
+    """The index of a read is beyond all commands, and is the commit index in messages."""
+    history, index = context.history, context.failure.index
+    highest = max((event.index for event in history.starts), default=0)
+    calls = (call for call in reversed(history.calls) if call.is_append and call.number("commit") == index)
+    if index is not None and index > highest and (call := next(calls, None)):
+        yield Cause(
+            "index_of_entry",
+            context.failure.servers,
+            f"S{context.failure.servers[0]} returned {index}, which is the leader_commit of its group at "
+            f"{at(call.request)}; but start() has given no command a higher index than {highest}",
+            proofs=[call.request],
+        )
 
 
 def no_entry_in_term(context: FailureContext) -> Iterator[Cause]:
@@ -231,13 +276,9 @@ def no_entry_in_term(context: FailureContext) -> Iterator[Cause]:
         )
 
 
-def _is_majority(read: _StaleRead, answered: set[int]) -> bool:
-    return read.history.quorum.is_majority({read.ended.server, *answered})
-
-
-def _answers(calls: list[Call]) -> list[Event]:
+def _answers(calls: Iterable[Call]) -> list[Event]:
     return [call.answer for call in calls if call.answer]
 
 
-def _names(servers: "dict[int, Call] | set[int]") -> str:
+def _names(servers: Iterable[int]) -> str:
     return listed(f"S{server}" for server in sorted(servers))

@@ -1,0 +1,1 @@
+../sound/reads_with_a_lease.py
