@@ -13,7 +13,7 @@ def changed_files(version: Implementation) -> list[str]:
     changed = version.changed_files
     if Path(version.spec).is_dir():  # a Go package with its own tests
         return changed
-    return [name for name in changed if name in _used(version)] if changed else []
+    return [name for name in changed if name in used_files(version)] if changed else []
 
 
 def are_same(one: Implementation, other: Implementation) -> bool:
@@ -22,10 +22,10 @@ def are_same(one: Implementation, other: Implementation) -> bool:
 
 
 def _texts(version: Implementation) -> list[str]:
-    return sorted(version.files[name] for name in _used(version))
+    return sorted(version.files[name] for name in used_files(version))
 
 
-def _used(version: Implementation) -> set[str]:
+def used_files(version: Implementation) -> set[str]:
     """The implementation's own file, and what it imports from beside it, and so on."""
     names = list(version.files)
     folder = Path(version.spec.partition(":")[0]).parent

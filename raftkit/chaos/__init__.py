@@ -10,6 +10,8 @@ from raftkit.chaos._generate import draw_scenario, draw_suite
 from raftkit.chaos._scenario import (
     LEAST_SERVERS,
     MOST_SERVERS,
+    NO_PARTS,
+    OPTIONAL_PARTS,
     SERVICES,
     WORKLOADS,
     ChaosOptions,
@@ -22,6 +24,8 @@ __all__ = [
     "MOST_SERVERS",
     "NEED_A_PERSISTER",
     "NEMESES",
+    "NO_PARTS",
+    "OPTIONAL_PARTS",
     "SERVICES",
     "TEST",
     "WORKLOADS",

@@ -14,6 +14,7 @@ from random import Random
 
 from raftkit.chaos._fault_types import NEMESES
 from raftkit.chaos._scenario import (
+    OPTIONAL_PARTS,
     SERVICES,
     WORKLOADS,
     ChaosOptions,
@@ -34,6 +35,7 @@ HARSH_SPEED = 3
 """In a harsh scenario, faults and the pauses between them are so many times shorter."""
 WEATHER_MS = (6_000, 12_000)
 CALM_MS = (500, 2_000)
+EVERY_MS = (100, 200, 500, 1_000)
 
 
 def draw_suite(options: ChaosOptions, seed: int) -> str:
@@ -46,6 +48,11 @@ def draw_scenario(options: ChaosOptions, seed: int) -> Scenario:
     options = options.of_seed(seed)
     servers = options.servers or _size(options, _stream(seed, "servers"))
     times = _stream(seed, "times")
+    parts = tuple(
+        part
+        for part, share in OPTIONAL_PARTS.items()
+        if part in options.parts and _stream(seed, f"part {part}").random() < share
+    )
     return Scenario(
         seed=seed,
         servers=servers,
@@ -55,6 +62,9 @@ def draw_scenario(options: ChaosOptions, seed: int) -> Scenario:
         weather_ms=times.randint(*WEATHER_MS) // 100 * 100,
         calm_ms=times.randint(*CALM_MS) // 100 * 100,
         is_harsh=options.harsh is HarshSeeds.ALL,
+        parts=parts,
+        voters=_stream(seed, "voters").randint(min(3, servers), servers) if "members" in parts else 0,
+        every_ms=_stream(seed, "calls").choice(EVERY_MS) if parts else 0,
     )
 
 

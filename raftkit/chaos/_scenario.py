@@ -37,6 +37,7 @@ class WorkloadSpec:
         workload: One of ``WORKLOADS``.
         clients: How many, each with one operation at a time.
         keys: How many keys they share; plain commands have none.
+        parts: Those of ``OPTIONAL_PARTS`` that a seed may draw, or ``NO_PARTS``. If it is empty, a run fills it in.
     """
 
     workload: str
@@ -54,6 +55,9 @@ class Scenario:
         weather_ms: How long the phase with faults lasts.
         calm_ms: How long clients go on after all faults are healed.
         is_harsh: Whether it has more faults at once, which begin and end faster.
+        parts: The optional parts that it uses.
+        voters: How many servers are in the first configuration, if members change.
+        every_ms: The mean time between two calls of optional methods.
     """
 
     seed: int
@@ -64,6 +68,9 @@ class Scenario:
     weather_ms: int
     calm_ms: int
     is_harsh: bool = False
+    parts: tuple[str, ...] = ()
+    voters: int = 0
+    every_ms: int = 0
 
 
 # -- Options that fix parts of a scenario
@@ -76,6 +83,9 @@ WORKLOADS = {
 }
 """Every workload by its name."""
 SERVICES = ("plain", "snapshotting", "staggered")
+OPTIONAL_PARTS = {"reads": 0.7, "members": 0.5, "transfer": 0.3}
+"""The parts of the contract that a scenario may use, each with the share of seeds that do."""
+NO_PARTS = "none"
 LEAST_SERVERS, MOST_SERVERS = 2, 9
 """One server alone agrees with itself whatever the faults; larger clusters cost seconds, and show nothing more."""
 
@@ -107,6 +117,7 @@ class ChaosOptions:
     nemeses: tuple[str, ...] = ()
     without: tuple[str, ...] = ()
     harsh: HarshSeeds = HarshSeeds.NONE
+    parts: tuple[str, ...] = ()
 
     def of_seed(self, seed: int) -> "ChaosOptions":
         """The options that draw the same for this one seed, and that a command line can say."""
@@ -120,5 +131,6 @@ class ChaosOptions:
         words += ["--workload", self.workload] if self.workload else []
         words += ["--service", self.service] if self.service else []
         words += ["--harsh"] if self.harsh is HarshSeeds.ALL else []
+        words += ["--parts", ",".join(self.parts)] if self.parts else []
         words += ["--nemesis", ",".join(self.nemeses)] if self.nemeses else []
         return words + (["--without", ",".join(self.without)] if self.without else [])

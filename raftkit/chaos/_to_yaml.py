@@ -2,6 +2,7 @@
 
 import shlex
 from collections.abc import Iterator
+from textwrap import indent
 
 import raftkit
 from raftkit.chaos._fault_types import NEMESES
@@ -29,8 +30,11 @@ def _lines(scenario: Scenario, options: ChaosOptions) -> Iterator[str]:
     yield "tests:"
     yield f"  {TEST}:"
     faults = (", ".join(on) or "no faults") + ("; harsh" if scenario.is_harsh else "")
-    yield f"    title: {scenario.load.workload} on {scenario.servers} servers; {faults}"
+    parts = f", with {', '.join(scenario.parts)}" if scenario.parts else ""
+    yield f"    title: {scenario.load.workload} on {scenario.servers} servers{parts}; {faults}"
     yield f"    servers: {scenario.servers}"
+    if scenario.voters:
+        yield f"    voters: {list(range(scenario.voters))}"
     yield f"    service: {scenario.service}"
     if scenario.weather:
         yield "    must_bite: any"
@@ -53,15 +57,27 @@ def _trouble(trouble: FaultSpec) -> str:
 
 
 def _fault_phase(scenario: Scenario) -> Iterator[str]:
-    yield _begin(scenario.load)
-    yield f"sleep: {_time(scenario.weather_ms)}"
+    yield _begin(scenario.load, has_reads="reads" in scenario.parts)
+    if not scenario.parts:
+        yield f"sleep: {_time(scenario.weather_ms)}"
+        return
+    calls = {
+        "reads": "read: each_alive",
+        "members": "ask_random_change",
+        "transfer": "chance: 20%\n  steps:\n"
+        f"    - transfer_leadership: {{server: current_leader, to: 0..{scenario.servers - 1}}}",
+    }
+    steps = [f"sleep: 0ms..{_time(2 * scenario.every_ms)}", *(calls[part] for part in scenario.parts)]
+    body = indent("\n".join(f"- {step}" for step in steps), " " * 10)
+    yield f"repeat: {scenario.weather_ms // scenario.every_ms}\n        steps:\n{body}"
 
 
-def _begin(load: WorkloadSpec) -> str:
+def _begin(load: WorkloadSpec, *, has_reads: bool) -> str:
     if load.workload == "plain":
         return f"start_clients: {{clients: {load.clients}}}"
     model = _MODELS[load.workload]
-    return f"start_workload: {{model: {model}, clients: {load.clients}, keys: {load.keys}}}"
+    gets = ", gets: read_index" if has_reads else ""
+    return f"start_workload: {{model: {model}, clients: {load.clients}, keys: {load.keys}{gets}}}"
 
 
 def _recovery_phase(scenario: Scenario) -> Iterator[str]:
@@ -75,6 +91,8 @@ def _recovery_phase(scenario: Scenario) -> Iterator[str]:
         yield "check_log_holds: {commands: acknowledged, up_to: last}"
     else:
         yield "check_linearizable"
+    if "reads" in scenario.parts:
+        yield "check_reads"
 
 
 def _span(span: DurationRange) -> str:

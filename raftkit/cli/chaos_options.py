@@ -5,7 +5,17 @@ from typing import Annotated
 
 import typer
 
-from raftkit.chaos import LEAST_SERVERS, MOST_SERVERS, NEMESES, SERVICES, WORKLOADS, ChaosOptions, HarshSeeds
+from raftkit.chaos import (
+    LEAST_SERVERS,
+    MOST_SERVERS,
+    NEMESES,
+    NO_PARTS,
+    OPTIONAL_PARTS,
+    SERVICES,
+    WORKLOADS,
+    ChaosOptions,
+    HarshSeeds,
+)
 from raftkit.cli.options import parse_option, whole_number
 
 ServersOption = Annotated[
@@ -47,6 +57,14 @@ WithoutOption = Annotated[
         "chooses the fault freeze only with --apart.",
     ),
 ]
+PartsOption = Annotated[
+    str,
+    typer.Option(
+        metavar="NAMES",
+        help=f"The optional parts of the contract that a seed may choose: {', '.join(OPTIONAL_PARTS)}; or {NO_PARTS}. "
+        "By default, raftkit chaos takes all that the Raft has.",
+    ),
+]
 HARSH = (
     "Make the scenario harsh: it has two to five kinds of faults. The faults and the pauses between "
     "them last only a third of the usual time."
@@ -54,7 +72,7 @@ HARSH = (
 
 
 def read_chaos_options(
-    servers: str, workload: str, service: str, nemesis: str, without: str, harsh: bool
+    servers: str, workload: str, service: str, nemesis: str, without: str, harsh: bool, parts: str = ""
 ) -> ChaosOptions:
     """Understand these options.
 
@@ -68,6 +86,7 @@ def read_chaos_options(
         nemeses=parse_option("--nemesis", _some_nemeses, nemesis) or (),
         without=parse_option("--without", _some_nemeses, without) or (),
         harsh=HarshSeeds.ALL if harsh else HarshSeeds.NONE,
+        parts=parse_option("--parts", _some_parts, parts) or (),
     )
     if options.nemeses and options.without:
         raise typer.BadParameter("use only one of --nemesis and --without", param_hint="--without")
@@ -85,6 +104,14 @@ def _cluster_size(text: str) -> int:
 
 def _some_nemeses(text: str) -> tuple[str, ...]:
     return tuple(_one_of(NEMESES)(name.strip()) for name in text.split(","))
+
+
+def _some_parts(text: str) -> tuple[str, ...]:
+    return (
+        (text,)
+        if text == NO_PARTS
+        else tuple(_one_of(OPTIONAL_PARTS)(name.strip()) for name in text.split(","))
+    )
 
 
 def _one_of(known: Collection[str]) -> Callable[[str], str]:

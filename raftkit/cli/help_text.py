@@ -30,8 +30,8 @@ FULL_HELP_ROWS = 44
 OPTION_GROUPS = {
     "What to run": "--impl -k -run --profile --no-storm --seed --seeds --runs --neighbourhood --columns --mutants "
     "--rubric --roster --share --join --resume --again --audit --dry-run",
-    "Cluster and faults": "--servers --workload --service --nemesis --without --harsh --commands --faults --only "
-    "--all-timeouts --later-timeouts",
+    "Cluster and faults": "--servers --workload --service --nemesis --without --parts --harsh --commands --faults "
+    "--only --all-timeouts --later-timeouts",
     "Which lines to show": "--just --ignore --server --term --from --to --around-failure --grep",
     "When to stop": "--fail-fast --watch --until-fail --for --loop",
     "What to check": "--oracles --preempt --race --fail-on-remarks --check-determinism",

@@ -14,6 +14,7 @@ from raftkit.batch.counts import Line
 from raftkit.batch.live_page import open_page
 from raftkit.batch.live_view import open_view
 from raftkit.batch.loop import StopCondition, StressLoop
+from raftkit.batch.offered_parts import offered_parts, tests_of_parts
 from raftkit.batch.pool import Pool, open_pool
 from raftkit.batch.progress import RunProgress, resume_run
 from raftkit.batch.run_folder import write_timeline
@@ -23,7 +24,7 @@ from raftkit.batch.spec import BatchSpec, PlannedTest, StressError, load_spec
 from raftkit.batch.subjects import load_implementation, name_tests
 from raftkit.batch.summary import GROUPS_IN_SUMMARY, resume_command, summary_lines
 from raftkit.batch.task import StressTask
-from raftkit.chaos import NEED_A_PERSISTER, ChaosOptions
+from raftkit.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, ChaosOptions
 from raftkit.contract import SAVING, default_implementation, edition_of, locate, title_of
 from raftkit.exit_codes import Exit
 from raftkit.files import check_writable
@@ -110,6 +111,9 @@ def _begin(options: StressOptions, jobs: int, stack: ExitStack) -> RunProgress |
     named_tests = matching_tests(options.names, options.fits) if options.chaos is None else []
     version = load_implementation(options.implementation or default_implementation())
     if options.chaos is None:
+        if not options.names:
+            more = tests_of_parts(offered_parts(version.spec, options.mode))
+            named_tests += [test for test in more if _fits(test, options.fits)]
         tests = _planned_tests(named_tests, version)
     else:
         tests = (tested_chaos(_possible(options.chaos, version, options.mode)),)
@@ -130,7 +134,11 @@ def _begin(options: StressOptions, jobs: int, stack: ExitStack) -> RunProgress |
 def matching_tests(names: list[str], fits: NameFilter | None) -> list[Test]:
     """Return the named tests that the filter accepts."""
     tests = find_tests(names, suites_dir=suites_dir())
-    return [test for test in tests if fits is None or fits(f"{test.id} {test.title}")]
+    return [test for test in tests if _fits(test, fits)]
+
+
+def _fits(test: Test, fits: NameFilter | None) -> bool:
+    return fits is None or fits(f"{test.id} {test.title}")
 
 
 def _planned_tests(tests: list[Test], version: Implementation) -> tuple[PlannedTest, ...]:
@@ -143,7 +151,7 @@ def _planned_tests(tests: list[Test], version: Implementation) -> tuple[PlannedT
 
 
 def _possible(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> ChaosOptions:
-    """Leave out the faults and services that the implementation does not support."""
+    """Leave out the faults and services that the implementation does not support, and add its optional parts."""
     from raftkit.runner.go_lab import impossible_faults
 
     location = locate(version.spec)
@@ -167,6 +175,12 @@ def _possible(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> Ch
             f"for this Go lab, these faults do not work: {', '.join(named)}; docs/go.md says why",
             param_hint="--nemesis",
         )
+    parts = offered_parts(version.spec, mode)
+    if lacking := parts.lacks(part for part in chaos.parts if part in OPTIONAL_PARTS):
+        raise typer.BadParameter(f"this works only for a Raft with {lacking}", param_hint="--parts")
+    chaos = replace(
+        chaos, parts=chaos.parts or tuple(part for part in OPTIONAL_PARTS if not parts.lacks([part]))
+    )
     return chaos if chaos.nemeses else replace(chaos, without=tuple(sorted(impossible.union(chaos.without))))
 
 
