@@ -49,6 +49,11 @@ def seconds(ns: int) -> str:
     return text + "s"
 
 
+def comes_last(part: str, test: str) -> bool:
+    """Whether a default run makes a test wait until those of the lab have passed."""
+    return part in (CHAOS, READS, MEMBERS) or is_storm(part, test)
+
+
 def is_storm(part: str, test: str) -> bool:
     """Whether a test is a short storm, which a default run repeats with several seeds."""
     return part == STORM or (part == KV and test.endswith(KV_STORM))

@@ -3,13 +3,13 @@
 Tests run in parallel and end in any order, but the run's total limit is about the lab's order: lab
 seconds are summed test by test, as if they had run one after another. The test in which the sum
 crosses the limit has timed out, and none after it counts, whatever was already known about them.
-So the verdict does not depend on the number of cores. Storms and chaos are no part of the lab, and are summed apart.
+So the verdict does not depend on the number of cores. Each part that is not the lab's is summed apart.
 """
 
 from collections.abc import Collection
 from dataclasses import replace
 
-from raftkit.model import CHAOS, KV, SECOND, STORM, TOTAL_LIMIT, Failure, Result, Verdict
+from raftkit.model import CHAOS, KV, MEMBERS, READS, SECOND, STORM, TOTAL_LIMIT, Failure, Result, Verdict
 
 CHAOS_SHARE = 2
 """Times the total limit: the named scenarios take almost 600 s on a sound Raft that elects slowly."""
@@ -17,7 +17,7 @@ CHAOS_SHARE = 2
 
 def account_of(part: str, seed: int) -> str:
     """The account on which a test's lab seconds are summed."""
-    return f"{part}-{seed}" if part in (STORM, CHAOS, KV) else str(seed)
+    return f"{part}-{seed}" if part in (STORM, CHAOS, KV, READS, MEMBERS) else str(seed)
 
 
 class ResultOrder:

@@ -1,8 +1,8 @@
 """Reads the text of Go files. Nothing is compiled, so a file with a syntax error is read as well."""
 
 import re
-from functools import lru_cache
 from collections.abc import Iterator
+from functools import lru_cache
 from pathlib import Path
 
 LARGEST_BYTES = 1 << 20

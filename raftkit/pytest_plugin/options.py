@@ -16,7 +16,7 @@ from typing import Any, TypeVar
 
 import pytest
 
-from raftkit.model import CHAOS, LARGEST_CLOCK_FACTOR, SCHEDULE, Clock, Limits, OracleSet, RunMode, is_storm
+from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, Clock, Limits, OracleSet, RunMode
 from raftkit.option_values import (
     SEED_BOUND,
     draw_seed,
@@ -282,7 +282,7 @@ def plan(config: pytest.Config) -> SharedDecisions:
 
 def waits(part: str, test: str, config: pytest.Config) -> bool:
     """Whether a test waits until all others have passed."""
-    return (part == CHAOS or is_storm(part, test)) and settings(config).storms_last
+    return comes_last(part, test) and settings(config).storms_last
 
 
 def storm_seeds(seeds: list[int]) -> list[int]:
