@@ -16,7 +16,7 @@ from typing import Any, TypeVar
 
 import pytest
 
-from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, Clock, Limits, OracleSet, RunMode
+from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, Clock, Limits, OracleSet, RunMode, comes_last
 from raftkit.option_values import (
     SEED_BOUND,
     draw_seed,

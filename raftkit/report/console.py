@@ -5,7 +5,7 @@ from collections.abc import Collection, Sequence
 from zlib import crc32
 
 from raftkit.course_names import shown_part
-from raftkit.model import CHAOS, MISSING_PARTS, SECOND, Result, Verdict, is_storm
+from raftkit.model import MISSING_PARTS, SECOND, Result, Verdict, comes_last
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.lab_output import ending, heading
 from raftkit.report.remarks import RemarksTold
@@ -164,7 +164,7 @@ class Console:
         if is_known or (self.is_quiet and result.verdict.is_fine):
             return
         # These come test by test, not seed by seed.
-        is_last = self._storms_last and (result.part == CHAOS or is_storm(result.part, result.id))
+        is_last = self._storms_last and comes_last(result.part, result.id)
         if not is_last:
             self._show_seed(result.seed)
         if self._headed != result.id:
