@@ -50,7 +50,8 @@ def run_tests(
             metavar="NAMES",
             autocompletion=complete_tests,
             help="Parts (2A or 3A, kv), tests (TestFigure82C) or files (my.yaml, my.yaml::TestX). Default: 2A to "
-            "2D, and then the storm tests and some scenarios of chaos, which have many faults. In the folder of a "
+            "2D, and then the storm tests and some scenarios of chaos, which have many faults, and reads and "
+            "members if the Raft has these parts. In the folder of a "
             "key/value service, the default is kv.",
         ),
     ] = None,

@@ -154,3 +154,19 @@ def test_the_reference_passes_harsh_scenarios(tmp_path, seed):
         mode=USUAL_MODE,
     )
     assert run_test(request).verdict is Verdict.PASSED
+
+
+def test_optional_parts_are_drawn_beside_the_same_cluster_and_faults():
+    options = ChaosOptions(parts=("reads", "members", "transfer"))
+    needs = set()
+    for seed in range(40):
+        plain, scenario = draw_scenario(ChaosOptions(), seed), draw_scenario(options, seed)
+        assert (scenario.servers, scenario.load, scenario.weather) == (
+            plain.servers,
+            plain.load,
+            plain.weather,
+        )
+        assert set(loaded(options, seed).needs) == set(scenario.parts)
+        assert draw_scenario(ChaosOptions(parts=("none",)), seed) == plain
+        needs.add(scenario.parts)
+    assert {(), ("reads",), ("reads", "members"), options.parts} <= needs
