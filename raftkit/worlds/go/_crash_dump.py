@@ -16,6 +16,7 @@ READ_BYTES = 1 << 19
 MOST_LINES = 40
 LONGEST_TEXT = 4_000
 _SERVER = re.compile(r"^server (\d{1,2})$", re.MULTILINE)
+_FIRST_CLERK = re.compile(r"^clerks from (\d{1,2})$", re.MULTILINE)
 _WHAT = re.compile(r"^(?:panic|fatal error): .*(?:\n\t.*)*", re.MULTILINE)
 _GOROUTINE = re.compile(
     r"^(?P<killed>killed )?goroutine \d+ (?:gp=\S+ m=\S+ (?:mp=\S+ )?)?\[(?P<state>[^\]]*)\]:$", re.MULTILINE
@@ -51,12 +52,23 @@ class CrashDump:
         what: ``panic: ...`` or ``fatal error: ...``; empty when there was neither.
         place: File and line of the student's own function, innermost; or empty.
         stack: The student's own frames of that goroutine; when there are none, what was written.
+        first_clerk: The number of the first machine that is a clerk, if there is one.
     """
 
     server: int | None
     what: str
     place: str
     stack: str
+    first_clerk: int | None = None
+
+    @property
+    def whose(self) -> str:
+        """The machine that has ended the process, for people."""
+        if self.server is None:
+            return "a server"
+        if self.first_clerk is not None and self.server >= self.first_clerk:
+            return f"clerk C{self.server - self.first_clerk}"
+        return f"server {self.server}"
 
     @property
     def words(self) -> CrashOutput:
@@ -74,12 +86,13 @@ def read_dump(file: IO[bytes], root: Path) -> CrashDump:
     file.seek(0)
     text = file.read(READ_BYTES).decode("utf-8", "replace")
     server, what = _SERVER.search(text), _WHAT.search(text)
-    first = next(own_goroutines(text, root), None)
+    first, clerks = next(own_goroutines(text, root), None), _FIRST_CLERK.search(text)
     return CrashDump(
         server=int(server[1]) if server else None,
         what=what[0].replace("\t", "") if what else "",
         place=first.place if first else "",
         stack=first.stack if first else text.strip()[:LONGEST_TEXT],
+        first_clerk=int(clerks[1]) if clerks else None,
     )
 
 
@@ -123,11 +136,10 @@ def died(code: int, dump: CrashDump, limits: Limits) -> RunFailed:
     """The process ended in the middle of the test."""
     if "out of memory" in dump.what or "cannot allocate memory" in dump.what:
         return struck("memory", limits, limits.memory_bytes, dump.words)
-    whose = "a server" if dump.server is None else f"server {dump.server}"
     if dump.what.startswith("panic: "):
-        kind, summary = "Panic", f"{whose} panicked: {dump.what.removeprefix('panic: ')}"
+        kind, summary = "Panic", f"{dump.whose} panicked: {dump.what.removeprefix('panic: ')}"
     elif dump.what:
-        kind, summary = "FatalError", f"{whose} ended the process by a {dump.what}"
+        kind, summary = "FatalError", f"{dump.whose} ended the process by a {dump.what}"
     else:
         kind, summary = (
             "ProcessDied",

@@ -117,7 +117,8 @@ def _used_methods(
     Raises:
         ContractError: It, or one of these, reads a field that raftkit's Raft does not keep up to date.
     """
-    names = re.findall(r"(?:\b\w*(?:rf|[rR]aft)\w*(?:\(\))?|\*\w+\.Raft\))\.([A-Z]\w*)", service)
+    names = [name for name in re.findall(r"\.([A-Z]\w*)\(", service) if name in methods]
+    names += re.findall(r"\b(?:rf|[rR]aft(?:\(\))?)\.([A-Z]\w*)", service)
     waiting, code = [(name, name) for name in names], ""
     for asked, name in waiting:
         if name in known:

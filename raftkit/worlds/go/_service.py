@@ -45,7 +45,7 @@ def put_service(seen: Replacements, location: Location, clock: Clock) -> None:
     _observe(seen, location, raft_files, asks=asks)
     if service.model is DataModel.VERSIONS:
         _put_tester(seen, root, module, shape, imports.get("kvtest", ""), paths)
-    _put_missing(seen, service.code.path)
+        _put_group(seen, service.code.path)
     for name in ("machine.go", "observed.go", f"{service.model}.go"):
         seen.put(root / DRIVER / name, our_source(f"kv/world/{name}", "main", paths))
     has_kill = service.model is DataModel.APPEND or ".IService" in code
@@ -123,7 +123,7 @@ def _put_tester(
         seen.put(folder / "raftkit_kvtest.go", our_source("kv/lab/kvtest.go", "kvtest", paths))
 
 
-def _put_missing(seen: Replacements, server: Path) -> None:
+def _put_group(seen: Replacements, server: Path) -> None:
     """Declare the number of the service's group, if the course's hidden file did."""
     package = server.parent
     code = "\n".join(bare_code(seen.read(file)) for file in built_files(package))

@@ -35,13 +35,15 @@ def test_harness_files_of_an_unknown_edition_are_left_out_by_name(tmp_path: Path
     assert "tester.MonitorClnt" in warning
 
 
-def test_a_changed_persister_is_named(tmp_path: Path, run: Run) -> None:
+@pytest.mark.parametrize("other", ["SaveRaftState", "SaveOnlyState"])
+def test_a_changed_persister_is_named(other: str, tmp_path: Path, run: Run) -> None:
     """Ours takes its place, so that a failure would otherwise have no cause in sight."""
     lab = copy_lab(tmp_path, LAB)
     file = lab / "src" / "raft" / "persister.go"
     saves = "\tp.snapshot = append([]byte{}, snapshot...)\n"
     assert saves in file.read_text()
     file.write_text(file.read_text().replace(saves, f"\tif snapshot != nil {{\n{saves}\t}}\n"))
+    file.write_text(file.read_text().replace("SaveRaftState", other))
     result = run(lab, "TestInitialElection2A")
     (warning,) = result.warnings
     assert "raft/persister.go differs from the lab's file" in warning

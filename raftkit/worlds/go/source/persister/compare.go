@@ -23,15 +23,18 @@ func main() {
 			return interface{}(ps).(persister), interface{}(ps).(interface{ Save([]byte, []byte) }).Save
 		})
 	}
+	type savesBoth interface{ SaveStateAndSnapshot([]byte, []byte) }
+	if _, ok := interface{}(MakePersister()).(savesBoth); ok {
+		compare(func() (persister, save) {
+			ps := MakePersister()
+			return interface{}(ps).(persister), interface{}(ps).(savesBoth).SaveStateAndSnapshot
+		})
+	}
 	type older interface {
-		SaveStateAndSnapshot([]byte, []byte)
+		savesBoth
 		SaveRaftState([]byte)
 	}
 	if _, ok := interface{}(MakePersister()).(older); ok {
-		compare(func() (persister, save) {
-			ps := MakePersister()
-			return interface{}(ps).(persister), interface{}(ps).(older).SaveStateAndSnapshot
-		})
 		ps := interface{}(MakePersister())
 		ps.(older).SaveStateAndSnapshot([]byte("a"), []byte("b"))
 		ps.(older).SaveRaftState([]byte("c"))

@@ -54,6 +54,7 @@ func (m *machine) create(message map[string]interface{}, ends []*labrpc.ClientEn
 	constructor := "StartKVServer"
 	if m.isClerk() {
 		constructor = "MakeClerk"
+		println("clerks from", m.servers) // for the report of a panic; see _crash_dump.py
 	}
 	m.spawn(constructor, func() {
 		if m.isClerk() {

@@ -1,0 +1,190 @@
+"""Key/value services in Go: ours, ours with bugs, and ours with the habits of published labs."""
+
+from collections.abc import Callable
+from dataclasses import replace
+from functools import cache
+from pathlib import Path
+
+import pytest
+from service_mutants import FAMILIES, SWITCH, make_mutants
+from variants import LAB, LIMITS, NEWER_LAB, ROOT, copy_lab, needs_go
+
+from raftkit.contract import locate
+from raftkit.errors import ContractError
+from raftkit.model import USUAL_MODE, Clock, Layer, Result, Verdict
+from raftkit.runner import RunRequest
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
+from raftkit.worlds.go import Replacements
+from raftkit.worlds.go._service import put_service
+from raftkit.worlds.sandbox import isolation_here
+
+SNAPSHOTS = "TestLateSnapshotsStormKV"
+_Changes = dict[str, tuple[str, ...]]
+
+HABITS: _Changes = {
+    # As in 2021, Raft offers old snapshots, too, and the service asks before it installs one.
+    "raft/snapshot.go": (
+        "snapshot []byte) bool { return true }",
+        "snapshot []byte) bool { return term > 0 }\n\n"
+        "func (r *Raft) Size() int { r.mu.Lock(); defer r.mu.Unlock(); return r.persister.RaftStateSize() }",
+    ),
+    "raft/raft.go": (
+        "\t\t\tapplyCh <- message\n",
+        "\t\t\tapplyCh <- message\n\t\t\tif message.SnapshotValid {\n"
+        "\t\t\t\tapplyCh <- ApplyMsg{SnapshotValid: true, SnapshotIndex: 1}\n\t\t\t}\n",
+        "\tCommandIndex int\n",
+        "\tCommandIndex int\n\tEntryTerm int\n",
+        "CommandIndex: index}",
+        "CommandIndex: index, EntryTerm: rf.log.term(index)}",
+    ),
+    "kvraft/server.go": (
+        "} else if message.SnapshotValid {",
+        "} else if kv.rf.CondInstallSnapshot(message.SnapshotTerm, message.SnapshotIndex, nil) {",
+        "if message.CommandValid {",
+        "if message.CommandValid && message.EntryTerm > 0 {",
+        "make(chan raft.ApplyMsg)",
+        "make(chan raft.ApplyMsg, 100)",
+        "kv.persister.RaftStateSize()",
+        "kv.rf.Size()",
+        "\t\tcase <-time.After(leaderCheck):\n",
+        "\t\tdefault: // it spins\n",
+    ),
+    "kvraft/client.go": ("id.Int64()", "time.Now().UnixNano() + 0*id.Int64()"),
+    "kvraft/config.go": ("", 'package kvraft\n\nimport "testing"\nimport "6.824/porcupine"\n'),
+}
+OF_2026: _Changes = {
+    "kvraft1/server.go": (
+        ") []tester.IService {",
+        ") []any {\n\t_, _ = Gid, tester.MaxRaftState",
+        "[]tester.IService{kv, kv.rsm.Raft().(tester.IService)}",
+        "[]any{kv, kv.rsm.Raft()}",
+        "func (kv *KVServer) Kill() {}",
+        'func (kv *KVServer) Kill() { panic("the tester of 2026 never calls this") }',
+    ),
+    "kvraft1/rsm/server.go": ("", "package rsm\n\ntype rsmSrv struct{ ts *Test }\n"),
+}
+
+
+def changed(lab: Path, changes: _Changes, folder: Path) -> Path:
+    """Copy a lab of ours, and replace texts in it; the empty text stands for a new file."""
+    copy = copy_lab(folder, lab)
+    for name, texts in changes.items():
+        file = copy / "src" / name
+        for old, new in zip(texts[::2], texts[1::2], strict=True):
+            assert not old or old in file.read_text(), old
+            file.write_text(file.read_text().replace(old, new) if old else new)
+    return copy
+
+
+def request_for(lab: Path, test: str, seed: int = 1) -> RunRequest:
+    spec = locate(str(lab), service=True).spec
+    return RunRequest(
+        suite=str(ROOT / "suites/kv.yaml"),
+        test=test,
+        implementation=spec,
+        seed=seed,
+        limits=LIMITS,
+        mode=USUAL_MODE,
+    )
+
+
+def run(child: RunnerClient, request: RunRequest) -> Result:
+    return child.run(request, RunInfo(part="kv", title=request.test, servers=0))
+
+
+@pytest.fixture(scope="module")
+def mutants(tmp_path_factory: pytest.TempPathFactory) -> Callable[[str], Path]:
+    return cache(lambda family: make_mutants(family, tmp_path_factory.mktemp(family)))
+
+
+@needs_go
+@pytest.mark.slow
+class TestRuns:
+    @pytest.mark.parametrize("lab", [LAB, NEWER_LAB], ids=["2022", "2025"])
+    def test_ours_passes_with_one_trace_for_a_seed(self, lab: Path, child: RunnerClient) -> None:
+        request = request_for(lab, "TestRestartAfterSnapshotStormKV")
+        again = replace(request, mode=replace(USUAL_MODE, isolate=isolation_here().files and lab == LAB))
+        first, second = run(child, request), run(child, again)
+        assert (first.verdict, first.trace_digest) == (Verdict.PASSED, second.trace_digest)
+
+    @pytest.mark.parametrize(
+        ("family", "bug"), [(name, bug) for name in FAMILIES for bug in FAMILIES[name][2]]
+    )
+    def test_a_bug_is_convicted(
+        self, family: str, bug: str, mutants: Callable[[str], Path], child: RunnerClient
+    ) -> None:
+        mutant, service = FAMILIES[family][2][bug], mutants(family)
+        (service / SWITCH).write_text(bug)
+        failures = (run(child, request_for(service, mutant.test, seed)).failure for seed in range(1, 13))
+        assert next(filter(None, failures)).kind == mutant.kind
+
+    def test_habits_that_the_course_accepts_pass_on_both_rafts(
+        self, child: RunnerClient, tmp_path: Path
+    ) -> None:
+        request = request_for(changed(LAB, HABITS, tmp_path), SNAPSHOTS)
+        for each in (request, replace(request, on_reference=True)):
+            assert run(child, each).failure is None
+
+    def test_a_server_of_2026_is_stopped_without_kill(self, child: RunnerClient, tmp_path: Path) -> None:
+        request = request_for(changed(NEWER_LAB, OF_2026, tmp_path), "TestKilledDuringCallsStormKV")
+        assert run(child, request).verdict is Verdict.PASSED
+
+    def test_a_raft_that_keeps_applych_open_is_blamed(self, child: RunnerClient, tmp_path: Path) -> None:
+        lab = changed(NEWER_LAB, {"raft1/raft.go": ("defer close(applyCh)", "")}, tmp_path)
+        request = request_for(lab, "TestKilledDuringCallsStormKV")
+        failure = child.watch(request, run(child, request), 60).failure
+        assert failure is not None
+        assert failure.blame is not None
+        assert (failure.kind, failure.blame.layer) == ("CallOutlivesKill", Layer.RAFT)
+        assert "rsm/rsm.go:" in failure.details
+
+    def test_a_clerk_is_named_with_its_line(self, child: RunnerClient, tmp_path: Path) -> None:
+        lab = changed(LAB, {"kvraft/client.go": ("\tck.number++\n", "\tck.number /= ck.number\n")}, tmp_path)
+        failure = run(child, request_for(lab, "TestBasic3A")).failure
+        assert failure is not None
+        assert failure.summary == "clerk C0 panicked: runtime error: integer divide by zero"
+        assert "kvraft/client.go:35" in failure.details.splitlines()[1]
+
+
+def _with_getter(body: str) -> _Changes:
+    return {
+        "raft/log.go": ("func emptyLog", f"func (rf *Raft) Ask() int {{\n\t{body}\n}}\n\nfunc emptyLog"),
+        "kvraft/server.go": ("kv.persister.RaftStateSize()", "kv.rf.Ask()"),
+    }
+
+
+@pytest.mark.parametrize(
+    ("changes", "needs"),
+    [
+        (_with_getter("return rf.me + len(rf.peers)"), ""),
+        (_with_getter("rf.votedFor = 1; return 0"), ""),
+        (_with_getter("return rf.votedFor"), "Ask of its own Raft, which reads votedFor"),
+        (_with_getter("rf.persist(); return 0"), "Ask of its own Raft, which reads"),
+        (_with_getter("return len(rf.persister.ReadRaftState())"), "it calls ReadRaftState"),
+        (
+            {
+                "raft/raft.go": ("\tCommandIndex int\n", "\tCommandIndex int\n\tIsLeader bool\n"),
+                "kvraft/server.go": ("if message.CommandValid", "if message.IsLeader"),
+            },
+            "the field IsLeader of its own ApplyMsg",
+        ),
+    ],
+)
+def test_a_service_that_needs_more_than_the_reference_has_is_refused(
+    changes: _Changes, needs: str, tmp_path: Path
+) -> None:
+    location = locate(str(changed(LAB, changes, tmp_path)), service=True).on_reference()
+    seen = Replacements(tmp_path)
+    if needs:
+        with pytest.raises(ContractError, match=needs):
+            put_service(seen, location, Clock.VIRTUAL)
+    else:
+        put_service(seen, location, Clock.VIRTUAL)
+        assert "return &Raft{me: me, persister: persister, peers: peers, " in seen.read(location.path)
+
+
+def test_a_raft_whose_start_cannot_be_observed_is_refused(tmp_path: Path) -> None:
+    lab = changed(LAB, {"raft/raft.go": ("(rf *Raft) Start(", "(rf *Raft) Propose(")}, tmp_path)
+    with pytest.raises(ContractError, match="cannot see what passes between the service and raft/"):
+        put_service(Replacements(tmp_path), locate(str(lab), service=True), Clock.VIRTUAL)
