@@ -3,6 +3,7 @@
 import shutil
 from pathlib import Path
 
+import pytest
 from editions import edition_2026
 from go_runs import Run
 from variants import LAB, copy_lab, needs_go
