@@ -60,6 +60,7 @@ class Raft(Reference):
     def _messages_to_apply(self) -> list[ApplyMsg]:
         messages = super()._messages_to_apply()
         if messages and messages[0].snapshot_valid:
+            self.last_applied = self.log.base_index  # the message counts commands, and the log counts entries
             return messages
         return [
             replace(message, command=message.command[1], command_index=message.command[0])

@@ -9,7 +9,7 @@ from raftkit.contract import locate
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import Limits, Verdict
 from raftkit.runner.child.watchdog import Watchdog
-from raftkit.worlds.messages import CreateServer, LogLine
+from raftkit.worlds.messages import Answer, CreateServer, LogLine, Role
 from raftkit.worlds.sandbox import (
     Isolation,
     Level,
@@ -128,3 +128,15 @@ def test_shape_is_looked_at_in_there(tmp_path):
     with pytest.raises(ContractError) as caught:
         check_isolated(str(path))
     assert caught.value.wanted
+
+
+def test_both_halves_of_a_service_can_be_loaded(level, tmp_path):
+    """The service lies in the user's folder, and the Raft below it in raftkit's."""
+    (tmp_path / "kv.py").write_text((REFERENCE.parents[1] / "kv/kv.py").read_text())
+    order = spawn_request_for(locate(str(tmp_path)), "1", LIMITS)
+    world = SandboxWorld(SandboxProcess(order, LIMITS, partial(Watchdog, LIMITS)))
+    try:
+        world.send(CreateServer(1, 0, 1, 3, b"", b"", role=Role.KV_SERVER))
+        assert [type(output) for output in world.run_until(100_000_000).outputs] == [Answer]
+    finally:
+        world.close()
