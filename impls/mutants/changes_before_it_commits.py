@@ -3,6 +3,7 @@
 Written by somebody who follows the dissertation, and has not read its errata.
 """
 # breaks: safety | thesis §4.1, corrected in 2015: first commit an entry of your own term
+# caught: library 1 TestChangeInNewTermMembers
 
 from complete import Raft as Complete
 

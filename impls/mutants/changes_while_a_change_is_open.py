@@ -3,6 +3,7 @@
 Written by somebody who leaves it to the operator to wait for each change.
 """
 # breaks: safety | thesis §4.1: one change at a time
+# caught: library 1 TestCutOffLeaderMembers
 
 from complete import Raft as Complete
 

@@ -3,6 +3,7 @@
 Written by somebody who counts the servers that get entries.
 """
 # breaks: safety | thesis §4.2.1: a learner counts for no majority
+# caught: library 1 TestLearnersDoNotCountMembers
 
 from collections.abc import Collection
 

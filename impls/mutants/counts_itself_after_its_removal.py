@@ -3,6 +3,7 @@
 Written by somebody who begins each count at one.
 """
 # breaks: safety | thesis §4.2.2: a removed leader does not count itself
+# caught: library 1 TestRemovedLeaderMembers
 
 from collections.abc import Collection
 

@@ -3,6 +3,7 @@
 Written by somebody who reads "old and new" as the union of both sets.
 """
 # breaks: safety | thesis §4.3: a majority of the old voters, and one of the new
+# caught: library 1 TestSeveralAtOnceMembers
 
 from collections.abc import Collection
 

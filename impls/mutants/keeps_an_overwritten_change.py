@@ -3,6 +3,7 @@
 Written by somebody who sets the members when an entry is appended, and forgets the place that deletes entries.
 """
 # breaks: safety | thesis §4.1: fall back to the previous configuration
+# caught: library 1 TestOverwrittenChangeMembers
 
 from complete import Entry
 from complete import Raft as Complete

@@ -3,6 +3,7 @@
 Written by somebody who takes a change in the own log for newer than the one in a snapshot.
 """
 # breaks: safety | thesis §5.1: load the configuration of the snapshot
+# caught: library 1 TestSnapshotReplacesChangeMembers
 
 from complete import InstallSnapshotArgs, Log
 from complete import Raft as Complete

@@ -3,6 +3,7 @@
 Written by somebody who expects the operator to shut a removed server down.
 """
 # breaks: liveness | thesis §4.2.2: step down once the removal is committed
+# caught: library 1 TestRemovedLeaderMembers
 
 from complete import Raft as Complete
 

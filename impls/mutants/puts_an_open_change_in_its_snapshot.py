@@ -3,6 +3,7 @@
 Written by somebody who saves the members that the server uses at that moment.
 """
 # breaks: safety | thesis §5.1: the configuration as of the last included index
+# caught: library 1 TestOverwrittenAfterSnapshotMembers
 
 from complete import Log
 from complete import Raft as Complete

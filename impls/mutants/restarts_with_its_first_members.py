@@ -3,6 +3,7 @@
 Written by somebody who reads the members from a file of settings.
 """
 # breaks: safety | thesis §4.1: a server uses the last configuration in its log
+# caught: library 1 TestRestartMembers
 
 from complete import Raft as Complete
 

@@ -3,6 +3,7 @@
 Written by somebody who does not want removed servers to disturb.
 """
 # breaks: liveness | thesis §4.2.2, Figure 4.6: a removed server may have to lead
+# caught: library 1 TestRemovedServerStandsMembers
 
 from complete import LEADER
 from complete import Raft as Complete

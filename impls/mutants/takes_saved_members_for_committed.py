@@ -3,6 +3,7 @@
 Written by somebody who keeps a committed and a latest configuration, and sets both from the saved log.
 """
 # breaks: safety | thesis §4.1: fall back to the previous configuration
+# caught: library 1 TestOverwrittenAfterRestartMembers
 
 from complete import Raft as Complete
 

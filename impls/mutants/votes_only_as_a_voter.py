@@ -3,6 +3,7 @@
 Written by somebody who knows that learners do not vote.
 """
 # breaks: liveness | thesis §4.1: the caller's configuration decides
+# caught: library 1 TestNewVoterVotesMembers
 
 from complete import Raft as Complete
 from complete import RequestVoteArgs, RequestVoteReply

@@ -100,6 +100,18 @@ def test_without_oracles_the_scenario_goes_on_to_the_harm(
     assert (failure.kind, failure.explanation.cause) == (kind, cause)
 
 
+def test_configurations_in_an_unknown_form_are_not_judged(tmp_path: Path) -> None:
+    text = (impls_dir() / DESIGNS[0]).read_text()
+    text = text.replace("wanted._asdict(), MEMBERS", "list(wanted), MEMBERS").replace(
+        "Members(**entry.command)", "Members(*entry.command)"
+    )
+    (tmp_path / "raft.py").write_text(text)
+    steps = "{change_members: {voters: [2, 3, 4]}}, {crash: [0, 1, 2]}, {check_majority: [3, 4]}"
+    result = run_steps(tmp_path, steps, str(tmp_path / "raft.py"))
+    assert result.verdict is Verdict.PASSED
+    assert [each.oracles for each in result.not_judged] == [("members_from_log",)]
+
+
 def test_a_raft_without_changes_is_not_tested() -> None:
     assert run("reference/raft.py", "TestGrowAndShrinkMembers").verdict is Verdict.NOT_APPLICABLE
 

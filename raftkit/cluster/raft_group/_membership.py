@@ -86,6 +86,7 @@ class Membership:
             cluster.trace.emit(ChangeAnswered(cluster.now_ns, server, wanted, is_accepted))
         if is_accepted or answer is None:
             self.unfinished.add(wanted)
+            self.read(server)  # so that a failure shows the members of that moment
         return is_accepted
 
     def ask_at_random(self, server: int, random: Random) -> None:

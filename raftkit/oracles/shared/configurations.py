@@ -97,7 +97,8 @@ class Configurations(TakesByKind):
             tuple[int, int], tuple[EntryId, int]
         ] = {}  # a candidate's last entry, and `applied`
         self._servers: dict[int, _Server] = defaultdict(_Server)
-        self._is_blind = False  # whether entries have travelled in a form that cannot be read
+        self._has_strange_entries = False
+        self._begun = 0  # requests for a change that were not refused
         super().__init__(
             {
                 PartsDeclared: self._on_declared,
@@ -116,6 +117,11 @@ class Configurations(TakesByKind):
         """The last index that the first voters have from the start."""
         return max(self._record.numbering.given, 0)
 
+    @property
+    def is_blind(self) -> bool:
+        """Whether configurations may travel in a form that cannot be read. Then nothing is known."""
+        return self._has_strange_entries or (self._begun > 0 and len(self.members) == 1)
+
     # -- the tree ----------------------------------------------------------------
 
     def latest(self, end: EntryId) -> EntryId | None:
@@ -125,7 +131,7 @@ class Configurations(TakesByKind):
         while entry is not None and entry not in self._latest and entry not in self.members:
             path.append(entry)
             entry = ROOT if entry.log_index <= self.given else self._parents.get(entry)
-        if entry is None or self._is_blind:
+        if entry is None or self.is_blind:
             return None
         found = self._latest.get(entry, entry)
         self._latest.update(dict.fromkeys(path, found))
@@ -270,7 +276,7 @@ class Configurations(TakesByKind):
         elif call.news is not None and call.news.terms:
             self._add_entries(call.news, event, state)
         elif call.append is None and (call.kind is MessageKind.APPEND_ENTRIES or call.brings_data):
-            self._is_blind = True
+            self._has_strange_entries = True
 
     def _add_entries(self, append: AppendRequest, event: RpcSent, leader: _Server) -> None:
         entry = EntryId(append.prev_index, append.prev_term)
@@ -337,11 +343,14 @@ class Configurations(TakesByKind):
         state = self._servers[event.server]
         state.led = max(state.led, event.term)
         state.asked.append(event.members)
+        self._begun += 1
 
     def _on_answered(self, event: ChangeAnswered) -> None:
         asked = self._servers[event.server].asked
-        if not event.accepted and event.members in asked:
-            asked.remove(event.members)
+        if not event.accepted:
+            self._begun -= 1
+            if event.members in asked:
+                asked.remove(event.members)
 
     def _on_applied(self, event: Applied) -> None:
         state = self._servers[event.server]

@@ -49,7 +49,8 @@ function drawMembers(scene, server, y) {
 /** @param {Scene} scene @param {number} server @param {number} y */
 function drawFaults(scene, server, y) {
   const { ink, layout, theme, model } = scene;
-  const half = Math.min(layout.laneHeight / 2 - 4, model.spans.members[server].length ? 48 : 34);
+  const half = Math.min(layout.laneHeight / 2 - 4, 34);
+  const hasMembers = model.spans.members[server].length > 0; // they take the place of the tags
   const crashes = new Set(model.spans.down[server].map((span) => span.from)); // a crash cuts a server off, too
   eachInView(scene, model.spans.cut[server], (span, left, right) => {
     ink.fillStyle = theme.stripes(ink, theme.colours.down, "", 7, -1);
@@ -61,7 +62,7 @@ function drawFaults(scene, server, y) {
     ink.strokeRect(left + 0.5, y - half + 0.5, right - left - 1, 2 * half - 1);
     ink.setLineDash([]);
     ink.globalAlpha = 1;
-    if (!crashes.has(span.from)) tag(scene, "disconnected", left, right, y - half + 8);
+    if (!crashes.has(span.from) && !hasMembers) tag(scene, "disconnected", left, right, y - half + 8);
   });
   eachInView(scene, model.spans.down[server], (_, left, right) => {
     ink.fillStyle = theme.colours.down;
@@ -70,7 +71,7 @@ function drawFaults(scene, server, y) {
     ink.globalAlpha = 0.9;
     ink.fillRect(left, y - half, 2, 2 * half);
     ink.globalAlpha = 1;
-    tag(scene, "crashed", left, right, y - half + 8);
+    tag(scene, "crashed", left, right, hasMembers ? y : y - half + 8);
   });
 }
 
