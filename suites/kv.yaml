@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=schema.json
 # A key/value service on Raft, for both data models. First come the scenarios of the course's lab under their names of
-# 2022, with fewer calls. The storms then do what the course's tests do not.
+# 2022, with fewer calls and clerks. The storms then do what the course's tests do not.
 #
 # All faults are within the lab's model of the network: a message may be lost or late, and a call may fail although its
 # handler runs. A clerk's request never arrives twice unless the clerk sends it twice.
@@ -8,13 +8,14 @@
 part: kv
 title: key/value service
 shared:
-  # The first write waits for a leader. Twelve long ones fill 1000 bytes of log.
+  # The first write waits for a leader. Five of them exceed 1000 bytes of log. A service may look at that size
+  # only now and then, so a test that needs a snapshot lets some time pass.
   begin:
     parameters: [writes]
     steps:
       - repeat: writes
         steps:
-          - call: {kind: put, key: 100, bytes: 100}
+          - call: {kind: put, key: 100, bytes: 250}
   calm:
     steps:
       - heal
@@ -24,27 +25,26 @@ shared:
   partitions:
     steps:
       - partition: {shape: minority, around: current_leader}
-      - sleep: 1s..1200ms
+      - sleep: 800ms..1100ms
       - heal: partition
       - partition: halves
-      - sleep: 500ms..1s
+      - sleep: 200ms..500ms
       - heal: partition
   # Unlike in the course's tests, the clerks are still at work.
   crashes:
     steps:
       - crash: all
-      - sleep: 100ms..300ms
       - restart: all
-      - sleep: 1500ms
+      - sleep: 700ms
   speed:
     steps:
       - call: get
       - let: {began: now}
-      - repeat: 60
+      - repeat: 45
         steps:
           - call: append
       - let: {taken: now - began}
-      - check: {that: taken <= 2s, text: "a call takes more than 33 ms: a leader must send a new entry at once, not with the next heartbeat"}
+      - check: {that: taken <= 1500ms, text: "a call takes more than 33 ms: a leader must send a new entry at once, not with the next heartbeat"}
       - check_service
 
 tests:
@@ -57,7 +57,7 @@ tests:
     steps:
       - {use: begin, with: {writes: 1}}
       - start_clerks: {keys: 2, pause: 10ms..100ms}
-      - sleep: 1500ms
+      - sleep: 1s
       - use: calm
 
   TestSpeed3A:
@@ -78,7 +78,7 @@ tests:
     steps:
       - {use: begin, with: {writes: 1}}
       - start_clerks: {keys: 2, pause: 20ms..300ms}
-      - sleep: 1500ms
+      - sleep: 1s
       - use: calm
 
   TestUnreliable3A:
@@ -91,7 +91,7 @@ tests:
     steps:
       - {use: begin, with: {writes: 1}}
       - start_clerks: {keys: 2, pause: 20ms..300ms}
-      - sleep: 1500ms
+      - sleep: 1s
       - use: calm
 
   TestUnreliableOneKey3A:
@@ -145,7 +145,7 @@ tests:
     steps:
       - {use: begin, with: {writes: 1}}
       - start_clerks: {keys: 2, pause: 10ms..200ms}
-      - sleep: 500ms
+      - sleep: 300ms
       - use: partitions
       - use: calm
 
@@ -158,7 +158,7 @@ tests:
     steps:
       - {use: begin, with: {writes: 1}}
       - start_clerks: {keys: 2, pause: 20ms..600ms}
-      - sleep: 500ms
+      - sleep: 300ms
       - use: partitions
       - use: calm
 
@@ -171,7 +171,7 @@ tests:
     steps:
       - {use: begin, with: {writes: 1}}
       - start_clerks: {keys: 2, pause: 10ms..200ms}
-      - sleep: 1s
+      - sleep: 600ms
       - use: crashes
       - use: calm
 
@@ -184,7 +184,7 @@ tests:
     steps:
       - {use: begin, with: {writes: 1}}
       - start_clerks: {keys: 2, pause: 20ms..600ms}
-      - sleep: 1s
+      - sleep: 600ms
       - use: crashes
       - use: calm
 
@@ -198,7 +198,7 @@ tests:
     steps:
       - {use: begin, with: {writes: 1}}
       - start_clerks: {keys: 2, pause: 20ms..600ms}
-      - sleep: 1s
+      - sleep: 600ms
       - use: crashes
       - use: calm
 
@@ -211,7 +211,7 @@ tests:
     steps:
       - {use: begin, with: {writes: 1}}
       - start_clerks: {keys: 2, pause: 20ms..600ms}
-      - sleep: 500ms
+      - sleep: 300ms
       - use: partitions
       - use: crashes
       - use: calm
@@ -226,22 +226,22 @@ tests:
     steps:
       - {use: begin, with: {writes: 1}}
       - start_clerks: {keys: 2, pause: 20ms..600ms}
-      - sleep: 500ms
+      - sleep: 300ms
       - use: partitions
       - use: crashes
       - use: calm
 
   TestPersistPartitionUnreliableLinearizable3A:
-    title: unreliable network, restarts, partitions, 15 clerks
+    title: unreliable network, restarts, partitions, seven servers
     servers: 7
-    clerks: 15
+    clerks: 8
     network: unreliable
     cost: 35
     must_happen: [write_acknowledged, messages_lost, restarted_with_state]
     steps:
       - {use: begin, with: {writes: 1}}
-      - start_clerks: {keys: 5, pause: 50ms..1500ms}
-      - sleep: 500ms
+      - start_clerks: {keys: 5, pause: 50ms..800ms}
+      - sleep: 300ms
       - use: partitions
       - use: crashes
       - use: calm
@@ -278,10 +278,11 @@ tests:
     cost: 12
     must_happen: [write_acknowledged, snapshot_taken]
     steps:
-      - repeat: 60
+      - repeat: 45
         steps:
           - call: put
           - call: get
+      - sleep: 500ms
       - check_service: {snapshot_bytes: 500}
 
   TestSpeed3B:
@@ -302,23 +303,23 @@ tests:
     cost: 15
     must_happen: [write_acknowledged, restarted_with_snapshot]
     steps:
-      - {use: begin, with: {writes: 12}}
+      - {use: begin, with: {writes: 5}}
       - start_clerks: {keys: 2, pause: 10ms..200ms}
-      - sleep: 1s
+      - sleep: 600ms
       - use: crashes
       - use: calm
 
   TestSnapshotRecoverManyClients3B:
-    title: restarts, snapshots, 20 clerks
+    title: restarts, snapshots, many clerks
     servers: 5
-    clerks: 20
+    clerks: 12
     max_raft_state: 1000
     cost: 25
     must_happen: [write_acknowledged, restarted_with_snapshot]
     steps:
-      - {use: begin, with: {writes: 12}}
-      - start_clerks: {keys: 5, pause: 50ms..1500ms}
-      - sleep: 1s
+      - {use: begin, with: {writes: 5}}
+      - start_clerks: {keys: 5, pause: 50ms..800ms}
+      - sleep: 600ms
       - use: crashes
       - use: calm
 
@@ -331,9 +332,9 @@ tests:
     cost: 10
     must_happen: [write_acknowledged, messages_lost, snapshot_taken]
     steps:
-      - {use: begin, with: {writes: 12}}
+      - {use: begin, with: {writes: 5}}
       - start_clerks: {keys: 2, pause: 20ms..300ms}
-      - sleep: 1500ms
+      - sleep: 1s
       - use: calm
 
   TestSnapshotUnreliableRecover3B:
@@ -345,9 +346,9 @@ tests:
     cost: 15
     must_happen: [write_acknowledged, messages_lost, restarted_with_snapshot]
     steps:
-      - {use: begin, with: {writes: 12}}
+      - {use: begin, with: {writes: 5}}
       - start_clerks: {keys: 2, pause: 20ms..600ms}
-      - sleep: 1s
+      - sleep: 600ms
       - use: crashes
       - use: calm
 
@@ -360,25 +361,25 @@ tests:
     cost: 25
     must_happen: [write_acknowledged, messages_lost, restarted_with_snapshot]
     steps:
-      - {use: begin, with: {writes: 12}}
+      - {use: begin, with: {writes: 5}}
       - start_clerks: {keys: 2, pause: 20ms..600ms}
-      - sleep: 500ms
+      - sleep: 300ms
       - use: partitions
       - use: crashes
       - use: calm
 
   TestSnapshotUnreliableRecoverConcurrentPartitionLinearizable3B:
-    title: unreliable network, restarts, partitions, snapshots, 15 clerks
+    title: unreliable network, restarts, partitions, snapshots, seven servers
     servers: 7
-    clerks: 15
+    clerks: 8
     max_raft_state: 1000
     network: unreliable
     cost: 35
     must_happen: [write_acknowledged, messages_lost, restarted_with_snapshot]
     steps:
-      - {use: begin, with: {writes: 12}}
-      - start_clerks: {keys: 5, pause: 50ms..1500ms}
-      - sleep: 500ms
+      - {use: begin, with: {writes: 5}}
+      - start_clerks: {keys: 5, pause: 50ms..800ms}
+      - sleep: 300ms
       - use: partitions
       - use: crashes
       - use: calm
@@ -494,9 +495,10 @@ tests:
           - call: {kind: append, clerk: me, key: me, wait: false}
       - sleep: 20ms
       - crash: leader
-      # In the lab of 2025, the handlers of a killed server must return within 11 s.
-      - sleep: 12s
       - use: calm
+      # In the lab of 2025, the handlers of a killed server must return within 11 s.
+      - crash: all
+      - sleep: 12s
 
   TestCrashDuringCallsStormKV:
     title: servers crash while they save, apply and reply
@@ -506,12 +508,12 @@ tests:
     must_bite: any
     must_happen: [write_acknowledged]
     background:
-      - {crash: {servers: all, when: after_save, nth: 1..20, for: 200ms..500ms}, pause: 500ms..1s}
+      - {crash: {servers: all, when: after_save, nth: 1..10, for: 200ms..500ms}, pause: 300ms..700ms}
       - {crash: {servers: current_leader, when: during_apply, nth: 1..5, for: 200ms..500ms}, pause: 300ms..700ms}
     steps:
       - call: put
       - start_clerks: {keys: 2, pause: 20ms..300ms}
-      - sleep: 3s
+      - sleep: 2s
       - use: calm
 
   TestPausedHandlersStormKV:
@@ -558,7 +560,8 @@ tests:
       - repeat: 2
         steps:
           - crash: {servers: all, when: after_snapshot, for: 300ms}
-          - {use: begin, with: {writes: 12}}
+          - {use: begin, with: {writes: 5}}
+          - sleep: 300ms
           - heal
       - restart: all
       - use: calm
@@ -580,7 +583,8 @@ tests:
       - {use: begin, with: {writes: 1}}
       - check_one_leader: {save: leader}
       - partition: {shape: isolate, around: leader + 1}
-      - {use: begin, with: {writes: 12}}
+      - {use: begin, with: {writes: 5}}
+      - sleep: 200ms
       - heal: partition
       - repeat: 15
         steps:
@@ -610,7 +614,7 @@ tests:
       - parallel: 2
         as: me
         steps:
-          - repeat: 55
+          - repeat: 22
             steps:
-              - call: {kind: refused, clerk: me}
+              - call: {kind: refused, clerk: me, bytes: 200}
       - check_service

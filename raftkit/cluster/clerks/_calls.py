@@ -14,7 +14,7 @@ from raftkit.model import US
 from raftkit.text import short_repr
 from raftkit.trace import OperationCalled, OperationReturned, decode_for_display
 
-MISSING_KEY = "a-key-that-no-clerk-writes-and-whose-long-name-soon-fills-the-log"
+MISSING_KEY = "missing"
 UNREACHED_VERSION = 1_000_000
 
 
@@ -44,7 +44,7 @@ class Calls:
     def make(self, clerk: int, kind: CallKind, key: str, size: int = 0) -> None:
         """Make a call, and wait until it returns. After a Put that may have failed, read the key's version.
 
-        A value is padded to ``size`` characters.
+        A value, or the name of the missing key, is padded to ``size`` characters.
         """
         result = self._run(clerk, self._action(clerk, kind, key, size))
         is_write = kind in (CallKind.PUT, CallKind.APPEND)
@@ -56,16 +56,16 @@ class Calls:
         value = f"x{clerk}.{len(self.history)};".ljust(size, "-")  # no value is part of another
         if kind is CallKind.GET:
             return Action(Kind.GET, key)
+        if not self.has_versions and kind is CallKind.REFUSED:
+            return Action(Kind.GET, MISSING_KEY.ljust(size, "-"))
         if not self.has_versions:
-            return (
-                Action(Kind.GET, MISSING_KEY) if kind is CallKind.REFUSED else Action(Kind(kind), key, value)
-            )
+            return Action(Kind(kind), key, value)
         if kind is CallKind.REFUSED:
             too_old = version > 0 and len(self.history) % 2 == 0
             return Action(
                 Kind.PUT,
                 key,
-                value.ljust(len(MISSING_KEY), "-"),
+                value,
                 str(version - 1 if too_old else UNREACHED_VERSION),
             )
         return Action(Kind.PUT, key, value, str(version))

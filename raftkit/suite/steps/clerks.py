@@ -50,7 +50,9 @@ class Call(ClerkStep):
     )
     clerk: Expression = value(NUMBER, "Which clerk, from 0. It must not be making another call.", default="0")
     key: Expression = value(NUMBER, "Which key: 0 means `k0`.", default="0")
-    bytes: Expression = value(NUMBER, "The least length of the value, at most 10000.", default="0")
+    bytes: Expression = value(
+        NUMBER, "Pads the value, or the missing key, to this length; at most 10000.", default="0"
+    )
     wait: Expression = value(
         TRUTH,
         "Whether to wait for the answer. If it does not come within 20 s, the test fails.",
