@@ -36,7 +36,7 @@ WRONG_RAFTS = {
     "applies_twice": ("TestLostRepliesStormKV", "AppliedOutOfOrder"),
     "believes_leader_commit": ("TestDeposedLeaderStormKV", "StateMachineSafetyViolated"),
     "commits_alone": ("TestLostRepliesStormKV", "CommittedWithoutMajority"),
-    "hands_over_an_old_snapshot": ("TestLateSnapshotsStormKV", "SnapshotWentBack"),
+    "does_not_go_on_from_a_snapshot": ("TestRestartAfterSnapshotStormKV", "AppliedOutOfOrder"),
     "truncates_always": ("TestLateRequestsStormKV", "AcknowledgedEntryLost"),
 }
 
