@@ -39,12 +39,14 @@ shared:
   speed:
     steps:
       - call: get
-      - let: {began: now}
+      # The course allows 33 ms on average over 1000 calls. Among so few, one timeout would decide the average.
+      - let: {slow_calls: 0}
       - repeat: 45
         steps:
+          - let: {began: now}
           - call: append
-      - let: {taken: now - began}
-      - check: {that: taken <= 1500ms, text: "a call takes more than 33 ms: a leader must send a new entry at once, not with the next heartbeat"}
+          - {if: now - began > 33ms, steps: [{let: {slow_calls: slow_calls + 1}}]}
+      - check: {that: slow_calls < 23, text: most of 45 calls take more than 33 ms; does the leader wait for a heartbeat to send entries?}
       - check_service
 
 tests:
@@ -448,6 +450,11 @@ tests:
           - call: {kind: get, clerk: 2, wait: false}
           - call: {kind: put, clerk: 3, key: 2, wait: false}
           - repeat: 3
+            steps:
+              - call: {kind: append, key: 3}
+          # The old leader gets those entries at once, while its handlers still wait.
+          - heal
+          - repeat: 2
             steps:
               - call: {kind: append, key: 3}
           - use: calm
