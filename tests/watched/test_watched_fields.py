@@ -235,6 +235,18 @@ def test_a_field_that_does_not_follow_the_applied_entries_is_not_used(tmp_path: 
     assert history_of(tmp_path, "TestSnapshot", edits[1]).layout.paths[Field.APPLIED] == "last_applied"
 
 
+def test_a_lowered_last_applied_is_no_fault_if_the_service_goes_on_in_order(tmp_path: Path) -> None:
+    """Some Rafts keep it as a position in the log, which a snapshot moves."""
+    old = "        first, self.last_applied = "
+    lowered = (
+        "        if self.last_applied == 3: self.last_applied = 0; time.sleep(0.001); self.last_applied = 3\n"
+    )
+    history = history_of(tmp_path, "TestSnapshot", (old, lowered + old))
+    assert any(
+        each.new == 0 and each.old == 3 for life in history.lives for each in life.writes[Field.APPLIED]
+    )
+
+
 def test_without_a_term_nothing_is_blamed(tmp_path: Path) -> None:
     run = watch(
         edited(tmp_path, NO_TERM, with_statement("self.term = 99"), MINORITY_WINS), "TestOldLeader", tmp_path

@@ -2,13 +2,14 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import pairwise
 
 from raftkit.trace import Applied, SnapshotApplied
 from raftkit.watched.breaches import APPLYING, Breach
 from raftkit.watched.calls import SNAPSHOT
 from raftkit.watched.finding import STALL_NS, Finding, Omitted, Taken
 from raftkit.watched.history import History
-from raftkit.watched.life import END, Life, Message
+from raftkit.watched.life import END, Life, Message, Write
 from raftkit.watched.variables import Field
 
 
@@ -77,12 +78,22 @@ def _entry(
 
 
 def counters(history: History) -> Iterator[Finding]:
-    """The index of the last applied entry never decreases."""
+    """The index of the last applied entry never decreases. A position in the log does, when the log is shortened."""
     for change in history.changes:
         old, new, write = change.before.applied, change.after.applied, change.write_of(Field.APPLIED)
-        if old is not None and new is not None and new < old:
+        if old is not None and new is not None and new < old and not _goes_on_in_order(write):
             text = f"{write.who} lowered {history.name(Field.APPLIED)} from {old} to {new} {write.when}"
             yield Finding(Breach.WRONG_APPLY, text, Taken(write), only=APPLYING)
+
+
+def _goes_on_in_order(write: Write) -> bool:
+    """Whether the service gets entries after a write, and all that it gets follows the entries before."""
+    given = list(_given(write.life))
+    later = [(one, other) for (_, one), (place, other) in pairwise(given) if place.position > write.position]
+    return bool(later) and all(
+        other.index == one.index + 1 if type(other) is Applied else other.index >= one.index
+        for one, other in later
+    )
 
 
 def due(history: History) -> Iterator[Finding]:
