@@ -4,6 +4,7 @@ The library's own code decides what is written, and in which order. Each write i
 """
 
 import pickle
+from collections.abc import Callable
 from typing import Any, Self
 
 from pysyncobj import journal
@@ -54,8 +55,9 @@ class Dump(File):
     The service's part of a snapshot is saved apart from the rest, because the service reads it after a restart.
     """
 
-    def __init__(self, persister: Persister) -> None:
+    def __init__(self, persister: Persister, servers: int, voters: Callable[[], list[int]]) -> None:
         super().__init__(persister, "dump", None)
+        self.everyone, self.current_voters = list(range(servers)), voters
         self.just_written: int | None = None
 
     def store(self, state: dict[str, Any], last: Entry, before_last: Entry) -> None:
@@ -65,10 +67,20 @@ class Dump(File):
         self.persister.save_state_and_snapshot(pickle.dumps({**self.files(), self.name: self.content}), image)
 
     def serialize(self, data: tuple[Any, ...], first_to_keep: int) -> None:
-        self.store(*data[:3])
+        # The library's fourth value is its current members, and always includes this server.
+        voters = self.current_voters()
+        self.store(data[0] if voters == self.everyone else {**data[0], "voters": voters}, *data[1:3])
         self.just_written = first_to_keep
 
-    def deserialize(self) -> Snapshot:
+    def voters(self) -> list[int]:
+        return list(self.content[0].get("voters", self.everyone))
+
+    def deserialize(self) -> tuple[Any, ...]:
+        state, last, before_last = self.snapshot()
+        state.pop("voters", None)
+        return state, last, before_last, [Node(str(voter)) for voter in self.voters()]
+
+    def snapshot(self) -> Snapshot:
         state, last, before_last = self.content
         state = {**state, "commands": list(state["commands"]), "image": self.persister.read_snapshot()}
         return state, last, before_last
@@ -79,7 +91,7 @@ class Dump(File):
 
     def getTransmissionData(self, node: Node) -> Piece | None:
         is_first = is_last = True
-        return (self.deserialize(), is_first, is_last) if self.just_written is None else None
+        return (self.snapshot(), is_first, is_last) if self.just_written is None else None
 
     def setTransmissionData(self, piece: Piece | None) -> bool:
         if piece is not None:

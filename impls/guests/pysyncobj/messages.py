@@ -12,17 +12,23 @@ from pysyncobj import syncobj
 from raftkit.contract.adapter import Message
 
 
+def voters_in(data: bytes) -> list[int] | None:
+    """The voters after an entry, if it changes the members. The adapter has put them into the entry's node."""
+    return syncobj.pickle.loads(data[1:])[2].voters if data[0] == syncobj._COMMAND_TYPE.MEMBERSHIP else None
+
+
 def to_entry(data: bytes, index: int, term: int) -> dict[str, Any]:
     """An entry of the library's as the checks read it; only some are the service's."""
     if data[0]:
-        return {"command": None, "call": data, "index": index - 1, "term": term}
+        voters = voters_in(data)
+        return {"command": voters and {"voters": voters}, "call": data, "index": index - 1, "term": term}
     call, (command,) = syncobj.pickle.loads(data[1:])
     return {"command": command, "call": call, "index": index - 1, "term": term}
 
 
 def from_entry(entry: dict[str, Any]) -> Entry:
     data = entry["call"]
-    if entry["command"] is not None:
+    if not isinstance(data, bytes):
         data = b"\0" + syncobj.pickle.dumps((data, (entry["command"],)))
     return data, entry["index"] + 1, entry["term"]
 
