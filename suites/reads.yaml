@@ -287,8 +287,60 @@ tests:
         steps:
           - use: calm
           - check_one_leader: {save: old}
+          # The first read of a term may go through the log.
+          - read: {server: old, wait: 200ms}
           - transfer_leadership: {server: old, to: old + 1}
           - {use: read_after_transfer, with: {old: old}}
+      - use: calm
+      - check_reads
+
+  TestReadRepeatedByFollower:
+    title: a follower's request for a read comes again, with a late answer to its round
+    source: thesis §6.4, step 3
+    servers: 3
+    must_bite: any
+    must_happen: [read_at_old_leader]
+    steps:
+      # The copy, and then one answer to its round, reach the old leader while a later read waits there.
+      - repeat: 3
+        steps:
+          - use: calm
+          - check_one_leader: {save: old}
+          - duplicate: {rpc: other, to: old, after: 300ms, for: 60ms}
+          - delay: {from: old + 2, to: old, reply: true, by: 350ms, for: 60ms}
+          - read: old + 1
+          - sleep: 60ms
+          - transfer_leadership: {server: old, to: old + 1}
+          - drop: {to: old}
+          - sleep: 20ms
+          - drop: {from: old}
+          - {use: write_and_read, with: {old: old, others: [old + 1, old + 2]}}
+      - use: calm
+      - check_reads
+
+  TestLearnersAfterTransfer:
+    title: after a transfer, the old leader hears only its learners
+    source: thesis §4.2.1, §6.4
+    servers: 5
+    voters: [0, 1, 2]
+    needs: [learners]
+    must_bite: any
+    must_happen: [read_at_old_leader]
+    steps:
+      - change_members: {voters: [0, 1, 2], learners: [3, 4]}
+      # The new leader is there before the old one misses its majority.
+      - repeat: 3
+        steps:
+          - use: calm
+          - check_one_leader: {save: old}
+          - read: {server: old, wait: 200ms}
+          - let: {others: [(old % 3 + 1) % 3, (old % 3 + 2) % 3]}
+          - cut: {from: others, to: [3, 4]}
+          - transfer_leadership: {server: old, to: (old % 3 + 1) % 3}
+          - drop: {from: others, to: old}
+          - sleep: 20ms
+          - drop: {from: old, to: others}
+          - {use: write_and_read, with: {old: old, others: others}}
       - use: calm
       - check_reads
 

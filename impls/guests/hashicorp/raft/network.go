@@ -32,8 +32,9 @@ func (n network) RequestVote(_ raft.ServerID, to raft.ServerAddress, args *raft.
 	return n.call(to, "Raft.RequestVote", args, reply)
 }
 
-func (n network) TimeoutNow(_ raft.ServerID, to raft.ServerAddress, args *raft.TimeoutNowRequest, reply *raft.TimeoutNowResponse) error {
-	return n.call(to, "Raft.TimeoutNow", args, reply)
+// TimeoutNow is sent as plain numbers. The checks give up at an unknown message that might contain entries.
+func (n network) TimeoutNow(_ raft.ServerID, to raft.ServerAddress, args *raft.TimeoutNowRequest, _ *raft.TimeoutNowResponse) error {
+	return n.call(to, "Raft.TimeoutNow", &args.RPCHeader, &struct{}{})
 }
 
 // A Snapshot is a message of the library's with what goes behind it.
@@ -74,8 +75,8 @@ func (rf *Raft) RequestVote(args *raft.RequestVoteRequest, reply *raft.RequestVo
 	rf.requests.RequestVote("", "", args, reply)
 }
 
-func (rf *Raft) TimeoutNow(args *raft.TimeoutNowRequest, reply *raft.TimeoutNowResponse) {
-	rf.requests.TimeoutNow("", "", args, reply)
+func (rf *Raft) TimeoutNow(header *raft.RPCHeader, _ *struct{}) {
+	rf.requests.TimeoutNow("", "", &raft.TimeoutNowRequest{RPCHeader: *header}, &raft.TimeoutNowResponse{})
 }
 
 func (rf *Raft) InstallSnapshot(args *Snapshot, reply *raft.InstallSnapshotResponse) {
