@@ -6,12 +6,14 @@
     .raftkit/runs/20260301T101500Z-1000-4711/journal.jsonl    one line for each run that has ended
 """
 
+from contextlib import suppress
 from pathlib import Path
 
 import msgspec
 
 from raftkit.batch.seeds import Seeds
 from raftkit.chaos import ChaosOptions
+from raftkit.contract import service_title, title_of
 from raftkit.errors import RaftkitError
 from raftkit.files import AtomicFile
 from raftkit.model import Clock, Limits, RunMode
@@ -70,6 +72,14 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
     in_turn: bool = False
     mode: RunMode = msgspec.field(default_factory=RunMode)
     is_gotest: bool = False
+
+    @property
+    def titles(self) -> list[str]:
+        """The implementations as verdicts name them: raftkit's own code must not pass for the user's."""
+        if all(test.has_clerks for test in self.tests):
+            with suppress(RaftkitError):  # the files may be gone
+                return [service_title(version.named) for version in self.versions]
+        return [title_of(version.named) for version in self.versions]
 
     @property
     def command(self) -> str:

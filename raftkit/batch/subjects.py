@@ -5,7 +5,8 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from raftkit.batch.spec import PlannedTest
-from raftkit.contract import locate
+from raftkit.contract import default_implementation, locate, name_for_tests
+from raftkit.errors import RaftkitError
 from raftkit.paths import impls_dir
 from raftkit.runner.recipe import Implementation, implementation
 from raftkit.suite import Test, suites_dir
@@ -35,6 +36,32 @@ def name_tests(tests: Sequence[Test]) -> tuple[PlannedTest, ...]:
             has_clerks=bool(test.clerks),
         )
     return tuple(found.values())
+
+
+def name_for(named: str | None, tests: Sequence[Test]) -> str:
+    """Return what these tests run, as one would name it: a key/value service, or a Raft."""
+    if len(layers := {test.clerks > 0 for test in tests}) == 1:
+        return name_for_tests(named, service=layers.pop())
+    return named or default_implementation()  # each run takes the half that its test needs
+
+
+def name_of_raft(named: str | None, command: str) -> str:
+    """Return the Raft to test, for a command that cannot test a key/value service.
+
+    Raises:
+        RaftkitError: A service without a Raft of its own is named.
+    """
+    named = named or default_implementation()
+    if (service := locate(named, impls=impls_dir()).service) and service.on_reference:
+        raise only_for_rafts(command)
+    return name_for_tests(named, service=False)
+
+
+def only_for_rafts(command: str) -> RaftkitError:
+    """Refuse a key/value service."""
+    return RaftkitError(
+        f"raftkit {command} tests a Raft, and not a key/value service. For a service, use raftkit stress kv."
+    )
 
 
 def load_implementation(named: str) -> Implementation:

@@ -14,7 +14,6 @@ from raftkit.batch.progress import RunProgress
 from raftkit.batch.run_folder import repeat_run
 from raftkit.batch.spec import BatchSpec
 from raftkit.batch.statistics import sentence
-from raftkit.contract import title_of
 from raftkit.model import Blame
 from raftkit.past_runs.text import blame_in, watched_lines
 from raftkit.paths import RUNS
@@ -109,7 +108,7 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
     for text in (*_inconclusive(progress), *tally.unjudged.lines(), *tally.remarks.lines()):
         yield text, "yellow"
     verdict = progress.verdict
-    names = sanitize_line(title_of(progress.spec.versions[0].named))
+    names = sanitize_line(progress.spec.titles[0])
     *lines, last = last_lines(progress, WORDS[verdict], names, _STYLES.get(verdict, "bold yellow"))
     yield from lines
     if verdict is RunVerdict.PASSED and next_step:

@@ -10,7 +10,8 @@ from textwrap import wrap
 
 from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
 from raftkit.batch.folder_lock import FolderInUse, lock_folder
-from raftkit.contract import default_implementation, locate, title_of
+from raftkit.batch.subjects import name_of_raft
+from raftkit.contract import locate, title_of
 from raftkit.errors import ContractError, RaftkitError
 from raftkit.exit_codes import Exit
 from raftkit.explore.bounds import Bounds
@@ -57,7 +58,7 @@ def run_explore(options: ExploreOptions) -> int:
         RaftkitError: The implementation is not in Python, there is nothing to resume, or a file cannot
             be written.
     """
-    named = options.implementation or default_implementation()
+    named = name_of_raft(options.implementation, "explore")
     location = locate(named, impls=impls_dir())
     if location.is_go or location.is_program:
         raise RaftkitError(

@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+from raftkit.batch.subjects import only_for_rafts
 from raftkit.errors import RaftkitError
 from raftkit.explore.bounds import KINDS, MOST_SERVERS, PART, PARTS, TestSteps
 from raftkit.model import RunMode
@@ -45,6 +46,8 @@ def steps_of(name: str, *, faults: int, kinds: tuple[str, ...] | None) -> TestSt
             its own.
     """
     test, *others = find_tests([name], suites_dir=suites_dir())
+    if test.clerks:
+        raise only_for_rafts("explore")
     if others:
         raise RaftkitError(f"`{name}` means {1 + len(others)} tests: name only one, such as {test.id}")
     if reason := _unsuitable(test):

@@ -2,7 +2,7 @@
 
 import shlex
 
-from raftkit.model import seconds
+from raftkit.model import Result, seconds
 from raftkit.past_runs.replay import Replay
 from raftkit.past_runs.test_names import test_name
 from raftkit.past_runs.text import watched_lines
@@ -49,12 +49,18 @@ def _code_lines(done: Replay) -> list[_Line]:
     return [(line, line_style(line)) for line in (*lines, "")]
 
 
+def _headline(result: Result) -> str:
+    if (failure := result.failure) and failure.blame:
+        return sanitize_line(f"{failure.title}: {short_headline(failure.summary)}")
+    return sanitize_line(short_headline(result.reason))
+
+
 def _repeated(done: Replay) -> list[_Line]:
 
     result = done.result
     what = "the same trace" if result.trace_digest else "all events that can be compared are the same"
     return [
-        (f"    {sanitize_line(short_headline(result.reason))}", ""),
+        (f"    {_headline(result)}", ""),
         *_code_lines(done),
         (
             f"REPEATED  {what}: {shlex.join(['raftkit', 'logs', relative_path(str(done.trace))])}",
@@ -69,7 +75,7 @@ def _not_repeated(done: Replay, is_brief: bool) -> list[_Line]:
     kept, result = done.kept, done.result
     head = _plain(
         f"    was: {sanitize_line(short_headline(kept.reason)) or kept.verdict}",
-        f"    now: {sanitize_line(short_headline(result.reason)) or 'passed'}",
+        f"    now: {_headline(result) or 'passed'}",
     )
     head += _code_lines(done)
     difference, lines = "the same trace, but a different verdict", []

@@ -145,12 +145,16 @@ class Diagnosis:
         elif is_overdue(failure.kind) and not failure.details:
             failure = self._with_threads(failure)
         elif failure.kind == "CallNeverReturned":
-            failure = with_threads(failure, sorted(self._world.threads(), key=lambda each: each.asked_ns < 0))
+            failure = with_threads(failure, sorted(self._world.threads(), key=self._handlers_first))
         elif failure.kind == "CommittedWithoutMajority":
             failure = with_grown_list(failure, self._world.grown_lists())
         elif failure.kind == "AppliedOutOfOrder" and not self._is_debugged:
             failure = with_late_index(failure, self._group.fate_of_gap())
         return verdict, failure
+
+    def _handlers_first(self, thread: StuckThread) -> tuple[bool, bool, int]:
+        """The oldest handler, then the calls of clerks: the first stack names the failure's line."""
+        return thread.asked_ns < 0, thread.server >= self._test.servers, thread.asked_ns
 
     def where(self) -> FailureLocation:
         """Return the present step and time."""

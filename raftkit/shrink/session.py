@@ -10,7 +10,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
-from raftkit.contract import default_implementation, locate
+from raftkit.batch.subjects import name_for
+from raftkit.contract import locate
 from raftkit.errors import ContractError, RaftkitError
 from raftkit.exit_codes import Exit
 from raftkit.files import check_writable
@@ -187,8 +188,8 @@ def _named(options: ShrinkOptions) -> ShrinkTarget:
     """Return the target for a test and a seed given on the command line."""
     from raftkit.suite import find_tests, suites_dir
 
-    named = options.implementation or default_implementation()
     tests = find_tests([options.test], suites_dir=suites_dir())
+    named = name_for(options.implementation, tests)
     if len(tests) != 1:
         raise NothingToShrink(
             f"`{options.test}` means {len(tests)} tests: name only one, such as {tests[0].id}"

@@ -5,7 +5,6 @@ from raftkit.batch.live_page import LivePage, Problem, Progress
 from raftkit.batch.loop import View
 from raftkit.batch.progress import RunProgress
 from raftkit.batch.summary import failure_title, repeat_command, tests_of
-from raftkit.contract import title_of
 
 
 class PageView:
@@ -33,7 +32,7 @@ class PageView:
 def page_progress(progress: RunProgress) -> Progress:
     """Return a run as the page shows it."""
     return Progress(
-        title=" → ".join(title_of(version.named) for version in progress.spec.versions),
+        title=" → ".join(progress.spec.titles),
         done=progress.done,
         total=progress.planner.size,
         failed=sum(tally.all.failed for tally in progress.tallies),

@@ -21,11 +21,11 @@ from raftkit.batch.run_folder import write_timeline
 from raftkit.batch.seeds import Seeds
 from raftkit.batch.session import begin, find_stress_run, lock_run, run_folder, say, write_report
 from raftkit.batch.spec import BatchSpec, PlannedTest, StressError, load_spec
-from raftkit.batch.subjects import load_implementation, name_tests
+from raftkit.batch.subjects import load_implementation, name_for, name_of_raft, name_tests
 from raftkit.batch.summary import GROUPS_IN_SUMMARY, resume_command, summary_lines
 from raftkit.batch.task import StressTask
 from raftkit.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, ChaosOptions
-from raftkit.contract import SAVING, default_implementation, edition_of, locate, title_of
+from raftkit.contract import SAVING, edition_of, locate
 from raftkit.exit_codes import Exit
 from raftkit.files import check_writable
 from raftkit.model import USUAL_MODE, Limits, RunMode
@@ -109,13 +109,14 @@ def _run(options: StressOptions, pool: Pool[StressTask], stack: ExitStack) -> in
 def _begin(options: StressOptions, jobs: int, stack: ExitStack) -> RunProgress | None:
     # The tests come first: the user may have given the implementation's name as a test.
     named_tests = matching_tests(options.names, options.fits) if options.chaos is None else []
-    version = load_implementation(options.implementation or default_implementation())
     if options.chaos is None:
+        version = load_implementation(name_for(options.implementation, named_tests))
         if not options.names:
             more = tests_of_parts(offered_parts(version.spec, options.mode))
             named_tests += [test for test in more if _fits(test, options.fits)]
         tests = _planned_tests(named_tests, version)
     else:
+        version = load_implementation(name_of_raft(options.implementation, "chaos"))
         tests = (tested_chaos(_possible(options.chaos, version, options.mode)),)
     if not tests:
         return None
@@ -227,9 +228,7 @@ def _longer(progress: RunProgress, runs: int) -> Seeds:
 def first_lines(progress: RunProgress, jobs: int, names: Sequence[str] = ()) -> list[Line]:
     """Say what is tested, and with which seeds; ``names`` are those that people gave the versions."""
     spec = progress.spec
-    tested = " → ".join(
-        sanitize_line(name) for name in names or [title_of(version.named) for version in spec.versions]
-    )
+    tested = " → ".join(sanitize_line(name) for name in names or spec.titles)
     tests = f"{len(spec.tests)} tests" if len(spec.tests) > 1 else spec.tests[0].name
     done = f", {pluralize(progress.before, 'run')} done already" if progress.before else ""
     head = [(f"raftkit: {tested}   {tests}, seeds {spec.seeds}, {jobs} at a time{done}", "bold")]

@@ -109,6 +109,8 @@ class _Story:
         if texts is None or (self._held and join(self._held[-1], texts[0])):
             return
         line = texts[0]
+        if self._servers and line.look is LineStyle.CLIENT:
+            line.text = f"C{line.text.removeprefix('client ')}"
         if line.term is None and line.server is not None:
             line.term = self._roles.term(line.server)
         self._hold(line)

@@ -13,6 +13,7 @@ from math import comb
 from raftkit.errors import ContractError
 from raftkit.model import Basis, Blame, Failure, Layer, Result, Verdict
 from raftkit.report.explain import explain, follows_service, result_in_go
+from raftkit.report.explain.service import BEYOND_RAFT
 from raftkit.runner.first_blame import breaks_raft
 from raftkit.runner.request import RunRequest
 from raftkit.text import pluralize
@@ -22,6 +23,8 @@ EVENTS_A_SECOND = 8_000
 """About as many events as are simulated in a second of processor time."""
 ROUNDS = (5, 12, 30)
 """The counts are compared after so many further seeds."""
+STANDSTILLS = {"CallNeverReturned", "Deadlock", "TestLimitExceeded"}
+"""One bug may show as any of these, whichever check comes first."""
 CHANCE = 0.01
 """Two counts differ if equal rates would give them less often than this."""
 
@@ -33,12 +36,15 @@ def with_final_blame(
     failure = result.failure
     if failure is None or failure.blame is None or failure.blame.is_final or result.cpu_seconds > seconds:
         return result
+    if failure.explanation and (text := BEYOND_RAFT.get(failure.explanation.cause)):
+        proved = Blame(Layer.SERVICE, Basis.RULE, text, is_final=True)
+        return replace(result, failure=replace(failure, blame=proved))
     first = failure.blame
     try:
         request = request.fitted(has_clerks=True)
         found = _Comparison(request, failure, run, seconds).blame()
     except ContractError as error:
-        text = f"the service cannot be built on raftkit's Raft, so the test was not repeated there: {error.message}"
+        text = f"not decided: the test cannot be repeated on raftkit's Raft, because {error.message}"
         found = Blame(Layer.UNDECIDED, Basis.NONE, text, is_final=True)
     if found.layer is Layer.UNDECIDED and first.layer is not Layer.UNDECIDED:
         found = replace(first, is_final=True)
@@ -78,7 +84,11 @@ class _Comparison:
                 return found
             # A service can break Raft's rules, too: by changing a command in the log. One run checks for that.
             for count in () if self._failure.blame.layer is Layer.RAFT else ROUNDS:
-                if found := self._try_reference(seeds[:count]) or self._try_own(seeds[:count]):
+                if found := self._try_reference(seeds[:count]):
+                    return found
+                if self._other_failure():  # counts say nothing about Raft while the service has a bug
+                    break
+                if found := self._try_own(seeds[:count]):
                     return found
         except _BudgetSpent:
             return self._undecided(is_final=False)
@@ -99,7 +109,7 @@ class _Comparison:
             self._is_alike(each) or bool(each.failure and breaks_raft(each.failure.kind)) for each in runs
         )
         passed = sum(self._on_reference[seed].verdict is Verdict.PASSED for seed in seeds)
-        if self._other_failure() or comb(len(runs), failed) >= CHANCE * comb(len(runs) + passed, failed):
+        if comb(len(runs), failed) >= CHANCE * comb(len(runs) + passed, failed):
             return None
         text = (
             f"{failed} of {len(runs)} other seeds fail on your Raft, and none on raftkit's. Either your Raft has a "
@@ -122,7 +132,7 @@ class _Comparison:
         if result.failure is None or not result.verdict.is_failure:
             return False
         kinds = {result.failure.kind, self._failure.kind}
-        return len(kinds) == 1 or all(map(breaks_raft, kinds))
+        return len(kinds) == 1 or kinds <= STANDSTILLS or all(map(breaks_raft, kinds))
 
     def _other_failure(self) -> Result | None:
         return next((each for each in self._on_reference.values() if each.verdict.is_failure), None)
@@ -140,5 +150,5 @@ class _Comparison:
         else:
             text = f"on raftkit's Raft, {pluralize(passed, 'seed')} passed, which is too few to decide"
             if self._on_own:
-                text += f": on your Raft, only {failed} of {len(self._on_own)} other seeds fail in this way"
+                text += f": on your Raft, {failed} of {len(self._on_own)} other seeds fail in this way"
         return Blame(Layer.UNDECIDED, Basis.NONE, f"not decided: {text}", is_final=is_final)

@@ -30,6 +30,7 @@ READ_BY = {
     "debugging.md": "end_to_end/docs/test_debugging_page.py",
     "found.md": "worlds/go/test_go_libraries.py",
     "grading.md": "grade/test_grading_page.py",
+    "kv.md": "cli/test_kv_in_commands.py",
     "library.md": "worlds/program/test_adapter.py",
     "linearizability.md": "linearizability/test_linearizability_page.py",
     "protocol.md": "worlds/program/test_program_labs.py",

@@ -9,7 +9,7 @@ from raftkit.report.explain._cause import Cause, FailureContext, at
 from raftkit.report.explain._finders import NO_CAUSE, find_cause
 from raftkit.report.explain.moments._servers import step_of
 from raftkit.report.explain.service._operations import Operation, operations_of, reached
-from raftkit.report.explain.service._waiting import stuck_call
+from raftkit.report.explain.service._waiting import BEYOND_RAFT, stuck_call
 from raftkit.report.explain.service._wrong_answers import wrong_answer
 from raftkit.report.log_view.rpc_texts import format_value
 from raftkit.trace import (
@@ -23,6 +23,8 @@ from raftkit.trace import (
     SnapshotTaken,
     Started,
 )
+
+__all__ = ["BEYOND_RAFT", "follow"]
 
 LAST_STEPS = 6
 _SERVICE_EVENTS = (Started, Applied, SnapshotApplied, SnapshotTaken, Restored, ServerCreated)

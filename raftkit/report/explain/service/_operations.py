@@ -15,7 +15,6 @@ from raftkit.linearizability import without_padding
 from raftkit.model import ExplanationStep
 from raftkit.report.explain._cause import at
 from raftkit.report.explain._history import RunHistory
-from raftkit.report.explain.moments._servers import step_of
 from raftkit.report.log_view.rpc_texts import format_value
 from raftkit.text import listed, pluralize, shorten
 from raftkit.trace import (
@@ -161,7 +160,10 @@ class Operation:
         if self.returned:
             result = "" if self.returned.result is None else f" {value_text(self.returned.result)}"
             say(self.returned, f"{self} returned{result}")
-        return [step_of(history, *told[line]) for line in sorted(told)]
+        return [
+            ExplanationStep(text=text, at_ns=event.at_ns, line=line, is_about_message=hasattr(event, "call"))
+            for line, (event, text) in sorted(told.items())
+        ]
 
     def _request_of(self, start: Started) -> Request | None:
         """The last request that had arrived at the server."""

@@ -16,6 +16,13 @@ from raftkit.trace import Applied, ServerCrashed, Started
 LONG_NS = 2 * SECOND
 """What has not changed for so long before the end is stuck."""
 
+BEYOND_RAFT = {
+    "handler_not_woken": "Raft has given the command to the service, at the index that it had promised",
+    "clerk_stopped": "the clerk waits for no server",
+    "unreachable_server": "the clerk asks only a server that it cannot reach",
+}
+"""Causes of a stuck call that no Raft can have a part in, and why."""
+
 _APPLY_LOOP = "the loop over apply_ch must not end, keep the lock, or wait for a handler"
 
 
@@ -64,8 +71,11 @@ def _in_handler(operation: Operation, request: Request) -> Cause:
             advice = [*advice, _APPLY_LOOP]
         elif taken.command == start.command:
             text += f", and its service got that command at {at(taken)}"
-            name, advice = "handler_not_woken", ["register the waiter before the result can arrive", *advice]
-            advice = advice if history.latest(Applied, server, taken) else [_APPLY_LOOP, *advice]
+            advice = ["register the waiter before the result can arrive", *advice]
+            if not history.latest(Applied, server, taken):
+                advice = [_APPLY_LOOP, *advice]
+            elif is_write:
+                name = "handler_not_woken"
         else:
             text += ", but another command was committed there"
             name, advice = "index_lost", ["wake the handler when its index gets another command", *advice]
@@ -79,7 +89,8 @@ def _retries(operation: Operation, recent: list[Request]) -> Cause:
         text += f". The last answer was S{answer.target}'s {value_text(answer.reply)}"
     accepted = [each for each in history.starts if each.at_ns >= first.at_ns]
     if len(recent) > history.size and len({each.server for each in recent}) == 1:
-        return Cause("one_server", (), text, "try the next server after each failure")
+        name = "one_server" if any(each.delivery for each in recent) else "unreachable_server"
+        return Cause(name, (), text, "try the next server after each failure, also after a lost message")
     if not accepted:
         return Cause("nothing_started", (), f"{text}. No call of start() was accepted in that time")
     last = accepted[-1]

@@ -28,25 +28,22 @@ def wrong_answer(
     acknowledged = [each for each in shown if each.called.value and _says_done(each)]
     for write in on_key:
         if (times := write.count_in(blocked.value_read)) > 1:
-            yield _executed_again(write, blocked, every, f"has its value {times} times")
+            yield _executed_again(
+                write, blocked, every, f"took effect more than once: {blocked} has its value {times} times"
+            )
     for write in shown:
         reader = next((each for each in shown if write.count_in(each.value_read)), None)
         if reader and write.returned and write.returned.result == "ErrVersion":
             yield _denied(write, reader)
+    for write in on_key:
+        if write.called.expected and write.count_in(blocked.value_read):
+            yield from _wrong_version(write, blocked)
     for write in acknowledged:
         if write.starts and not write.commits:
             yield _never_committed(write)
     for write in on_key:
         if write.called.kind == "put" and write.count_in(blocked.value_read) and len(write.commits) > 1:
-            between = (
-                each
-                for each in acknowledged
-                if each is not write and each.called.kind == "put" and each.ended_before(blocked.called)
-                and each.commits and min(write.commits) < min(each.commits) < max(write.commits)
-            )  # fmt: skip
-            if other := next(between, None):
-                shows = f"has its value again, after {other} at index {min(other.commits)}"
-                yield _executed_again(write, blocked, every, shows)
+            yield from _overwritten(write, blocked, acknowledged, every)
     for write in reversed(acknowledged):
         is_missing = blocked.called.kind == "get" and not write.count_in(blocked.value_read)
         if is_missing and write.commits and write.ended_before(blocked.called):
@@ -57,9 +54,21 @@ def _says_done(write: Operation) -> bool:
     return write.returned is not None and write.returned.result in (None, "OK")
 
 
+def _overwritten(
+    put: Operation, read: Operation, acknowledged: Sequence[Operation], every: Sequence[Operation]
+) -> Iterator[Found]:
+    """A read shows a Put, and lacks a later write that lies between two indexes of the Put."""
+    for other in acknowledged:
+        is_between = other.commits and min(put.commits) < min(other.commits) < max(put.commits)
+        is_missing = other.ended_before(read.called) and not other.count_in(read.value_read)
+        if is_between and is_missing:
+            shows = f"has replaced {other} of index {min(other.commits)}, as {read} shows"
+            yield _executed_again(put, read, every, shows)
+
+
 def _executed_again(write: Operation, read: Operation, every: Sequence[Operation], shows: str) -> Found:
     history, indexes, answer = write.history, list(write.commits), read.last_answer
-    text = f"{write} took effect more than once: {read} {shows}"
+    text = f"{write} {shows}"
     advice = [_SKIP_REPEATED]
     proofs: list[Event] = []
     if len(indexes) > 1:
@@ -69,7 +78,7 @@ def _executed_again(write: Operation, read: Operation, every: Sequence[Operation
         own = [each for each in every if each.called.client == write.called.client and each.called.value]
         later = own[own.index(write) + 1 :][:1]
         if later and later[0].commits and min(later[0].commits) < indexes[-1]:
-            text += f". Between them is the clerk's next write, at index {min(later[0].commits)}"
+            text += f". Before the last of them is the clerk's next write, at index {min(later[0].commits)}"
             advice = [_SKIP_OLDER, *advice]
         loads: list[SnapshotApplied | Restored] = [*history.all(SnapshotApplied), *history.all(Restored)]
         if load := next((each for each in loads if indexes[0] <= each.index < indexes[-1]), None):
@@ -90,6 +99,17 @@ def _denied(write: Operation, read: Operation) -> Found:
     if len(write.requests) > 1:
         advice = "return ErrMaybe if ErrVersion answers any request but the first, also after ErrWrongLeader"
     return Cause("denied_write", (), text, advice, write.returned), write
+
+
+def _wrong_version(put: Operation, read: Operation) -> Iterator[Found]:
+    result, answer = read.returned and read.returned.result, read.last_answer
+    if answer and isinstance(result, list) and result[1] != (version := str(int(put.called.expected) + 1)):
+        text = f"{read} returned the value of {put} with version {result[1]}, but that Put makes version {version}"
+        load = _last_load(put.history, answer.target, None, answer)
+        advice = each_of(
+            "keep the versions in the snapshot" if load else "", "add 1 for each Put that succeeds"
+        )
+        yield Cause("wrong_version", (answer.target,), text, advice, answer, [load] if load else []), put
 
 
 def _never_committed(write: Operation) -> Found:
@@ -118,12 +138,14 @@ def _missing(write: Operation, read: Operation, on_key: Sequence[Operation]) -> 
     elif not any(index < max(each.commits, default=0) for each in puts):
         text += f". S{server} answered, and its service had got the log up to index {last}"
         advice = "skip a write only if this clerk has used this number before"
-        load = _last_load(history, server, write.commits[index], answer)
-        advice = each_of(_WHOLE_SNAPSHOT if load else "", advice, "read the value when the Get is applied")
+        load = _last_load(history, server, None, answer)
+        advice = each_of(
+            _WHOLE_SNAPSHOT if load else "", advice, "answer a Get only with the result of its own command"
+        )
         yield Cause("write_missing", (server,), text, advice, answer, [load] if load else []), write
 
 
-def _last_load(history: RunHistory, server: int, after: Applied, before: Event) -> Event | None:
+def _last_load(history: RunHistory, server: int, after: Applied | None, before: Event) -> Event | None:
     """The last snapshot that a server's service got or started with, between two events."""
     for event in reversed(history.of(server, after, before)):
         if type(event) is SnapshotApplied or (type(event) is ServerCreated and event.snapshot_bytes):

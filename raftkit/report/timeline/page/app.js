@@ -122,6 +122,8 @@ export class App {
     if (calls.length) {
       const [from, to] = [Math.min(...calls.map((call) => call.from)), Math.min(Math.max(...calls.map((call) => call.to)), this.model.end)];
       this.view.show(from - (to - from) / 8, to + (to - from) / 4);
+      const clerks = this.model.spans.calls.filter((own) => own.some((call) => calls.includes(call)));
+      this.scroll = this.scene().layout.scrollToClerks(clerks.length);
       this.select((line || lines.at(-1) || 0) - 1, { reveal: false });
       return;
     }

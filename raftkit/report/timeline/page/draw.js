@@ -40,8 +40,8 @@ export function draw(scene) {
     drawMessages(scene);
     drawMarks(scene);
     drawLaneTexts(scene);
-    drawCalls(scene);
     fadeBehindTheEnd(scene);
+    drawCalls(scene);
   });
   clipped(scene, left, 0, () => {
     drawAxis(scene);

@@ -92,6 +92,11 @@ export class Layout {
     return -1;
   }
 
+  /** How far to scroll, so that the first clerks are in view. @param {number} count */
+  scrollToClerks(count) {
+    return Math.max(this.clerksY + this.scroll + Math.min(count, CLERKS_IN_VIEW) * CLERK_LANE + 2 - this.height, 0);
+  }
+
   /** Half the height of a lane. @param {number} machine */
   half(machine) {
     return this.y(machine) > this.clerksY ? CLERK_LANE * 0.7 : this.laneHeight / 2;
