@@ -51,7 +51,7 @@ APPEND = {
                 "\tif BUG {\n\t\tkv.mu.Unlock()\n\t\tkv.mu.Lock()\n\t}\n\tif leads {\n",
             )
         },
-        "TestSpeed3A",
+        "TestPausedHandlersStormKV",
         "CallNeverReturned",
     ),
     "keeps-its-lock": Mutant(
@@ -105,7 +105,7 @@ VERSIONS = {
     ),
     "registers-its-waiter-late": Mutant(
         {_RSM: ("\tif leads {\n", "\tif BUG {\n\t\trsm.mu.Unlock()\n\t\trsm.mu.Lock()\n\t}\n\tif leads {\n")},
-        "TestSpeed3A",
+        "TestPausedHandlersStormKV",
         "CallNeverReturned",
     ),
     "keeps-its-lock": Mutant(
