@@ -127,6 +127,8 @@ class Shrinking:
 
 SOUND = "reference"
 """The implementation that passes every test that can be passed."""
+SOUND_BY_NEED = {"lease": "sound/reads_with_a_lease.py", "joint": "sound/changes_by_joint_consensus.py"}
+"""For a test that needs a design which the complete Raft does not have."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -181,7 +183,7 @@ def _kept(options: ShrinkOptions, screen: Screen) -> ShrinkTarget:
     failure = plan_replay(find_run(options.run), named=named, spec=spec)
     for change in failure.changes:
         screen.line(f"note: {sanitize_line(change)}")
-    return ShrinkTarget(request=failure.request, named=failure.named, sound=_sound())
+    return ShrinkTarget(request=failure.request, named=failure.named, sound=_sound(failure.request))
 
 
 def _named(options: ShrinkOptions) -> ShrinkTarget:
@@ -202,12 +204,19 @@ def _named(options: ShrinkOptions) -> ShrinkTarget:
         limits=Limits(),
         mode=USUAL_MODE,
     )
-    return ShrinkTarget(request=request, named=named, sound=_sound())
+    return ShrinkTarget(request=request, named=named, sound=_sound(request))
 
 
-def _sound() -> str:
+def _sound(request: RunRequest) -> str:
+    """Return a correct Raft with the optional parts that the test needs."""
+    from raftkit.runner.run_test import find_test
+
+    needs = find_test(request).needs
+    name = next(
+        (SOUND_BY_NEED[need] for need in needs if need in SOUND_BY_NEED), "complete" if needs else SOUND
+    )
     try:
-        return locate(SOUND, impls=impls_dir()).spec
+        return locate(str(impls_dir() / name)).spec
     except ContractError:  # the reference has been removed
         return ""
 
@@ -245,7 +254,7 @@ def _first_lines(screen: Screen, shrinking: Shrinking) -> None:
     screen.line(f"    {sanitize_line(short_headline(result.reason))}", "red")
     if not shrinking.target.sound:
         screen.line(
-            f"note: the {SOUND} does not pass this test either, so smaller tests may fail even with a correct Raft"
+            "note: the reference does not pass this test either, so smaller tests may fail even with a correct Raft"
         )
 
 
