@@ -41,7 +41,14 @@ class Server(SyncObj):
         self.applied: list[str] = []
         self.wire = Wire(name)
         never = {"raftMinTimeout": 1e6, "raftMaxTimeout": 2e6, "connectionTimeout": 2e6}
-        conf = SyncObjConf(autoTick=False, journalFile=journal, fullDumpFile=dump, useFork=False, **never)
+        conf = SyncObjConf(
+            autoTick=False,
+            journalFile=journal,
+            fullDumpFile=dump,
+            useFork=False,
+            dynamicMembershipChange=True,
+            **never,
+        )
         others = [Node(other) for other in names if other != name]
         super().__init__(Node(name), others, conf, transport=self.wire)
         for other in others:
@@ -186,11 +193,28 @@ def drops_its_log_at_a_restart() -> None:
             print(f"  {name} has applied {servers[name].applied}")
 
 
+def changes_members_alone() -> None:
+    """A leader that is cut off is asked to remove the other two servers, one after the other."""
+    global slow
+    servers = {name: Server(name, "ABC") for name in "ABC"}
+    elect(servers, "A")
+    slow = between("A", "BC")
+    for name in "BC":
+        servers["A"].removeNodeFromCluster(Node(name))
+    servers["A"].put("x")
+    elect(servers, "B")
+    servers["B"].put("y")
+    run(servers)
+    for name in "AB":
+        print(f"  {name} has applied {servers[name].applied}")
+
+
 for finding in (
     forgets_its_vote,
     counts_an_old_answer,
     commits_without_comparing,
     drops_its_log_at_a_restart,
+    changes_members_alone,
 ):
     links.clear()
     slow = set()

@@ -144,14 +144,14 @@ def test_pysyncobj_passes(run_lab: Callable[..., Result], test: str) -> None:
 
 @needs_pysyncobj
 def test_pysyncobj_alone_applies_different_commands() -> None:
-    """In each of the three ways that docs/found.md describes."""
+    """In each of the four ways that docs/found.md describes."""
     done = subprocess.run(
         [sys.executable, PYSYNCOBJ / "alone.py"], capture_output=True, text=True, timeout=60
     )
     applied = [
         "".join(re.findall(r"'(.)'", line)) for line in done.stdout.splitlines() if "has applied" in line
     ]
-    assert applied == [*"yzzyz", "x", "vwyz", "vwyz", "xy", "xz"]
+    assert applied == [*"yzzyz", "x", "vwyz", "vwyz", "xy", "xz", "x", "y"]
 
 
 def test_entries_that_are_no_list_do_not_break_raftkit(
