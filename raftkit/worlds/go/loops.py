@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import lru_cache
 
 _STRING_OR_COMMENT = re.compile(
     r"""("(?:\\.|[^"\\\n])*"?|`[^`]*`?|'(?:\\.|[^'\\\n])*'?)|//[^\n]*|/\*[\s\S]*?(?:\*/|\Z)"""
@@ -38,6 +39,7 @@ class OpenLoop:
         return _COMPARISON.search(self.header) is not None
 
 
+@lru_cache(maxsize=64)  # a build looks for several functions in the same files
 def bare_code(text: str) -> str:
     """Return Go text with blanks for comments and ``_`` for strings, so that each offset stays valid."""
     return _STRING_OR_COMMENT.sub(

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 from service_mutants import FAMILIES, SWITCH, make_mutants
-from variants import LAB, LIMITS, NEWER_LAB, ROOT, copy_lab, needs_go
+from variants import LAB, NEWER_LAB, ROOT, copy_lab, needs_go
 
 from raftkit.contract import locate
 from raftkit.errors import ContractError
-from raftkit.model import USUAL_MODE, Clock, Layer, Result, Verdict
+from raftkit.model import USUAL_MODE, Clock, Layer, Limits, Result, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
@@ -84,7 +84,7 @@ def request_for(lab: Path, test: str, seed: int = 1) -> RunRequest:
         test=test,
         implementation=spec,
         seed=seed,
-        limits=LIMITS,
+        limits=Limits(),
         mode=USUAL_MODE,
     )
 
