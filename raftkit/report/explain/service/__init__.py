@@ -67,7 +67,7 @@ def _story(context: FailureContext, cause: Cause, followed: list[Operation]) -> 
 def _text(event: Event) -> str:
     """Commands of a service are long, and differ late."""
     if type(event) is Started:
-        return f"S{event.server} started at index {event.index}, term {event.term}: {format_value(event.command)}"
+        return f"S{event.server} started a command at index {event.index}, term {event.term}: {format_value(event.command)}"
     if type(event) is Applied:
         return f"S{event.server}'s service got index {event.index}: {format_value(event.command)}"
     return ""
@@ -95,7 +95,9 @@ def _of_server(context: FailureContext) -> Cause:
         return _state_too_large(context, server)
     if raised := history.latest(Raised, server):
         text = f"{machine_name(server, history.size)} at {at(raised)}"
-        return Cause("exception", (server,), text, step=raised, is_bare=True)
+        is_lost = server >= history.size and "'NoneType'" in failure.summary
+        advice = "call() returns None if a message was lost: try the next server then" if is_lost else ""
+        return Cause("exception", (server,), text, advice, raised, is_bare=True)
     return NO_CAUSE
 
 
