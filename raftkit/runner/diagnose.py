@@ -26,6 +26,7 @@ from raftkit.report.explain import explain, lacks_candidates
 from raftkit.runner import progress
 from raftkit.runner.failures import (
     deadlock,
+    deadlock_with_service,
     followers_fetch,
     internal_error,
     interrupted,
@@ -78,6 +79,7 @@ class Diagnosis:
         self._world = group.cluster.world
         self._oracle_runner = oracle_runner
         self._is_debugged = is_debugged
+        self._deadlock = deadlock_with_service if test.clerks else deadlock
         self._only_safety = test.judged_by == "safety"
         self.step = StepMark(path="", line=test.line, text="", entering=True)
 
@@ -114,7 +116,7 @@ class Diagnosis:
             stuck_for_long = any(query.since_ns < overdue for query in self._cluster.unanswered())
             chain = self._world.deadlock(certain=self._only_safety or not stuck_for_long)
             if chain:
-                raise RunFailed(deadlock(chain), Verdict.DEADLOCKED)
+                raise RunFailed(self._deadlock(chain), Verdict.DEADLOCKED)
 
     def _of_failed_check(self, error: RunFailed) -> tuple[Verdict, Failure]:
         """Return the verdict of a failed check. If threads are deadlocked, the deadlock is the failure."""
@@ -136,7 +138,9 @@ class Diagnosis:
             chain = self._world.deadlock(certain=self._only_safety)
             if chain:
                 seen_as = f"{failure.kind}: {failure.summary}"
-                return Verdict.DEADLOCKED, replace(deadlock(chain), where=failure.where, observed=seen_as)
+                return Verdict.DEADLOCKED, replace(
+                    self._deadlock(chain), where=failure.where, observed=seen_as
+                )
         is_off_course = self._oracle_runner.fetching.is_shown and self._test.steps_assume_pushed_entries
         if is_off_course and verdict is Verdict.FAILED and not is_unsafe(verdict, failure.kind):
             return Verdict.NOT_APPLICABLE, followers_fetch(failure)

@@ -13,7 +13,7 @@ from raftkit.model import LATE_INDEX_NS, MS, NO_SNAPSHOTS, Failure, FailureLocat
 from raftkit.option_values import size_text
 from raftkit.oracles import describe_fact
 from raftkit.paths import is_raftkit_file
-from raftkit.runner.request import MEMORY_LIMIT
+from raftkit.runner.request import HELD_OVER_PUT, MEMORY_LIMIT
 from raftkit.stack_text import outermost_frame
 from raftkit.worlds import GrownList, StuckThread
 
@@ -176,6 +176,19 @@ def deadlock(chain: Sequence[StuckThread]) -> Failure:
         servers=(first.server,),
     )
     return with_threads(failure, dict.fromkeys(chain))
+
+
+def deadlock_with_service(chain: Sequence[StuckThread]) -> Failure:
+    """The same on a key/value server. A lock that is held over a put counts only if it is part of the circle."""
+    circle = chain[chain.index(chain[-1]) :]
+    if busy := next((thread for thread in circle if thread.is_in_put), None):
+        return replace(
+            _held_over_put(busy, chain),
+            variant=HELD_OVER_PUT,
+            expected="no lock is held during put: the service may call the Raft before it takes the next message",
+            observed="the service takes no message, because one of its threads waits for that lock",
+        )
+    return deadlock(circle if len(circle) > 1 and any(thread.is_in_put for thread in chain) else chain)
 
 
 def _never_released(ended: StuckThread, behind: Sequence[StuckThread]) -> Failure:

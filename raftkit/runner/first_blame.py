@@ -8,7 +8,7 @@ from raftkit.contract import Location, Service, has_own_service
 from raftkit.errors import RaftkitError
 from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import Basis, Blame, Failure, Layer, Result, Verdict
-from raftkit.runner.request import RunRequest
+from raftkit.runner.request import HELD_OVER_PUT, RunRequest
 from raftkit.stack_text import stack_frames
 
 _ONLY_BY_SERVICES = ("SnapshotAhead", "UnwantedSnapshot")
@@ -49,6 +49,10 @@ def _blame(verdict: Verdict, failure: Failure, location: Location) -> Blame:
         return Blame(Layer.SERVICE, Basis.RULE, "the service decides when to take a snapshot", is_final=True)
     if breaks_raft(failure.kind):
         return Blame(Layer.RAFT, Basis.RULE, "a rule of Raft is broken")
+    if failure.variant == HELD_OVER_PUT:
+        return Blame(
+            Layer.RAFT, Basis.RULE, "a Raft must hold no lock while it waits for its service", is_final=True
+        )
     layers = _layers(failure, service) if verdict in _WITH_STACKS or failure.kind == "DataRace" else set()
     if len(layers) == 1 and (layer := layers.pop()) is not Layer.UNDECIDED:
         name = "Raft" if layer is Layer.RAFT else "the service"

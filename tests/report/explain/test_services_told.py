@@ -105,6 +105,7 @@ def test_a_wrong_raft_below_a_correct_service_is_blamed(
     failure = first_failure(child, Path(shutil.copy(impls_dir() / "kv" / "kv.py", tmp_path)), test)
     assert failure.title == f"{failure.kind} {words}"
     assert "handler" not in failure.advice
+    assert "snapshot()" not in failure.observed
     if function:
         assert failure.code is not None
         assert failure.code.function == function

@@ -67,7 +67,7 @@ def _story(context: FailureContext, cause: Cause, followed: list[Operation]) -> 
 def _text(event: Event) -> str:
     """Commands of a service are long, and differ late."""
     if type(event) is Started:
-        return f"S{event.server} started a command at index {event.index}, term {event.term}: {format_value(event.command)}"
+        return f"S{event.server} started a command at index {event.index}: {format_value(event.command)}"
     if type(event) is Applied:
         return f"S{event.server}'s service got index {event.index}: {format_value(event.command)}"
     return ""
