@@ -42,6 +42,10 @@ _OF_KINDS = {
     "SnapshotCorrupt": Harm.COMPACTION | Harm.APPLYING,
     "EarlyElection": Harm.PROGRESS,
     "DataRace": Harm(0),
+    # No rule knows reads, and a wrong log would have failed another check first.
+    "StaleRead": Harm(0),
+    "ReadNotServed": Harm(0),
+    "ReadNeverEnds": Harm.THREADS,
 }
 
 
