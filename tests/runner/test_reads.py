@@ -2,8 +2,10 @@
 
 import pytest
 
-from raftkit.model import Verdict
+from raftkit.model import Limits, Verdict
 from raftkit.paths import impls_dir
+from raftkit.runner import RunRequest
+from raftkit.runner.run_test import run_test
 
 PRETENDS = """
 import threading
@@ -71,3 +73,19 @@ def test_a_lease_is_judged_only_within_its_bound(run, tmp_path, slow, oracles, k
     result = run(STALE.format(slow=slow), source, not_judged_by=oracles)
     assert (result.failure and result.failure.kind) == kind
     assert kind or "lease_drift" in result.warnings[0]
+
+
+@pytest.mark.slow
+def test_a_removed_server_need_not_serve_a_read(tmp_path):
+    """This one gets an index from the leader, but no entries any more."""
+    suite = tmp_path / "removed.yaml"
+    suite.write_text(
+        "{part: mine, tests: {TestRemoved: {servers: 3, voters: [0, 1, 2], steps: [check_liveness, "
+        "{check_one_leader: {save: leader}}, {change_members: {voters: [leader, leader + 1]}}, "
+        "{agree: {command: 1, servers: 2, retry: true}}, check_reads]}}}"
+    )
+    implementation = str(impls_dir() / "sound" / "reads_at_followers.py")
+    request = RunRequest(
+        suite=str(suite), test="TestRemoved", implementation=implementation, seed=1, limits=Limits()
+    )
+    assert run_test(request).verdict is Verdict.PASSED

@@ -68,10 +68,11 @@ class Reads:
     def check(self, within_ns: int, *, is_calm: bool) -> None:
         """Without a command, the leader serves a read, and all its earlier reads end.
 
-        If no fault is left, the same holds for every server, except that only the leader must not refuse.
+        If no fault is left, the same holds for every member, except that only the leader must not refuse. A removed
+        server may get an index from the leader, and never the entries.
         """
         leader = self._insist(None, within_ns)
-        others = [server for server in self._group.quorum.members if is_calm and server != leader]
+        others = [server for server in self._group.configuration.servers if is_calm and server != leader]
         for server in others:
             self._insist(server, within_ns)
         until_ns = self._cluster.now_ns + within_ns
@@ -113,6 +114,8 @@ class Reads:
             if server is not None and all(read.has_ended for read in reads if read.server == server):
                 reads.append(self.begin(server))
             self._cluster.sleep(RETRY_NS)
+            if follower is not None and follower not in self._group.configuration.servers:
+                return follower
             for read in reads:
                 if self._is_served(read) or (follower is not None and read.has_ended and read.index is None):
                     return read.server

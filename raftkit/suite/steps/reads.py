@@ -49,7 +49,7 @@ class Read(ReadStep):
 class CheckReads(ReadStep):
     """Check that the leader serves a read, although the step sends no command: `read_index()` returns an index, and
     the leader's service applies that index. The leader's earlier reads must end, too. If no fault is left, every other
-    server must also serve or refuse a read, and end its earlier reads."""
+    member must also serve or refuse a read, and end its earlier reads."""
 
     within: Expression = value(
         DURATION,
