@@ -95,7 +95,8 @@ def _of_server(context: FailureContext) -> Cause:
         return _state_too_large(context, server)
     if raised := history.latest(Raised, server):
         text = f"{machine_name(server, history.size)} at {at(raised)}"
-        is_lost = server >= history.size and "'NoneType'" in failure.summary
+        exception = failure.findings.exception
+        is_lost = server >= history.size and exception is not None and "'NoneType'" in exception.message
         advice = "call() returns None if a message was lost: try the next server then" if is_lost else ""
         return Cause("exception", (server,), text, advice, raised, is_bare=True)
     return NO_CAUSE
