@@ -209,7 +209,7 @@ def _named(options: ShrinkOptions) -> ShrinkTarget:
 
 def _sound(request: RunRequest) -> str:
     """Return a correct Raft with the optional parts that the test needs."""
-    from raftkit.runner.run_test import find_test
+    from raftkit.runner.find_test import find_test
 
     needs = find_test(request).needs
     name = next(
