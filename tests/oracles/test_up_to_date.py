@@ -97,3 +97,12 @@ def test_a_grant_with_a_later_term_is_no_vote_in_the_term_of_its_request(replied
     )
     with pytest.raises(RunFailed, match="voted twice") if votes_twice else nullcontext():
         judge(OneVote(), history)
+
+
+@pytest.mark.parametrize(("fields", "is_judged"), [({}, True), ({"data": b"x"}, False)])
+def test_the_labels_of_an_adapter_are_no_data(fields, is_judged):
+    history = with_entries()
+    labels = {"kind": "timeout_now", "stamp": [1, 1], "sender": 0}
+    history.deliver(history.send(0, VOTER, "timeout_now", term=2, **labels, **fields))
+    with pytest.raises(RunFailed) if is_judged else nullcontext():
+        judge(UpToDateVotes(), vote(history))
