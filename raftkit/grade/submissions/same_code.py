@@ -15,7 +15,7 @@ SKELETONS = ("skeleton/raft.py", "skeleton_go/raft.go")
 MOST_NAMED = 8
 
 
-def same_code(prepared: Sequence[UnpackedSubmission], tests: Sequence[PlannedTest]) -> Iterator[str]:
+def same_code(prepared: Sequence[UnpackedSubmission], tests: Sequence[PlannedTest] = ()) -> Iterator[str]:
     """Yield a sentence for each code that several students have handed in, and for the unchanged skeleton.
 
     Only what is run is compared, without empty lines and indentation. A submission of a group is one.
