@@ -52,7 +52,8 @@ def with_final_blame(
     is_reversed = (first.layer is Layer.RAFT) != (found.layer is Layer.RAFT)
     if failure.explanation and (is_reversed or follows_service(blamed) != follows_service(failure)):
         with suppress(TraceError):
-            blamed = explain(replace(blamed, advice=""), list(read_trace(result.trace_file)))
+            advice = "" if first.layer is Layer.RAFT else blamed.advice  # it was about Raft
+            blamed = explain(replace(blamed, advice=advice), list(read_trace(result.trace_file)))
     result = replace(result, failure=blamed)
     return result_in_go(result) if request.location.is_go else result
 

@@ -80,7 +80,7 @@ def _in_raft(context: FailureContext, cause: Cause) -> Cause:
         found = find_cause(replace(context, failure=replace(context.failure, kind=kind)))
         cause = found if found.text else replace(cause, advice="")
         return replace(cause, advice=cause.advice or _TEST_RAFT)
-    return replace(cause, advice=_TEST_RAFT)
+    return cause if cause.is_bare else replace(cause, advice=_TEST_RAFT)
 
 
 def _of_server(context: FailureContext) -> Cause:
