@@ -9,7 +9,7 @@ from raftkit.watched.breaches import APPLYING, Breach
 from raftkit.watched.calls import SNAPSHOT
 from raftkit.watched.finding import STALL_NS, Finding, Omitted, Taken
 from raftkit.watched.history import History
-from raftkit.watched.life import END, Life, Message, Write
+from raftkit.watched.life import END, Life, Message
 from raftkit.watched.variables import Field
 
 
@@ -78,22 +78,38 @@ def _entry(
 
 
 def counters(history: History) -> Iterator[Finding]:
-    """The index of the last applied entry never decreases. A position in the log does, when the log is shortened."""
-    for change in history.changes:
-        old, new, write = change.before.applied, change.after.applied, change.write_of(Field.APPLIED)
-        if old is not None and new is not None and new < old and not _goes_on_in_order(write):
-            text = f"{write.who} lowered {history.name(Field.APPLIED)} from {old} to {new} {write.when}"
+    """The index of the last applied entry never decreases, unless it is a position in a log that was shortened."""
+    lowerings = []
+    for life in history.lives:
+        changes = [
+            each
+            for each in life.changes
+            if None not in (each.before.applied, each.after.applied)
+            and (each.after.applied or 0) < (each.before.applied or 0)
+        ]
+        ends = [*(each.position for each in changes[1:]), END]
+        lowerings += [
+            (each, _repeats(life, each.position, end)) for each, end in zip(changes, ends, strict=False)
+        ]
+    is_position = any(repeats is False for _, repeats in lowerings)
+    for change, repeats in lowerings:
+        if repeats or not is_position:
+            write, values = (
+                change.write_of(Field.APPLIED),
+                f"{change.before.applied} to {change.after.applied}",
+            )
+            text = f"{write.who} lowered {history.name(Field.APPLIED)} from {values} {write.when}"
             yield Finding(Breach.WRONG_APPLY, text, Taken(write), only=APPLYING)
 
 
-def _goes_on_in_order(write: Write) -> bool:
-    """Whether the service gets entries after a write, and all that it gets follows the entries before."""
-    given = list(_given(write.life))
-    later = [(one, other) for (_, one), (place, other) in pairwise(given) if place.position > write.position]
-    return bool(later) and all(
-        other.index == one.index + 1 if type(other) is Applied else other.index >= one.index
-        for one, other in later
-    )
+def _repeats(life: Life, first: int, last: int) -> bool | None:
+    """Whether the service gets an old index between two positions; None if it gets nothing."""
+    went_back = [
+        other.index < one.index + (type(other) is Applied)
+        for (_, one), (place, other) in pairwise(_given(life))
+        if first < place.position < last
+    ]
+    return any(went_back) if went_back else None
 
 
 def due(history: History) -> Iterator[Finding]:

@@ -114,7 +114,8 @@ def entries(history: History) -> Iterator[Finding]:
                 text = f"{did}, but it leads term {change.after.term}"
                 yield Finding(Breach.WRONG_ENTRY, text, Taken(write, "term$"))
                 break
-            if not history.leads(write) and history.holders(index, term, change.position) <= {write.server}:
+            may_lead = history.leads(write) or history.has_won(write, change.after)
+            if not may_lead and history.holders(index, term, change.position) <= {write.server}:
                 text = f"{did}{_occasion(write)}. It does not lead, and no other server has had such an entry"
                 yield Finding(Breach.WRONG_ENTRY, text, Taken(write))
                 break
