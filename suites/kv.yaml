@@ -8,14 +8,21 @@
 part: kv
 title: key/value service
 shared:
-  # The first write waits for a leader. Five of them exceed 1000 bytes of log. A service may look at that size
-  # only now and then, so a test that needs a snapshot lets some time pass.
+  # The first write waits for a leader.
   begin:
-    parameters: [writes]
     steps:
-      - repeat: writes
+      - call: {kind: put, key: 100, bytes: 250}
+  # Five writes exceed 1000 bytes of log. A service may let its log grow to eight times that, or look at its size only
+  # now and then.
+  write_until_snapshot:
+    steps:
+      - let: {saved_before: snapshots_saved}
+      - repeat: 5
         steps:
-          - call: {kind: put, key: 100, bytes: 250}
+          - use: begin
+      - repeat: 28
+        steps:
+          - {if: snapshots_saved == saved_before, steps: [{use: begin}]}
   calm:
     steps:
       - heal
@@ -57,7 +64,7 @@ tests:
     cost: 10
     must_happen: [write_acknowledged]
     steps:
-      - {use: begin, with: {writes: 1}}
+      - use: begin
       - start_clerks: {keys: 2, pause: 10ms..100ms}
       - sleep: 1s
       - use: calm
@@ -78,7 +85,7 @@ tests:
     cost: 10
     must_happen: [write_acknowledged]
     steps:
-      - {use: begin, with: {writes: 1}}
+      - use: begin
       - start_clerks: {keys: 2, pause: 20ms..300ms}
       - sleep: 1s
       - use: calm
@@ -91,7 +98,7 @@ tests:
     cost: 10
     must_happen: [write_acknowledged, messages_lost]
     steps:
-      - {use: begin, with: {writes: 1}}
+      - use: begin
       - start_clerks: {keys: 2, pause: 20ms..300ms}
       - sleep: 1s
       - use: calm
@@ -145,7 +152,7 @@ tests:
     cost: 20
     must_happen: [write_acknowledged]
     steps:
-      - {use: begin, with: {writes: 1}}
+      - use: begin
       - start_clerks: {keys: 2, pause: 10ms..200ms}
       - sleep: 300ms
       - use: partitions
@@ -158,7 +165,7 @@ tests:
     cost: 20
     must_happen: [write_acknowledged]
     steps:
-      - {use: begin, with: {writes: 1}}
+      - use: begin
       - start_clerks: {keys: 2, pause: 20ms..600ms}
       - sleep: 300ms
       - use: partitions
@@ -171,7 +178,7 @@ tests:
     cost: 15
     must_happen: [write_acknowledged, restarted_with_state]
     steps:
-      - {use: begin, with: {writes: 1}}
+      - use: begin
       - start_clerks: {keys: 2, pause: 10ms..200ms}
       - sleep: 600ms
       - use: crashes
@@ -184,7 +191,7 @@ tests:
     cost: 15
     must_happen: [write_acknowledged, restarted_with_state]
     steps:
-      - {use: begin, with: {writes: 1}}
+      - use: begin
       - start_clerks: {keys: 2, pause: 20ms..600ms}
       - sleep: 600ms
       - use: crashes
@@ -198,7 +205,7 @@ tests:
     cost: 15
     must_happen: [write_acknowledged, messages_lost, restarted_with_state]
     steps:
-      - {use: begin, with: {writes: 1}}
+      - use: begin
       - start_clerks: {keys: 2, pause: 20ms..600ms}
       - sleep: 600ms
       - use: crashes
@@ -211,7 +218,7 @@ tests:
     cost: 25
     must_happen: [write_acknowledged, restarted_with_state]
     steps:
-      - {use: begin, with: {writes: 1}}
+      - use: begin
       - start_clerks: {keys: 2, pause: 20ms..600ms}
       - sleep: 300ms
       - use: partitions
@@ -226,7 +233,7 @@ tests:
     cost: 25
     must_happen: [write_acknowledged, messages_lost, restarted_with_state]
     steps:
-      - {use: begin, with: {writes: 1}}
+      - use: begin
       - start_clerks: {keys: 2, pause: 20ms..600ms}
       - sleep: 300ms
       - use: partitions
@@ -241,7 +248,7 @@ tests:
     cost: 35
     must_happen: [write_acknowledged, messages_lost, restarted_with_state]
     steps:
-      - {use: begin, with: {writes: 1}}
+      - use: begin
       - start_clerks: {keys: 5, pause: 50ms..800ms}
       - sleep: 300ms
       - use: partitions
@@ -305,7 +312,7 @@ tests:
     cost: 15
     must_happen: [write_acknowledged, restarted_with_snapshot]
     steps:
-      - {use: begin, with: {writes: 5}}
+      - use: write_until_snapshot
       - start_clerks: {keys: 2, pause: 10ms..200ms}
       - sleep: 600ms
       - use: crashes
@@ -319,7 +326,7 @@ tests:
     cost: 25
     must_happen: [write_acknowledged, restarted_with_snapshot]
     steps:
-      - {use: begin, with: {writes: 5}}
+      - use: write_until_snapshot
       - start_clerks: {keys: 5, pause: 50ms..800ms}
       - sleep: 600ms
       - use: crashes
@@ -334,7 +341,7 @@ tests:
     cost: 10
     must_happen: [write_acknowledged, messages_lost, snapshot_taken]
     steps:
-      - {use: begin, with: {writes: 5}}
+      - use: write_until_snapshot
       - start_clerks: {keys: 2, pause: 20ms..300ms}
       - sleep: 1s
       - use: calm
@@ -348,7 +355,7 @@ tests:
     cost: 15
     must_happen: [write_acknowledged, messages_lost, restarted_with_snapshot]
     steps:
-      - {use: begin, with: {writes: 5}}
+      - use: write_until_snapshot
       - start_clerks: {keys: 2, pause: 20ms..600ms}
       - sleep: 600ms
       - use: crashes
@@ -363,7 +370,7 @@ tests:
     cost: 25
     must_happen: [write_acknowledged, messages_lost, restarted_with_snapshot]
     steps:
-      - {use: begin, with: {writes: 5}}
+      - use: write_until_snapshot
       - start_clerks: {keys: 2, pause: 20ms..600ms}
       - sleep: 300ms
       - use: partitions
@@ -379,7 +386,7 @@ tests:
     cost: 35
     must_happen: [write_acknowledged, messages_lost, restarted_with_snapshot]
     steps:
-      - {use: begin, with: {writes: 5}}
+      - use: write_until_snapshot
       - start_clerks: {keys: 5, pause: 50ms..800ms}
       - sleep: 300ms
       - use: partitions
@@ -554,7 +561,7 @@ tests:
     cost: 8
     must_happen: [write_acknowledged, restarted_with_snapshot, crashed_during_call]
     steps:
-      - {use: begin, with: {writes: 1}}
+      - use: begin
       # The writes of clerks 1 and 2 are applied once. Their answers are lost, and so are their next requests.
       - check_one_leader: {save: leader}
       - drop: {rpc: clerk, reply: true}
@@ -567,7 +574,7 @@ tests:
       - repeat: 2
         steps:
           - crash: {servers: all, when: after_snapshot, for: 300ms}
-          - {use: begin, with: {writes: 5}}
+          - use: write_until_snapshot
           - sleep: 300ms
           - heal
       - restart: all
@@ -587,10 +594,10 @@ tests:
       - {duplicate: {rpc: install_snapshot, after: 50ms..600ms}}
       - {drop: {rpc: clerk, reply: true, chance: 10%}}
     steps:
-      - {use: begin, with: {writes: 1}}
+      - use: begin
       - check_one_leader: {save: leader}
       - partition: {shape: isolate, around: leader + 1}
-      - {use: begin, with: {writes: 5}}
+      - use: write_until_snapshot
       - sleep: 200ms
       - heal: partition
       - repeat: 15

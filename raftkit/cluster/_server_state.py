@@ -38,6 +38,7 @@ class ServerState:
     drift_ppm: int = 0
     state: bytes = b""
     snapshot: bytes = b""
+    snapshots_saved: int = 0
     make_service: ServiceFactory | None = None
     service: ServiceProtocol | None = None
 

@@ -186,6 +186,9 @@ class FakeCluster:
     def bytes_sent(self) -> int:
         return self.byte_count
 
+    def snapshots_saved(self) -> int:
+        return 0
+
     def largest_saved_state(self) -> int:
         return self.saved_state
 

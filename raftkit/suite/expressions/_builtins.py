@@ -119,6 +119,11 @@ NAMES: dict[str, KnownName] = {
     "bytes_sent": KnownName(
         ValueKind.NUMBER, "how many bytes of RPCs were sent so far", lambda c, _: c.bytes_sent()
     ),
+    "snapshots_saved": KnownName(
+        ValueKind.NUMBER,
+        "how many new snapshots the servers have saved so far",
+        lambda c, _: c.snapshots_saved(),
+    ),
     "current_leader": KnownName(
         ValueKind.SERVER,
         "the running server that says that it leads. If several servers say so, it is the server "

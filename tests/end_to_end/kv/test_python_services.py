@@ -89,6 +89,17 @@ def test_the_reference_has_no_data_race(name: str) -> None:
     assert result.verdict is Verdict.PASSED, result.reason
 
 
+@pytest.mark.parametrize(
+    "name", ["TestSnapshotRecover3B", "TestSnapshotSize3B", "TestRestartAfterSnapshotStormKV"]
+)
+def test_a_service_may_let_its_log_grow_almost_to_the_bound(name: str, tmp_path: Path) -> None:
+    text, limit = (KV / "kv.py").read_text(), "self._max_raft_state <= self._persister"
+    assert limit in text
+    (tmp_path / "kv.py").write_text(text.replace(limit, f"7 * {limit}"))
+    result = run(tmp_path, name)
+    assert result.verdict is Verdict.PASSED, result.reason
+
+
 def test_a_data_race_in_a_service_is_found() -> None:
     """Its handler reads the state, which belongs to the applier."""
     result = run(
