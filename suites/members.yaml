@@ -272,6 +272,25 @@ tests:
       - restart: a
       - check_majority: all
 
+  TestLastVoterMembers:
+    title: a leader removes the only other voter, which is down, and then commits alone
+    source: thesis §4.1
+    servers: 2
+    voters: [0, 1]
+    needs: [single, in_force_when_appended]
+    must_happen: [applied_everywhere]
+    steps:
+      - {use: commit, with: {times: 1}}
+      - check_one_leader: {save: a}
+      - crash: a + 1
+      - start: {server: a, command: random, save_index: waiting, save_accepted: is_started}
+      - ask_change: {server: a, voters: [a], save_accepted: is_begun}
+      # No reply and no further command will make the leader count again.
+      - if: is_started and is_begun
+        steps:
+          - wait_committed: {index: waiting, servers: 1}
+      - use: calm
+
   TestCutOffLeaderMembers:
     title: a leader that is cut off is asked to remove all others, one after the other
     source: thesis §4.1

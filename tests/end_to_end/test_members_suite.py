@@ -27,6 +27,7 @@ CAUSES = [
     ("counts_itself_after_its_removal", "RemovedLeader", "non_voter_counted"),
     ("leads_after_its_removal", "RemovedLeader", "removed_leader_stays"),
     ("stands_only_as_a_voter", "RemovedServerStands", "removed_server_does_not_stand"),
+    ("waits_for_a_removed_voter", "LastVoter", "last_voter_waits"),
     ("changes_while_a_change_is_open", "CutOffLeader", "change_while_open"),
     ("changes_several_voters_at_once", "SeveralAtOnce", "unsafe_change"),
     ("counts_old_and_new_voters_together", "SeveralAtOnce", "too_few_voters"),
@@ -67,6 +68,8 @@ def run_steps(folder: Path, steps: str, implementation: str = DESIGNS[0]) -> Res
 @pytest.mark.parametrize("design", DESIGNS)
 def test_a_sound_design_passes_with_all_oracles(design: str) -> None:
     results = {test.id: run(design, test.id) for test in load_suite(SUITE).tests}
+    if design != DESIGNS[0]:  # the others need the removed voter to commit its removal
+        assert results.pop("TestLastVoterMembers").verdict is Verdict.NOT_APPLICABLE
     ends = {name: (each.verdict, each.not_judged, each.remarks) for name, each in results.items()}
     assert ends == dict.fromkeys(results, (Verdict.PASSED, (), ()))
 

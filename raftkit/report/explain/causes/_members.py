@@ -18,6 +18,7 @@ from raftkit.trace import (
     RpcSent,
     SnapshotApplied,
     SnapshotTaken,
+    Started,
 )
 from raftkit.trace.causality import server_of
 
@@ -240,6 +241,26 @@ def _last_heartbeat(history: RunHistory, handling: Handling) -> Call | None:
         if (call := history.call_of(event)) and call.is_append and call.accepted:
             return call
     return None
+
+
+def last_voter_waits(context: FailureContext) -> Iterator[Cause]:
+    """A leader has become the only voter, and does not commit the command that it had accepted before."""
+    history = context.history
+    change = next((each for each in reversed(history.all(ChangeAnswered)) if each.accepted), None)
+    if change is None or change.at_ns > history.end_ns - LATELY_NS:
+        return
+    leader = change.server
+    report, started = history.latest(MembersRead, leader), history.latest(Started, leader)
+    if report is None or (*report.members.voters, *report.members.old_voters) != (leader,):
+        return
+    applied = history.latest(Applied, leader)
+    if started and started.accepted and (applied is None or applied.index < started.index):
+        text = (
+            f"{who(change)}: it began a change to {change.members}. It is a majority alone, but has not applied "
+            f"index {started.index}"
+        )
+        advice = "compute the commit index again when the configuration changes"
+        yield Cause("last_voter_waits", (leader,), text, advice, change, [started, report])
 
 
 def leader_out_of_step(context: FailureContext) -> Iterator[Cause]:
