@@ -38,13 +38,6 @@ def name_tests(tests: Sequence[Test]) -> tuple[PlannedTest, ...]:
     return tuple(found.values())
 
 
-def name_for(named: str | None, tests: Sequence[Test]) -> str:
-    """Return what these tests run, as one would name it: a key/value service, or a Raft."""
-    if len(layers := {test.clerks > 0 for test in tests}) == 1:
-        return name_for_tests(named, service=layers.pop())
-    return named or default_implementation()  # each run takes the half that its test needs
-
-
 def name_of_raft(named: str | None, command: str) -> str:
     """Return the Raft to test, for a command that cannot test a key/value service.
 

@@ -41,7 +41,7 @@ def assemble_test(
         timeouts=test.timeouts,
         voters=test.voters,
     )
-    if (service := request.location.service) is not None and test.clerks:
+    if test.clerks and (service := request.location.service) is not None:
         # One more clerk makes the calls of the checks.
         cluster_options = replace(
             cluster_options, clerks=test.clerks + 1, shuffles=service.model is DataModel.APPEND

@@ -10,7 +10,6 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
-from raftkit.batch.subjects import name_for
 from raftkit.contract import locate
 from raftkit.errors import ContractError, RaftkitError
 from raftkit.exit_codes import Exit
@@ -24,6 +23,7 @@ from raftkit.report.server_names import short_headline
 from raftkit.report.terminal import Screen, open_screen
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.request import RunRequest
+from raftkit.runner.subject import name_for
 from raftkit.shrink.candidate_check import CandidateChecker, ShrinkTarget, bound
 from raftkit.shrink.output import page, repeat_line
 from raftkit.shrink.passes import CUTS, is_smaller

@@ -21,7 +21,7 @@ from raftkit.batch.run_folder import write_timeline
 from raftkit.batch.seeds import Seeds
 from raftkit.batch.session import begin, find_stress_run, lock_run, run_folder, say, write_report
 from raftkit.batch.spec import BatchSpec, PlannedTest, StressError, load_spec
-from raftkit.batch.subjects import load_implementation, name_for, name_of_raft, name_tests
+from raftkit.batch.subjects import load_implementation, name_of_raft, name_tests
 from raftkit.batch.summary import GROUPS_IN_SUMMARY, resume_command, summary_lines
 from raftkit.batch.task import StressTask
 from raftkit.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, ChaosOptions
@@ -33,6 +33,7 @@ from raftkit.name_filter import NameFilter
 from raftkit.report.terminal import open_screen, print_error, print_text
 from raftkit.report.totals import EXITS, RunVerdict
 from raftkit.runner.recipe import Implementation
+from raftkit.runner.subject import name_for
 from raftkit.stress.chaos_suites import tested_chaos
 from raftkit.stress.json_report import stress_report
 from raftkit.stress.next_step import next_step

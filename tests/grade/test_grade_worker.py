@@ -10,6 +10,7 @@ from raftkit.errors import ContractError
 from raftkit.grade.execution import worker as workers
 from raftkit.grade.execution.worker import GradingOutcome, GradingTask, GradingWorker
 from raftkit.model import Failure, Result, Verdict
+from raftkit.paths import impls_dir
 
 TEST = spec.PlannedTest(
     name="TestA", id="TestA", command="TestA", suite="/2A.yaml", part="2A", title="a", servers=3, cost=1.0
@@ -43,7 +44,11 @@ def make(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
         FakeChild.ends = iter(ends)
         monkeypatch.setattr(workers, "machine_problem", lambda folder: ailment)
         task = GradingTask(
-            student="a", implementation="/raft.py", test=TEST, seed=1, folder=str(tmp_path / "run")
+            student="a",
+            implementation=str(impls_dir() / "reference/raft.py"),
+            test=TEST,
+            seed=1,
+            folder=str(tmp_path / "run"),
         )
         return GradingWorker().make(task)
 

@@ -8,6 +8,7 @@ import msgspec
 import pytest
 
 from raftkit import trace
+from raftkit.model import OptionalParts
 from raftkit.report.trace_diff import TraceContext, compare, describe_difference, describe_event
 from raftkit.trace import (
     Applied,
@@ -222,7 +223,7 @@ def test_another_seed_is_a_choice_and_no_event(write, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("kind", EVENTS, ids=lambda kind: kind.__name__)
 def test_every_kind_of_event_has_a_deed(kind: type[Event]) -> None:
-    values = {"at_ns": 5, "fields": {}, "unreliable": True}
+    values = {"at_ns": 5, "fields": {}, "unreliable": True, "parts": OptionalParts()}
     fields = [
         values.get(name, True if name in ("accepted", "leader") else 1) for name in kind.__struct_fields__
     ]

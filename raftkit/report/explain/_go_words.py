@@ -19,7 +19,7 @@ _PHRASES = {
     "term and True": "term and true",
     "None": "-1",  # the only None that is left is the vote of a server that has not voted
 }
-_METHODS = re.compile(r"\b(start|snapshot|kill|call|get_state)\(\)")
+_METHODS = re.compile(r"\b(start|snapshot|kill|call|get_state|read_index|change_members|get_members)\(\)")
 _NAMES = re.compile(
     r"\b(?:apply_ch|candidate_id|commit_index|current_term|last_applied|last_included_index|last_included_term"
     r"|last_log_index|last_log_term|leader_commit|leader_id|match_index|next_index|prev_log_index|prev_log_term"

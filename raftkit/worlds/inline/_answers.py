@@ -33,9 +33,9 @@ def _flag(value: Any) -> bool:
 
 
 def _numbers_and_flag(value: Any, length: int) -> list[Any]:
-    if not isinstance(value, tuple | list) or len(value) != length:
+    if not isinstance(value, tuple | list) or len(value) != length or not all(map(is_int, value[:-1])):
         raise WrongShape
-    return [*map(_number, value[:-1]), _flag(value[-1])]
+    return [*map(int, value[:-1]), _flag(value[-1])]
 
 
 def _members(value: Any, servers: int) -> list[list[int]]:

@@ -52,7 +52,7 @@ def test_an_oracle_and_its_rows_agree_on_safety(name: str) -> None:
     """Otherwise the oracle is off under ``judged_by: safety``, or its failures do not count there."""
     oracle = ORACLES[name]
     source = Path(str(sys.modules[oracle.__module__].__file__)).read_text()
-    kinds = set(kinds_in(source, {"RunFailed.of"}))
+    kinds = set(kinds_in(source, {"RunFailed.of", "failed"}))
     assert kinds or not oracle.judges_safety
     for kind in kinds:
         assert has_trait(kind, Trait.SAFETY) == oracle.judges_safety, kind
