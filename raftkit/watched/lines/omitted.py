@@ -124,6 +124,8 @@ def _targets(history: History, program: Program, step: Omitted) -> set[int]:
         named = {number for number, site in sites if mentions(step.what, _effects(program, site))}
         return seen or named - {each.stack[0] for each in emitted}
     names = {history.name(variable) for variable in step.what if variable in history.layout.paths}
+    if Field.LOG in step.what:  # an object that holds the log may be replaced as a whole
+        names.update(history.layout.paths.get(Field.LOG, "").split(".")[-2:-1])
     writes = [write for life in history.lives for variable in step.what for write in life.writes[variable]]
     seen = {
         each.stack[0]
@@ -131,14 +133,6 @@ def _targets(history: History, program: Program, step: Omitted) -> set[int]:
         if each.stack and each.life.born and each.position > each.life.born.position
     }
     targets = seen | {number for number, site in sites if any(program.sets_own(site, name) for name in names)}
-    if Field.LOG in step.what:  # an object that holds the log may be replaced as a whole
-        for holder in history.layout.paths.get(Field.LOG, "").split(".")[-2:-1]:
-            setting = ((number, site) for number, site in sites if program.sets_own(site, holder))
-            targets |= {
-                number
-                for number, site in setting
-                if f".{holder}." not in program.text(site).partition("=")[0]
-            }
     distances = program.leading_to(targets)
     for distance in (0, 1):  # the value may be an argument of a function that sets the field
         near = (number for number, each in distances.items() if each == distance)
