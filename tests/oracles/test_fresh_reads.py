@@ -32,4 +32,4 @@ def test_a_lower_index_is_stale():
 def test_outside_the_bound_on_drift_it_is_only_a_warning():
     oracle = FreshReads()
     judge(oracle, read(0, is_excused=True))
-    assert "lease_drift" in oracle.warnings[0]
+    assert "more than the lease allows" in oracle.warnings[0]
