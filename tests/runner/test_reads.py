@@ -72,7 +72,7 @@ def test_a_lease_is_judged_only_within_its_bound(run, tmp_path, slow, oracles, k
     source = (impls_dir() / "mutants" / "lease_is_the_quorum_check.py").read_text()
     result = run(STALE.format(slow=slow), source, not_judged_by=oracles)
     assert (result.failure and result.failure.kind) == kind
-    assert kind or "lease_drift" in result.warnings[0]
+    assert kind or "more than the lease allows" in result.warnings[0]
 
 
 @pytest.mark.slow
