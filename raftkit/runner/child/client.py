@@ -270,6 +270,8 @@ class RunnerClient:
             now, sample = time.monotonic(), process.sample()
             if frame is not None:  # a beat, or a sign of life as good as one
                 dog.beat(now, sample)
+            if self._inbox:  # the sample is of now, and a later frame may explain it
+                continue
             if strike := dog.look(now, sample):
                 return self._strike(strike, ending, process)
         return self._bury(ending.died(process))
