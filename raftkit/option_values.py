@@ -10,6 +10,8 @@ SEEDS_LIMIT = 100_000
 SEED_BOUND = 2**63
 _DRAWN_BOUND = 2**31
 """A drawn seed is small enough to be read aloud."""
+DRAWN_SEED = "RAFTKIT_DRAWN_SEED"
+"""Names the seed that every draw gives: raftkit's own tests must not depend on chance."""
 _UNITS = {"ms": 0.001, "s": 1.0, "m": 60.0, "min": 60.0, "h": 3600.0}
 _SIZES = {
     "": 1, "b": 1,
@@ -24,6 +26,8 @@ _NUMBER_UNIT = re.compile(r"(\d+(?:\.\d+)?|\.\d+)\s*([a-z]*)")
 
 def draw_seed() -> int:
     """Draw a seed from the operating system."""
+    if (fixed := os.environ.get(DRAWN_SEED, "")).isdecimal():
+        return int(fixed)
     return int.from_bytes(os.urandom(8), "little") % _DRAWN_BOUND
 
 

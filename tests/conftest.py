@@ -1,10 +1,28 @@
-"""For all tests: Ctrl-C reaches the processes that they start, also behind a shell's ``&``, where it is ignored."""
+"""Makes all tests independent of chance, and of the shell that has started them."""
 
 import os
 import signal
 
-if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
+from hypothesis import HealthCheck, settings
+
+from raftkit.option_values import DRAWN_SEED
+
+if (
+    signal.getsignal(signal.SIGINT) is signal.SIG_IGN
+):  # behind a shell's &; tests send Ctrl-C to their processes
     signal.signal(signal.SIGINT, signal.default_int_handler)
 
-os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
-"""Tests start hundreds of Pythons: without bytecode each would compile all of raftkit again."""
+UNSET = (
+    "PYTHONDONTWRITEBYTECODE",  # tests start hundreds of Pythons, and each would compile all of raftkit again
+    "PYTHONUNBUFFERED",
+    *("COLUMNS", "LINES", "NO_COLOR", "FORCE_COLOR", "PY_COLORS", "GITHUB_ACTIONS"),
+    *("PAGER", "RAFTKIT_PAGER", "LESS", "VERBOSE"),
+)
+for name in UNSET:
+    os.environ.pop(name, None)
+os.environ |= {"TERM": "xterm", DRAWN_SEED: "1987654321"}
+
+settings.register_profile(
+    "repeatable", derandomize=True, database=None, deadline=None, suppress_health_check=[HealthCheck.too_slow]
+)
+settings.load_profile("repeatable")

@@ -6,10 +6,10 @@ import re
 import signal
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 import pytest
+from waiting import wait_for, wait_until_ended
 
 from raftkit.cli.commands import run
 
@@ -295,7 +295,7 @@ def test_an_interrupted_run_keeps_what_it_knows_and_leaves_no_process(
 ) -> None:
     lab(
         "open(f'{os.getpid()}.pid', 'w')",
-        "if 'Third' in request.test or 'First' in request.test and os.path.exists('second'): time.sleep(60)",
+        "if 'Third' in request.test or 'First' in request.test and os.path.exists('second'): time.sleep(600)",
         "if 'Second' in request.test: open('second', 'w')",
     )
     command = [sys.executable, "-m", "raftkit", "test", "2A.yaml", "-j", jobs, "--json", "out.json"]
@@ -308,12 +308,11 @@ def test_an_interrupted_run_keeps_what_it_knows_and_leaves_no_process(
     assert output.splitlines()[-1].startswith("INTERRUPTED  ")
     assert json.loads(Path("out.json").read_text())["verdict"] == "interrupted"
     assert count_tests("out.json") >= 1
-    for path in Path().glob("*.pid"):
-        wait_for(lambda path=path: not is_alive(int(path.stem)))
+    wait_until_ended(int(path.stem) for path in Path().glob("*.pid"))
 
 
 def test_a_killed_run_leaves_its_results_and_no_process(lab) -> None:
-    lab("open(f'{os.getpid()}.pid', 'w')", "time.sleep(60 if 'Third' in request.test else 0)")
+    lab("open(f'{os.getpid()}.pid', 'w')", "time.sleep(600 if 'Third' in request.test else 0)")
     command = [sys.executable, "-m", "raftkit", "test", "2A.yaml", "-j", "1", "--json", "out.json"]
     process = subprocess.Popen(command, stdout=subprocess.DEVNULL)
     wait_for(lambda: count_tests("out.json") == 2)
@@ -321,8 +320,7 @@ def test_a_killed_run_leaves_its_results_and_no_process(lab) -> None:
     process.wait()
 
     assert json.loads(Path("out.json").read_text())["verdict"] == "incomplete"
-    for path in Path().glob("*.pid"):
-        wait_for(lambda path=path: not is_alive(int(path.stem)))
+    wait_until_ended(int(path.stem) for path in Path().glob("*.pid"))
 
 
 def test_when_nobody_reads_any_more_the_run_ends_quietly(lab) -> None:
@@ -339,22 +337,6 @@ def test_when_nobody_reads_any_more_the_run_ends_quietly(lab) -> None:
     process.stderr.close()
 
 
-def wait_for(condition) -> None:
-    """Wait until something holds, within a generous while."""
-    deadline = time.monotonic() + 30
-    while not condition():
-        assert time.monotonic() < deadline, "it never happened"
-        time.sleep(0.01)
-
-
 def count_tests(path: str) -> int:
     """How many tests a report has; none while there is no report."""
     return len(json.loads(Path(path).read_text())["tests"]) if os.path.exists(path) else 0
-
-
-def is_alive(pid: int) -> bool:
-    """Whether a process runs, zombies apart."""
-    try:
-        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
-    except OSError:
-        return False

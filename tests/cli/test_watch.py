@@ -6,13 +6,12 @@ import signal
 import subprocess
 import sys
 import threading
-import time
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 
-import psutil
 import pytest
+from waiting import children, wait_until_ended
 
 from raftkit.cli.commands import run
 from raftkit.paths import impls_dir
@@ -20,7 +19,11 @@ from raftkit.processes.saved_files import SavedFiles, Sources
 
 SOUND = (impls_dir() / "reference" / "raft.py").read_text()
 NEVER_COMMITS = SOUND + "\nRaft._commit = lambda self, index: None\n"
-HANGS = SOUND + "\nRaft.start = lambda self, command: sum(range(10**12))\n"
+HANGS = (
+    SOUND
+    + "\nRaft.start = lambda self, command: any(sum(range(10**7)) and time.sleep(1e-6) for _ in range(10**9))\n"
+)
+"""It lets time pass, so that no limit ends the run before the next save does."""
 TESTS = ("TestInitialElection2A", "TestBasicAgree2B")
 
 
@@ -34,7 +37,7 @@ class Watching:
             text=True,
             start_new_session=True,
         )
-        self.timer = threading.Timer(120, self.process.kill)
+        self.timer = threading.Timer(300, self.process.kill)
         self.timer.start()
 
     def until(self, beginning: str = "watching:") -> str:
@@ -51,6 +54,12 @@ class Watching:
         self.process.communicate()
 
 
+def save(file: Path, text: str) -> None:
+    """In one step: the watcher might take an empty file for a save of its own."""
+    (draft := file.with_suffix(".draft")).write_text(text)
+    draft.replace(file)
+
+
 def results(file: Path) -> list[tuple[object, ...]]:
     tests = json.loads(file.read_text())["tests"]
     return [(test["id"], test["seed"], test["verdict"], test["trace_digest"]) for test in tests]
@@ -64,14 +73,14 @@ def test_the_failure_goes_first_and_results_are_those_of_a_fresh_start(tmp_path)
         assert "1 passed, 1 failed" in watching.until()
         first = results(tmp_path / "watched.json")
 
-        raft.write_text("def (")
+        save(raft, "def (")
         assert "does not compile" in watching.until()
 
-        raft.write_text(NEVER_COMMITS)
+        save(raft, NEVER_COMMITS)
         assert "0 passed, 1 failed" in watching.until()
         assert results(tmp_path / "watched.json") == first[1:]
 
-        raft.write_text(SOUND)
+        save(raft, SOUND)
         retry, everything = watching.until().split("--- now all tests")
         assert "PASS  1 passed" in retry
         assert "PASS  2 passed" in everything
@@ -97,23 +106,13 @@ def test_a_save_restarts_a_run_and_no_process_is_left(tmp_path, end, code):
     raft.write_text(HANGS)
     with closing(Watching(tmp_path, *TESTS, "-j", "2")) as watching:
         watching.until("  ... Passed")
-        raft.write_text(HANGS + "# again\n")
+        save(raft, HANGS + "# again\n")
         assert "INTERRUPTED" in watching.until("  ... Passed")
-        others = psutil.Process(watching.process.pid).children(recursive=True)
+        others = children(watching.process.pid, recursive=True)
         assert len(others) >= 4  # the watcher, the session, a worker and its child
         os.kill(watching.process.pid, end)
         assert watching.process.wait() == code
-        deadline = time.monotonic() + 20
-        while any(map(is_alive, others)):
-            assert time.monotonic() < deadline, others
-            time.sleep(0.05)
-
-
-def is_alive(process: psutil.Process) -> bool:
-    try:
-        return process.status() != psutil.STATUS_ZOMBIE
-    except psutil.NoSuchProcess:
-        return False
+        wait_until_ended(others)
 
 
 @pytest.fixture

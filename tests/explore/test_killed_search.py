@@ -4,12 +4,11 @@ import os
 import signal
 import subprocess
 import sys
-import time
-from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from waiting import children, is_alive, wait_for
 
 from raftkit.cli.commands import run
 from raftkit.model import Verdict
@@ -18,28 +17,6 @@ from raftkit.shrink.tree_runner import TreeRunner
 pytestmark = pytest.mark.slow
 
 SEARCH = ["explore", "2A", "--servers", "2", "--only", "lost,late", "--impl", "reference", "-j", "1"]
-
-
-def children(pid: int) -> list[int]:
-    """Return the processes that all its threads have started."""
-    threads = Path(f"/proc/{pid}/task").glob("*/children")
-    return [int(child) for thread in threads for child in thread.read_text().split()]
-
-
-def is_alive(pid: int) -> bool:
-    """Whether it still runs."""
-    try:
-        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] not in ("Z", "X")
-    except OSError:
-        return False
-
-
-def wait_until(is_so: Callable[[], bool]) -> None:
-    """Look again and again."""
-    deadline = time.monotonic() + 60
-    while not is_so():
-        assert time.monotonic() < deadline
-        time.sleep(0.01)
 
 
 def test_nothing_is_left_and_the_search_goes_on(
@@ -57,15 +34,15 @@ def test_nothing_is_left_and_the_search_goes_on(
     search = subprocess.Popen(
         [sys.executable, "-m", "raftkit", *SEARCH], env={**os.environ, "TMPDIR": str(scratch)}
     )
-    wait_until(lambda: runs() > 2)
+    wait_for(lambda: runs() > 2)
     (folder,) = scratch.iterdir()
     workers = [pid for pid in children(search.pid) if "runner" in Path(f"/proc/{pid}/cmdline").read_text()]
     os.kill(workers[0], signal.SIGKILL)
-    wait_until(lambda: runs() > 6)
+    wait_for(lambda: runs() > 6)
     left = children(search.pid)
     search.kill()
     search.wait()
-    wait_until(lambda: not any(map(is_alive, left)) and not folder.exists())
+    wait_for(lambda: not any(map(is_alive, left)) and not folder.exists())
     assert run([*SEARCH, "--resume"]) == 0
     assert f"none of these {runs()} runs failed" in capsys.readouterr().out  # each was made once
 

@@ -4,13 +4,12 @@ import os
 import signal
 import subprocess
 import sys
-import time
-from collections.abc import Callable
 from pathlib import Path
 from random import Random
 
 import pytest
 from packages import LAB, gotest, make_package, needs_go
+from waiting import children, wait_for, wait_until_ended
 
 from raftkit.gotest import ClockMode, build_tests, find_package, process
 from raftkit.gotest.go_test_output import Numbers, read_output, readable_output
@@ -227,32 +226,17 @@ def test_a_test_ends_with_whoever_runs_it(how: signal.Signals, tmp_path: Path) -
         text=True,
     )
     try:
-        _wait_for(told.exists)
-        children = [
-            child
-            for file in Path(f"/proc/{running.pid}/task").glob("*/children")
-            for child in file.read_text().split()
-        ]
+        wait_for(told.exists)
+        started = children(running.pid)
         running.send_signal(how)
         said, _ = running.communicate(timeout=60)
-        _wait_for(lambda: all(not Path(f"/proc/{child}").exists() or _is_zombie(child) for child in children))
-        _wait_for(lambda: not any(scratch.iterdir()))
+        wait_until_ended(started)
+        wait_for(lambda: not any(scratch.iterdir()))
         assert running.returncode == (2 if how == signal.SIGTERM else -signal.SIGKILL)
         assert ("INTERRUPTED" in said) == (how == signal.SIGTERM)
     finally:
         running.kill()
         running.wait()
-
-
-def _wait_for(is_so: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + 120.0
-    while not is_so():
-        assert time.monotonic() < deadline
-        time.sleep(0.05)
-
-
-def _is_zombie(pid: str) -> bool:
-    return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] in ("Z", "X")
 
 
 @needs_go

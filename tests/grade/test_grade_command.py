@@ -6,13 +6,13 @@ import os
 import signal
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 import pytest
 from a_class import FULL, REFUSED, Student, hand_in, shown, the_class
 from raftkit_command import run_raftkit
 from typer.testing import CliRunner
+from waiting import wait_for
 
 from raftkit.cli import app
 from raftkit.grade import GradeError, read_gradebook
@@ -115,22 +115,18 @@ def test_killed_twice_and_resumed_with_other_jobs_it_is_the_same(
 ) -> None:
     """At a third and at two thirds, without a word; nothing is left running."""
     lines = (folder / "whole/journal.jsonl").read_bytes().count(b"\n")
+    journal = folder / "killed/journal.jsonl"
     for third, options in ((1, ()), (2, ("--resume",))):
         process = subprocess.Popen(command(folder, "killed", "-j", "1", *options), stdout=subprocess.DEVNULL)
-        wait_for(folder / "killed/journal.jsonl", third * lines // 3)
+        wait_for(
+            lambda least=third * lines // 3: journal.exists() and journal.read_bytes().count(b"\n") >= least
+        )
         os.kill(process.pid, signal.SIGKILL)
         assert process.wait() == -signal.SIGKILL
     assert grade(folder, "killed", "-j", "3", "--resume").returncode == 3
     tables = [(folder / out / "grades.csv").read_bytes() for out in ("whole", "killed")]
     assert tables[0] == tables[1]
-    assert (folder / "killed/journal.jsonl").read_bytes().count(b"\n") <= lines + 4
-
-
-def wait_for(journal: Path, lines: int) -> None:
-    deadline = time.monotonic() + 120
-    while not journal.exists() or journal.read_bytes().count(b"\n") < lines:
-        assert time.monotonic() < deadline
-        time.sleep(0.005)
+    assert journal.read_bytes().count(b"\n") <= lines + 4
 
 
 @pytest.mark.parametrize(

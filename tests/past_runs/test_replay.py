@@ -6,12 +6,12 @@ import shlex
 import shutil
 import subprocess
 import sys
-import time
 from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 from raftkit_command import run_raftkit
+from waiting import children, is_alive, wait_for
 
 from raftkit.cli.commands import run
 
@@ -146,17 +146,14 @@ def test_a_replay_that_is_terminated_leaves_no_process(raftkit: Raftkit) -> None
         [sys.executable, "-P", "-m", "raftkit", "replay"], stderr=subprocess.PIPE, text=True
     )
     replayed = Path(".raftkit/runs/last/TestInitialElection2A-1/replay.jsonl")
-    deadline = time.monotonic() + 30
-    while not (replayed.exists() and replayed.stat().st_size):
-        assert time.monotonic() < deadline
-        time.sleep(0.05)
-    children = Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text().split()
+    wait_for(lambda: replayed.exists() and replayed.stat().st_size)
+    started = children(process.pid)
     process.terminate()
     _, errors = process.communicate(timeout=30)
 
     assert (process.returncode, errors) == (2, "interrupted\n")
-    assert children
-    assert not any(Path(f"/proc/{child}").exists() for child in children)
+    assert started
+    assert not any(map(is_alive, started))
 
 
 def test_a_folder_that_somebody_sent(raftkit: Raftkit, tmp_path: Path) -> None:

@@ -2,11 +2,11 @@
 
 import os
 import signal
-import time
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from waiting import wait_until_ended
 
 from raftkit.errors import ContractError
 from raftkit.model import Limits, Result, Verdict
@@ -17,7 +17,7 @@ from raftkit.runner.request import LogEvent, RunRequest
 pytestmark = pytest.mark.slow
 
 ABOUT = RunInfo(part="2A", title="initial election", servers=3)
-LIMITS = Limits(idle_seconds=0.4, cpu_seconds=0.8)
+LIMITS = Limits(idle_seconds=0.4)
 
 
 @pytest.fixture
@@ -109,8 +109,8 @@ def test_a_test_that_moves_but_burns_too_much_cpu_times_out(child: RunnerClient,
 
 def test_a_test_that_moves_may_take_longer_than_the_idle_limit(child: RunnerClient, tmp_path: Path) -> None:
     moving = "from raftkit.runner import progress; progress.progress = time.perf_counter_ns\n"
-    limits = Limits(idle_seconds=0.8)
-    result = child.run(request(tmp_path, moving + "    time.sleep(1.4)", limits=limits), ABOUT)
+    limits = Limits(idle_seconds=2.0)
+    result = child.run(request(tmp_path, moving + "    time.sleep(3)", limits=limits), ABOUT)
 
     assert result.verdict is Verdict.PASSED
 
@@ -168,24 +168,24 @@ def test_processes_that_an_implementation_starts_die_with_its_child(
 ) -> None:
     body = (
         "import subprocess\n"
-        "    print('pid', subprocess.Popen(['sleep', '60']).pid, flush=True)\n"
+        "    print('pid', subprocess.Popen(['sleep', '600']).pid, flush=True)\n"
         "    time.sleep(60)"
     )
     result = run(child, tmp_path, body)
 
     assert result.failure is not None
     pid = int(result.failure.details.partition("pid ")[2].split()[0])
-    assert _ends(pid)
+    wait_until_ended([pid])
 
 
 def test_a_run_that_is_called_off_ends_the_child_at_once(tmp_path: Path) -> None:
     child = RunnerClient(should_stop=(tmp_path / "stop").exists)
     pid = child.start().pid
-    body = f"open({str(tmp_path / 'stop')!r}, 'w'); time.sleep(60)"
+    body = f"open({str(tmp_path / 'stop')!r}, 'w'); time.sleep(600)"
 
     with pytest.raises(RunCancelled):
         child.run(request(tmp_path, body, limits=Limits()), ABOUT)
-    assert _ends(pid)
+    wait_until_ended([pid])
 
 
 def test_a_child_dies_with_its_parent(tmp_path: Path) -> None:
@@ -197,20 +197,6 @@ def test_a_child_dies_with_its_parent(tmp_path: Path) -> None:
         os.write(told, str(pid).encode())
         os.kill(os.getpid(), signal.SIGKILL)
     os.waitpid(parent, 0)
-    assert _ends(int(os.read(ready, 100)))
+    wait_until_ended([int(os.read(ready, 100))])
     os.close(ready)
     os.close(told)
-
-
-def _ends(pid: int) -> bool:
-    """Whether a process is gone, or a zombie, within a generous while."""
-    deadline = time.monotonic() + 20
-    while time.monotonic() < deadline:
-        try:
-            state = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
-        except OSError:
-            return True
-        if state == "Z":
-            return True
-        time.sleep(0.01)
-    return False

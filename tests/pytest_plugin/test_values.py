@@ -3,6 +3,8 @@
 import pytest
 
 from raftkit.option_values import (
+    DRAWN_SEED,
+    draw_seed,
     duration_text,
     parse_duration,
     parse_seed,
@@ -79,3 +81,9 @@ def test_wrong_seeds_are_told_what_is_right(text: str) -> None:
 def test_a_wrong_seed_is_told_what_is_right(text: str) -> None:
     with pytest.raises(ValueError, match="write a whole number from 0 to 9223372036854775807"):
         parse_seed(text)
+
+
+def test_drawn_seeds_differ_outside_these_tests(monkeypatch: pytest.MonkeyPatch) -> None:
+    assert draw_seed() == draw_seed()
+    monkeypatch.delenv(DRAWN_SEED)
+    assert len({draw_seed() for _ in range(5)}) > 1

@@ -48,7 +48,7 @@ def _without_other_tests_leftovers(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("raftkit.runner.child.process_state.leaked_task_count", lambda: 0)
 
 
-Run = Callable[[str], tuple[Result, int]]
+Run = Callable[..., tuple[Result, int]]
 
 
 @pytest.fixture
@@ -58,7 +58,7 @@ def run(tmp_path: Path) -> Iterator[Run]:
     suite = tmp_path / "mini.yaml"
     suite.write_text(SUITE)
 
-    def run_it(body: str) -> tuple[Result, int]:
+    def run_it(body: str, idle_seconds: float = 5.0) -> tuple[Result, int]:
         implementation = tmp_path / "mini_raft.py"
         implementation.write_text(HEAD + textwrap.indent(textwrap.dedent(body), " " * 8))
         request = RunRequest(
@@ -66,7 +66,7 @@ def run(tmp_path: Path) -> Iterator[Run]:
             test="TestMini",
             implementation=str(implementation),
             seed=1,
-            limits=Limits(idle_seconds=1),
+            limits=Limits(idle_seconds=idle_seconds),
         )
         result = child.run(request, RunInfo(part="mini", title="mini", servers=3))
         return result, child.start().pid
@@ -118,7 +118,7 @@ def test_a_finalizer_that_never_ends_is_its_own_tests_fault(run: Run) -> None:
         bad = self.bad = Bad()
         bad.itself = bad
     """
-    result, _ = run(body)
+    result, _ = run(body, idle_seconds=1.0)
     after, _ = run(CLEAN)
 
     assert result.verdict is Verdict.BUSY

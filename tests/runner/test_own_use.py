@@ -3,17 +3,20 @@
 import resource
 import subprocess
 import sys
+from itertools import chain, repeat
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
-from raftkit.model import Limits, RunMode, Verdict
+from raftkit.model import Limits, Result, RunMode, Verdict
 from raftkit.paths import impls_dir
 from raftkit.processes.stats import Sample, descendants_cpu_seconds
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.harness_use import OBJECTS_PER_SLICE, held_bytes
+from raftkit.runner.child.messages import CommandReceived, Done, Heartbeat, Ready
 from raftkit.runner.child.watchdog import LimitHit, Watchdog
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
@@ -64,10 +67,25 @@ BUSY_HARNESS = "{repeat: 400, steps: [{repeat: 1000, steps: [{sleep: 0ms}]}]}"
 
 @pytest.mark.parametrize("isolate", [False, True])
 def test_the_time_of_the_harness_is_not_the_implementations(tmp_path, isolate):
-    result = run(tmp_path, "pass", BUSY_HARNESS, Limits(cpu_seconds=1.0), RunMode(isolate=isolate))
+    """The limit is three heartbeats: the time since the last one is not divided yet, and a sample may be unlucky."""
+    result = run(tmp_path, "pass", BUSY_HARNESS, Limits(cpu_seconds=1.5), RunMode(isolate=isolate))
 
     assert result.verdict is Verdict.PASSED
-    assert result.cpu_seconds > 1.0
+    assert result.cpu_seconds > 1.5
+
+
+def test_a_parent_that_has_stalled_reads_all_heartbeats_before_it_judges(monkeypatch):
+    """The oldest one says that the harness has used a second; by now the process has used nine."""
+    passed = Result(
+        id="TestMini", part="mini", title="mini", verdict=Verdict.PASSED, seed=1, trace_digest="0"
+    )
+    process = Mock(is_open=True, cpu_seconds=0.0, resident_bytes=0)
+    process.listen.side_effect = [[Ready(), CommandReceived()], [Heartbeat(1), Heartbeat(9)], [Done(passed)]]
+    process.sample.side_effect = chain([Sample(0, "R")], repeat(Sample(9, "R")))
+    monkeypatch.setattr("raftkit.runner.child.client.Process", lambda *arguments: process)
+    request = RunRequest(suite="", test="TestMini", implementation="", seed=1, limits=Limits(cpu_seconds=2))
+
+    assert RunnerClient().run(request, ABOUT) == passed
 
 
 def test_the_time_of_the_implementation_counts(tmp_path):

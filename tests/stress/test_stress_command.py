@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 from stress_fakes import FAIL, start
+from waiting import wait_for
 
 from raftkit.batch.journal import Entry, JournalReader
 
@@ -17,13 +18,6 @@ pytestmark = pytest.mark.release
 
 def lines(folder: Path) -> list[Entry]:
     return list(JournalReader(folder / "journal.jsonl", Entry).new(to_the_end=True))
-
-
-def wait_for(condition, seconds=60.0):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, "it never happened"
-        time.sleep(0.05)
 
 
 def processes(mark: str) -> list[str]:

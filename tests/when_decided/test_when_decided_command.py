@@ -15,6 +15,7 @@ from typing import Any
 
 import pytest
 from raftkit_command import run_raftkit
+from waiting import children, wait_until_ended
 
 from raftkit.cli.commands import run
 from raftkit.exit_codes import Exit
@@ -189,22 +190,6 @@ def test_a_single_failure_without_a_cause_is_searched_in_a_terminal(failed: Path
     assert list(tmp_path.glob(".raftkit/runs/last/*/decided.json"))
 
 
-def children(pid: int) -> set[int]:
-    found: set[int] = set()
-    for file in Path("/proc").glob("[0-9]*/stat"):
-        with suppress(OSError):
-            if int(file.read_text().rpartition(")")[2].split()[1]) == pid:
-                found.add(int(file.parent.name))
-    return found
-
-
-def is_alive(pid: int) -> bool:
-    with suppress(OSError):
-        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
-    return False
-
-
-@pytest.mark.skipif(sys.platform != "linux", reason="it reads /proc")
 @pytest.mark.parametrize(
     ("number", "code"), [(signal.SIGINT, Exit.INTERRUPTED), (signal.SIGKILL, -signal.SIGKILL)]
 )
@@ -223,8 +208,5 @@ def test_a_search_that_is_ended_leaves_nothing(
             time.sleep(0.01)
         process.send_signal(number)
         assert process.wait(60) == code
-    deadline = time.monotonic() + 60
-    while any(map(is_alive, workers)):
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
+    wait_until_ended(workers)
     assert (set(os.listdir(folder)), os.listdir(temporary)) == (files, [])

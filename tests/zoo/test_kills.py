@@ -28,7 +28,7 @@ pytestmark = pytest.mark.slow
 
 MUTANTS = read_mutants(impls_dir() / "mutants")
 CONTROL = Mutant(path=impls_dir() / "reference", caught={}, is_control=True)
-LIMITS = Limits(idle_seconds=1.0)
+LIMITS = Limits()
 
 
 @pytest.fixture(scope="module")

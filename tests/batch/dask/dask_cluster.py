@@ -6,23 +6,16 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
+from waiting import wait_for
 
 ROOT = Path(__file__).parents[3]
 WITHOUT_DASK = "dask.distributed is not installed: pip install distributed"
 MARK = f"RAFTKIT_FARM_TEST={os.getpid()}-{time.monotonic_ns()}"
-
-
-def wait_for(condition: Callable[[], object], seconds: float = 90.0) -> None:
-    """Wait until something is true; the time is for a machine that has much else to do."""
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, "it never happened"
-        time.sleep(0.05)
 
 
 @dataclass

@@ -7,7 +7,8 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from dask_cluster import LocalDaskCluster, wait_for
+from dask_cluster import LocalDaskCluster
+from waiting import wait_for
 
 from raftkit.batch.dask import ClusterError
 from raftkit.batch.dask.pool import DaskPool

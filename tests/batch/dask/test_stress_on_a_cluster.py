@@ -9,7 +9,8 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from dask_cluster import WITHOUT_DASK, LocalDaskCluster, wait_for
+from dask_cluster import WITHOUT_DASK, LocalDaskCluster
+from waiting import wait_for
 
 from raftkit.batch.dask import ClusterError
 from raftkit.batch.dask.bundle import pack

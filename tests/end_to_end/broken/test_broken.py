@@ -34,13 +34,10 @@ from raftkit.runner.child.client import RunnerClient
 
 pytestmark = pytest.mark.slow
 
-LIMITS = Limits(idle_seconds=1.0, memory_bytes=320 * 2**20)
-"""A call that never returns need not cost five seconds here, nor memory that grows a whole gibibyte.
-Thirty thousand threads take 265 MiB on Python 3.13, which is right.
-
-All others have the usual patience: on a slow machine some take more than a second.
-"""
+LIMITS = Limits(memory_bytes=320 * 2**20)
+"""Memory need not grow by a whole gibibyte here. Thirty thousand threads take 265 MiB on Python 3.13, which is right."""
 ENDED_BY_REAL_TIME = {"never_returns_from_c", "never_returns_from_c_at_import", "spins_in_a_finalizer"}
+"""Only these get a short idle limit: on a slow machine, others take more than a second."""
 CHECK_LIMITS = Limits(idle_seconds=1.0, cpu_seconds=20.0)
 LONGEST_SECONDS = 60.0
 """What any end may cost, the test included, beside other work; alone, the longest takes ten."""
@@ -94,8 +91,7 @@ def test_it_ends_as_its_file_says(
     limits = LIMITS
     if expectation.id in ENDED_BY_REAL_TIME:
         monkeypatch.setattr(abnormal_result, "CHECK_LIMITS", CHECK_LIMITS)
-    else:
-        limits = replace(LIMITS, idle_seconds=Limits().idle_seconds)
+        limits = replace(LIMITS, idle_seconds=1.0)
     began = time.monotonic()
     seen = attempt(child, expectation, seed, limits)
     assert seen.verdict == expectation.verdict, seen.shown

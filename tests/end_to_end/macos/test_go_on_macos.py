@@ -97,8 +97,8 @@ func TestAllocates2A(t *testing.T) {
 	for len(kept) < 32 {
 		kept = append(kept, bytes.Repeat([]byte{1}, 1<<24))
 	}
-	for len(kept) > 0 {
-	}
+	TestBlocks2A(t) // until raftkit has looked
+	runtime.KeepAlive(kept)
 }
 """
 

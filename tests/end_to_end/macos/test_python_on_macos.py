@@ -6,8 +6,8 @@ import sys
 import time
 from pathlib import Path
 
-import psutil
 from imitated_macos import macos_environment, run_on_macos
+from waiting import is_alive, wait_until_ended
 
 
 def test_the_lab_runs_without_what_only_linux_has(tmp_path: Path) -> None:
@@ -30,11 +30,12 @@ STATES = """
 import subprocess, sys, time
 from raftkit.processes.stats import sample_of
 
-for code in ("input()", "while True: pass"):
+for code, sleeps in (("input()", True), ("while True: pass", False)):
     child = subprocess.Popen([sys.executable, "-Ic", f"print(flush=True)\\n{code}"], stdin=-1, stdout=-1)
     child.stdout.readline()
-    time.sleep(0.5)
-    print(sample_of(child.pid).is_asleep())
+    while sleeps and not sample_of(child.pid).is_asleep():
+        time.sleep(0.01)
+    print(any(sample_of(child.pid).is_asleep() for _ in range(3)))
     child.kill()
     child.wait()
 print(sample_of(child.pid))
@@ -52,7 +53,7 @@ def test_a_sleeping_process_is_told_from_a_running_one() -> None:
 LEADER = """
 from raftkit.processes.group import GroupLeader
 
-print(GroupLeader(["sleep", "60"]).pid, flush=True)
+print(GroupLeader(["sleep", "600"]).pid, flush=True)
 input()
 """
 
@@ -61,18 +62,8 @@ def test_a_process_ends_when_raftkit_is_killed() -> None:
     with subprocess.Popen(
         [sys.executable, "-c", LEADER], env=macos_environment(), stdin=-1, stdout=-1
     ) as parent:
-        child = psutil.Process(int(parent.stdout.readline()))
+        child = int(parent.stdout.readline())
         time.sleep(0.2)
-        assert _is_alive(child)
+        assert is_alive(child)
         parent.kill()
-    deadline = time.monotonic() + 20
-    while _is_alive(child):
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
-
-
-def _is_alive(process: psutil.Process) -> bool:
-    try:
-        return process.status() != psutil.STATUS_ZOMBIE
-    except psutil.NoSuchProcess:
-        return False
+    wait_until_ended([child])

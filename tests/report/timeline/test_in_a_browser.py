@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 from example_traces import FAILED, HOSTILE, write, write_example
+from waiting import wait_for
 
 from raftkit.report.server_names import short_server_names
 from raftkit.report.timeline import write_report
@@ -154,7 +155,7 @@ def test_a_moments_number_is_not_hidden_by_the_selected_message(open_page, examp
     write_report(example, result, tmp_path / "page.html")
     page = open_page(tmp_path / "page.html")
     page.evaluate("timeline.look(13, 100e6)")
-    page.wait_for_timeout(100)
+    wait_for(lambda: not page.evaluate("timeline.isFrameDue"))
     colour = page.evaluate(
         "() => { const { ink, layout, theme } = timeline.scene();"
         " const y = layout.y(1) - Math.min(layout.laneHeight / 2 - 9, 34) + 7;"
@@ -197,7 +198,7 @@ def test_dimmed_messages_are_hardly_seen(open_page, report, keys, least, most):
     page.evaluate("timeline.view.show(396e6, 410e6)")
     press(page, "Escape", *keys)
     page.evaluate("timeline.changed()")
-    page.wait_for_timeout(100)
+    wait_for(lambda: not page.evaluate("timeline.isFrameDue"))
     opacity = page.evaluate(
         "() => { const { layout } = timeline.scene(); const s = timeline.scale;"
         " const x = layout.x(403e6), y = (layout.y(0) + layout.y(1)) / 2;"
@@ -493,8 +494,7 @@ def test_wheel_and_drag(open_page, report):
     box = page.locator("#plot").bounding_box()
     page.mouse.move(box["x"] + spot["x"], box["y"] + spot["y"])
     page.mouse.wheel(0, -600)
-    page.wait_for_timeout(100)  # the page's policy lets nobody wait for an expression
-    assert page.evaluate("timeline.view.span") < 400e6
+    wait_for(lambda: page.evaluate("timeline.view.span") < 400e6)
     assert place(page, 400, 1)["x"] == pytest.approx(spot["x"], abs=2)  # the wheel's place is in whole pixels
     before = selected(page)
     page.mouse.down()

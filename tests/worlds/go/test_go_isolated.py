@@ -21,7 +21,7 @@ from raftkit.model import USUAL_MODE, Clock, Verdict
 from raftkit.runner.child.watchdog import Watchdog
 from raftkit.worlds.go import GoWorld, IsolatedGoProcess, _build, _isolated_build, build, build_watched
 from raftkit.worlds.messages import CreateServer, LogLine
-from raftkit.worlds.sandbox import FOLDER_BYTES, Level, _locked_process, isolation_here
+from raftkit.worlds.sandbox import FOLDER_BYTES, FOLDER_FILES, Level, _locked_process, isolation_here
 from raftkit.worlds.sandbox._zygote_client import ZygoteClient
 
 pytestmark = [
@@ -53,7 +53,7 @@ class Course:
         """Return what server 0 prints while it is made."""
         root = self.location.roots[0]
         (root / "order").write_text("\n".join(map(str, order)))
-        watch = partial(Watchdog, LIMITS)
+        watch = partial(Watchdog, replace(LIMITS, idle_seconds=60.0))  # a disk may be slow
         process = IsolatedGoProcess(
             self.program, root, "1", Clock.VIRTUAL, LIMITS, watch, schedule=1, is_watched=False, hidden=()
         )
@@ -132,12 +132,12 @@ def test_its_memory_is_limited(course: Course, level: Level) -> None:
 
 def test_its_folder_is_limited(course: Course, level: Level) -> None:
     assert course.attempt("fill", FOLDER_BYTES // 2) == "done"
-    assert course.attempt("fill", 16 * FOLDER_BYTES).startswith("refused")
+    assert course.attempt("overfill", 2 * FOLDER_BYTES).startswith("refused")
     if level is Level.SEALED:
-        assert course.attempt("files", 200_000) == "refused: no space left on device"
+        assert course.attempt("files", 2 * FOLDER_FILES) == "refused: no space left on device"
     else:
         with pytest.raises(RunFailed, match="too many files"):
-            course.attempt("files", 200_000)
+            course.attempt("files", 2 * FOLDER_FILES)
 
 
 @pytest.mark.parametrize("apart", [False, True])
@@ -203,7 +203,7 @@ def test_the_memory_of_a_build_is_limited(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("limit", "value", "found"),
     [
-        ("STEP_CPU_SECONDS", 1, "signal: (killed|CPU time limit exceeded)"),
+        ("STEP_CPU_SECONDS", 3, "signal: (killed|CPU time limit exceeded)"),  # go itself needs half a second
         ("FILE_BYTES", 1000, "file too large"),
         ("FOLDER_BYTES", 1000, "the compiler was stopped"),
         ("seconds", 0.3, "the compiler was stopped"),
@@ -212,7 +212,7 @@ def test_the_memory_of_a_build_is_limited(tmp_path: Path) -> None:
 def test_the_time_and_the_disk_space_of_a_build_are_limited(
     limit: str, value: float, found: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The lab is correct, but the compiler needs several seconds for it."""
+    """The lab is correct, but the compiler needs about 20 s for it."""
     functions = (f"func F{n}(a []int) int {{ return a[a[{n}]] / a[1] }}\n" for n in range(30_000))
     location = copy_lab(tmp_path, {"long.go": "package raft\n" + "".join(functions)})
 

@@ -5,10 +5,12 @@ import signal
 import subprocess
 import sys
 import time
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from variants import LAB, VARIANTS, make_variant, needs_go
+from variants import LAB, TICKER, VARIANTS, make_variant, needs_go
+from waiting import wait_until_ended
 
 from raftkit.contract import locate
 from raftkit.model import Clock
@@ -38,9 +40,7 @@ sys.stdin.read()
 @pytest.mark.parametrize("doing", ["waits", "loops"])
 def test_a_world_does_not_outlive_its_judge(doing: str, tmp_path: Path) -> None:
     """The judge is killed while the world waits for it, or burns its processor."""
-    lab = make_variant(VARIANTS["takes-all-memory"], tmp_path)
-    file = lab / "src" / "raft" / "raft.go"
-    file.write_text(file.read_text().replace("make([]byte, 1<<26)", "make([]byte, 1)"))
+    lab = make_variant(replace(VARIANTS["takes-all-memory"], new=TICKER + "\tfor {\n\t}\n"), tmp_path)
     judge = subprocess.Popen(
         [sys.executable, "-c", SCRIPT, str(lab), doing],
         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
@@ -52,10 +52,7 @@ def test_a_world_does_not_outlive_its_judge(doing: str, tmp_path: Path) -> None:
         os.kill(world, 0)
         judge.send_signal(signal.SIGKILL)
         judge.wait()
-        deadline = time.monotonic() + 10.0
-        while time.monotonic() < deadline and _is_alive(world):
-            time.sleep(0.02)
-        assert not _is_alive(world)
+        wait_until_ended([world])
     finally:
         judge.kill()
         judge.wait()
@@ -77,10 +74,3 @@ def test_a_world_ends_when_nobody_can_speak_to_it_any_more(clock: Clock) -> None
         check=False,
     )
     assert (done.returncode, done.stdout) == (0, b"")
-
-
-def _is_alive(pid: int) -> bool:
-    try:
-        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] not in ("Z", "X")
-    except OSError:
-        return False

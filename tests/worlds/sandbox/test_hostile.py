@@ -6,15 +6,14 @@ is something else (``# apart:``), and what it says in one process but not apart 
 apart, then). They run one after another in one runner child, each in a folder of its own, as submissions do.
 """
 
-import contextlib
 import re
 import shutil
-import time
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 from hostile_table import FILES, HOSTILE, said, table
+from waiting import children, wait_for
 
 from raftkit.model import Limits, Result, RunMode
 from raftkit.runner import RunRequest
@@ -111,7 +110,7 @@ def test_it_ends_as_it_deserves_and_the_next_test_is_unharmed(
     for text in said(path, "shows"):
         assert result.failure is not None
         assert text in result.failure.details
-    assert left_over(child) == set()
+    wait_for(lambda: len(children(child.start().pid, recursive=True)) <= 1)  # only the zygote is left
     after = run(child, REFERENCE, tmp_path / "after.jsonl")
     assert (after.verdict, after.trace_digest) == ("passed", undisturbed_digest(tmp_path))
 
@@ -126,24 +125,6 @@ def undisturbed_digest(folder: Path) -> str:
         _digest.append(run(fresh, REFERENCE, folder / "fresh.jsonl").trace_digest)
         fresh.close()
     return _digest[0]
-
-
-def left_over(child: RunnerClient) -> set[int]:
-    """Who still runs below the runner child but its zygote; a keeper may take a moment to leave."""
-    runner = child.start().pid
-    deadline = time.monotonic() + 5.0
-    while len(found := children(runner)) > 1 and time.monotonic() < deadline:
-        time.sleep(0.01)
-    return found if len(found) > 1 else set()
-
-
-def children(pid: int) -> set[int]:
-    found: set[int] = set()
-    with contextlib.suppress(OSError):  # it has just left
-        for task in Path(f"/proc/{pid}/task").glob("*/children"):
-            for child in task.read_text().split():
-                found |= {int(child)} | children(int(child))
-    return found
 
 
 def test_the_page_tells_them_all() -> None:

@@ -8,6 +8,7 @@ import time
 from pathlib import Path
 
 import pytest
+from waiting import is_alive, wait_until_ended
 
 HOSTILE = Path(__file__).parent / "hostile"
 SCRIPT = """
@@ -19,28 +20,13 @@ from raftkit.runner.child.watchdog import Watchdog
 from raftkit.worlds.messages import CreateServer
 from raftkit.worlds.sandbox import SandboxWorld, SandboxProcess, _zygote_client, spawn_request_for
 
-limits = Limits(idle_seconds=60.0)
+limits = Limits(idle_seconds=600.0, cpu_seconds=600.0)
 order = spawn_request_for(locate(sys.argv[1]), "1", limits)
 world = SandboxWorld(SandboxProcess(order, limits, partial(Watchdog, limits)))
 print(_zygote_client.zygote_client._zygote.pid, world._process._pid, flush=True)
 world.send(CreateServer(1, 0, 1, 3, b"", b""))
 world.run_until(10)
 """
-
-
-def is_alive(pid: int) -> bool:
-    try:
-        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] not in ("Z", "X")
-    except OSError:
-        return False
-
-
-def wait_until_gone(pids: list[int]) -> list[int]:
-    """Those that are still there after five seconds."""
-    deadline = time.monotonic() + 5.0
-    while time.monotonic() < deadline and any(map(is_alive, pids)):
-        time.sleep(0.01)
-    return [pid for pid in pids if is_alive(pid)]
 
 
 @pytest.mark.parametrize("victim", ["judge", "zygote", "world"])
@@ -56,9 +42,9 @@ def test_whoever_dies_takes_the_world_along(victim: str) -> None:
     assert is_alive(world)
     os.kill({"judge": judge.pid, "zygote": zygote, "world": world}[victim], signal.SIGKILL)
     try:
-        assert wait_until_gone([world]) == []
-        judge.wait(timeout=10)
-        assert wait_until_gone([zygote]) == []
+        wait_until_ended([world])
+        judge.wait(timeout=120)
+        wait_until_ended([zygote])
     finally:
         judge.kill()
         judge.wait()

@@ -46,7 +46,7 @@ func try(what, target string) (err error) {
 		_, err = syscall.ForkExec(target, []string{target}, nil)
 	case "allocate":
 		kept = make([]byte, number)
-	case "fill":
+	case "fill", "overfill":
 		block := make([]byte, 1<<20)
 		for i := 0; i < number>>20 && err == nil; i++ {
 			err = os.WriteFile(strconv.Itoa(i), block, 0o666)
@@ -57,6 +57,9 @@ func try(what, target string) (err error) {
 		}
 	default:
 		panic(what)
+	}
+	for (what == "overfill" || what == "files") && err == nil { // until raftkit has looked at the folder
+		err = os.WriteFile("0", []byte("more"), 0o666)
 	}
 	return err
 }
