@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"google.golang.org/protobuf/internal/impl"
 )
 
 type entry struct {
@@ -53,6 +55,25 @@ func TestAStorageIsSavedWithUnexportedFields(t *testing.T) {
 		if _, ok := newService(persister).Load(loaded); !ok || !reflect.DeepEqual(loaded, saved) {
 			t.Errorf("loaded %+v\nsaved  %+v", loaded, saved)
 		}
+	}
+}
+
+// A message is as protoc-gen-go writes it.
+type message struct {
+	state impl.MessageState
+	Index *uint64
+	Data  []byte
+}
+
+func TestOfAProtobufMessageOnlyTheDataIsSaved(t *testing.T) {
+	persister, index := MakePersister(), uint64(7)
+	newService(persister).Save(&message{impl.MessageState{Type: t}, &index, []byte("x")})
+	loaded := &message{}
+	if newService(persister).Load(loaded); !reflect.DeepEqual(loaded, &message{Index: &index, Data: []byte("x")}) {
+		t.Errorf("loaded %+v", loaded)
+	}
+	if found, _ := indexIn(reflect.ValueOf(struct{ Metadata *message }{loaded})); found != index {
+		t.Errorf("found index %v", found)
 	}
 }
 

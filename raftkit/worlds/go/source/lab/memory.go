@@ -155,7 +155,7 @@ func (m *memory) items(v reflect.Value) {
 	}
 }
 
-// fields passes all but locks, and holds them meanwhile.
+// fields passes the fields that hold data, and holds the struct's locks meanwhile.
 func (m *memory) fields(v reflect.Value) {
 	for i := 0; i < v.NumField(); i++ {
 		if field := v.Field(i); isOfSync(field) && field.CanAddr() {
@@ -168,7 +168,7 @@ func (m *memory) fields(v reflect.Value) {
 	hadImage, commands := m.image != nil, len(m.commands)
 	for i := 0; i < v.NumField(); i++ {
 		field := v.Field(i)
-		if isOfSync(field) {
+		if isOfSync(field) || isOfProtobuf(field) {
 			continue
 		}
 		if m.reads {
@@ -187,20 +187,28 @@ func (m *memory) fields(v reflect.Value) {
 
 // indexIn returns the index of an entry or of a snapshot, which may be in a struct with other facts about it.
 func indexIn(v reflect.Value) (uint64, bool) {
-	if index := v.FieldByName("Index"); index.IsValid() && index.CanUint() {
-		return index.Uint(), true
+	index, ok := ownIndex(v)
+	for i := 0; i < v.NumField() && !ok; i++ {
+		index, ok = ownIndex(reflect.Indirect(v.Field(i)))
 	}
-	for i := 0; i < v.NumField(); i++ {
-		if field := v.Field(i); field.Kind() == reflect.Struct {
-			if index := field.FieldByName("Index"); index.IsValid() && index.CanUint() {
-				return index.Uint(), true
-			}
+	return index, ok
+}
+
+func ownIndex(v reflect.Value) (uint64, bool) {
+	if v.Kind() == reflect.Struct {
+		if index := reflect.Indirect(v.FieldByName("Index")); index.CanUint() {
+			return index.Uint(), true
 		}
 	}
 	return 0, false
 }
 
 func isOfSync(v reflect.Value) bool { return v.Type().PkgPath() == "sync" }
+
+// isOfProtobuf says whether a field is the first of a generated message, which describes its type and holds no data.
+func isOfProtobuf(v reflect.Value) bool {
+	return v.Type().PkgPath() == "google.golang.org/protobuf/internal/impl"
+}
 
 // open lets a field be written although its name is not exported.
 func open(field reflect.Value) reflect.Value {
