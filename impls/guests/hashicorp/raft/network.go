@@ -16,8 +16,8 @@ const timeout = time.Second
 //
 //raftkit:names PrevLogEntry=PrevLogIndex Data=Command
 type network struct {
-	*raft.InmemTransport
-	rf *Raft
+	raft.Transport // not the InmemTransport itself: in newer versions, it would take the PreVotes
+	rf             *Raft
 }
 
 func (n network) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
@@ -34,7 +34,7 @@ func (n network) RequestVote(_ raft.ServerID, to raft.ServerAddress, args *raft.
 
 // TimeoutNow is sent as plain numbers. The checks give up at an unknown message that might contain entries.
 func (n network) TimeoutNow(_ raft.ServerID, to raft.ServerAddress, args *raft.TimeoutNowRequest, _ *raft.TimeoutNowResponse) error {
-	return n.call(to, "Raft.TimeoutNow", &args.RPCHeader, &struct{}{})
+	return n.call(to, "Raft.TimeoutNow", &raft.RPCHeader{ProtocolVersion: args.ProtocolVersion}, &struct{}{})
 }
 
 // A Snapshot is a message of the library's with what goes behind it.
