@@ -277,6 +277,15 @@ def committed_on_one_server_after_a_transfer():
     return history.append(0, 2, 1, (1, 1), commit=1)
 
 
+def committed_on_one_server_after_a_late_transfer():
+    """An adapter does not give a late message to its library, and refuses it."""
+    history = History().append(0, 1, 1, (0, 0), [(1, "x")], success=False)
+    history.reply(
+        history.deliver(history.send(0, 1, "timeout_now", term=1)), vote_granted=False, success=False
+    )
+    return history.append(0, 2, 1, (1, 1), commit=1)
+
+
 def committed_on_what_was_sent():
     history = History()
     history.send(0, 1, "append_entries", term=1, prev_log_index=0, prev_log_term=0, entries=[{"term": 1, "command": "x"}], leader_commit=0)  # fmt: skip
@@ -611,6 +620,7 @@ ILLEGAL = [
     ("leader_completeness", a_later_leader_has_an_older_entry_there, "LeaderCompletenessViolated", "the leader of term 3 lacks the committed entry at index 1"),
     ("commit_safety", committed_on_one_server, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", committed_on_one_server_after_a_transfer, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
+    ("commit_safety", committed_on_one_server_after_a_late_transfer, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", committed_by_another_reign_that_never_told, "CommittedWithoutMajority", "the leader of term 2 commits index 1 without a majority"),
     ("commit_safety", committed_on_what_was_sent, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", committed_on_a_length_that_is_not_told, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
