@@ -24,6 +24,15 @@ class GroupView(Protocol):
     def last_applied(self, server: int, /) -> int: ...
 
 
+def find_leader(group: GroupView) -> int | None:
+    """Ask the connected servers, and return the one that says that it leads the latest term."""
+    states = {
+        server: group.get_state(server) for server in filter(group.cluster.is_connected, group.quorum.members)
+    }
+    leaders = [(state[0], server) for server, state in states.items() if state and state[1]]
+    return max(leaders)[1] if leaders else None
+
+
 class ServiceView(Protocol):
     """What a group needs of the service above a server."""
 

@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 
 from raftkit.cluster.raft_group._applied_logs import is_same
-from raftkit.cluster.raft_group._group_view import AGREE_WAIT_NS, GroupView
+from raftkit.cluster.raft_group._group_view import AGREE_WAIT_NS, GroupView, find_leader
 from raftkit.errors import RunFailed
 from raftkit.model import MS, ChangeRule, Configuration, seconds
 from raftkit.trace import ChangeAnswered, ChangeAsked, MembersRead, Started, StateRead
@@ -122,7 +122,7 @@ class Membership:
         cluster, seen = self._cluster, set[Configuration]()
         deadline_ns, last = cluster.now_ns + within_ns, "no connected server said that it leads"
         while cluster.now_ns < deadline_ns:
-            leader = self._find_leader()
+            leader = find_leader(self._group)
             members = None if leader is None else self.read(leader)
             if leader is not None and members is not None:
                 if members not in seen:
@@ -165,12 +165,6 @@ class Membership:
         while group.last_applied(leader) < index and self._cluster.now_ns < since_ns + AGREE_WAIT_NS:
             self._cluster.sleep(LOOK_NS)
         return is_same(group.logs.applied[leader].get(index), command)
-
-    def _find_leader(self) -> int | None:
-        connected = filter(self._cluster.is_connected, self._group.quorum.members)
-        states = {server: self._group.get_state(server) for server in connected}
-        leaders = [(state[0], server) for server, state in states.items() if state and state[1]]
-        return max(leaders)[1] if leaders else None
 
     def check(self, servers: Iterable[int], wanted: Configuration, within_ns: int) -> None:
         """Wait until each of some servers reports a configuration.

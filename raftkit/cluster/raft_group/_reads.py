@@ -5,7 +5,7 @@ from itertools import count
 
 import msgspec
 
-from raftkit.cluster.raft_group._group_view import GroupView
+from raftkit.cluster.raft_group._group_view import GroupView, find_leader
 from raftkit.errors import RunFailed
 from raftkit.model import MS, SECOND, seconds
 from raftkit.simulator import Task
@@ -100,17 +100,12 @@ class Reads:
     def _is_served(self, read: Read) -> bool:
         return read.index is not None and self._group.last_applied(read.server) >= read.index
 
-    def _leader(self) -> int | None:
-        connected = filter(self._cluster.is_connected, self._group.quorum.members)
-        states = ((self._group.get_state(server), server) for server in connected)
-        return max(((state, server) for state, server in states if state and state[1]), default=(0, None))[1]
-
     def _insist(self, follower: int | None, within_ns: int) -> int:
         """Ask a follower, or else the leader, one read at a time until it serves one; return that server."""
         reads: list[Read] = []
         until_ns = self._cluster.now_ns + within_ns
         while self._cluster.now_ns < until_ns:
-            server = self._leader() if follower is None else follower
+            server = find_leader(self._group) if follower is None else follower
             if server is not None and all(read.has_ended for read in reads if read.server == server):
                 reads.append(self.begin(server))
             self._cluster.sleep(RETRY_NS)
