@@ -184,10 +184,6 @@ NEEDS: dict[str, tuple[str, Callable[[OptionalParts], bool]]] = {
     "learners": ("learners", lambda parts: parts.has_learners),
     "single": ("changes of one voter at a time", lambda parts: parts.changes is ChangeRule.SINGLE),
     "joint": ("changes by joint consensus", lambda parts: parts.changes is ChangeRule.JOINT),
-    "in_force_when_appended": (
-        "configurations that are in force when they are appended",
-        lambda parts: parts.changes is not None and parts.in_force is InForce.APPENDED,
-    ),
 }
 """What a test can need: its description, and whether a Raft has it."""
 

@@ -51,6 +51,16 @@ shared:
       - check_members: {voters: all}
       - check_liveness
 
+  # No reply and no further command will make a single voter count again.
+  commit_alone:
+    parameters: [index, term, is_open]
+    steps:
+      - sleep: 300ms
+      - if: is_open and majority == 1
+        steps:
+          - wait_committed: {index: index, servers: 1, start_term: term}
+      - use: calm
+
 tests:
   TestGrowAndShrinkMembers:
     title: one voter becomes three, all are replaced, and one is left
@@ -160,12 +170,12 @@ tests:
       - {use: commit, with: {times: 8}}
       - check_one_leader: {save: a}
       # Services take a snapshot at the ninth command. It is committed only after the change was appended.
-      - delay: {to: a, from: [a + 2, a + 3, a + 4], by: 150ms}
+      - delay: {to: a, from: [a + 2, a + 3, a + 4], by: 250ms}
       - start: {server: a, command: random}
-      - sleep: 50ms
+      - sleep: 160ms  # a Raft may send entries only with its heartbeats
       - drop: {from: a, to: [a + 2, a + 3, a + 4]}
       - ask_change: {server: a, voters: [a, a + 1, a + 2, a + 3]}
-      - sleep: 400ms
+      - sleep: 500ms
       - disconnect: [a, a + 1]
       - heal
       - agree: {command: random, servers: 3, retry: true}
@@ -273,23 +283,33 @@ tests:
       - check_majority: all
 
   TestLastVoterMembers:
-    title: a leader removes the only other voter, which is down, and then commits alone
+    title: a leader removes the only other voter, and must then commit an open command alone
     source: thesis §4.1
     servers: 2
     voters: [0, 1]
-    needs: [single, in_force_when_appended]
-    must_happen: [applied_everywhere]
+    must_bite: any
+    must_happen: [members_changed]
     steps:
+      # If a change is in force when it is appended, the command comes first.
       - {use: commit, with: {times: 1}}
       - check_one_leader: {save: a}
+      - drop: {from: a}
+      - start: {server: a, command: random, save_index: index, save_term: term, save_accepted: is_open}
+      - sleep: 200ms
       - crash: a + 1
-      - start: {server: a, command: random, save_index: waiting, save_accepted: is_started}
-      - ask_change: {server: a, voters: [a], save_accepted: is_begun}
-      # No reply and no further command will make the leader count again.
-      - if: is_started and is_begun
-        steps:
-          - wait_committed: {index: waiting, servers: 1}
-      - use: calm
+      - ask_change: {server: a, voters: [a]}
+      - {use: commit_alone, with: {index: index, term: term, is_open: is_open}}
+
+      # If it is in force when it is applied, the other voter acknowledges the change, but not the command after it.
+      - check_one_leader: {save: b}
+      - delay: {to: b, by: 200ms}
+      - ask_change: {server: b, voters: [b]}
+      - sleep: 10ms
+      - drop: {from: b}
+      - start: {server: b, command: random, save_index: index, save_term: term, save_accepted: is_open}
+      - sleep: 300ms
+      - crash: b + 1
+      - {use: commit_alone, with: {index: index, term: term, is_open: is_open}}
 
   TestCutOffLeaderMembers:
     title: a leader that is cut off is asked to remove all others, one after the other
@@ -370,13 +390,22 @@ tests:
       - disconnect: a + 3
       - change_members: {voters: [a, a + 1, a + 2]}
       - {use: commit, with: {times: 1}}
-      - check_terms: {save: before}
       - connect: all
-      - sleep: 4s
-      - check_terms: {save: after}
+      # A leader may tell the server of its removal, and step down at the later term in the answer. That happens once,
+      # perhaps between two rounds.
+      - let: {is_stable: false}
+      - repeat: 3
+        steps:
+          - if: not is_stable
+            steps:
+              - check_one_leader: {save: b}
+              - start: {server: b, command: random, save_term: before}
+              - sleep: 4s
+              - start: {server: b, command: random, save_term: after, save_accepted: leads}
+              - let: {is_stable: leads and after == before}
       - check:
-          that: after == before
-          text: a removed server has deposed the leader
+          that: is_stable
+          text: a removed server deposes the leader again and again
           unless: leadership_transferred
 
   TestRestartMembers:

@@ -4,7 +4,7 @@ That is safe if no server lags by two configurations. A leader appends a change 
 committed. So the last but one in a log is committed, also for a server that has lost its commit index in a restart.
 """
 
-from complete import Members
+from complete import LEADER, Members
 from complete import Raft as Complete
 
 
@@ -16,9 +16,8 @@ class Raft(Complete):
         return self.log.members_at(max(self.commit_index, last_but_one))
 
     def _may_begin_change(self) -> bool:
-        return (
-            not self._is_change_open()
-        )  # the old voters commit it, so they refuse an earlier leader's change
+        """The old voters commit a change, so they refuse an earlier leader's: no commit in our term is needed."""
+        return not self._is_change_open()
 
     def _may_stand(self) -> bool:
         return self._me in self._members().voters
@@ -32,3 +31,9 @@ class Raft(Complete):
         super()._commit(index)
         if self._members() != before:
             self._postpone_election()  # a new voter needs time to answer before the quorum is checked
+
+    def _after_commit(self) -> None:
+        """A commit may have removed a voter. Then fewer servers are a majority, and they may have later entries."""
+        super()._after_commit()
+        if self.role == LEADER:
+            self._advance_commit_index()

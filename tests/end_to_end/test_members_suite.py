@@ -1,5 +1,6 @@
 """The suite ``members``: sound designs pass it, and each mutant fails its scenario with the right cause."""
 
+import shutil
 from pathlib import Path
 from random import Random
 
@@ -10,9 +11,11 @@ from raftkit.contract import locate
 from raftkit.errors import SuiteError
 from raftkit.model import USUAL_MODE, Limits, OracleSet, Result, RunMode, Verdict
 from raftkit.paths import impls_dir
+from raftkit.report.log_view.events_to_lines import events_to_lines
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import load_suite, suites_dir
+from raftkit.trace import read_trace
 
 SUITE = suites_dir() / "members.yaml"
 DESIGNS = ("complete/raft.py", "sound/changes_by_joint_consensus.py", "sound/changes_when_it_applies.py")
@@ -27,7 +30,7 @@ CAUSES = [
     ("counts_itself_after_its_removal", "RemovedLeader", "non_voter_counted"),
     ("leads_after_its_removal", "RemovedLeader", "removed_leader_stays"),
     ("stands_only_as_a_voter", "RemovedServerStands", "removed_server_does_not_stand"),
-    ("waits_for_a_removed_voter", "LastVoter", "last_voter_waits"),
+    ("waits_for_a_removed_voter", "LastVoter", "majority_not_counted"),
     ("changes_while_a_change_is_open", "CutOffLeader", "change_while_open"),
     ("changes_several_voters_at_once", "SeveralAtOnce", "unsafe_change"),
     ("counts_old_and_new_voters_together", "SeveralAtOnce", "too_few_voters"),
@@ -61,15 +64,13 @@ def suite_text(steps: str, keys: str = "voters: [0, 1, 2]") -> str:
 
 def run_steps(folder: Path, steps: str, implementation: str = DESIGNS[0]) -> Result:
     (folder / "mine.yaml").write_text(suite_text(steps))
-    return run(implementation, "TestIt", suite=folder / "mine.yaml")
+    return run(implementation, "TestIt", folder / "trace.jsonl", suite=folder / "mine.yaml")
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("design", DESIGNS)
 def test_a_sound_design_passes_with_all_oracles(design: str) -> None:
     results = {test.id: run(design, test.id) for test in load_suite(SUITE).tests}
-    if design != DESIGNS[0]:  # the others need the removed voter to commit its removal
-        assert results.pop("TestLastVoterMembers").verdict is Verdict.NOT_APPLICABLE
     ends = {name: (each.verdict, each.not_judged, each.remarks) for name, each in results.items()}
     assert ends == dict.fromkeys(results, (Verdict.PASSED, (), ()))
 
@@ -101,6 +102,95 @@ def test_without_oracles_the_scenario_goes_on_to_the_harm(
     assert failure is not None
     assert failure.explanation is not None
     assert (failure.kind, failure.explanation.cause) == (kind, cause)
+
+
+def changed(folder: Path, design: str, methods: str) -> str:
+    """Write a sound design with some methods replaced, and return its path."""
+    shutil.copy(impls_dir() / DESIGNS[0], folder / "complete.py")
+    shutil.copy(impls_dir() / design, folder / "design.py")
+    (folder / "mine.py").write_text(f"import design\n\nclass Raft(design.Raft):{methods}")
+    return str(folder / "mine.py")
+
+
+NO_NEW_COUNT = """
+    def _after_commit(self):
+        design.Complete._after_commit(self)
+"""
+COUNTS_SPARE_SERVERS = """
+    def _commit(self, index):
+        if self.role != "leader" or 2 * (1 + sum(each >= index for each in self.match_index)) > len(self._peers):
+            super()._commit(index)
+"""
+TELLS_THE_REMOVED = """
+    _removed = ()
+
+    def _begin_change(self, wanted):
+        self._removed = set(self._followers()) - set(wanted.voters)
+        super()._begin_change(wanted)
+
+    def _send_heartbeats(self):
+        super()._send_heartbeats()
+        for peer in self._removed:
+            self._send_entries(peer)
+
+    def _step_down(self, why):
+        self._removed = ()
+        super()._step_down(why)
+
+    def _send_entries(self, peer):
+        if peer in self._followers() or design.time.monotonic() > 3:
+            super()._send_entries(peer)
+"""
+IGNORES_LATER_CHANGES = """
+    def _restore(self):
+        super()._restore()
+        self._restored = self.log.members_at(self.log.last_index) if self.log.last_index else None
+
+    def _members(self):
+        return self._restored or super()._members()
+"""
+
+
+def cause_of(result: Result) -> str:
+    assert result.failure is not None
+    assert result.failure.explanation is not None
+    return result.failure.explanation.cause
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("design", "methods", "test"),
+    [(DESIGNS[2], NO_NEW_COUNT, "LastVoter"), (DESIGNS[0], COUNTS_SPARE_SERVERS, "GrowAndShrink")],
+    ids=["after-an-applied-removal", "among-all-servers"],
+)
+def test_a_majority_that_is_not_counted_is_the_cause(
+    design: str, methods: str, test: str, tmp_path: Path
+) -> None:
+    result = run(changed(tmp_path, design, methods), f"Test{test}Members", tmp_path / "trace.jsonl")
+    assert cause_of(result) == "majority_not_counted"
+
+
+@pytest.mark.slow
+def test_a_leader_may_step_down_once_at_the_answer_of_a_removed_server(tmp_path: Path) -> None:
+    trace = tmp_path / "trace.jsonl"
+    result = run(changed(tmp_path, DESIGNS[0], TELLS_THE_REMOVED), "TestRemovedServerDisturbsMembers", trace)
+    assert result.verdict is Verdict.PASSED
+    assert "steps down: there is a newer term" in trace.read_text()
+
+
+def test_a_restart_is_not_blamed_for_members_that_went_wrong_later(tmp_path: Path) -> None:
+    steps = (
+        "{change_members: {voters: [0, 1, 2, 3]}}, {check_members: {voters: [0, 1, 2, 3]}}, {restart: 3}, "
+        "{sleep: 1s}, {change_members: {voters: all}}, {sleep: 1s}"
+    )
+    result = run_steps(tmp_path, steps, changed(tmp_path, DESIGNS[0], IGNORES_LATER_CHANGES))
+    assert cause_of(result) == "members_not_from_log"
+
+
+def test_logs_show_members_only_when_they_change(tmp_path: Path) -> None:
+    run_steps(tmp_path, "{change_members: {voters: [0, 1, 2, 3]}}, {sleep: 1s}")
+    lines = [line.text for line in events_to_lines(read_trace(tmp_path / "trace.jsonl"))]
+    assert [line for line in lines if line.startswith("uses")] == ["uses voters 0 1 2 3"] * 4
 
 
 def test_configurations_in_an_unknown_form_are_not_judged(tmp_path: Path) -> None:

@@ -7,6 +7,7 @@ from typing import NamedTuple
 from raftkit.model import Failure, seconds
 from raftkit.paper_rules import PaperRule
 from raftkit.report.explain._history import Call, RunHistory
+from raftkit.text import listed
 from raftkit.trace import Event, RpcSent
 from raftkit.trace.causality import server_of
 
@@ -168,6 +169,11 @@ def each_of(*advice: str) -> str:
     """Join the advice for all bugs that fit."""
     distinct = list(dict.fromkeys(filter(None, advice)))
     return "check each of these: " + "; ".join(distinct) if len(distinct) > 1 else "".join(distinct)
+
+
+def server_names(servers: Iterable[int]) -> str:
+    """``S0, S1 and S3``."""
+    return listed(f"S{server}" for server in sorted(servers))
 
 
 def at(event: Event) -> str:

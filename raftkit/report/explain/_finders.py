@@ -97,7 +97,7 @@ _NO_MEMBERS_PROGRESS = (
     _code.lock_over_call,
     _members.non_voter_blocks_election,
     _members.leader_out_of_step,
-    _members.last_voter_waits,
+    _members.majority_not_counted,
     _repetition.lagging_follower,
 )
 WHEN_MEMBERS_CHANGE: dict[str, tuple[Finder, ...]] = {

@@ -26,6 +26,7 @@ from raftkit.report.log_view.rpc_texts import (
 )
 from raftkit.trace import (
     Event,
+    MembersRead,
     RpcAnswered,
     RpcDelivered,
     RpcDropped,
@@ -104,6 +105,8 @@ class _Story:
         react = _RPC_EVENTS.get(type(event))
         if react is not None:
             react(self, event)
+            return
+        if type(event) is MembersRead and not event.is_new:  # each server is asked five times a second
             return
         texts = event_texts(event)
         if texts is None or (self._held and join(self._held[-1], texts[0])):

@@ -65,6 +65,12 @@ def _current_leader(cluster: ClusterProtocol, group: GroupProtocol) -> Value:
     return leader
 
 
+def _majority(cluster: ClusterProtocol, group: GroupProtocol) -> Value:
+    if group.membership is None:
+        return Quorum.of_size(cluster.n).majority
+    return max(Quorum(voters).majority for voters in group.membership.current.voter_sets)
+
+
 def _constant(kind: ValueKind, doc: str, of_n: Callable[[int], Value]) -> KnownName:
     return KnownName(kind, doc, lambda cluster, _: of_n(cluster.n), of_n)
 
@@ -78,8 +84,9 @@ NAMES: dict[str, KnownName] = {
     "n": _constant(ValueKind.NUMBER, "the number of servers", lambda n: n),
     "majority": KnownName(
         ValueKind.NUMBER,
-        "how many servers are a majority: `n / 2 + 1`; in a test with `voters`, a majority of the present voters",
-        lambda c, g: (Quorum(g.membership.current.voters) if g.membership else Quorum.of_size(c.n)).majority,
+        "how many servers are a majority: `n / 2 + 1`; in a test with `voters`, a majority of the present voters, "
+        "or of the old voters if they are more",
+        _majority,
         lambda n: Quorum.of_size(n).majority,
     ),
     "all": _constant(ValueKind.LIST, "every server", lambda n: [ServerNumber(server) for server in range(n)]),

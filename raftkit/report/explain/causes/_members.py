@@ -4,10 +4,9 @@ from collections.abc import Iterator
 
 from raftkit.evidence import ChangeEntry
 from raftkit.model import MS, SECOND
-from raftkit.paper_rules import AVAILABLE_MEMBERS, MAJORITY_OF_MEMBERS, ONE_CHANGE
-from raftkit.report.explain._cause import Cause, FailureContext, at, no_request, who
+from raftkit.paper_rules import AVAILABLE_MEMBERS, COMMIT, MAJORITY_OF_MEMBERS, ONE_CHANGE
+from raftkit.report.explain._cause import Cause, FailureContext, at, no_request, server_names, who
 from raftkit.report.explain._history import Call, Handling, RunHistory
-from raftkit.text import listed
 from raftkit.trace import (
     Applied,
     ChangeAnswered,
@@ -16,11 +15,12 @@ from raftkit.trace import (
     MembersRead,
     RpcAnswered,
     RpcSent,
+    ServerCreated,
     SnapshotApplied,
     SnapshotTaken,
-    Started,
 )
 from raftkit.trace.causality import server_of
+from raftkit.trace.messages import field
 
 LATELY_NS = 3 * SECOND
 """A standstill is explained by what servers have done, or not done, for so long."""
@@ -35,6 +35,24 @@ _WRONG_CHANGES = {
     ),
     "ChangeBeforeCommit": ("change_before_commit", "before it had committed an entry of term {term}"),
 }
+_KEPT_CHANGES: dict[type[Event], tuple[str, str, str]] = {
+    SnapshotApplied: (
+        "change_kept_over_snapshot",
+        "installed a snapshot",
+        "when a snapshot replaces the log, take its configuration",
+    ),
+    SnapshotTaken: (
+        "change_kept_in_snapshot",
+        "took a snapshot",
+        "a snapshot holds only configurations at or before its index",
+    ),
+    ServerCreated: (
+        "change_kept_after_restart",
+        "restarted",
+        "a configuration from the saved log may still be overwritten",
+    ),
+}
+"""What may have kept an overwritten change in force, the likeliest first, with the cause's name and its advice."""
 
 
 def wrong_change(context: FailureContext) -> Iterator[Cause]:
@@ -78,35 +96,22 @@ def wrong_members(context: FailureContext) -> Iterator[Cause]:
     server, (right, *wrong) = step.server, findings.changes
     reports = [each for each in history.all(MembersRead) if each.server == server]
     other = next((each for each in reversed(reports) if each.members != step.members), None)
+    since: Event = next(each for each in reports if other is None or history.line(each) > history.line(other))
     proofs: list[Event] = [each for change in findings.changes for each in _first_sent(history, change)]
-    installed, restart = history.latest(SnapshotApplied, server, other), history.restart(server, other)
     if wrong and findings.is_change_replaced:
+        since = min([since, *_shown_by(history, server, wrong[0])], key=history.line)
         name, advice = (
             "overwritten_change_kept",
             "when you delete entries, go back to the last configuration before them",
         )
         text = f"it uses the change at index {wrong[0].index} of term {wrong[0].term}, which is not in its log any more"
-        taken = history.latest(SnapshotTaken, server, other)
-        if installed:
-            name, advice = (
-                "change_kept_over_snapshot",
-                "when a snapshot replaces the log, take its configuration",
-            )
-            text += f". It had installed a snapshot at {at(installed)}"
-        elif taken:
-            name, advice = (
-                "change_kept_in_snapshot",
-                "a snapshot holds only configurations at or before its index",
-            )
-            text += f". It had taken a snapshot at {at(taken)}, while it used that change"
-        elif restart:
-            name, advice = (
-                "change_kept_after_restart",
-                "a configuration from the saved log may still be overwritten",
-            )
-            text += f". It had restarted with that change at {at(restart)}"
-        proofs += filter(None, [installed or taken or restart])
-    elif restart and other:
+        for kind, (its_name, deed, its_advice) in _KEPT_CHANGES.items():
+            if event := history.latest(kind, server, since):
+                name, advice = its_name, its_advice
+                text += f". After it got that change, it {deed} at {at(event)}"
+                proofs.append(event)
+                break
+    elif other and (restart := history.restart(server, other, since)):
         name, advice = (
             "members_lost_at_restart",
             "after a restart, take the configuration from the saved log or snapshot",
@@ -117,6 +122,16 @@ def wrong_members(context: FailureContext) -> Iterator[Cause]:
         name, advice = "members_not_from_log", ""
         text = f"it uses {step.members}, and not the configuration at index {right.index} of its log"
     yield Cause(name, (server,), f"{who(step)}: {text}", advice, step, proofs)
+
+
+def _shown_by(history: RunHistory, server: int, change: ChangeEntry) -> Iterator[Event]:
+    """The messages with which a server has sent or accepted a change, in the term of that change."""
+    for call in history.calls:
+        if call.is_append and call.term == change.term and call.carries(change.index):
+            if call.source == server:
+                yield call.request
+            elif call.target == server:
+                yield from (each.last_event for each in call.handlings if each.accepted)
 
 
 def _first_sent(history: RunHistory, change: ChangeEntry) -> list[Event]:
@@ -135,7 +150,7 @@ def miscounted_members(context: FailureContext) -> Iterator[Cause]:
         if is_election
         else f"committed index {failure.index} with"
     )
-    text = f"{who(step)}: it {deed} {_names(count.counted)} only"
+    text = f"{who(step)}: it {deed} {server_names(count.counted)} only"
     name, advice = (
         "too_few_voters",
         "count a majority of the voters, and of the old voters while there are any",
@@ -145,7 +160,7 @@ def miscounted_members(context: FailureContext) -> Iterator[Cause]:
             "non_voter_counted",
             "count only voters: no learner, and a leader only while it is a voter",
         )
-        text += f", and {_names(others)} {'is no voter' if len(others) == 1 else 'are no voters'}"
+        text += f", and {server_names(others)} {'is no voter' if len(others) == 1 else 'are no voters'}"
     answers = {
         call.target: call.answer
         for call in history.calls
@@ -156,10 +171,6 @@ def miscounted_members(context: FailureContext) -> Iterator[Cause]:
     }
     proofs = [history.latest(ChangeAsked, server), *answers.values()]
     yield Cause(name, (server,), text, advice, step, [*filter(None, proofs)], rule=MAJORITY_OF_MEMBERS)
-
-
-def _names(servers: tuple[int, ...] | list[int]) -> str:
-    return listed(f"S{server}" for server in servers)
 
 
 def non_voter_blocks_election(context: FailureContext) -> Iterator[Cause]:
@@ -243,24 +254,36 @@ def _last_heartbeat(history: RunHistory, handling: Handling) -> Call | None:
     return None
 
 
-def last_voter_waits(context: FailureContext) -> Iterator[Cause]:
-    """A leader has become the only voter, and does not commit the command that it had accepted before."""
+def majority_not_counted(context: FailureContext) -> Iterator[Cause]:
+    """A majority of the last leader's configuration has a command of its term, and the leader does not commit it."""
     history = context.history
-    change = next((each for each in reversed(history.all(ChangeAnswered)) if each.accepted), None)
-    if change is None or change.at_ns > history.end_ns - LATELY_NS:
+    if not history.starts or (leader := history.starts[-1].server) not in history.reached:
         return
-    leader = change.server
-    report, started = history.latest(MembersRead, leader), history.latest(Started, leader)
-    if report is None or (*report.members.voters, *report.members.old_voters) != (leader,):
+    term, applied = history.starts[-1].term, history.reached[leader][0]
+    start = next((each for each in history.starts if each.term == term and each.index > applied), None)
+    report = history.latest(MembersRead, leader)
+    if start is None or report is None or any(shown.term > term for shown in history.terms[leader]):
         return
-    applied = history.latest(Applied, leader)
-    if started and started.accepted and (applied is None or applied.index < started.index):
+    sent = [call for call in history.calls if call.is_append and (call.source, call.term) == (leader, term)]
+    entries = (each for call in sent if call.request.at_ns >= start.at_ns for each in call.entries().items())
+    index = next((index for index, entry in entries if field(entry, "command") == start.command), None)
+    answers: dict[int, Event] = {}
+    if index is not None:  # a single voter may never have sent the command
+        if any((call.number("commit") or 0) >= index for call in sent):
+            return
+        having = (call for call in reversed(sent) if call.accepted and (call.last or 0) >= index)
+        answers = {call.target: call.answer for call in having if call.answer}
+    changes = (each for each in reversed(history.of(leader)) if type(each) is MembersRead and each.is_new)
+    since = max([start, next(changes, start), *answers.values()], key=history.line)
+    if report.members.is_majority({leader, *answers}) and since.at_ns < history.end_ns - SECOND:
         text = (
-            f"{who(change)}: it began a change to {change.members}. It is a majority alone, but has not applied "
-            f"index {started.index}"
+            f"S{leader} accepted index {start.index} at {at(start)}. Since {at(since)} it uses {report.members}, and "
+            f"knows that a majority of them has this entry: {server_names({leader, *answers})}. But it has not "
+            "applied it"
         )
-        advice = "compute the commit index again when the configuration changes"
-        yield Cause("last_voter_waits", (leader,), text, advice, change, [started, report])
+        advice = "count the majority among the present voters, and count again when the configuration changes"
+        proofs = [start, report, *answers.values()]
+        yield Cause("majority_not_counted", (leader,), text, advice, since, proofs, rule=COMMIT)
 
 
 def leader_out_of_step(context: FailureContext) -> Iterator[Cause]:

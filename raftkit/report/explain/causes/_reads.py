@@ -13,10 +13,10 @@ from raftkit.report.explain._cause import (
     at,
     each_of,
     no_request,
+    server_names,
     who,
 )
 from raftkit.report.explain._history import Call, RunHistory
-from raftkit.text import listed
 from raftkit.trace import (
     Applied,
     Event,
@@ -163,15 +163,15 @@ def _at_old_leader(read: _StaleRead, successor: Call) -> Iterator[Cause]:
     if old and read.is_majority({*fresh, *old}):
         latest = max(old.values(), key=lambda call: call.request.at_ns)
         text = (
-            f"{deposed}. The answers from {_names(old)} arrived during the read, but their requests were sent before "
-            f"it, at {at(latest.request)} or earlier"
+            f"{deposed}. The answers from {server_names(old)} arrived during the read, but their requests were "
+            f"sent before it, at {at(latest.request)} or earlier"
         )
         advice = NEW_ROUND if drift_ppm is None else each_of(NEW_ROUND, FROM_REQUEST)
         yield read.cause("old_answers", text, advice, successor.request, *_answers(old.values()))
     if answers and not read.is_majority({*fresh, *old}):
         text = (
-            f"{deposed}. Only {_names({*fresh, *old})} had answered {since}; with S{read.ended.server} itself, that "
-            f"is no majority of {read.members}"
+            f"{deposed}. Only {server_names({*fresh, *old})} had answered {since}; with S{read.ended.server} "
+            f"itself, that is no majority of {read.members}"
         )
         advice = each_of("count each voter once, and no learner", "wait for more than half of the voters")
         proofs = _answers((old | fresh).values())
@@ -278,7 +278,3 @@ def no_entry_in_term(context: FailureContext) -> Iterator[Cause]:
 
 def _answers(calls: Iterable[Call]) -> list[Event]:
     return [call.answer for call in calls if call.answer]
-
-
-def _names(servers: Iterable[int]) -> str:
-    return listed(f"S{server}" for server in sorted(servers))
