@@ -5,7 +5,8 @@ and keep the order of their messages, as TCP does.
 """
 
 import collections
-import pathlib
+import contextlib
+import sys
 import tempfile
 from typing import Any
 
@@ -37,22 +38,25 @@ class Wire(Transport):
 
 
 class Server(SyncObj):
-    def __init__(self, name: str, names: str, journal: str | None = None, dump: str | None = None) -> None:
+    def __init__(self, name: str, names: str, folder: str | None = None) -> None:
         self.applied: list[str] = []
         self.wire = Wire(name)
         never = {"raftMinTimeout": 1e6, "raftMaxTimeout": 2e6, "connectionTimeout": 2e6}
         conf = SyncObjConf(
             autoTick=False,
-            journalFile=journal,
-            fullDumpFile=dump,
+            journalFile=folder and f"{folder}/{name}.journal",
+            fullDumpFile=folder and f"{folder}/{name}.dump",
             useFork=False,
             dynamicMembershipChange=True,
             **never,
         )
         others = [Node(other) for other in names if other != name]
         super().__init__(Node(name), others, conf, transport=self.wire)
-        for other in others:
-            self.wire._onNodeConnected(other)
+        for other in "ABCDE".replace(name, ""):
+            self.wire._onNodeConnected(Node(other))
+
+    def members(self) -> str:
+        return " ".join(sorted(node.id for node in (self.selfNode, *self.otherNodes)))
 
     @replicated
     def put(self, command: str) -> None:
@@ -63,13 +67,14 @@ def deliver(servers: dict[str, Server], sender: str, receiver: str) -> None:
     servers[receiver].wire._onMessageReceived(Node(sender), links[sender, receiver].popleft())
 
 
-def run(servers: dict[str, Server]) -> None:
-    """Let half a second pass."""
+def run(servers: dict[str, Server], seconds: float = 0.5, paused: str = "") -> None:
+    """Let time pass. A paused server gets messages, but no ticks."""
     global now
-    for _ in range(50):
+    for _ in range(round(seconds * 100)):
         now += 0.01
-        for server in servers.values():
-            server.doTick()
+        for name, server in servers.items():
+            if name != paused:
+                server.doTick()
         for link in list(links):
             while links[link] and link not in slow:
                 deliver(servers, *link)
@@ -91,7 +96,7 @@ def forgets_its_vote() -> None:
     """A server votes, restarts, and is asked by another candidate of the same term."""
     with tempfile.TemporaryDirectory() as folder:
         for candidate in "BC":
-            server = Server("A", "ABC", str(pathlib.Path(folder) / "journal"))
+            server = Server("A", "ABC", folder)
             request = {"type": "request_vote", "term": 5, "last_log_index": 9, "last_log_term": 4}
             server.wire._onMessageReceived(Node(candidate), request)
             print(
@@ -168,8 +173,7 @@ def drops_its_log_at_a_restart() -> None:
     """A follower stops after it has written a snapshot, and before it has cut its journal."""
     global slow
     with tempfile.TemporaryDirectory() as folder:
-        files = [str(pathlib.Path(folder) / name) for name in ("journal", "dump")]
-        servers = {"A": Server("A", "ABC"), "B": Server("B", "ABC", *files), "C": Server("C", "ABC")}
+        servers = {"A": Server("A", "ABC"), "B": Server("B", "ABC", folder), "C": Server("C", "ABC")}
         elect(servers, "A")
         servers["A"].put("x")
         run(servers)
@@ -183,7 +187,7 @@ def drops_its_log_at_a_restart() -> None:
         servers["B"].forceLogCompaction()
         servers["B"].doTick()
         before = servers["B"]._SyncObj__raftLog[-1][1]
-        servers["B"] = Server("B", "ABC", *files)
+        servers["B"] = Server("B", "ABC", folder)
         servers["B"].doTick()
         print(f"  B's log ended at index {before}, and now ends at {servers['B']._SyncObj__raftLog[-1][1]}")
         elect(servers, "C")
@@ -191,6 +195,26 @@ def drops_its_log_at_a_restart() -> None:
         run(servers)
         for name in "AC":
             print(f"  {name} has applied {servers[name].applied}")
+
+
+def stops_while_it_cuts_its_journal() -> None:
+    """A follower stops after it has emptied its journal, and before it has written the remaining entries again."""
+    with tempfile.TemporaryDirectory() as folder:
+        servers = {name: Server(name, "ABC", folder) for name in "ABC"}
+        elect(servers, "A")
+        servers["A"].put("x")
+        run(servers)
+        servers["B"].forceLogCompaction()
+        servers["B"].doTick()
+        servers["A"].put("y")
+        run(servers, paused="B")
+        journal = servers["B"]._SyncObj__raftLog
+        before, journal.add = journal[-1][1], lambda *entry: sys.exit()
+        with contextlib.suppress(SystemExit):
+            servers["B"].doTick()
+        servers["B"] = Server("B", "ABC", folder)
+        servers["B"].doTick()
+        print(f"  B's log ended at index {before}, and now ends at {servers['B']._SyncObj__raftLog[-1][1]}")
 
 
 def changes_members_alone() -> None:
@@ -209,12 +233,70 @@ def changes_members_alone() -> None:
         print(f"  {name} has applied {servers[name].applied}")
 
 
+def restarts_with_old_members() -> None:
+    """A, B and C add D and E. Then A and B restart, before they have saved their commit indexes."""
+    global slow
+    with tempfile.TemporaryDirectory() as folder:
+        servers = {name: Server(name, "ABC", folder) for name in "ABC"}
+        elect(servers, "A")
+        servers["D"], servers["E"] = Server("D", "ABC"), Server("E", "ABCD")
+        for name in "DE":
+            servers["A"].addNodeToCluster(Node(name))
+            run(servers, seconds=0.2)
+        print(f"  A uses {servers['A'].members()}")
+        for name in "AB":
+            servers[name] = Server(name, "ABC", folder)
+        print(f"  after its restart, A uses {servers['A'].members()}")
+        slow = between("A", "CDE") | between("B", "CDE")
+        elect(servers, "A")
+        elect(servers, "C")
+
+
+def applies_an_old_change_again() -> None:
+    """A follower has the entries that remove C and add it again, and learns that the first one is committed."""
+    global slow
+    servers = {name: Server(name, "ABC") for name in "ABC"}
+    elect(servers, "A")
+    slow = between("A", "BC")
+    servers["A"].removeNodeFromCluster(Node("C"))
+    run(servers)
+    for link in (("A", "B"), ("B", "A")):
+        while links[link]:
+            deliver(servers, *link)
+    servers["A"].addNodeToCluster(Node("C"))
+    slow.remove(("A", "B"))
+    run(servers)
+    print(f"  with the same log, A uses {servers['A'].members()} and B uses {servers['B'].members()}")
+
+
+def keeps_a_change_in_its_snapshot() -> None:
+    """A leader writes a snapshot while its removal of C is open. That entry is overwritten, and the server restarts."""
+    global slow
+    with tempfile.TemporaryDirectory() as folder:
+        servers = {name: Server(name, "ABC", folder) for name in "ABC"}
+        elect(servers, "A")
+        slow = between("A", "BC")
+        servers["A"].removeNodeFromCluster(Node("C"))
+        servers["A"].forceLogCompaction()
+        elect(servers, "B")
+        links.clear()
+        slow = set()
+        run(servers)
+        before, servers["A"] = servers["A"].members(), Server("A", "ABC", folder)
+        run(servers)
+        print(f"  A used {before} before its restart, and now uses {servers['A'].members()}")
+
+
 for finding in (
     forgets_its_vote,
     counts_an_old_answer,
     commits_without_comparing,
     drops_its_log_at_a_restart,
+    stops_while_it_cuts_its_journal,
     changes_members_alone,
+    restarts_with_old_members,
+    applies_an_old_change_again,
+    keeps_a_change_in_its_snapshot,
 ):
     links.clear()
     slow = set()
