@@ -1,0 +1,147 @@
+"""What raftkit has found out about a failure: its cause, its line, and the layer that has the bug."""
+
+from dataclasses import dataclass
+from enum import StrEnum
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ExplanationStep:
+    """A step on the way to a failure.
+
+    Attributes:
+        at_ns: When; None for what is said of a whole stretch of time.
+        line: The line of the trace that shows it, from 1; 0 when no single one does.
+        is_about_message: Whether the text is about the message of that line, and not about its server.
+    """
+
+    text: str
+    at_ns: int | None = None
+    line: int = 0
+    is_about_message: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CopyReply:
+    """What a copy of a server answered after the run.
+
+    Attributes:
+        server: The server that was copied.
+        peer: The server that the copy answered.
+        text: How the copy came to its answer.
+    """
+
+    server: int
+    peer: int
+    text: str
+
+
+@dataclass(frozen=True, slots=True)
+class BareCause:
+    """A cause that names only a server and a moment. The failure's ``observed`` says what the server did."""
+
+    server: int
+    at_ns: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Explanation:
+    """Why a test failed, for its author.
+
+    Attributes:
+        source: Section, figure or page that the rule comes from.
+        rule: What the paper asks, in our own words.
+        broken_by: Which server broke it at which moment, as far as the trace shows that.
+        moments: How it came about: of all that could have had an influence, what decided.
+        evidence: Lines of the trace by which the failure shows; what could have influenced these could have led to it.
+        cause_line: The line of the trace at which the wrong step was taken; 0 where that is not known.
+        key_lines: Lines of the few events that tell it in short, that of the cause always among them.
+        copy_reply: The wrong step, where only a copy of a server took it. Then ``cause_line`` is the event from which
+            the copy was made.
+        bare_cause: The server and the moment, where ``broken_by`` says no more than these.
+        cause: A short name for the kind of cause, such as ``second_vote``. Failures are grouped by it. It is empty if
+            no cause is known, and in results of older versions.
+        servers: The servers that the cause is about, the one to look at first; none if it is about the whole cluster.
+    """
+
+    source: str
+    rule: str
+    broken_by: str = ""
+    moments: tuple[ExplanationStep, ...] = ()
+    evidence: tuple[int, ...] = ()
+    look: str = ""
+    cause_line: int = 0
+    key_lines: tuple[int, ...] = ()
+    copy_reply: CopyReply | None = None
+    bare_cause: BareCause | None = None
+    cause: str = ""
+    servers: tuple[int, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SourceLine:
+    """A line of the implementation's source. All its texts are untrusted.
+
+    Attributes:
+        values: What the line tested or wrote at that moment, such as ``4 → 7``; may be empty.
+    """
+
+    file: str
+    line: int
+    function: str
+    text: str
+    values: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Code:
+    """The line of the implementation that took the wrong step. All its texts are untrusted.
+
+    Attributes:
+        file: The path from the implementation's folder.
+        lines: At most seven lines, this one among them. They may have gaps, and lie in several functions.
+    """
+
+    file: str
+    line: int
+    function: str
+    lines: tuple[SourceLine, ...] = ()
+
+
+class Layer(StrEnum):
+    """Where the bug of a failed key/value service is."""
+
+    RAFT = "raft"
+    SERVICE = "service"
+    UNDECIDED = "undecided"
+
+
+class Basis(StrEnum):
+    """What a blame rests on."""
+
+    RULE = "rule"  # a rule is broken that only one of the two can break
+    LINE = "line"  # the line of an exception or of a deadlock
+    REFERENCE = "reference"  # the test fails with raftkit's own code in place of the other layer
+    RATES = "rates"  # it fails much more often on the user's Raft than on raftkit's; this is no proof
+    NONE = "none"
+
+
+@dataclass(frozen=True, slots=True)
+class Blame:
+    """Whether Raft or the key/value service above it has failed.
+
+    Attributes:
+        text: What shows it, for people.
+        is_final: Whether all runs have been made that raftkit would make for this question.
+    """
+
+    layer: Layer
+    basis: Basis
+    text: str
+    is_final: bool = False
+
+    @property
+    def words(self) -> str:
+        """What follows the failure's kind in its first line."""
+        if self.layer is Layer.RAFT:
+            return "probably in Raft" if self.basis is Basis.RATES else "in Raft"
+        return "in the service" if self.layer is Layer.SERVICE else "in Raft or the service"

@@ -1,0 +1,102 @@
+"""What a check has found: a failure, or a remark that fails nothing."""
+
+from dataclasses import dataclass
+
+from raftkit.evidence import NO_EVIDENCE, Evidence
+from raftkit.model._explanation import Blame, Code, Explanation
+from raftkit.model._time import seconds
+
+TOTAL_LIMIT = "TotalLimit"
+"""The kind of failure for tests that together took more virtual time than ``--total-limit`` allows."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FailureLocation:
+    """The place in a suite, and the moment, at which something was noticed."""
+
+    suite: str
+    line: int
+    test: str
+    step: str
+    at_ns: int
+
+    def __str__(self) -> str:
+        step = f", step {self.step}" if self.step else ""
+        return f"{self.suite}:{self.line}  {self.test}{step}, t={seconds(self.at_ns)}"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Failure:
+    """What broke. The texts are for people; explanations read ``servers``, ``term``, ``index`` and ``evidence``.
+
+    Attributes:
+        kind: The error's name, for example ``AgreementFailed``.
+        summary: One sentence: what happened.
+        variant: Tells apart the ways in which one kind can come about, for grouping: a short name, or a message that
+            is not raftkit's, such as that of a panic. Its numbers do not count. Most kinds need none.
+        where: Place and moment, or None when it happened outside a step.
+        details: Stacks, thread tables, log tails: several lines, or empty.
+        thread_lines: The lines of ``details``, from 0, that introduce the stack of a thread.
+        explanation: The rule that it is about, and what led there.
+        learned: Meanings of the messages' fields that raftkit has learned, and that the failure may depend on.
+        servers: The servers that it is about; the first is the one to look at.
+        code: The line that took the wrong step, if a watched run has found it.
+        is_watch_deferred: Whether a watched run would have taken too long; ``raftkit why`` makes it.
+        blame: Raft or the service, if the implementation is a key/value service.
+    """
+
+    kind: str
+    summary: str
+    variant: str = ""
+    where: FailureLocation | None = None
+    expected: str = ""
+    observed: str = ""
+    advice: str = ""
+    details: str = ""
+    thread_lines: tuple[int, ...] = ()
+    explanation: Explanation | None = None
+    learned: tuple[str, ...] = ()
+    servers: tuple[int, ...] = ()
+    term: int | None = None
+    index: int | None = None
+    evidence: Evidence | None = None
+    code: Code | None = None
+    is_watch_deferred: bool = False
+    blame: Blame | None = None
+
+    @property
+    def title(self) -> str:
+        """How its first line begins: ``NotLinearizable in the service``."""
+        return f"{self.kind} {self.blame.words}" if self.blame else self.kind
+
+    @property
+    def findings(self) -> Evidence:
+        """The evidence, which is empty for a failure without any."""
+        return self.evidence or NO_EVIDENCE
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Remark:
+    """A habit that the lab's page advises against and its tests let pass: it fails nothing, and ends no test.
+
+    Attributes:
+        kind: What it is called, in the manner of an error: ``TooManyHeartbeats``.
+        summary: One sentence: what a server does.
+        expected: What is asked for, and where.
+        servers: As in :class:`Failure`, like ``term`` and ``evidence``: ``--fail-on-remarks`` makes it one.
+    """
+
+    kind: str
+    summary: str
+    expected: str
+    observed: str
+    advice: str
+    at_ns: int
+    servers: tuple[int, ...] = ()
+    term: int | None = None
+    evidence: Evidence | None = None
+
+    @property
+    def habit(self) -> str:
+        """By what two remarks are the same: their kind; a suite's own share one, and are told apart by their text."""
+        return self.summary if self.kind == "CheckFailed" else self.kind

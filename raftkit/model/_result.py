@@ -1,0 +1,115 @@
+"""How one run of a test has ended."""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from enum import StrEnum
+
+from raftkit.model._failure import Failure, Remark
+from raftkit.model._run_mode import Clock
+from raftkit.model._time import SECOND
+
+
+class Verdict(StrEnum):
+    """How a test ended."""
+
+    PASSED = "passed"
+    FAILED = "failed"  # a check or an oracle was broken: here is the evidence
+    TIMED_OUT = "timed_out"  # a limit struck
+    DEADLOCKED = "deadlocked"  # threads wait for each other forever
+    BUSY = "busy"  # code burned CPU without ever letting time pass
+    CRASHED = "crashed"  # the implementation raised, or ended its process
+    VACUOUS = "vacuous"  # nothing broke, but what the test is about never happened
+    NOT_APPLICABLE = "not_applicable"  # a sound design, or its language, rules out what the test is about
+    ERROR = "error"  # raftkit's own fault, or the machine's
+    NOT_RUN = "not_run"  # the run's total limit was crossed before
+
+    @property
+    def is_fine(self) -> bool:
+        """Whether nothing is left to ask of the implementation."""
+        return self in (Verdict.PASSED, Verdict.NOT_APPLICABLE)
+
+    @property
+    def is_inconclusive(self) -> bool:
+        """Whether this end says nothing about the implementation."""
+        return self in (Verdict.ERROR, Verdict.VACUOUS)
+
+    @property
+    def is_failure(self) -> bool:
+        """Whether this end counts against the implementation: it is neither fine nor inconclusive."""
+        return not (self.is_fine or self.is_inconclusive)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NotJudged:
+    """What the oracles of a run could not see.
+
+    Attributes:
+        what: The message that would have shown it.
+        instead: What was seen in its place, untrusted.
+        oracles: The oracles that would have needed it.
+        missing: The paper's names for what was looked for in it, and not found.
+        methods: The methods that ``instead`` lists because they are none of Raft's; untrusted.
+    """
+
+    what: str
+    instead: str
+    oracles: tuple[str, ...]
+    missing: tuple[str, ...] = ()
+    language: str = "Python"
+    methods: tuple[str, ...] = ()
+
+
+def unknown_methods_text(methods: Iterable[str]) -> str:
+    """Return :attr:`NotJudged.instead` for methods that are none of Raft's."""
+    return f"methods named {', '.join(methods)}"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Result:
+    """One test, one seed, one verdict.
+
+    Attributes:
+        id: The test's name, ``TestFigure82C``.
+        part: ``2A`` .. ``2D``, or the part a user's suite names.
+        title: The lab's title, ``Figure 8``.
+        reason: One sentence; empty for a pass.
+        rpcs: RPCs sent, also on cut links.
+        bytes: Argument bytes sent and reply bytes delivered.
+        commits: How far the highest applied index moved.
+        events: Lines of its trace, whether it was written or not.
+        trace_digest: SHA-256 of the trace's bytes; empty when there is no trace.
+        trace_file: Where the trace was left, or empty.
+        failure: The evidence, for every verdict but passed.
+        warnings: Sentences for the reader that do not change the verdict.
+        not_judged: What a pass says nothing about, since oracles could not see it.
+        remarks: What oracles noticed that does not fail the test, once for each kind.
+        clock: By which it ran. By the real one ``lab_ns`` is real time, and its seed does not repeat it.
+    """
+
+    id: str
+    part: str
+    title: str
+    verdict: Verdict
+    seed: int
+    reason: str = ""
+    lab_ns: int = 0
+    wall_seconds: float = 0.0
+    cpu_seconds: float = 0.0
+    servers: int = 0
+    rpcs: int = 0
+    bytes: int = 0
+    commits: int = 0
+    events: int = 0
+    trace_digest: str = ""
+    trace_file: str = ""
+    failure: Failure | None = None
+    warnings: tuple[str, ...] = ()
+    not_judged: tuple[NotJudged, ...] = ()
+    remarks: tuple[Remark, ...] = ()
+    clock: Clock = Clock.VIRTUAL
+    printed_lines: int = 0
+
+    @property
+    def lab_seconds(self) -> float:
+        """Virtual time in seconds, for people and for JSON."""
+        return self.lab_ns / SECOND
