@@ -7,6 +7,7 @@ never waits for a browser. It ends with the command.
 
 import contextlib
 import json
+import math
 import secrets
 import tempfile
 import threading
@@ -89,7 +90,7 @@ class LivePage:
         self._folders: list[Path] = []
         """The folders that have pictures, by number, so that a browser never names a path."""
         self._drawing = threading.Lock()
-        self._asked_at = 0.0
+        self._asked_at = -math.inf
         self._is_over = False
         self._has_told_the_end = threading.Event()
         self._server = _server(self)

@@ -3,7 +3,6 @@
 import os
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 import pytest
@@ -15,12 +14,11 @@ from raftkit.cli.commands import run
 def test_help_answers_at_once_and_loads_neither_pytest_nor_the_kernel(raftkit) -> None:
     code = (
         "import sys; from raftkit.cli.commands import run; run(['--help'])\n"
-        "assert not {'pytest', 'rich', 'yaml', 'structlog', 'greenlet', 'msgspec', 'distributed'} & set(sys.modules)"
+        "assert not {'pytest', 'rich', 'yaml', 'structlog', 'greenlet', 'msgspec', 'distributed'} & set(sys.modules)\n"
+        "import time; assert time.process_time() < 3"  # 0.1 s on a quiet machine
     )
-    started = time.monotonic()
     output = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout
 
-    assert time.monotonic() - started < 3  # 0.1 s on a quiet machine
     for command in ("test", "suites", "new"):
         assert f"\n  {command} " in output
 

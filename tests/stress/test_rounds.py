@@ -1,5 +1,6 @@
 """The loop of a stress run, and the local pool, with workers that run nothing."""
 
+import cProfile
 import io
 import itertools
 import resource
@@ -58,12 +59,12 @@ def test_a_run_that_is_lost_with_its_workers_is_an_error_and_others_are_made(tmp
     assert loop.trouble == ""
 
 
-def test_pool_loop_and_journal_take_more_than_2000_results_a_second(tmp_path):
-    """Measured in processor time, and without the pipes to runner children."""
-    began = time.process_time()
-    _, entries = stress(tmp_path, InstantWorker, runs=4000)
-    assert len(entries) == 4000
-    assert time.process_time() - began < 2.0
+def test_pool_loop_and_journal_make_few_calls_for_each_result(tmp_path):
+    """Calls are counted, because processor time varies by machine. A run itself makes tens of thousands."""
+    with cProfile.Profile() as profile:
+        _, entries = stress(tmp_path, InstantWorker, runs=2000)
+    assert len(entries) == 2000
+    assert sum(function.callcount for function in profile.getstats()) / len(entries) < 250  # 110 today
 
 
 def test_a_closed_output_ends_the_runs_under_way_and_removes_their_folders(tmp_path):
