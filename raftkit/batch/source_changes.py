@@ -3,6 +3,8 @@
 import re
 from pathlib import Path
 
+from raftkit.contract import locate
+from raftkit.errors import ContractError
 from raftkit.runner.recipe import Implementation
 
 _IMPORT = re.compile(r"^\s*(?:from\s+([\w.]+)\s+import\b(.*)|import\s+(.*))$", re.MULTILINE)
@@ -26,10 +28,19 @@ def _texts(version: Implementation) -> list[str]:
 
 
 def used_files(version: Implementation) -> set[str]:
-    """The implementation's own file, and what it imports from beside it, and so on."""
+    """The files of the Raft and its service, and what these import from beside them; in Go, their packages."""
     names = list(version.files)
     folder = Path(version.spec.partition(":")[0]).parent
-    used, waiting = set(names[:1]), names[:1]
+    try:
+        location = locate(version.spec)
+    except ContractError:  # it has been removed or broken since
+        return set(names)
+    own = {location.path, location.raft.path, (location.service.code if location.service else location).path}
+    if location.is_go:
+        root = location.roots[0]
+        return {name for name in names if any((root / name).is_relative_to(file.parent) for file in own)}
+    waiting = [name for name in names if folder / name in own]
+    used = set(waiting)
     while waiting:
         words = _imported_words(folder / waiting.pop())
         found = {name for name in names if words & set(Path(name).with_suffix("").parts)} - used

@@ -83,9 +83,14 @@ class TestComparison:
 
 @dataclass(slots=True)
 class KindComparison:
-    """One kind of failure: how often in each version, and the first case of each."""
+    """One kind of failure: how often in each version, and the first case of each.
+
+    Attributes:
+        folder: Of the run that ``broke`` describes; empty if it has none.
+    """
 
     broke: FailureSignature
+    folder: str = ""
     counts: list[int] = field(default_factory=lambda: [0, 0])
     first: list[SeededTest | None] = field(default_factory=lambda: [None, None])
 
@@ -151,7 +156,7 @@ class Comparison:
         return whole
 
     def _count_kind(self, entry: Entry, broke: FailureSignature) -> None:
-        kind = self.kinds.setdefault(broke.key_without_lines, KindComparison(broke))
+        kind = self.kinds.setdefault(broke.key_without_lines, KindComparison(broke, entry.folder))
         kind.counts[entry.version] += 1
         kind.first[entry.version] = kind.first[entry.version] or (entry.test, entry.seed)
 

@@ -2,6 +2,8 @@
 
 from typing import Any
 
+import msgspec
+
 from raftkit.bisect.compare import Compared, SeededTest, TestComparison
 from raftkit.bisect.run import Bisect
 from raftkit.report.json_report import SCHEMA_VERSION
@@ -23,6 +25,7 @@ def bisect_report(bisect: Bisect) -> dict[str, Any]:
         "kinds": [
             {"kind": kind.broke.kind, "place": kind.broke.place, "summary": kind.broke.summary}
             | {"old": kind.counts[0], "new": kind.counts[1]}
+            | ({"blame": msgspec.to_builtins(blame)} if (blame := bisect.blame(kind)) else {})
             for kind in found.kinds.values()
         ],
         "neighbourhood": [

@@ -7,7 +7,9 @@ from raftkit.batch.journal import JOURNAL_FILE, Entry, JournalReader
 from raftkit.batch.loop import StressLoop
 from raftkit.batch.planner import Chunk
 from raftkit.batch.progress import RunProgress
-from raftkit.bisect.compare import Change, Comparison
+from raftkit.bisect.compare import Change, Comparison, KindComparison
+from raftkit.model import Blame
+from raftkit.past_runs.text import blame_in
 from raftkit.report.totals import RunVerdict
 
 MOST_SEEDS = 20
@@ -48,6 +50,10 @@ class Bisect:
         for entry in JournalReader(self.progress.folder / JOURNAL_FILE, Entry).new(to_the_end=True):
             found.add(entry)
         return found
+
+    def blame(self, kind: KindComparison) -> Blame | None:
+        """Raft or the service, as found for the first failure of this kind; None in a test of a Raft."""
+        return blame_in(self.progress.folder / kind.folder) if kind.folder else None
 
     @property
     def verdict(self) -> RunVerdict:

@@ -15,6 +15,7 @@ from raftkit.batch.session import begin, lock_run, run_folder, say, write_report
 from raftkit.batch.source_changes import are_same
 from raftkit.batch.spec import BatchSpec, StressError
 from raftkit.batch.subjects import name_tests
+from raftkit.batch.summary import GROUPS_IN_SUMMARY
 from raftkit.batch.task import StressTask
 from raftkit.bisect.json_report import bisect_report
 from raftkit.bisect.run import Bisect
@@ -27,6 +28,7 @@ from raftkit.name_filter import NameFilter
 from raftkit.report.terminal import print_error
 from raftkit.stress.result_writer import ResultWriter
 from raftkit.stress.session import exit_code, first_lines, matching_tests
+from raftkit.stress.watch_groups import watch_folders
 from raftkit.stress.worker import StressWorker
 
 
@@ -73,6 +75,9 @@ def _run(options: BisectOptions, pool: Pool[StressTask], stack: ExitStack) -> in
             compared.run(loop)
     except KeyboardInterrupt:
         progress.interrupt()
+    if not progress.was_interrupted:
+        blamed = [kind.folder for kind in compared.compared().kinds.values() if compared.blame(kind)]
+        watch_folders(progress, blamed[:GROUPS_IN_SUMMARY], options.jobs)
     say(bisect_ending(compared))
     return exit_code(compared.verdict, loop, write_report(lambda: bisect_report(compared), options.json))
 
@@ -85,7 +90,7 @@ def _begin(options: BisectOptions, jobs: int, stack: ExitStack) -> Bisect | None
     if options.output:  # any other folder is new, and a comparison cannot be resumed
         lock_run(folder, stack)
     laid_out = folder / VERSIONS_FOLDER
-    old, new = version(options.old, laid_out / "old"), version(options.new, laid_out / "new")
+    old, new = version(options.old, laid_out / "old", tests), version(options.new, laid_out / "new", tests)
     if are_same(old, new):
         raise StressError(f"{options.old} and {options.new} have the same code")
     spec = BatchSpec(

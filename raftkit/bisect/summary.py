@@ -74,7 +74,7 @@ def _kind(bisect: Bisect, kind: KindComparison) -> Iterator[Line]:
     before, after = kind.counts
     word = _word(before, after)
     style = "red" if after > before else "green" if after < before else ""
-    yield f"{word}  {before:>5} → {after:<5}  {failure_title(kind.broke)}", style
+    yield f"{word}  {before:>5} → {after:<5}  {failure_title(kind.broke, bisect.blame(kind))}", style
     version = 1 if after else 0
     case = kind.first[version]
     if case is not None:

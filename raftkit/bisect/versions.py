@@ -4,6 +4,7 @@ import io
 import posixpath
 import subprocess
 import tarfile
+from collections.abc import Sequence
 from pathlib import Path
 
 from raftkit.batch.spec import StressError
@@ -11,13 +12,15 @@ from raftkit.batch.subjects import load_implementation
 from raftkit.errors import ContractError
 from raftkit.report.failure_layout import relative_path
 from raftkit.runner.recipe import Implementation
+from raftkit.runner.subject import name_for
+from raftkit.suite import Test
 
 VERSIONS_FOLDER = "versions"
 GIT_SECONDS = 60.0
 
 
-def version(named: str, folder: Path) -> Implementation:
-    """Find a version; one of a git revision is laid out in ``folder``, with the modules beside it.
+def version(named: str, folder: Path, tests: Sequence[Test] = ()) -> Implementation:
+    """Find a version for these tests; one of a git revision is laid out in ``folder``, with the modules beside it.
 
     Raises:
         ContractError: There is no such implementation.
@@ -25,13 +28,13 @@ def version(named: str, folder: Path) -> Implementation:
     """
     revision, colon, path = named.partition(":")
     try:
-        return load_implementation(named)
+        return load_implementation(name_for(named, tests))
     except ContractError:
         if not colon or not revision or not path:
             raise
     inside = _path_inside(revision, path)
     _lay_out(revision, posixpath.dirname(inside), folder)
-    found = load_implementation(str(folder / inside))
+    found = load_implementation(name_for(str(folder / inside), tests))
     return Implementation(named=relative_path(str(folder / inside)), spec=found.spec, files=found.files)
 
 

@@ -9,12 +9,13 @@ from raftkit.past_runs.text import watched_lines
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.lab_output import ending, heading
 from raftkit.report.reported_result import next_line
-from raftkit.report.server_names import short_headline
+from raftkit.report.server_names import blamed_headline
 from raftkit.report.short_failure import cause_and_code
 from raftkit.report.source_listing import line_style
 from raftkit.report.terminal import open_screen
 from raftkit.report.trace_diff import DifferenceText, describe_difference
 from raftkit.run_options import mode_options
+from raftkit.stored_texts import read_failure
 from raftkit.text import sanitize_line
 
 _Line = tuple[str, str]
@@ -50,9 +51,7 @@ def _code_lines(done: Replay) -> list[_Line]:
 
 
 def _headline(result: Result) -> str:
-    if (failure := result.failure) and failure.blame:
-        return sanitize_line(f"{failure.title}: {short_headline(failure.summary)}")
-    return sanitize_line(short_headline(result.reason))
+    return sanitize_line(blamed_headline(result.reason, result.failure))
 
 
 def _repeated(done: Replay) -> list[_Line]:
@@ -74,7 +73,7 @@ def _not_repeated(done: Replay, is_brief: bool) -> list[_Line]:
 
     kept, result = done.kept, done.result
     head = _plain(
-        f"    was: {sanitize_line(short_headline(kept.reason)) or kept.verdict}",
+        f"    was: {sanitize_line(blamed_headline(kept.reason, read_failure(kept.failure))) or kept.verdict}",
         f"    now: {_headline(result) or 'passed'}",
     )
     head += _code_lines(done)

@@ -17,7 +17,7 @@ from raftkit.report.decided import load_decided
 from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text, relative_path
 from raftkit.report.reported_result import ReportedResult, repeat_stored
 from raftkit.report.server_logs import server_logs
-from raftkit.report.server_names import short_headline
+from raftkit.report.server_names import blamed_headline
 from raftkit.report.short_failure import cause_and_code, in_short
 from raftkit.runner.recipe import Recipe
 from raftkit.stored_texts import read_failure
@@ -58,17 +58,19 @@ def _row(run: SavedRun, last: str) -> tuple[str, ...]:
         passed,
         f"{report.lab_seconds:.1f}",
         _seed(run),
-        _first(report),
+        _first(run, report),
     )
 
 
-def _first(report: RunReport) -> str:
+def _first(run: SavedRun, report: RunReport) -> str:
     """The first failure, and how many more there are."""
     failures = report.failures
     if not failures:
         return ""
     more = f" (and {report.failure_count - 1:,} more)" if report.failure_count > 1 else ""
-    return sanitize_line(f"{failures[0].name}: {short_headline(failures[0].reason)}{more}")
+    first = failures[0]
+    failure = read_failure(run.load_test(first).failure)  # its folder has the latest blame
+    return sanitize_line(f"{first.name}: {blamed_headline(first.reason, failure)}{more}")
 
 
 def _verdict(run: SavedRun, report: RunReport) -> str:

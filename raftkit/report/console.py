@@ -24,14 +24,14 @@ _COLOURS = ("cyan", "magenta", "yellow", "blue", "green", "bright_cyan", "bright
 _LOUD = {"error": "red", "critical": "bold red", "warning": "bright_yellow"}
 
 
-def log_line(at_ns: int, server: int, topic: str, text: str, fields: dict[str, str]) -> str:
+def log_line(at_ns: int, author: str, topic: str, text: str, fields: dict[str, str]) -> str:
     """Return the line::
 
     2.314208s  S2  vote        granted                          term=4 to=1
     """
     pairs = " ".join(f"{sanitize_line(key)}={sanitize_line(value)}" for key, value in fields.items())
     topic = sanitize_line(topic)[:TOPIC_WIDTH]
-    line = f"{at_ns / SECOND:11.6f}s  S{server:<2} {topic:<{TOPIC_WIDTH}}  {sanitize_line(text):<40}  {pairs}"
+    line = f"{at_ns / SECOND:11.6f}s  {author:<3} {topic:<{TOPIC_WIDTH}}  {sanitize_line(text):<40}  {pairs}"
     return line.rstrip()
 
 
@@ -149,9 +149,9 @@ class Console:
             self._screen.line(heading(part, title))
             self._headed = test
 
-    def log(self, at_ns: int, server: int, topic: str, text: str, fields: dict[str, str]) -> None:
+    def log(self, at_ns: int, author: str, topic: str, text: str, fields: dict[str, str]) -> None:
         """Print a line that the implementation logged."""
-        self._screen.line(log_line(at_ns, server, topic, text, fields), topic_style(topic))
+        self._screen.line(log_line(at_ns, author, topic, text, fields), topic_style(topic))
 
     def result(self, record: ReportedResult) -> None:
         """Print how a test went. Failures are explained at the end; behind the first of a cause they only count."""

@@ -5,6 +5,8 @@ Results and traces keep ``server 1``, word for word: these names are for what is
 
 import re
 
+from raftkit.model import Failure
+
 _ONE = re.compile(r"\bserver (\d+)\b")
 _CLERK = re.compile(r"\bclerk (\d+)\b")
 _SEVERAL = re.compile(r"(?:\bthe )?\bservers (\d+(?:(?:, | and )\d+)*)\b")
@@ -22,6 +24,13 @@ def with_clerks(text: str, servers: int) -> str:
 def short_headline(text: str) -> str:
     """Return a headline with short names; the implementation's own words in it stay as they are."""
     return _HEADLINE.sub(lambda found: short_server_names(found[0]), text, count=1)
+
+
+def blamed_headline(reason: str, failure: Failure | None) -> str:
+    """Return why a run did not pass, with short names. For a service, its kind is followed by the blame."""
+    if failure is not None and failure.blame:
+        return f"{failure.title}: {short_headline(failure.summary)}"
+    return short_headline(reason)
 
 
 def short_server_names(text: str) -> str:

@@ -14,7 +14,8 @@ OnLog = Callable[[LogEvent], None]
 class ServerOutput:
     """Passes each line to ``on_log`` once, even if the test begins again and repeats its lines."""
 
-    def __init__(self, on_log: OnLog | None) -> None:
+    def __init__(self, on_log: OnLog | None, servers: int) -> None:
+        self._servers = servers
         self._on_log = on_log
         self._forwarded = self._lines = self.printed_lines = 0
 
@@ -30,8 +31,14 @@ class ServerOutput:
         if self._on_log is not None and self._lines > self._forwarded:
             self._forwarded = self._lines
             fields = {key: str(value) for key, value in event.fields.items()}
+            clerk = event.server - self._servers if event.server >= self._servers else None
             self._on_log(
                 LogEvent(
-                    at_ns=event.at_ns, server=event.server, topic=event.topic, text=event.text, fields=fields
+                    at_ns=event.at_ns,
+                    server=event.server,
+                    topic=event.topic,
+                    text=event.text,
+                    fields=fields,
+                    clerk=clerk,
                 )
             )

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import typer
 
-from raftkit.batch.cores_and_signals import cores, interrupt_on_signals
+from raftkit.batch.cores_and_signals import interrupt_on_signals
 from raftkit.batch.counts import Line
 from raftkit.batch.live_page import open_page
 from raftkit.batch.live_view import open_view
@@ -102,7 +102,7 @@ def _run(options: StressOptions, pool: Pool[StressTask], stack: ExitStack) -> in
         except KeyboardInterrupt:
             progress.interrupt()
         if not progress.was_interrupted:
-            watch_groups(progress, min(options.jobs or cores(), cores()))  # here: the pool is closed
+            watch_groups(progress, options.jobs)  # here: the pool is closed
         code = finish(progress, loop, options.json)
         return Exit.INTERRUPTED if view.is_broken else code
 

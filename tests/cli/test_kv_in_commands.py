@@ -35,6 +35,7 @@ def test_a_failure_of_stress_can_be_replayed_read_and_shrunk(tmp_path: Path) -> 
     assert stress.startswith("raftkit: kv.py ")
     assert f"×  {FIRST_LINE}" in stress
     assert '"layer": "service"' in (tmp_path / "out.json").read_text()
+    assert FIRST_LINE in raftkit("runs")
     assert FIRST_LINE in raftkit("replay")
     assert "took effect more than once" in raftkit("why")
     logs = raftkit("logs", "last")
@@ -42,6 +43,22 @@ def test_a_failure_of_stress_can_be_replayed_read_and_shrunk(tmp_path: Path) -> 
     assert " S3 " not in logs
     raftkit("shrink", "--for", "2s", "-j", "1", "-o", "small.yaml")
     assert "NotLinearizable, shrunk" in (tmp_path / "small.yaml").read_text()
+
+
+@pytest.mark.slow
+def test_bisect_says_which_layer_was_mended(tmp_path: Path) -> None:
+    write(tmp_path / "old", raft=RAFT, kv=WRONG)
+    write(tmp_path / "new", raft=RAFT, kv=SERVICE)
+    options = ("--seeds", "1", "-j", "1", "--json", "out.json")
+    assert FIRST_LINE in run_raftkit("bisect", "old", "new", TEST, *options, cwd=tmp_path).stdout
+    assert json.loads((tmp_path / "out.json").read_text())["kinds"][0]["blame"]["layer"] == "service"
+
+
+@pytest.mark.slow
+def test_live_logs_call_a_clerk_by_its_name(tmp_path: Path) -> None:
+    write(tmp_path, kv=SERVICE.replace("self._number += 1", "self._number += 1; print('calls')"))
+    printed = run_raftkit("test", TEST, "--seed", "1", "-v", cwd=tmp_path).stdout
+    assert set(re.findall(r"s  (\w+) +PRNT +calls", printed)) == {"C0", "C1", "C2"}
 
 
 @pytest.mark.slow

@@ -218,7 +218,7 @@ def test_what_was_not_run_counts_against_a_run_and_what_could_not_be_judged_does
 
 
 def test_a_log_line_has_fixed_columns_and_a_topic_its_colour() -> None:
-    assert log_line(2_314_208_000, 2, "vote", "granted", {"term": "4", "to": "1"}) == (
+    assert log_line(2_314_208_000, "S2", "vote", "granted", {"term": "4", "to": "1"}) == (
         "   2.314208s  S2  vote        granted                                   term=4 to=1"
     )
     assert topic_style("vote") == topic_style("vote")

@@ -26,7 +26,12 @@ def serve(order: SpawnRequest, link: ChildPipe) -> None:
 
 def _run(assignment: Assignment) -> Answer:
     try:
-        result = run_once(assignment.request, assignment.test, assignment.lessons, ServerOutput(None))
+        result = run_once(
+            assignment.request,
+            assignment.test,
+            assignment.lessons,
+            ServerOutput(None, assignment.test.servers),
+        )
     except NotLearned:
         return LessonMissing()
     if result.verdict is not Verdict.PASSED:

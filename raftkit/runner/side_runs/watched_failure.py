@@ -4,7 +4,6 @@ import time
 from contextlib import suppress
 from dataclasses import replace
 
-from raftkit.contract import locate
 from raftkit.model import Result
 from raftkit.report.explain import result_in_go
 from raftkit.runner import progress
@@ -36,4 +35,4 @@ def watch_failure(request: RunRequest, result: Result) -> Result:
     with suppress(OSError):
         write_states(result.trace_file, states)
     watched = replace(result, failure=failure)
-    return result_in_go(watched) if locate(request.implementation).is_go else watched
+    return result_in_go(watched) if request.location.is_go else watched
