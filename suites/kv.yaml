@@ -20,9 +20,11 @@ shared:
       - repeat: 5
         steps:
           - use: begin
-      - repeat: 28
+      - if: snapshots_saved == saved_before
         steps:
-          - {if: snapshots_saved == saved_before, steps: [{use: begin}]}
+          - repeat: 28
+            steps:
+              - {if: snapshots_saved == saved_before, steps: [{use: begin}]}
   calm:
     steps:
       - heal
@@ -440,11 +442,16 @@ tests:
     servers: 3
     clerks: 4
     cost: 5
+    must_bite: any
     must_happen: [write_acknowledged, leader_cut_off]
     steps:
       - repeat: 2
         steps:
-          - call: put
+          # Each clerk learns which server leads.
+          - parallel: 4
+            as: me
+            steps:
+              - call: {kind: put, clerk: me, key: me}
           - check_one_leader: {save: leader}
           - partition: {shape: isolate, around: leader}
           - limit_clerk: {clerk: 0, to: [leader + 1, leader + 2]}
@@ -459,11 +466,13 @@ tests:
           - repeat: 3
             steps:
               - call: {kind: append, key: 3}
-          # The old leader gets those entries at once, while its handlers still wait.
+          # The old leader gets those entries while its handlers still wait. It cannot yet disturb the new one.
           - heal
+          - partition: {shape: isolate, around: leader, lost: sent}
           - repeat: 2
             steps:
               - call: {kind: append, key: 3}
+          - sleep: 150ms
           - use: calm
 
   TestDeposedLeaderStormKV:
@@ -534,15 +543,14 @@ tests:
     title: results come before their handlers wait for them, and after these have given up
     servers: 3
     clerks: 2
-    network: steady
-    cost: 10
+    handlers: slow
+    cost: 5
     must_happen: [write_acknowledged]
     steps:
-      # Threads are paused now and then. A commit on this network takes less than a millisecond.
       - parallel: 2
         as: me
         steps:
-          - repeat: 25
+          - repeat: 6
             steps:
               - call: {kind: put, clerk: me, key: me}
       # The leader stays, but learns late that its followers have the entries.
@@ -579,6 +587,19 @@ tests:
           - heal
       - restart: all
       - use: calm
+      # A follower needs the leader's snapshot, and crashes at its first save, before it has a snapshot of its own.
+      - check_one_leader: {save: leader}
+      - crash: leader + 1
+      - use: write_until_snapshot
+      - restart: leader + 1
+      - crash: {servers: leader + 1, when: after_save}
+      - repeat: 10
+        steps:
+          - {if: crashed < 1, steps: [{call: get}, {sleep: 300ms}]}
+      - restart: crashed
+      - call: get
+      - sleep: 300ms
+      - use: calm
 
   TestLateSnapshotsStormKV:
     title: snapshots arrive late and twice
@@ -595,6 +616,20 @@ tests:
       - {drop: {rpc: clerk, reply: true, chance: 10%}}
     steps:
       - use: begin
+      # The leader takes a snapshot at a write whose acknowledgement it has missed, and sends it. The follower's own
+      # snapshot ends earlier. Its service has got further entries when the leader's snapshot arrives.
+      - check_one_leader: {save: leader}
+      - repeat: 3
+        steps:
+          - call: {kind: put, key: 100, bytes: 1000}
+          - sleep: 150ms
+          - call: {kind: put, key: 100, bytes: 450}
+          - sleep: 15ms
+          - drop: {rpc: append_entries, reply: true, from: leader + 1, count: 1}
+          - delay: {rpc: install_snapshot, reply: false, by: 250ms, for: 100ms}
+          - call: {kind: put, key: 100, bytes: 450}
+          - call: get
+          - sleep: 400ms
       - check_one_leader: {save: leader}
       - partition: {shape: isolate, around: leader + 1}
       - use: write_until_snapshot

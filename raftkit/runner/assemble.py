@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING
 
 from raftkit.cluster import Cluster, ClusterOptions, Simulation
 from raftkit.cluster.raft_group import ObservedGroup, RaftGroup, ServiceOptions
-from raftkit.contract import DataModel, edition_of, locate
+from raftkit.contract import DataModel, edition_of
 from raftkit.runner import progress
 from raftkit.runner.make_world import make_world
 from raftkit.runner.request import RunRequest
@@ -50,7 +50,7 @@ def assemble_test(
         snapshots=test.takes_snapshots,
         staggered=test.service in ("staggered", "slow"),
         slow=test.service == "slow",
-        loose_applies=edition_of(locate(request.implementation)).allows_loose_applies,
+        loose_applies=edition_of(request.location).allows_loose_applies,
     )
     return _group(simulation, seed, trace, test, cluster_options, service_options)
 
@@ -70,7 +70,12 @@ def _group(
     options: ClusterOptions,
     services: ServiceOptions,
 ) -> RaftGroup:
-    options = replace(options, is_service=test.clerks > 0, max_state=test.max_raft_state)
+    options = replace(
+        options,
+        is_service=test.clerks > 0,
+        max_state=test.max_raft_state,
+        slow_handlers=test.handlers == "slow",
+    )
     group = ObservedGroup if test.clerks else RaftGroup
     return group(Cluster(simulation, seed, trace, options), range(test.servers), services)
 

@@ -37,8 +37,17 @@ class Pauses:
         self._random = random_stream(f"{seed}/pauses")
         self.at_start = self._of(LATE_STARTS)
         self.at_wake = self._of(LATE_WAKES)
-        self.at_lock = self._of(SLOW_LOCKS)
+        self.at_lock = self._at_any_lock = self._of(SLOW_LOCKS)
         self.at_save = self._of(SLOW_SAVES)
+
+    def delay_next_lock(self, ns: int, is_meant: Callable[[], bool]) -> None:
+        """Let the next lock be taken ``ns`` late, if ``is_meant`` then holds for the running thread."""
+
+        def draw_once() -> int:
+            self.at_lock = self._at_any_lock
+            return ns if is_meant() else self.at_lock()
+
+        self.at_lock = draw_once
 
     def _of(self, share: float) -> Callable[[], int]:
         """Return what draws one kind of pause, in nanoseconds; 0 for none.

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from raftkit.oracles import describe_fact, describe_oracle
 from raftkit.suite._model import Test
 from raftkit.suite._step import Step
+from raftkit.text import pluralize
 
 MAX_LINES = 2_000
 """Lines shown of one test; a test of a reader's own could use shared steps without end."""
@@ -43,7 +44,11 @@ def describe_test(test: Test) -> str:
 
 def _cluster(test: Test) -> str:
     parts = [f"{test.servers} server{'s' if test.servers > 1 else ''}", f"{test.network} network"]
-    if test.takes_snapshots:
+    if test.clerks:
+        parts.append(pluralize(test.clerks, "clerk"))
+        parts += [f"snapshots near {test.max_raft_state} bytes of Raft state"] * test.takes_snapshots
+        parts += ["slow handlers"] * (test.handlers == "slow")
+    elif test.takes_snapshots:
         staggered = ", at different indexes on each server" if test.service in ("staggered", "slow") else ""
         slow = ", and is sometimes slow" if test.service == "slow" else ""
         parts.append(f"a service that takes a snapshot every ten entries{staggered}{slow}")

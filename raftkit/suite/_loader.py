@@ -11,7 +11,16 @@ from raftkit.oracles import FACTS, ORACLES
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import read_plagues
 from raftkit.suite._field_types import ExpressionSpec, identifier, text, word, words
-from raftkit.suite._model import Judgement, NetworkKind, ServiceKind, Share, Suite, Test, every_step
+from raftkit.suite._model import (
+    HandlerPace,
+    Judgement,
+    NetworkKind,
+    ServiceKind,
+    Share,
+    Suite,
+    Test,
+    every_step,
+)
 from raftkit.suite._service_tests import check_service_test, read_clerks, read_max_raft_state
 from raftkit.suite._step import Shared, Step, check_steps, read_step
 from raftkit.suite._timeout_order import read_timeouts
@@ -264,6 +273,7 @@ _TEST_FIELDS: dict[str, Callable[[YamlNode], Any]] = {
     "needs": lambda node: words(node, tuple(NEEDS)),
     "clerks": read_clerks,
     "max_raft_state": read_max_raft_state,
+    "handlers": lambda node: word(node, get_args(HandlerPace)),
     "cost": _cost,
     "deviations": _whole_number,
     "schedule": _schedule,

@@ -13,6 +13,7 @@ from raftkit.suite.steps.servers import Restart
 
 NetworkKind: TypeAlias = Literal["reliable", "unreliable", "steady"]
 ServiceKind: TypeAlias = Literal["plain", "snapshotting", "staggered", "slow"]
+HandlerPace: TypeAlias = Literal["usual", "slow"]
 FIRST_SCHEDULE = 1
 """What a seed was turned into before schedules had numbers."""
 ROUGH_PARTS = ("2B", "2C", "2D")
@@ -37,6 +38,7 @@ class Test:
         service: Whether the service takes snapshots, and whether all servers take them at the same indexes.
         clerks: How many clerks its steps can use; with any, it is a test of a key/value service.
         max_raft_state: The bytes of Raft state at which that service takes a snapshot; -1 for never.
+        handlers: Whether the threads of that service are sometimes held up when ``start`` returns.
         needs: The optional parts of the contract without which it is not applicable.
         voters: The first configuration, if it changes members; the other servers are spare.
         cost: CPU time relative to an ordinary test; a runner starts the longest first.
@@ -63,6 +65,7 @@ class Test:
     service: ServiceKind = "plain"
     clerks: int = 0
     max_raft_state: int = -1
+    handlers: HandlerPace = "usual"
     needs: tuple[str, ...] = ()
     voters: tuple[int, ...] | None = None
     cost: float = 1.0

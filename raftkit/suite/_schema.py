@@ -14,7 +14,7 @@ from raftkit.suite._background_faults import PAUSE
 from raftkit.suite._field_types import MAX_TEXT, Schema
 from raftkit.suite._fields import object_schema, specs
 from raftkit.suite._loader import MAX_COST, MAX_SERVERS
-from raftkit.suite._model import Judgement, NetworkKind, ServiceKind, Share
+from raftkit.suite._model import HandlerPace, Judgement, NetworkKind, ServiceKind, Share
 from raftkit.suite._service_tests import MAX_CLERKS
 from raftkit.suite._step import STEPS, Step, sentence
 from raftkit.suite.steps import FaultStep
@@ -113,6 +113,12 @@ def _test() -> Schema:
                 {"type": "integer", "minimum": -1, "not": {"const": 0}},
                 "In a test with `clerks`: the service takes a snapshot when the saved Raft state nears this many "
                 "bytes. Default: -1, which means never.",
+            ),
+            "handlers": _described(
+                {"enum": list(get_args(HandlerPace))},
+                "In a test with `clerks`: with `slow`, every third call of `start()` that a server's Raft accepts "
+                "returns 40 ms late, and its thread takes its next lock as late. So a command can be applied before "
+                "its handler waits for it. Default: usual.",
             ),
             "voters": _described(
                 {

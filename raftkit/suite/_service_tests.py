@@ -9,6 +9,7 @@ from raftkit.suite.steps.clerks import ClerkStep
 
 MAX_CLERKS = 20
 RAFT_FIELDS = ("service", "needs", "voters")
+SERVICE_FIELDS = ("max_raft_state", "handlers")
 RAFT_STEPS = frozenset({
     "agree", "start", "check_liveness", "check_majority", "start_clients", "stop_clients", "check_log_holds",
     "start_workload", "check_linearizable", "check_committed", "wait_committed",
@@ -33,7 +34,7 @@ def read_max_raft_state(node: YamlNode) -> int:
 def check_service_test(test: Test, fields: Mapping[str, YamlNode]) -> None:
     """Refuse what only a test with ``clerks`` can have, or only one without."""
     misfit = "is not for a test with `clerks`" if test.clerks else "is only for a test with `clerks`"
-    for name in RAFT_FIELDS if test.clerks else ("max_raft_state",):
+    for name in RAFT_FIELDS if test.clerks else SERVICE_FIELDS:
         if name in fields:
             raise fields[name].place.error(f"`{name}` {misfit}")
     for step in test.all_steps:

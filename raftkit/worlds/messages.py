@@ -45,7 +45,9 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
 
     ``servers`` counts the machines with a Raft; the numbers of clerks follow theirs. A clerk's ``peers`` are these
     servers, in the order in which it gets them. A key/value server takes a snapshot near ``max_state`` bytes of saved
-    Raft state, and none at -1. ``voters`` are those of the first configuration; None means all servers.
+    Raft state, and none at -1. Each ``start`` that its Raft accepts returns late by the next of ``start_pauses_ns``,
+    which repeat; that thread's next lock is as late.
+    ``voters`` are those of the first configuration; None means all servers.
     """
 
     call: int
@@ -62,6 +64,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     peers: tuple[int, ...] = ()
     max_state: int = -1
     voters: tuple[int, ...] | None = None
+    start_pauses_ns: tuple[int, ...] = ()
 
 
 class KillServer(_Message, frozen=True, tag="KillServer", gc=False):
@@ -264,12 +267,13 @@ class ApplySeen(_Message, frozen=True, tag="ApplySeen", gc=False):
 
 
 class SnapshotSeen(_Message, frozen=True, tag="SnapshotSeen", gc=False):
-    """A key/value server calls ``snapshot`` of its Raft."""
+    """A key/value server calls ``snapshot`` of its Raft, with ``size`` bytes whose CRC-32 is ``checksum``."""
 
     server: int
     incarnation: int
     index: int
     size: int
+    checksum: int
 
 
 class Persisted(_Message, frozen=True, tag="Persisted", gc=False):

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from typing import Any
+from zlib import crc32
 
 import msgspec
 import pytest
@@ -158,6 +159,10 @@ def test_saved_sizes_are_bounded(max_state: int, state: int, snapshot: int, kind
     assert bench.kind_after(save, bench.put, lambda: bench.clerks.check(500)) == kind
 
 
+def taken(index: int, snapshot: bytes) -> SnapshotSeen:
+    return SnapshotSeen(0, 1, index, len(snapshot), crc32(snapshot))
+
+
 def applied(index: int, command: str = "", *, server: int = 0, life: int = 1) -> ApplySeen:
     return ApplySeen(server, life, index, encode(command or f"c{index}"))
 
@@ -178,7 +183,7 @@ def installed(index: int) -> ApplySeen:
             "StateMachineSafetyViolated",
             "StateMachineSafetyViolated",
         ),
-        ([applied(1), SnapshotSeen(0, 1, 2, 10)], "SnapshotAhead", "SnapshotAhead"),
+        ([applied(1), taken(2, bytes(10))], "SnapshotAhead", "SnapshotAhead"),
     ],
 )
 def test_what_a_service_takes_is_checked(reports: list[Any], kind: str, kind_until_2021: str) -> None:
@@ -189,33 +194,39 @@ def test_what_a_service_takes_is_checked(reports: list[Any], kind: str, kind_unt
 
 def test_a_snapshot_without_a_limit_fails() -> None:
     bench = Bench(max_state=-1)
-    assert bench.kind_after(lambda: bench.report(applied(1), SnapshotSeen(0, 1, 1, 10))) == "UnwantedSnapshot"
+    assert bench.kind_after(lambda: bench.report(applied(1), taken(1, bytes(10)))) == "UnwantedSnapshot"
 
 
 def test_refused_starts_and_repeated_snapshots_are_not_recorded() -> None:
     bench = Bench()
     refused, accepted = (StartSeen(0, 1, encode("c1"), 1, 1, each) for each in (False, True))
-    snapshot = SnapshotSeen(0, 1, 1, 10)
+    snapshot = taken(1, bytes(10))
     assert bench.run(lambda: bench.report(refused, refused, applied(1), accepted, snapshot, snapshot)) is None
     assert [len(bench.of(kind)) for kind in (Started, Applied, SnapshotTaken)] == [1, 1, 1]
 
 
 @pytest.mark.parametrize(
-    ("size", "first", "restored"),
-    [(10, 2, 1), (10, 4, 3), (10, 3, None), (10, 1, None), (20, 3, 2), (20, 2, None), (99, 3, 2)],
+    ("saved", "first", "restored"),
+    [
+        (b"a", 2, 1),
+        (b"a", 4, 3),
+        (b"a", 3, None),
+        (b"a", 1, None),
+        (b"b", 3, 2),
+        (b"b", 2, None),
+        (b"c", 3, 2),
+    ],
 )
 def test_after_a_restart_commands_follow_the_saved_snapshot(
-    size: int, first: int, restored: int | None
+    saved: bytes, first: int, restored: int | None
 ) -> None:
-    """The snapshots of indexes 1 and 3 have one size; none has 99 bytes, so that Raft has wrapped the bytes."""
+    """The snapshots of indexes 1 and 3 are equal, and all have one size. A Raft that saves `c` has changed the bytes."""
     bench = Bench()
     reports = [
-        each
-        for index in (1, 2, 3)
-        for each in (applied(index), SnapshotSeen(0, 1, index, 20 - index % 2 * 10))
+        each for index in (1, 2, 3) for each in (applied(index), taken(index, b"a" if index % 2 else b"b"))
     ]
     kind = bench.kind_after(
-        lambda: bench.save(0, b"state", bytes(size)),
+        lambda: bench.save(0, b"state", saved),
         lambda: bench.report(*reports),
         lambda: bench.cluster.restart(0),
         lambda: bench.report(applied(first, life=2)),

@@ -83,6 +83,7 @@ def test_a_result_says_which_half_was_raftkits(tmp_path: Path) -> None:
     [
         ("steps: [call: get]", "`call` is only for a test with `clerks`"),
         ("max_raft_state: 1000, steps: [heal]", "`max_raft_state` is only for a test with `clerks`"),
+        ("handlers: slow, steps: [heal]", "`handlers` is only for a test with `clerks`"),
         ("clerks: 1, steps: [check_liveness]", "`check_liveness` is not for a test with `clerks`"),
         ("clerks: 1, service: slow, steps: [heal]", "`service` is not for a test with `clerks`"),
         ("clerks: 0, steps: [heal]", "expected 1 to 20 clerks"),

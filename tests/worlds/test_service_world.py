@@ -1,6 +1,7 @@
 """A key/value server and a clerk in the inline world: what is seen of them, and each way to break the contract."""
 
 import textwrap
+from zlib import crc32
 
 import msgspec
 import pytest
@@ -94,7 +95,7 @@ def test_the_world_sees_what_passes_between_service_and_raft(service, raft):
     assert (type(request), type(reply)) == (RpcRequest, RpcReply)
     assert started == StartSeen(0, 1, command, 1, 2, True)
     assert applied == ApplySeen(0, 1, 1, command)
-    assert snapshot == SnapshotSeen(0, 1, 1, 5)
+    assert snapshot == SnapshotSeen(0, 1, 1, 5, crc32(b"state"))
     assert answer.value == pack("A")
 
 
@@ -233,7 +234,7 @@ def validate(output):
         (StartSeen(0, 1, b"", -1, 1, False), StartSeen(2, 1, b"", 1, 1, True)),
         (ApplySeen(0, 1, 1, b""), ApplySeen(1, 1, 1, b"")),
         (ApplySeen(0, 1, 1, None, 5, 1), ApplySeen(0, 1, 1, None, -5, 1)),
-        (SnapshotSeen(0, 1, 1, 5), SnapshotSeen(0, 2, 1, 5)),
+        (SnapshotSeen(0, 1, 1, 5, 0), SnapshotSeen(0, 2, 1, 5, 0)),
         (ApplyMessage(1, 1, 1, b""), ApplyMessage(0, 1, 1, b"")),
         (Persisted(0, 1, b"", None), Persisted(2, 1, b"", None)),
         (RpcRequest(1, 2, 1, 0, "ask", b"", b""), RpcRequest(1, 0, 1, 2, "ask", b"", b"")),

@@ -35,7 +35,7 @@ class AppliedLogs:
         committed_command: For each index, the first server that applied it, and the command.
         offered: All commands that were passed to ``start``, encoded.
         checks_offers: Whether each applied command must be among them.
-        snapshot_indexes: By its size, the indexes at which a service of the user's has taken a snapshot.
+        snapshot_indexes: By its checksum, the indexes at which a service of the user's has taken a snapshot.
         gap: The server and the index, after a server has skipped an index.
     """
 

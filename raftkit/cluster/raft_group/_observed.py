@@ -1,11 +1,12 @@
 """A Raft group below a key/value service of the user's. The world reports what passes between service and Raft.
 
 The reports become the events of the harness's own service, and get the same checks. The bytes of a snapshot are the
-service's own, so only their index and size are known.
+service's own, so only their index, size and checksum are known.
 """
 
 from collections.abc import Sequence
 from typing import Any
+from zlib import crc32
 
 from raftkit.cluster import Cluster
 from raftkit.cluster.raft_group._group import RaftGroup
@@ -73,10 +74,10 @@ class _ObservedService:
         """Do nothing: the world ends the service."""
 
     def _saved_indexes(self) -> set[int]:
-        snapshot, by_size = self._cluster.disk(self._server)[1], self._group.logs.snapshot_indexes
+        snapshot, known = self._cluster.disk(self._server)[1], self._group.logs.snapshot_indexes
         if not snapshot:
             return set()
-        return set(by_size.get(len(snapshot)) or {0}.union(*by_size.values()))  # a Raft may wrap the bytes
+        return set(known.get(crc32(snapshot)) or {0}.union(*known.values()))  # a Raft may wrap the bytes
 
     def _restore(self, index: int) -> None:
         self.last_applied, self._restored = index, set()
@@ -118,7 +119,7 @@ class _ObservedService:
             raise _unwanted_snapshot(seen)
         if seen.index > max([self.last_applied, *self._restored]):
             raise _snapshot_ahead(seen, self.last_applied)
-        self._group.logs.snapshot_indexes.setdefault(seen.size, set()).add(seen.index)
+        self._group.logs.snapshot_indexes.setdefault(seen.checksum, set()).add(seen.index)
         if seen.index > self._last_snapshot:  # a service may offer the same snapshot many times
             self._last_snapshot = seen.index
             self._cluster.trace.emit(SnapshotTaken(self._cluster.now_ns, self._server, seen.index, seen.size))

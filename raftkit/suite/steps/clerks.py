@@ -110,7 +110,8 @@ class LimitClerk(ClerkStep):
         self.clerks(context).limit(self.clerk_number(self.clerk, context), context.servers(self.to))
 
     def words(self, n: int | None) -> str:
-        return f"let clerk {self.clerk.words(n)} reach only {self.to.words(n)}"
+        servers = "no server" if self.to.constant(n) in ([], ()) else f"only {self.to.words(n)}"
+        return f"let clerk {self.clerk.words(n)} reach {servers}"
 
 
 @step("check_service")

@@ -96,7 +96,7 @@ def _observe(seen: Replacements, location: Location, files: list[Path], *, asks:
     start.begin_with(seen, f"defer raftkitStarted({start.parameters[0]}, &{', &'.join(start.results)})")
     snapshot = find_function(seen, files, "Snapshot", "Raft")
     if snapshot is not None and len(snapshot.parameters) == 2:
-        snapshot.begin_with(seen, "raftkitSnapshots({}, len({}))".format(*snapshot.parameters))
+        snapshot.begin_with(seen, "raftkitSnapshots({}, []byte({}))".format(*snapshot.parameters))
     if asks and (asked := find_function(seen, files, "CondInstallSnapshot", "Raft")):
         asked.begin_with(seen, f"defer raftkitInstalls(&{asked.results[0]})")
     seen.put(package / "raftkit_observer.go", our_source("kv/lab/observer.go", package_name(package)))

@@ -5,7 +5,9 @@ The world makes the Raft and the channel, and so it sees all that passes between
 
 from collections import deque
 from collections.abc import Callable
+from itertools import cycle
 from typing import TYPE_CHECKING, Any, NoReturn
+from zlib import crc32
 
 import msgspec
 
@@ -52,9 +54,8 @@ class ServiceServer(Server):
     def construct_service(self, message: CreateServer) -> None:
         """Construct the ``KVServer``, after its Raft; its own exceptions pass through."""
         persister = ReadOnlyPersister(self.persister)
-        self.kv = self.kv_class(
-            ObservedRaft(self), ApplyReceiver(self.apply_ch), persister, message.max_state
-        )
+        raft = ObservedRaft(self, message.start_pauses_ns)
+        self.kv = self.kv_class(raft, ApplyReceiver(self.apply_ch), persister, message.max_state)
 
     def clerk_handler(self, method: str) -> Handler:
         """Like ``handler``, for a call from a clerk."""
@@ -74,10 +75,11 @@ class ServiceServer(Server):
 class ObservedRaft:
     """``raft``, as the service has it. Its methods block, also if the Raft uses asyncio."""
 
-    __slots__ = ("_server",)
+    __slots__ = ("_pauses_ns", "_server")
 
-    def __init__(self, server: ServiceServer) -> None:
+    def __init__(self, server: ServiceServer, start_pauses_ns: tuple[int, ...]) -> None:
         self._server = server
+        self._pauses_ns = cycle(start_pauses_ns)
 
     def start(self, command: Any) -> tuple[int, int, bool]:
         """Give the command to the Raft as text, and report the answer."""
@@ -87,7 +89,17 @@ class ObservedRaft:
         if not server.cut:
             seen = StartSeen(server.number, server.incarnation, _encode(text), index, term, is_leader)
             server.world.emit(seen)
+        if is_leader and (pause_ns := next(self._pauses_ns, 0)):
+            self._hold_up(pause_ns)
         return index, term, is_leader
+
+    def _hold_up(self, ns: int) -> None:
+        """Pause now, and before the next lock: the thread may still hold the lock that the applier needs."""
+        kernel = self._server.world.kernel
+        task = kernel.current
+        kernel.hold_up(ns)
+        if kernel.pauses is not None:
+            kernel.pauses.delay_next_lock(ns, lambda: kernel.current is task)
 
     def get_state(self) -> tuple[int, bool]:
         """The Raft's term, and whether it leads."""
@@ -102,7 +114,9 @@ class ObservedRaft:
             raise TypeError(f"raft.snapshot takes an index and bytes, not {found}")
         snapshot = bytes(snapshot)
         if not server.cut:
-            server.world.emit(SnapshotSeen(server.number, server.incarnation, int(index), len(snapshot)))
+            server.world.emit(
+                SnapshotSeen(server.number, server.incarnation, int(index), len(snapshot), crc32(snapshot))
+            )
         server.world.call_raft(server, "snapshot", index, snapshot)
 
     def kill(self) -> None:

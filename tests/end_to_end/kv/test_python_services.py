@@ -25,7 +25,7 @@ WRONG_SERVICES = {
     "forgets_its_clerks": ("TestRestartAfterSnapshotStormKV", "NotLinearizable"),
     "keeps_its_lock": ("TestLostRepliesStormKV", "CallNeverReturned"),
     "reads_without_the_log": ("TestCutOffLeaderStormKV", "NotLinearizable"),
-    "registers_after_start": ("TestSnapshotSize3B", "CallNeverReturned"),
+    "registers_after_start": ("TestPausedHandlersStormKV", "CallNeverReturned"),
     "remembers_only_the_newest": ("TestLateRequestsStormKV", "NotLinearizable"),
     "renumbers_after_a_refusal": ("TestDeposedLeaderStormKV", "NotLinearizable"),
     "restores_an_old_snapshot": ("TestLateSnapshotsStormKV", "NotLinearizable"),
@@ -37,6 +37,8 @@ WRONG_RAFTS = {
     "believes_leader_commit": ("TestDeposedLeaderStormKV", "StateMachineSafetyViolated"),
     "commits_alone": ("TestLostRepliesStormKV", "CommittedWithoutMajority"),
     "does_not_go_on_from_a_snapshot": ("TestRestartAfterSnapshotStormKV", "AppliedOutOfOrder"),
+    "does_not_save_an_installed_snapshot": ("TestRestartAfterSnapshotStormKV", "AppliedOutOfOrder"),
+    "hands_over_an_old_snapshot": ("TestLateSnapshotsStormKV", "SnapshotWentBack"),
     "truncates_always": ("TestLateRequestsStormKV", "AcknowledgedEntryLost"),
 }
 
@@ -98,6 +100,17 @@ def test_a_service_may_let_its_log_grow_almost_to_the_bound(name: str, tmp_path:
     (tmp_path / "kv.py").write_text(text.replace(limit, f"7 * {limit}"))
     result = run(tmp_path, name)
     assert result.verdict is Verdict.PASSED, result.reason
+
+
+def test_a_waiter_that_is_registered_under_a_second_lock_is_too_late(tmp_path: Path) -> None:
+    """The handler holds the lock during ``start``, so a pause there holds up the applier, too."""
+    start = "        _, term, is_leader = self._raft.start(request)\n"
+    text = (KV / "mutants/registers_after_start.py").read_text()
+    assert start in text
+    (tmp_path / "kv.py").write_text((KV / "kv.py").read_text())
+    (tmp_path / "late.py").write_text(text.replace(start, f"        with self._lock:\n    {start}"))
+    failures = [run(tmp_path / "late.py", "TestPausedHandlersStormKV", seed).failure for seed in (1, 2, 3)]
+    assert [failure and failure.kind for failure in failures] == ["CallNeverReturned"] * 3
 
 
 def test_a_data_race_in_a_service_is_found() -> None:

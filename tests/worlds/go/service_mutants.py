@@ -12,7 +12,7 @@ class Mutant:
 
     Attributes:
         changes: Pairs of old and new text, by file. In the new text, ``BUG`` is true if this bug acts.
-        test: A test that convicts it within a few seeds.
+        test: A test that convicts it within the four seeds of a storm.
         kind: Of that failure.
     """
 

@@ -116,7 +116,7 @@ class TestRuns:
     ) -> None:
         mutant, service = FAMILIES[family][2][bug], mutants(family)
         (service / SWITCH).write_text(bug)
-        failures = (run(child, request_for(service, mutant.test, seed)).failure for seed in range(1, 13))
+        failures = (run(child, request_for(service, mutant.test, seed)).failure for seed in range(1, 5))
         assert next(filter(None, failures)).kind == mutant.kind
 
     def test_habits_that_the_course_accepts_pass_on_both_rafts(

@@ -41,6 +41,9 @@ func takeTime(string) {}
 func beforeHandling() {}
 func beforeSaving()   {}
 
+// holdUp pauses this goroutine.
+func holdUp(ns int64) { time.Sleep(time.Duration(ns)) }
+
 // readSome and writeSome let other goroutines have the processor while they wait.
 func readSome(fd int, p []byte) (int, error)  { return syscall.Read(fd, p) }
 func writeSome(fd int, p []byte) (int, error) { return syscall.RaftkitWrite(fd, p) }

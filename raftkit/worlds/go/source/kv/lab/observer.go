@@ -10,7 +10,7 @@ var RaftkitObserver interface {
 	Makes(applyCh interface{})
 	Made(rf interface{}, state func() (int64, bool))
 	Started(command interface{}, index int64, term int64, leads bool)
-	Snapshots(index int64, size int)
+	Snapshots(index int64, snapshot []byte)
 	Installs(agrees bool)
 }
 
@@ -29,10 +29,10 @@ func raftkitStarted[I, T raftkitNumber, L ~bool](command interface{}, index *I, 
 func raftkitInstalls[L ~bool](agrees *L) { RaftkitObserver.Installs(bool(*agrees)) }
 
 // raftkitSnapshots passes over a Raft that calls its own Snapshot.
-func raftkitSnapshots[I raftkitNumber](index I, size int) {
+func raftkitSnapshots[I raftkitNumber](index I, snapshot []byte) {
 	_, own, _, _ := raftkitRuntime.Caller(1)
 	_, caller, _, _ := raftkitRuntime.Caller(2)
 	if raftkitPath.Dir(caller) != raftkitPath.Dir(own) {
-		RaftkitObserver.Snapshots(int64(index), size)
+		RaftkitObserver.Snapshots(int64(index), snapshot)
 	}
 }

@@ -60,6 +60,7 @@ func (m *machine) create(message map[string]interface{}, ends []*labrpc.ClientEn
 		if m.isClerk() {
 			m.clerk = makeClerk(ends, message["peers"].([]interface{}))
 		} else {
+			m.pauses, _ = message["start_pauses_ns"].([]interface{})
 			persister := disk.RaftkitPersister(message["state"].([]byte), message["snapshot"].([]byte), beforeSaving, m.saved)
 			m.parts = startServer(ends, int(m.number), persister, int(message["max_state"].(int64)))
 			if m.rf == nil {

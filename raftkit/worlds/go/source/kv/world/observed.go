@@ -5,8 +5,10 @@
 package main
 
 import (
+	"hash/crc32"
 	"reflect"
 	"runtime"
+	"sync/atomic"
 	"unsafe"
 
 	messages "RAFTKIT_MESSAGES"
@@ -17,6 +19,8 @@ type observed struct {
 	applyCh unsafe.Pointer
 	offered *offeredSnapshot // one that the server has taken, and of which CondInstallSnapshot has not yet been asked
 	applied int64
+	pauses  []interface{} // in nanoseconds: after each accepted Start, the next one
+	starts  atomic.Int64
 }
 
 type offeredSnapshot struct{ index, term, size int64 }
@@ -58,13 +62,17 @@ func (observer) Started(command interface{}, index int64, term int64, leads bool
 	if m := running(); m != nil {
 		m.emit("StartSeen", append(m.from(),
 			field{"command", view(command)}, field{"index", index}, field{"term", term}, field{"is_accepted", leads})...)
+		if leads && len(m.pauses) > 0 {
+			holdUp(m.pauses[int(m.starts.Add(1)-1)%len(m.pauses)].(int64))
+		}
 	}
 }
 
-func (observer) Snapshots(index int64, size int) {
+func (observer) Snapshots(index int64, snapshot []byte) {
 	if m := running(); m != nil {
 		m.settleOffer()
-		m.emit("SnapshotSeen", append(m.from(), field{"index", index}, field{"size", size})...)
+		m.emit("SnapshotSeen", append(m.from(),
+			field{"index", index}, field{"size", len(snapshot)}, field{"checksum", int64(crc32.ChecksumIEEE(snapshot))})...)
 	}
 }
 
