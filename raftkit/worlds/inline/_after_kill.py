@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 from raftkit.simulator import Kernel, Task
 from raftkit.worlds.inline._coroutine_deadlock import describe_coroutine
 from raftkit.worlds.inline._deadlock import describe
+from raftkit.worlds.inline._lifetime import call_kill
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.messages import AfterKillState, StuckThread
 
@@ -97,7 +98,7 @@ def kill_and_inspect(
         kernel.thaw(server.group)
         server.cut = True
         if server.instance is not None:
-            world.call_kill(server)
+            call_kill(server)
     world.fail_all_calls()
     _run(kernel, GRACE_NS)
     steps = Counter[object]()

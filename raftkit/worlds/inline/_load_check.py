@@ -14,6 +14,7 @@ from raftkit.contract import ADAPTER, Location, check_interface, check_service, 
 from raftkit.errors import ContractError, Refusal
 from raftkit.model import SECOND, Verdict, seconds
 from raftkit.simulator import Refused, Task
+from raftkit.worlds.inline._calls import spawn
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._tracebacks import describe_error, stack_of
 from raftkit.worlds.inline._world import InlineWorld
@@ -69,8 +70,9 @@ class _Trial(InlineWorld):
 
     def run(self) -> None:
         server = Server(self, 0, 0, 1)
+        server.name = self.location.path.name  # as reports begin
         self._servers[0] = server
-        task = self._spawn(server, "import", self._load, server)
+        task = spawn(server, "import", self._load, server)
         while not task.done and self.error is None and self.kernel.now_ns < IMPORT_NS:
             self.run_until(IMPORT_NS)
             if not self.kernel.has_work():
@@ -90,9 +92,6 @@ class _Trial(InlineWorld):
     def _on_error(self, task: Task, error: BaseException) -> None:
         if self.error is None:
             self.error = error if isinstance(error, ContractError) else _cannot_load(self.location, error)
-
-    def _subject(self, server: Server) -> str:
-        return self.location.path.name
 
     def emit(self, output: object, error: BaseException | None = None) -> None:
         if isinstance(output, ServerRaised) and self.error is None:

@@ -15,9 +15,14 @@ from raftkit.contract import ApplyMsg, service_classes
 from raftkit.errors import ContractError
 from raftkit.simulator import Task
 from raftkit.worlds.inline._answers import is_int
+from raftkit.worlds.inline._apply_channel import LocalApplyChannel
+from raftkit.worlds.inline._calls import call_raft
 from raftkit.worlds.inline._command_text import CommandText
-from raftkit.worlds.inline._server import Handler, LocalApplyChannel, LocalPersister, Server, Wait
+from raftkit.worlds.inline._handler import Handler
+from raftkit.worlds.inline._persister import LocalPersister
+from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._tracebacks import safe_repr
+from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.messages import ApplyMessage, ApplySeen, CreateServer, SnapshotSeen, StartSeen
 
 if TYPE_CHECKING:
@@ -85,7 +90,7 @@ class ObservedRaft:
         """Give the command to the Raft as text, and report the answer."""
         server = self._server
         text = server.commands.encode(command)
-        index, term, is_leader = server.world.call_raft(server, "start", text)
+        index, term, is_leader = call_raft(server, "start", text)
         if not server.cut:
             seen = StartSeen(server.number, server.incarnation, _encode(text), index, term, is_leader)
             server.world.emit(seen)
@@ -103,7 +108,7 @@ class ObservedRaft:
 
     def get_state(self) -> tuple[int, bool]:
         """The Raft's term, and whether it leads."""
-        term, is_leader = self._server.world.call_raft(self._server, "get_state")
+        term, is_leader = call_raft(self._server, "get_state")
         return term, is_leader
 
     def snapshot(self, index: int, snapshot: bytes) -> None:
@@ -117,7 +122,7 @@ class ObservedRaft:
             server.world.emit(
                 SnapshotSeen(server.number, server.incarnation, int(index), len(snapshot), crc32(snapshot))
             )
-        server.world.call_raft(server, "snapshot", index, snapshot)
+        call_raft(server, "snapshot", index, snapshot)
 
     def kill(self) -> None:
         """Do nothing: the world kills the Raft after the service."""

@@ -1,0 +1,163 @@
+"""Tells the harness what a server has done wrong: an exception, a breach of the contract, a loop or a data race."""
+
+from typing import TYPE_CHECKING
+
+from raftkit.contract import ADAPTER
+from raftkit.errors import ContractError
+from raftkit.model import Verdict
+from raftkit.simulator import BaseLock, Kernel, Refused, Task
+from raftkit.simulator.race import Race
+from raftkit.worlds.inline._persister import DiskError
+from raftkit.worlds.inline._race_report import describe_race
+from raftkit.worlds.inline._tracebacks import (
+    describe_error,
+    is_missing_compact,
+    stack_of,
+    stems_from,
+    type_name,
+    without_addresses,
+)
+from raftkit.worlds.messages import ServerRaised
+
+if TYPE_CHECKING:
+    from raftkit.worlds.inline._server import Server
+
+ENDS_THE_PROCESS = ("os._exit", "os.abort")
+
+
+def report_raised(server: "Server", place: str, error: BaseException) -> None:
+    """Tell the harness that a server's own code raised."""
+    if not server.cut:
+        report_error(server, place, error)
+
+
+def report_error(server: "Server", place: str, error: BaseException) -> None:
+    """Report an exception, even of a server that is cut off."""
+    if isinstance(error, ContractError):
+        advice = error.advice or f"write {error.wanted}"
+        report_out_of_shape(
+            server, f"{place}: {error.message}", error.wanted, advice, error.found, variant=place
+        )
+        return
+    summary, details, exception = describe_error(error)
+    if isinstance(error, Refused):
+        if not server.refused:
+            server.refused = True
+            _report_outside(server, f"imports {error.name}, in {place}", place, details)
+        return
+    server.world.emit(
+        ServerRaised(
+            server.number,
+            server.incarnation,
+            Verdict.CRASHED.value,
+            type_name(error),
+            f"{server.name} raised {summary} in {place}",
+            place,
+            details,
+            expected="no uncaught exception in the implementation's code",
+            by_disk=stems_from(error, DiskError),
+            lacks_snapshots=is_missing_compact(error),
+            exception=exception,
+        ),
+        error,
+    )
+
+
+def report_out_of_shape(
+    server: "Server",
+    found: str,
+    wanted: str,
+    advice: str,
+    details: str = "",
+    *,
+    variant: str = "",
+    lacks_snapshots: bool = False,
+) -> None:
+    """Report a breach of the contract."""
+    server.world.emit(
+        ServerRaised(
+            server.number,
+            server.incarnation,
+            Verdict.FAILED.value,
+            "ContractBroken",
+            f"{server.name}: {found}",
+            "",
+            details,
+            expected=wanted,
+            advice=advice,
+            lacks_snapshots=lacks_snapshots,
+            variant=variant,
+        )
+    )
+
+
+def report_race(server: "Server", race: Race) -> None:
+    """Report a server's first data race to the harness."""
+    if not server.cut and not server.raced:
+        server.raced = True
+        server.world.emit(describe_race(server, race))
+
+
+def report_spin(server: "Server", task: Task) -> None:
+    """Report a thread that loops without waiting."""
+    place = place_of(server, task)
+    locks = len(_wanted_from(server.world.kernel, task))
+    held = f"it holds {locks} lock(s) that other threads wait for\n" if locks else ""
+    server.world.emit(
+        ServerRaised(
+            server.number,
+            server.incarnation,
+            Verdict.BUSY.value,
+            "BusyLoop",
+            f"{server.name}: {place} loops without ever waiting for anything",
+            place,
+            stack_of(server.world.kernel, task) + held,
+            expected="a call of time.sleep or Condition.wait inside the loop",
+            advice="add time.sleep(0.01) to the loop, or wait on a Condition that another thread notifies",
+        )
+    )
+
+
+def report_refused(server: "Server", task: Task, what: str, call: str) -> None:
+    """Report the first time that a server reaches outside the simulation, even if it could go on."""
+    if server.cut or server.refused:
+        return
+    server.refused = True
+    place = place_of(server, task)
+    asked = f"asked for {what}, by {without_addresses(call)}, in {place}"
+    # If the call had been allowed, it would have ended the process: that counts as a crash.
+    verdict = Verdict.CRASHED if call in ENDS_THE_PROCESS else Verdict.FAILED
+    _report_outside(server, asked, place, stack_of(server.world.kernel, task), verdict)
+
+
+def place_of(server: "Server", task: Task) -> str:
+    """Name a task for a report; in an event loop, name the coroutine that runs or has raised."""
+    name = server.running_coroutine() if task is server.loop_task else ""
+    return name or (f"its {task.name}" if task.name in ("constructor", "event loop") else task.name)
+
+
+def _report_outside(
+    server: "Server", what: str, place: str, details: str, verdict: Verdict = Verdict.FAILED
+) -> None:
+    server.world.emit(
+        ServerRaised(
+            server.number,
+            server.incarnation,
+            verdict.value,
+            "OutsideWorld",
+            f"{server.name} {what}",
+            place,
+            details,
+            expected="servers send messages only through their peers, and save only through their persister",
+            advice="remove this call; what you print or log is in the trace anyway. "
+            f"If your Raft has its own network or storage, {ADAPTER}",
+        )
+    )
+
+
+def _wanted_from(kernel: Kernel, task: Task) -> set[BaseLock]:
+    return {
+        other.waits_for
+        for other in kernel.tasks()
+        if isinstance(other.waits_for, BaseLock) and other.waits_for.owner is task
+    }
