@@ -7,6 +7,7 @@ which it is missing.
 
 from collections.abc import Iterator, Sequence
 from itertools import islice, pairwise, takewhile
+from typing import NamedTuple
 
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import RpcDelivered, RpcReplied, RpcSent, Started
@@ -19,6 +20,20 @@ from raftkit.watched.records import Kind, Site
 from raftkit.watched.variables import Field
 
 WAITS = "^(sleep|wait|after|reset|newtimer|newticker)$"
+MOST_KEPT = 2
+"""How many statements are shown of those that a condition has kept from running."""
+
+
+class Blocked(NamedTuple):
+    """A condition that went the other way, and the statements that it kept from running, the nearest first."""
+
+    condition: Statement
+    kept: list[int]
+
+    def as_step(self, execution: Execution) -> Taken:
+        """Return the condition as the step to blame."""
+        also = tuple((number,) for number in self.kept[:MOST_KEPT])
+        return Taken(execution.place_of(self.condition), also=also)
 
 
 def instead_of(
@@ -35,8 +50,10 @@ def instead_of(
         near = {program.sites[number].function for number in place.stack[:1]}
         later = [each for each in later if each.site.function in near]
     blocked = _blocked(program, distances, later)
-    if blocked and (ran is None or (blocked[1] in targets and blocked[0].site.function == ran.site.function)):
-        return Taken(execution.place_of(blocked[0]), also=((blocked[1],),))
+    if blocked and (
+        ran is None or (blocked.kept[0] in targets and blocked.condition.site.function == ran.site.function)
+    ):
+        return blocked.as_step(execution)
     if ran and step.otherwise:
         return Taken(step.otherwise, also=((ran.number,),), is_exact=_is_direct(history, place))
     if ran:
@@ -59,7 +76,7 @@ def instead_of(
     ]
     in_time = [each for each in others if each.at_ns < place.at_ns + step.within_ns]
     if blocked := _blocked(program, distances, in_time):
-        return Taken(execution.place_of(blocked[0]), also=((blocked[1],),))
+        return blocked.as_step(execution)
     leading = {program.sites[number].function for number in distances}
     waits = (each for each in others if each.site.function in leading and mentions(WAITS, each.site.calls))
     last = next(waits, None) if step.may_sleep else None
@@ -172,10 +189,8 @@ def _handling(execution: Execution, place: Place) -> list[Statement]:
     return [each for each in own if each.number not in place.stack]
 
 
-def _blocked(
-    program: Program, distances: dict[int, int], statements: Sequence[Statement]
-) -> tuple[Statement, int] | None:
-    """The condition nearest to a target that went the other way, and the statement that it kept from running."""
+def _blocked(program: Program, distances: dict[int, int], statements: Sequence[Statement]) -> Blocked | None:
+    """The condition nearest to a target that went the other way."""
     found: list[tuple[tuple[int, int, int], Statement, int]] = []
     last_run = {each.number: each.position for each in statements}
     conditions: dict[int, Statement] = {}
@@ -202,4 +217,8 @@ def _blocked(
                 )
                 if program.sites[number].line > site.line and is_reachable:
                     found.append(((distances[number], 1, -each.position), conditions[site.parent], number))
-    return min(found, key=lambda each: each[0])[1:] if found else None
+    if not found:
+        return None
+    found.sort(key=lambda each: each[0])
+    nearest_one = found[0][1]
+    return Blocked(nearest_one, [*dict.fromkeys(number for _, each, number in found if each is nearest_one)])
