@@ -8,22 +8,20 @@ from itertools import islice
 from raftkit import paper_rules as paper
 from raftkit.failure_kinds import Trait, has_trait, rule_of
 from raftkit.model import SECOND, Explanation, Failure
-from raftkit.stack_text import stack_frames
-from raftkit.trace import Event, Raised, RpcSent, StepBegan, TestBegan
+from raftkit.trace import Event, StepBegan, TestBegan
 from raftkit.trace.causality import past, server_of
 from raftkit.watched.breaches import SAFETY, Breach, Harm
-from raftkit.watched.finding import STALL_NS, Finding, Taken
+from raftkit.watched.finding import STALL_NS, Finding
 from raftkit.watched.history import History
-from raftkit.watched.life import END, Message, Place
-from raftkit.watched.lines import Program, code_of
+from raftkit.watched.life import Message, Place
+from raftkit.watched.lines import code_of
+from raftkit.watched.own_step import own_step
 from raftkit.watched.records import Recording
 from raftkit.watched.rules import NOT_BELOW_A_SERVICE, RULES, WHEN_MEMBERS_CHANGE, WITHOUT_TERM
 from raftkit.watched.server_states import states_of
 from raftkit.watched.states import ServerState
 from raftkit.watched.variables import Field
 
-INDEXES = "^(next|match)"
-"""The fields whose last writes are shown with an exception: they are where most wrong indexes come from."""
 LATELY_NS = 5 * SECOND
 """A check may follow the steps that it judges, so delays count in this time even if they precede the last step."""
 MOST_FINDINGS = 2000
@@ -75,8 +73,8 @@ def blame(
         )  # the world knows what it waits for
         advice = (is_known and failure.advice) or breach.advice
         return replace(failure, explanation=explanation, advice=advice, code=code), states
-    last = _own_step(history, failure)
-    return replace(failure, code=code_of(history, last, INDEXES) if last else None), states
+    own = own_step(history, failure)
+    return replace(failure, code=code_of(history, own.step, own.about) if own else None), states
 
 
 def _key_lines(history: History, place: Place) -> set[int]:
@@ -85,28 +83,6 @@ def _key_lines(history: History, place: Place) -> set[int]:
     call = got.call if isinstance(got, Message) else None
     messages = (each for each in (*history.emitted, *history.received) if call and each.call is call)
     return {max(place.line, 1), *(each.line for each in messages if each.at_ns <= place.at_ns)}
-
-
-def _own_step(history: History, failure: Failure) -> Taken | None:
-    """The step that is the failure itself: an exception, a loop, or a request too many."""
-    is_flood = has_trait(failure.kind, Trait.TRAFFIC) and has_trait(failure.kind, Trait.OWN_STEP)
-    lives = [life for life in history.lives if life.server in failure.servers[:1] or not failure.servers]
-    if not lives or failure.kind == "DataRace":  # which names both its lines
-        return None
-    wanted = (
-        each for each in reversed(lives[-1].emitted) if type(each.event) is (RpcSent if is_flood else Raised)
-    )
-    if last := next(wanted, None):
-        return Taken(last, has_raised=not is_flood)
-    if not has_trait(failure.kind, Trait.RAISED) and failure.kind != "BusyLoop":
-        return None
-    program = Program(history.recording)
-    frames = (each for each in stack_frames(failure.details) if each.is_caller and not each.function)
-    stack = tuple(site for each in frames if (site := program.site_at(each.file, int(each.line))) is not None)
-    place = lives[-1].untraced
-    if place is None or place.stack[:1] != stack[:1]:  # the process has ended before it could tell
-        place = Place(lives[-1], -1, END, lives[-1].end_ns, len(history.events), stack)
-    return Taken(place, has_raised=True) if stack else None
 
 
 def _harm_of(failure: Failure) -> Harm:

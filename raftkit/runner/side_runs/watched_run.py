@@ -98,6 +98,8 @@ class _WatchedWorld:
                 self._questions[call] = events.Started
             case messages.GetState(call=call):
                 self._questions[call] = events.StateRead
+            case messages.Invoke(call=call, method="read_index"):
+                self._questions[call] = events.ReadEnded
         self._inner.send(message)
 
     def run_until(self, at_ns: int) -> Idle:
@@ -158,7 +160,9 @@ class _WatchedWorld:
                 kind = events.SnapshotApplied if output.command is None else events.Applied
                 return kind, output.server, output.incarnation, output.index
             case messages.Answer() if output.call in self._questions:
-                return self._questions.pop(output.call), output.server, *(_decode(output.value) or ())
+                value = _decode(output.value)
+                fields = value if isinstance(value, list) else [] if value is None else [value]
+                return self._questions.pop(output.call), output.server, *fields
         return ()
 
     def _on_event(self, event: Event) -> None:
@@ -187,4 +191,6 @@ def _key_of(event: Event) -> _Key:
             return events.Started, event.server, event.index, event.term, event.accepted
         case events.StateRead():
             return events.StateRead, event.server, event.term, event.leader
+        case events.ReadEnded() if event.index is not None:
+            return events.ReadEnded, event.server, event.index
     return type(event), getattr(event, "server", None)

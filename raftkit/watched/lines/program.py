@@ -11,6 +11,7 @@ DEEPEST = 50
 FARTHEST = 3
 """How many calls away a statement may be, to count as one that a function leads to."""
 _PRINTS = re.compile(r"""\s*[\w.]+\(\s*([\w.]+,\s*){0,2}(fmt\.Sprintf\()?f?["'`]""")
+_LOOP = re.compile(r"\s*for [\w, ]+(in|:= range) (\w+)\s*[:{]\s*")
 
 
 def mentions(pattern: str, names: Iterable[str]) -> bool:
@@ -52,12 +53,11 @@ class Program:
         return "=" not in self.text(site).partition("(")[0]
 
     def is_decided(self, site: Site) -> bool:
-        """Whether a condition comes before a statement in its function."""
+        """Whether a condition comes before a statement in its function. A loop over a parameter decides nothing."""
         others = (self.sites[number] for number in self.functions[site.function])
-        return any(
-            each.kind is Kind.CONDITION and each.file == site.file and each.line < site.line
-            for each in others
-        )
+        earlier = (each for each in others if each.file == site.file and each.line < site.line)
+        loops = (_LOOP.fullmatch(self.text(each)) for each in earlier if each.kind is Kind.CONDITION)
+        return any(loop is None or loop[2] not in self.parameters(site) for loop in loops)
 
     def site_at(self, path: str, line: int) -> int | None:
         """Return the statement at a line of a file, or the last before it. The path may begin anywhere."""
