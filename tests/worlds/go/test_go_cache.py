@@ -12,3 +12,11 @@ def test_the_folder_of_a_killed_build_is_removed_and_that_of_a_running_build_sta
     os.utime(tmp_path / "go-build1", (0, 0))
     _clear_out(tmp_path)
     assert [path.name for path in tmp_path.iterdir()] == ["build-running"]
+
+
+def test_a_program_that_another_build_has_just_removed_is_no_error(tmp_path):
+    (tmp_path / "gone.world").symlink_to("nowhere")  # it is listed, but has no time
+    (tmp_path / "build-killed").mkdir()
+    os.utime(tmp_path / "build-killed", (0, 0))
+    _clear_out(tmp_path)
+    assert not (tmp_path / "build-killed").exists()
