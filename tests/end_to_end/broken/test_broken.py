@@ -123,7 +123,8 @@ def test_no_memory_is_kept(child: RunnerClient, memory_at_first: int) -> None:
 
 def test_nothing_is_left_running(child: RunnerClient, others: set[int]) -> None:
     """Of all children that there were, the last one lives."""
-    assert runner_children() - others == {child.start().pid}
+    last = child.start().pid
+    assert runner_children() - others == {last}
 
 
 def runner_children() -> set[int]:
