@@ -19,7 +19,7 @@ def test_the_package_for_adapters(tmp_path: Path) -> None:
     # The module has this name so that it can hold a stand-in for a package of protobuf.
     (tmp_path / "go.mod").write_text("module google.golang.org/protobuf\n\ngo 1.21\n")
     (tmp_path / "internal/impl").mkdir(parents=True)
-    (tmp_path / "internal/impl/state.go").write_text("package impl\n\ntype MessageState struct{ Type any }\n")
+    (tmp_path / "internal/impl/state.go").write_text("package impl\n\ntype MessageInfo struct{ Type any }\n")
     for file in [*(SOURCE / "lab").glob("*.go"), TESTS]:
         (tmp_path / file.name).write_text(file.read_text().replace("RAFTKIT_PACKAGE", "adapter", 1))
     command = [find_toolchain().go, "test", "-vet=off", "."]

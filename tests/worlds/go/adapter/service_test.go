@@ -60,14 +60,16 @@ func TestAStorageIsSavedWithUnexportedFields(t *testing.T) {
 
 // A message is as protoc-gen-go writes it.
 type message struct {
-	state impl.MessageState
+	state struct{ info *impl.MessageInfo }
 	Index *uint64
 	Data  []byte
 }
 
 func TestOfAProtobufMessageOnlyTheDataIsSaved(t *testing.T) {
 	persister, index := MakePersister(), uint64(7)
-	newService(persister).Save(&message{impl.MessageState{Type: t}, &index, []byte("x")})
+	saved := &message{Index: &index, Data: []byte("x")}
+	saved.state.info = &impl.MessageInfo{Type: t}
+	newService(persister).Save(saved)
 	loaded := &message{}
 	if newService(persister).Load(loaded); !reflect.DeepEqual(loaded, &message{Index: &index, Data: []byte("x")}) {
 		t.Errorf("loaded %+v", loaded)

@@ -57,7 +57,7 @@ func (m *memory) pass(v reflect.Value) {
 	case kind == reflect.Struct:
 		m.fields(v)
 	case kind == reflect.Slice || kind == reflect.Map || kind == reflect.Ptr:
-		if m.flag(!v.IsNil() && v.Type() != location) {
+		if m.flag(!v.IsNil() && v.Type() != location && !isProtobufInfo(v.Type())) {
 			m.target(v)
 		} else if m.reads {
 			v.SetZero()
@@ -155,7 +155,7 @@ func (m *memory) items(v reflect.Value) {
 	}
 }
 
-// fields passes the fields that hold data, and holds the struct's locks meanwhile.
+// fields passes all but locks, and holds them meanwhile.
 func (m *memory) fields(v reflect.Value) {
 	for i := 0; i < v.NumField(); i++ {
 		if field := v.Field(i); isOfSync(field) && field.CanAddr() {
@@ -168,7 +168,7 @@ func (m *memory) fields(v reflect.Value) {
 	hadImage, commands := m.image != nil, len(m.commands)
 	for i := 0; i < v.NumField(); i++ {
 		field := v.Field(i)
-		if isOfSync(field) || isOfProtobuf(field) {
+		if isOfSync(field) {
 			continue
 		}
 		if m.reads {
@@ -205,9 +205,9 @@ func ownIndex(v reflect.Value) (uint64, bool) {
 
 func isOfSync(v reflect.Value) bool { return v.Type().PkgPath() == "sync" }
 
-// isOfProtobuf says whether a field is the first of a generated message, which describes its type and holds no data.
-func isOfProtobuf(v reflect.Value) bool {
-	return v.Type().PkgPath() == "google.golang.org/protobuf/internal/impl"
+// isProtobufInfo says whether a pointer leads to the description of a generated message's type. Protobuf sets it again.
+func isProtobufInfo(t reflect.Type) bool {
+	return t.Kind() == reflect.Ptr && t.Elem().PkgPath() == "google.golang.org/protobuf/internal/impl"
 }
 
 // open lets a field be written although its name is not exported.
