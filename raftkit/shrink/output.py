@@ -28,7 +28,7 @@ def page(failing: Candidate, target: ShrinkTarget, *, origin: str, sizes: str, p
     result = failing.result
     failure = result.failure
     what = f"{failure.kind}: {failure.summary}" if failure else result.reason
-    sound = " The reference passes it." if target.sound else ""
+    sound = " raftkit's own Raft passes it." if target.sound else ""
     lines = [
         *wrap(sanitize_line(what), WIDTH),
         "",

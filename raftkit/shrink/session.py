@@ -254,7 +254,7 @@ def _first_lines(screen: Screen, shrinking: Shrinking) -> None:
     screen.line(f"    {sanitize_line(short_headline(result.reason))}", "red")
     if not shrinking.target.sound:
         screen.line(
-            "note: the reference does not pass this test either, so smaller tests may fail even with a correct Raft"
+            "note: raftkit's own Raft does not pass this test either, so a correct Raft may fail smaller tests"
         )
 
 

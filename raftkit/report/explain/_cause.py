@@ -171,7 +171,7 @@ def each_of(*advice: str) -> str:
     return "check each of these: " + "; ".join(distinct) if len(distinct) > 1 else "".join(distinct)
 
 
-def server_names(servers: Iterable[int]) -> str:
+def listed_servers(servers: Iterable[int]) -> str:
     """``S0, S1 and S3``."""
     return listed(f"S{server}" for server in sorted(servers))
 

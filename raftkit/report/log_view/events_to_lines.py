@@ -185,7 +185,8 @@ class _Story:
     def _failed(self, event: RpcFailed) -> None:
         if call := self._calls.pop(event.call, None):
             took = duration(event.at_ns - call.line.at_ns)
-            self._settle(call, event.at_ns, f"✗ {safe(event.why)}, failed after {took}", False)
+            why = "reply dropped" if (call.stage, event.why) == ("reply lost", "dropped") else safe(event.why)
+            self._settle(call, event.at_ns, f"✗ {why}, failed after {took}", False)
 
     def _settle(self, call: _Call, at_ns: int, fate: str, is_good: bool) -> None:
         line = call.line

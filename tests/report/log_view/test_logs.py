@@ -101,6 +101,10 @@ UP = (ServerCreated(0, 0, 1, 0, 0), ServerCreated(0, 1, 1, 0, 0), Connected(0, 0
         ),
         pytest.param([RpcFailed(3100 * MS, 1, 0, 1, "", "link cut")], "✗ link cut, failed after 3.1 s", id="failed"),
         pytest.param([RpcDropped(MS, 1, 0, 1, "", "request", "unreliable network")], "… request lost", id="lost"),
+        pytest.param(
+            [RpcDropped(MS, 1, 0, 1, "", "reply", "dropped"), RpcFailed(2 * MS, 1, 0, 1, "", "dropped")],
+            "✗ reply dropped, failed after 2.0 ms", id="reply-dropped",
+        ),
         pytest.param([RpcDelivered(MS, 1, 0, 1, "")], "… handler runs", id="handler"),
         pytest.param([], "… on its way", id="under-way"),
     ],

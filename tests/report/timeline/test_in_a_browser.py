@@ -14,6 +14,8 @@ from raftkit.trace import (
     FaultBegan,
     FaultBit,
     FaultEnded,
+    ReadBegan,
+    ReadEnded,
     RpcAnswered,
     RpcDelayed,
     RpcDelivered,
@@ -70,6 +72,20 @@ def test_a_failed_run_opens_at_the_wrong_step(open_page, report):
     assert start < at < end < start + 100
     page.click("#to-failure")
     assert event_at(page) == "state_read"
+
+
+def test_a_stale_read_opens_with_its_beginning_and_has_a_legend(open_page, tmp_path):
+    began = TestBegan(0, 1, "TestRead", "reads", 7, 3, "reliable", "plain")
+    events = [began, ReadBegan(1000 * MS, 0, 1), ReadEnded(1500 * MS, 0, 1, 0, False)]
+    write(trace := tmp_path / "trace.jsonl", [*events, TestEnded(1500 * MS, "failed", "StaleRead")])
+    explanation = FAILED["failure"]["explanation"] | {"cause_line": 3, "key_lines": [2, 3], "moments": []}
+    result = FAILED | {"failure": FAILED["failure"] | {"explanation": explanation}}
+    write_report(trace, result, report := tmp_path / "page.html")
+    page = open_page(report)
+    start, end = view(page)
+    assert start < 1000 < 1500 < end
+    assert "read begins" in page.inner_text("#legend")
+    assert "change_members()" not in page.inner_text("#legend")
 
 
 def test_a_failure_without_a_wrong_step_opens_at_its_end(open_page, example, tmp_path):

@@ -102,6 +102,7 @@ def test_what_goroutines_cannot_have_is_said_before_anything_runs(
     assert result.failure is not None
     assert result.failure.kind == "NotForGo"
     assert advice in result.failure.advice
+    assert ("--apart" in result.reason) == ("--apart" in advice)
 
 
 def chaos(folder: Path, *words: str) -> subprocess.CompletedProcess[str]:

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from raftkit.evidence import ChangeEntry
 from raftkit.model import MS, SECOND
 from raftkit.paper_rules import AVAILABLE_MEMBERS, COMMIT, MAJORITY_OF_MEMBERS, ONE_CHANGE
-from raftkit.report.explain._cause import Cause, FailureContext, at, no_request, server_names, who
+from raftkit.report.explain._cause import Cause, FailureContext, at, listed_servers, no_request, who
 from raftkit.report.explain._history import Call, Handling, RunHistory
 from raftkit.trace import (
     Applied,
@@ -150,7 +150,7 @@ def miscounted_members(context: FailureContext) -> Iterator[Cause]:
         if is_election
         else f"committed index {failure.index} with"
     )
-    text = f"{who(step)}: it {deed} {server_names(count.counted)} only"
+    text = f"{who(step)}: it {deed} {listed_servers(count.counted)} only"
     name, advice = (
         "too_few_voters",
         "count a majority of the voters, and of the old voters while there are any",
@@ -160,7 +160,9 @@ def miscounted_members(context: FailureContext) -> Iterator[Cause]:
             "non_voter_counted",
             "count only voters: no learner, and a leader only while it is a voter",
         )
-        text += f", and {server_names(others)} {'is no voter' if len(others) == 1 else 'are no voters'}"
+        text += f", and {listed_servers(others)} {'is no voter' if len(others) == 1 else 'are no voters'}"
+    if report := history.latest(MembersRead, server):
+        text += f". When last asked, it used {report.members}"
     answers = {
         call.target: call.answer
         for call in history.calls
@@ -278,7 +280,7 @@ def majority_not_counted(context: FailureContext) -> Iterator[Cause]:
     if report.members.is_majority({leader, *answers}) and since.at_ns < history.end_ns - SECOND:
         text = (
             f"S{leader} accepted index {start.index} at {at(start)}. Since {at(since)} it uses {report.members}, and "
-            f"knows that a majority of them has this entry: {server_names({leader, *answers})}. But it has not "
+            f"knows that a majority of them has this entry: {listed_servers({leader, *answers})}. But it has not "
             "applied it"
         )
         advice = "count the majority among the present voters, and count again when the configuration changes"

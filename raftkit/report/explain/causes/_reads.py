@@ -12,8 +12,8 @@ from raftkit.report.explain._cause import (
     Suspect,
     at,
     each_of,
+    listed_servers,
     no_request,
-    server_names,
     who,
 )
 from raftkit.report.explain._history import Call, RunHistory
@@ -146,7 +146,7 @@ def _at_leader(read: _StaleRead) -> Iterator[Cause]:
 
 def _at_old_leader(read: _StaleRead, successor: Call) -> Iterator[Cause]:
     deposed = (
-        f"after its term {read.term}: S{successor.source} had led term {successor.term} since "
+        f"although its term {read.term} was over: S{successor.source} had led term {successor.term} since "
         f"{at(successor.request)}"
     )
     answers = [call for call in read.sent if call.answer and not read.is_before(call.answer)]
@@ -163,14 +163,14 @@ def _at_old_leader(read: _StaleRead, successor: Call) -> Iterator[Cause]:
     if old and read.is_majority({*fresh, *old}):
         latest = max(old.values(), key=lambda call: call.request.at_ns)
         text = (
-            f"{deposed}. The answers from {server_names(old)} arrived during the read, but their requests were "
+            f"{deposed}. The answers from {listed_servers(old)} arrived during the read, but their requests were "
             f"sent before it, at {at(latest.request)} or earlier"
         )
         advice = NEW_ROUND if drift_ppm is None else each_of(NEW_ROUND, FROM_REQUEST)
         yield read.cause("old_answers", text, advice, successor.request, *_answers(old.values()))
     if answers and not read.is_majority({*fresh, *old}):
         text = (
-            f"{deposed}. Only {server_names({*fresh, *old})} had answered {since}; with S{read.ended.server} "
+            f"{deposed}. Only {listed_servers({*fresh, *old})} had answered {since}; with S{read.ended.server} "
             f"itself, that is no majority of {read.members}"
         )
         advice = each_of("count each voter once, and no learner", "wait for more than half of the voters")
@@ -228,7 +228,7 @@ def _by_lease(read: _StaleRead, successor: Call, deposed: str, drift_ppm: int) -
                 fault, fact, "compare the lease with a clock at each read; count no ticks"
             )
         elif fault.kind == "clock":
-            fact = f"Clocks were wrong, and their drift was within the declared {drift_ppm / PPM * 100:g}%"
+            fact = f"Clocks were wrong, but their drift was within the declared {drift_ppm / PPM * 100:g}%"
             advice = (
                 "use the monotonic clock, and shorten the lease for a slow leader and for a fast follower"
             )

@@ -132,7 +132,9 @@ export class App {
       return;
     }
     const at = this.model.at[line - 1];
-    const close = [line, ...lines].map((each) => this.model.at[each - 1]).filter((each) => Math.abs(each - at) < AROUND_CAUSE_NS);
+    // A stale read is wrong only because of what happened before it began.
+    const reach = this.model.record(line - 1).event === "read_ended" ? Infinity : AROUND_CAUSE_NS;
+    const close = [line, ...lines].map((each) => this.model.at[each - 1]).filter((each) => Math.abs(each - at) < reach);
     const [first, last] = [Math.min(...close), Math.max(...close)];
     const room = Math.max((last - first) / 4, LEAST_AROUND_NS);
     this.view.show(first - room, last + room);

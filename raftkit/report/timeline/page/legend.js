@@ -9,10 +9,12 @@ import { messageName, plain } from "./events.js";
 
 const ROLES = ["leader", "candidate", "follower"];
 const MOST_METHODS = 6;
+/** Shown only if the run has such an event. */
+const OPTIONAL_MARKS = [["change_asked", "▼", "change_members()"], ["read_began", "▽", "read begins"], ["read_ended", "•", "read ends"]];
 
 /** @param {App} app */
 export function setUpLegend(app) {
-  const { spans, methods } = app.model;
+  const { spans, methods, kinds } = app.model;
   const faults = [
     spans.cut.some((list) => list.length) ? "disconnected" : "",
     spans.down.some((list) => list.length > 1) ? "crashed" : "",
@@ -27,7 +29,9 @@ export function setUpLegend(app) {
   });
   const marks = [["▼", "start()"], ["▽", "start() refused"], ["○", "state read"], ["▪", "log line"], ["•", "applied"], ["✕", "lost"]];
   const signs = marks.map(([sign, name]) => item(el("i", { class: name === "lost" ? "sign lost" : "sign" }, sign), name));
-  if (spans.members.some((list) => list.length)) signs.push(item(el("i", { class: "sign members" }, "▼"), "change_members()"));
+  for (const [kind, sign, name] of OPTIONAL_MARKS) {
+    if (kinds.list.includes(kind)) signs.push(item(el("i", { class: "sign optional" }, sign), name));
+  }
   const duplicates = app.model.messages.arrows.some((arrow) => arrow.isDuplicate) ? [item(el("i", { class: "line duplicate" }), "duplicate")] : [];
   byId("legend").replaceChildren(...swatches, ...lines, item(el("i", { class: "line reply" }), "reply"), ...duplicates, ...signs);
 }
