@@ -69,7 +69,7 @@ class Clerk:
         self._number += 1
         request = Request(self._id, self._number, kind, key, value)
         log.clnt("calls", request=request)
-        # To do (1): send the request to one server after the other, until a reply says that it is done.
+        # To do (1): send the request to each server in turn, until a reply says it is done.
         # Begin with self._leader, and return the reply's value. self._servers[i].call("submit", request) returns the
         # Reply, or None if a message was lost. Always send the same request, and time.sleep(0.01) between two tries.
         return ""

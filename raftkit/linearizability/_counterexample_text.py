@@ -13,6 +13,7 @@ from itertools import pairwise
 from raftkit.linearizability._counterexample import Counterexample
 from raftkit.linearizability._history import Action, Kind, Operation, Outcome, Result, VersionedResult
 from raftkit.model import seconds
+from raftkit.text import pluralize
 
 # -- A counter-example in sentences
 
@@ -28,7 +29,8 @@ def headline(found: Counterexample, caller: str = "client") -> str:
     if before:
         last = max(before, key=lambda o: o.returned_ns or 0)
         what, at = describe_operation(last), seconds(last.returned_ns or 0)
-        return f"{text}, after {caller} {last.client} {what}, acknowledged at {at}"
+        is_refused = isinstance(last.result, VersionedResult) and last.result.error != "OK"
+        return f"{text}, after {caller} {last.client} {what}{'' if is_refused else ', acknowledged'} at {at}"
     return f"{text}: no order of the operations on {found.key} explains this"
 
 
@@ -49,7 +51,8 @@ def describe_counterexample(
         line = f"{caller} {operation.client} {describe_operation(operation)}, {_when(operation, show_time)}"
         lines.append(f"{line}: {note}" if note else line)
     if found.others:
-        lines.append(f"({found.others} more operations on {found.key} cannot explain this result either)")
+        more = pluralize(found.others, "more operation")
+        lines.append(f"({more} on {found.key} cannot explain this result either)")
     return lines
 
 
@@ -101,7 +104,7 @@ def shown(value: Result) -> str:
 
 def without_padding(text: str) -> str:
     """Shorten the dashes that make a value long, so that its other characters stay in view."""
-    return re.sub("-{10,}", "-…", text)
+    return re.sub(r"(?<=[;\w])-{50,}…?", "-…", text) if "-" * 50 in text else text
 
 
 def _is_before(operation: Operation, other: Operation) -> bool:

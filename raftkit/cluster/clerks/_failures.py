@@ -8,6 +8,7 @@ from raftkit.errors import RunFailed
 from raftkit.evidence import Evidence
 from raftkit.linearizability import Counterexample, Operation, describe_action
 from raftkit.model import SECOND, seconds
+from raftkit.text import pluralize
 
 
 def not_linearizable(found: Counterexample, history: Sequence[Operation]) -> RunFailed:
@@ -29,7 +30,7 @@ def never_returned(history: Sequence[Operation], numbers: list[int], now_ns: int
         expected=f"each call returns within {limit_ns // SECOND} s, if its clerk reaches a majority of the servers "
         "and these reach each other",
         observed=f"it was called at t={seconds(first.called_ns)}; in the last {limit_ns // 2 // SECOND} s, "
-        f"{len(since) or 'no'} other calls have returned",
+        f"{pluralize(len(since), 'other call') if since else 'no other call'} returned",
         advice="find the last request of this clerk, and what its handler waits for",
         evidence=Evidence(operations=tuple(numbers)),
     )

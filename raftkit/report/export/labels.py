@@ -74,7 +74,7 @@ class Labels:
 
     def _name(self, event: RpcDelivered | RpcReplied | RpcDropped | RpcDuplicated) -> str:
         if isinstance(event, RpcDelivered | RpcReplied) and event.copy:
-            return self._duplicates.get(event.call) or f"duplicate of {safe(event.method)}"
+            return self._duplicates.get(event.call) or f"late {safe(event.method)}"
         return self._calls.get(event.call) or safe(event.method)
 
     def _take(self, event: RpcAnswered | RpcFailed) -> str:

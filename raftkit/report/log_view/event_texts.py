@@ -9,7 +9,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from msgspec.structs import replace
+
 from raftkit.course_names import rename_tests, shown_part
+from raftkit.linearizability import without_padding
 from raftkit.model import MS, NEEDS
 from raftkit.report.log_view.line import Line, LineStyle, safe
 from raftkit.report.log_view.rpc_texts import format_value, number, pairs, plain_fields
@@ -259,8 +262,12 @@ def _ran_on(event: RanOn) -> Texts:
 
 
 def _operation_called(event: OperationCalled) -> Texts:
+    event = replace(event, key=without_padding(event.key), value=without_padding(event.value))
     values = " → ".join(value for value in (event.expected, event.value) if value)
     wanted = " ".join(f"{event.kind} {event.key} {event.expected} {event.value}".split())
+    if event.kind == "put" and event.expected:
+        values = f"{event.value} at version {event.expected}"
+        wanted = f"put {event.key} {values}"
     line = f"{event.kind} {event.key} {values}".rstrip()
     return _by_client(event, line, "ask", f"for {safe(wanted)}")
 

@@ -18,6 +18,7 @@ from raftkit.report.log_view.rpc_texts import (
     HEARTBEAT_TOPIC,
     duplicate_text,
     duration,
+    late_text,
     number,
     plain_fields,
     plain_name,
@@ -75,6 +76,7 @@ class _Call:
     answer: str = ""
     is_good: bool = True
     was_shown: bool = False
+    is_late: bool = False  # its caller has given up, and the request may still arrive
 
 
 class _Story:
@@ -154,8 +156,10 @@ class _Story:
         if not event.copy:
             if call := self._calls.get(event.call):
                 call.stage = "handler runs"
-        elif original := self._originals.get(event.call):  # a duplicate has a line where it arrives
-            text = duplicate_text(original.line.text, original.line.at_ns)
+        elif original := self._originals.get(event.call):  # it has a line where it arrives
+            text = (late_text if original.is_late else duplicate_text)(
+                original.line.text, original.line.at_ns
+            )
             line = replace(original.line, at_ns=event.at_ns, text=text, is_settled=False)
             remember(self._duplicates, event.call, _Call(line, original.kind, "handler runs"))
             self._hold(line)
@@ -187,6 +191,9 @@ class _Story:
             took = duration(event.at_ns - call.line.at_ns)
             why = "reply dropped" if (call.stage, event.why) == ("reply lost", "dropped") else safe(event.why)
             self._settle(call, event.at_ns, f"✗ {why}, failed after {took}", False)
+            if event.why == "timed out" and event.call not in self._originals:
+                call.is_late = True
+                remember(self._originals, event.call, call)
 
     def _settle(self, call: _Call, at_ns: int, fate: str, is_good: bool) -> None:
         line = call.line

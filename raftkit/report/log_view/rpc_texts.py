@@ -7,6 +7,7 @@ Implementations name methods and fields in their own ways: ``AppendEntries`` and
 import re
 from typing import Any
 
+from raftkit.linearizability import without_padding
 from raftkit.model import MS, SECOND, seconds
 from raftkit.report.log_view.line import safe
 from raftkit.trace.messages import REPLY_FIELDS, REQUEST_FIELDS, key_of, kind_of, normalize_name
@@ -69,6 +70,11 @@ def request_text(kind: str, method: str, args: Any, fields: Fields) -> tuple[str
     return "LOG1", head + prev + what + tail
 
 
+def late_text(request: str, sent_ns: int) -> str:
+    """Name a request that arrives after its call has failed."""
+    return f"late {request} (sent at t={seconds(sent_ns)})"
+
+
 def duplicate_text(request: str, sent_ns: int) -> str:
     """Return the text of a request that the network delivers once more."""
     return f"duplicate of {request} (sent at t={seconds(sent_ns)})"
@@ -110,7 +116,7 @@ def _compact(value: Any) -> str:
         return pairs(value)
     if type(value) is list:
         return "[" + " ".join(_compact(part) for part in value) + "]"
-    return "" if value is None else str(value)
+    return "" if value is None else without_padding(str(value))
 
 
 def _place(label: str, fields: Fields, prefix: str) -> str:

@@ -74,7 +74,7 @@ def describe_event(event: Event, known: TraceContext) -> Sentence:
         case RpcDelivered(copy=True) | RpcReplied(copy=True):
             original = known.duplicated.get(event.call)
             what = _call_text(event)
-            what = f"a {duplicate_text(what, original.at_ns)}" if original else f"a duplicate of {what}"
+            what = f"a {duplicate_text(what, original.at_ns)}" if original else f"a late {what}"
             if type(event) is RpcReplied:
                 return Sentence(f"S{event.target}", "answer", f"{what} with {format_value(event.reply)}")
             return Sentence(NETWORK, "deliver", what)

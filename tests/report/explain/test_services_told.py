@@ -134,3 +134,13 @@ def test_a_wrong_clerk_is_blamed_by_its_name(cause: str, child: RunnerClient, tm
     assert failure.explanation is not None
     assert (failure.title, failure.explanation.cause) == (f"{failure.kind} in the service", cause)
     assert failure.explanation.broken_by.startswith("C")
+
+
+def test_an_exception_at_a_late_request_shows_that_request(child: RunnerClient, tmp_path: Path) -> None:
+    service, line = (impls_dir() / "kv" / "kv.py").read_text(), "        with self._lock:  # first"
+    check = "        assert request.number >= self.state.last_numbers.get(request.clerk, 0)\n"
+    assert line in service
+    (tmp_path / "kv.py").write_text(service.replace(line, check + line))
+    failure = first_failure(child, tmp_path / "kv.py", "TestLateRequestsStormKV")
+    assert failure.explanation is not None
+    assert any(" arrived late: it was sent at " in each.text for each in failure.explanation.moments[-3:])

@@ -7,7 +7,7 @@ from logs_data import began
 from raftkit.report.export import chrome_trace, shiviz_log
 from raftkit.report.log_view import events_to_lines
 from raftkit.report.trace_diff.describe import TraceContext, describe_event
-from raftkit.trace import Event, RpcAnswered, RpcDelivered, RpcDuplicated, RpcReplied, RpcSent
+from raftkit.trace import Event, RpcAnswered, RpcDelivered, RpcDuplicated, RpcFailed, RpcReplied, RpcSent
 from raftkit.trace.causality import Causes
 
 MS = 1_000_000
@@ -32,6 +32,14 @@ def test_logs_give_a_duplicate_its_own_line_where_it_arrives() -> None:
         (90 * MS, f"S0 → S1 {DUPLICATE}  ✓ success, reply not sent"),
     ]
     assert list(events_to_lines(EVENTS[:6]))[-1].fate == "… handler runs"
+
+
+def test_a_request_that_outlives_its_call_is_shown_as_late_and_not_as_a_duplicate() -> None:
+    events = [*EVENTS[:2], RpcFailed(5 * MS, *CALL, "timed out"), *EVENTS[5:7]]
+    assert [line.words for line in events_to_lines(events) if line.call][-1] == (
+        "S0 → S1 late AppendEntries T4 +1 entry (sent at t=0.001s)  ✓ success, reply not sent"
+    )
+    assert "0.090s  from S0 late append_entries" in shiviz_log(events)
 
 
 def test_exports_name_a_duplicate_and_draw_its_request_but_no_reply() -> None:

@@ -11,6 +11,7 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.report.timeline import write_report
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
+from raftkit.trace import RpcDelivered, read_trace
 
 MARKED = """() => {
   const { model, filter, view } = timeline;
@@ -45,3 +46,23 @@ def test_the_calls_that_cannot_be_ordered_are_in_view(tmp_path: Path, open_page)
     assert any(text.startswith("get k0 → x") for text, _ in marked)
     page.locator(".told button").first.click()
     assert "C0 #" in page.inner_text("#live")
+
+
+@pytest.mark.slow
+def test_a_late_request_is_drawn_to_its_server_and_not_as_lost(tmp_path: Path, open_page) -> None:
+    trace, report = tmp_path / "trace.jsonl", tmp_path / "report.html"
+    request = RunRequest(
+        suite=str(suites_dir() / "kv.yaml"),
+        test="TestLateRequestsStormKV",
+        implementation=str(impls_dir() / "kv" / "kv.py"),
+        seed=1,
+        limits=Limits(),
+        mode=USUAL_MODE,
+        trace_file=str(trace),
+    )
+    write_report(trace, json_test(ReportedResult(result=run_test(request), repeat="")), report)
+    late = {each.at_ns for each in read_trace(trace) if type(each) is RpcDelivered and each.copy}
+    arrows = open_page(report).evaluate("() => timeline.model.messages.arrows")
+    assert late
+    assert late <= {each["arrives"] for each in arrows if not each["isLost"]}
+    assert not any(each["isLost"] or each["isDuplicate"] for each in arrows)

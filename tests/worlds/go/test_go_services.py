@@ -11,7 +11,7 @@ from variants import LAB, NEWER_LAB, ROOT, copy_lab, needs_go
 
 from raftkit.contract import locate
 from raftkit.errors import ContractError
-from raftkit.model import USUAL_MODE, Clock, Layer, Limits, Result, Verdict
+from raftkit.model import USUAL_MODE, Basis, Clock, Layer, Limits, Result, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
@@ -118,6 +118,19 @@ class TestRuns:
         (service / SWITCH).write_text(bug)
         failures = (run(child, request_for(service, mutant.test, seed)).failure for seed in range(1, 5))
         assert next(filter(None, failures)).kind == mutant.kind
+
+    def test_a_denied_retry_is_blamed_without_further_runs(
+        self, mutants: Callable[[str], Path], child: RunnerClient, tmp_path: Path
+    ) -> None:
+        service = mutants("versions")
+        (service / SWITCH).write_text("no-maybe-after-wrong-leader")
+        request = request_for(service, "TestDeposedLeaderStormKV")
+        request = replace(request, trace_file=str(tmp_path / "trace.jsonl"))
+        failure = child.watch(request, run(child, request), 60).failure
+        assert failure is not None
+        assert failure.blame is not None
+        assert (failure.blame.layer, failure.blame.basis) == (Layer.SERVICE, Basis.RULE)
+        assert " and got ErrVersion at " in failure.summary
 
     def test_habits_that_the_course_accepts_pass_on_both_rafts(
         self, child: RunnerClient, tmp_path: Path

@@ -9,7 +9,7 @@ from raftkit.report.explain._cause import Cause, FailureContext, at
 from raftkit.report.explain._finders import NO_CAUSE, find_cause
 from raftkit.report.explain.moments._servers import step_of
 from raftkit.report.explain.service._operations import Operation, operations_of, reached
-from raftkit.report.explain.service._waiting import BEYOND_RAFT, stuck_call
+from raftkit.report.explain.service._waiting import stuck_call
 from raftkit.report.explain.service._wrong_answers import wrong_answer
 from raftkit.report.log_view.rpc_texts import format_value
 from raftkit.trace import (
@@ -26,7 +26,15 @@ from raftkit.trace import (
 
 __all__ = ["BEYOND_RAFT", "follow"]
 
+BEYOND_RAFT = {
+    "handler_not_woken": "Raft has given the command to the service, at the index that it had promised",
+    "clerk_stopped": "the clerk waits for no server",
+    "unreachable_server": "the clerk asks only a server that it cannot reach",
+    "denied_retry": "Raft has committed an earlier try of this Put, at the index that it had promised",
+}
+"""Causes that no Raft can have a part in, and why."""
 LAST_STEPS = 6
+LAST_ARRIVALS = 3
 _SERVICE_EVENTS = (Started, Applied, SnapshotApplied, SnapshotTaken, Restored, ServerCreated)
 _TEST_RAFT = "test the Raft alone: `raftkit stress 2A 2B 2C 2D` and `raftkit chaos` look inside it"
 
@@ -48,11 +56,13 @@ def follow(context: FailureContext) -> tuple[Cause, list[ExplanationStep]]:
         causes = wrong_answer(blocked, shown, list(operations.values()))
         cause, write = next(causes, (NO_CAUSE, blocked if blocked.called.value or not others else others[-1]))
         followed = list(dict.fromkeys((write, blocked)))
-    moments = _story(context, cause, followed)
+    moments = _story(context, cause, followed, list(operations.values()))
     return _in_raft(context, cause) if failure.blame.layer is Layer.RAFT else cause, moments
 
 
-def _story(context: FailureContext, cause: Cause, followed: list[Operation]) -> list[ExplanationStep]:
+def _story(
+    context: FailureContext, cause: Cause, followed: list[Operation], every: list[Operation]
+) -> list[ExplanationStep]:
     history, servers = context.history, context.failure.servers
     events = cause.events
     if not followed and servers:
@@ -61,7 +71,25 @@ def _story(context: FailureContext, cause: Cause, followed: list[Operation]) -> 
     steps = {history.line(event): step_of(history, event, _text(event)) for event in events}
     steps = {line: step for line, step in steps.items() if step.text}
     steps |= {step.line: step for operation in followed for step in operation.story()}
+    if not followed and servers and not cause.proofs:
+        steps |= {step.line: step for step in _last_arrivals(every, servers[0])}
     return [*(operation.summary() for operation in followed[:1]), *(steps[line] for line in sorted(steps))]
+
+
+def _last_arrivals(operations: list[Operation], server: int) -> list[ExplanationStep]:
+    """The last requests that a server has got from clerks: its handlers may have failed at them."""
+    steps = [
+        ExplanationStep(
+            text=operation.arrival_text(request),
+            at_ns=request.delivery.at_ns,
+            line=operation.history.line(request.delivery),
+            is_about_message=True,
+        )
+        for operation in operations
+        for request in operation.requests
+        if request.delivery and request.server == server
+    ]
+    return sorted(steps, key=lambda step: step.line)[-LAST_ARRIVALS:]
 
 
 def _text(event: Event) -> str:

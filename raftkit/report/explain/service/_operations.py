@@ -4,7 +4,6 @@ Commands are the user's own structures. A write is found in them by its value, w
 such value, so only its requests and their answers are known.
 """
 
-import re
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field
@@ -101,10 +100,8 @@ class Operation:
 
     def count_in(self, text: str) -> int:
         """Return how often a text has the value of this write."""
-        value = self.called.value
-        if not value or value not in text:
-            return 0
-        return len(re.findall(re.escape(value) + (r"(?!\d)" if value[-1].isdigit() else ""), text))
+        value = self.called.value.rstrip("-")  # the trace may have cut the padding
+        return text.count(value) if value else 0
 
     @cached_property
     def starts(self) -> list[Started]:
@@ -144,10 +141,7 @@ class Operation:
                 say(taken, f"S{taken.server} got another command at index {start.index}")
             if (request := self._request_of(start)) and request.delivery:
                 if request.end and history.line(request.end) < history.line(request.delivery):
-                    text = (
-                        f"the request sent at {at(request.sent)} arrived late; the clerk had given up on it"
-                    )
-                    say(request.delivery, f"{self.clerk} → S{request.server}  {text}")
+                    say(request.delivery, self.arrival_text(request))
                 elif request.reply:
                     say(request.reply, self._reply_text(request))
         for taken in first_and_last(list(self.commits.values())):
@@ -158,12 +152,19 @@ class Operation:
         if not self.returned and self.requests and (last := self.requests[-1]).delivery and not last.reply:
             say(last.delivery, f"{self.clerk} → S{last.server}  its last request arrived, and has no reply")
         if self.returned:
-            result = "" if self.returned.result is None else f" {value_text(self.returned.result)}"
-            say(self.returned, f"{self} returned{result}")
+            say(self.returned, f"{self} returned {_result_text(self.returned.result)}".rstrip())
         return [
             ExplanationStep(text=text, at_ns=event.at_ns, line=line, is_about_message=hasattr(event, "call"))
             for line, (event, text) in sorted(told.items())
         ]
+
+    def arrival_text(self, request: Request) -> str:
+        """Say that one of its requests has arrived, and whether the clerk still waited for it."""
+        assert request.delivery is not None
+        text = f"{self.clerk} → S{request.server}  {self.call} arrived"
+        if request.end and self.history.line(request.end) < self.history.line(request.delivery):
+            text += f" late: it was sent at {at(request.sent)}, and the clerk had given up on it"
+        return text
 
     def _request_of(self, start: Started) -> Request | None:
         """The last request that had arrived at the server."""
@@ -240,9 +241,16 @@ def indexes_text(indexes: Sequence[int]) -> str:
     return f"index{'es' * (len(indexes) > 1)} {listed(map(str, indexes))}" if indexes else "no index"
 
 
+def _result_text(result: object) -> str:
+    match result:
+        case [value, version, error]:
+            return f"{value_text(value)}, version {version}" if error == "OK" else value_text(error)
+    return "" if result is None else value_text(result)
+
+
 def value_text(value: object) -> str:
     """A reply or a result. Of a long text the end is shown, because appends make it grow there."""
     if type(value) is str:
         text = without_padding(value)
         return repr(text if len(text) <= LONGEST_VALUE else "…" + text[-LONGEST_VALUE:])
-    return shorten(without_padding(format_value(value)), LONGEST_VALUE)
+    return shorten(format_value(value), LONGEST_VALUE)

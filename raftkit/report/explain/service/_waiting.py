@@ -1,5 +1,7 @@
 """Where a call that never returns is stuck: in the clerk, in a handler, or in attempts that all fail."""
 
+import re
+
 from raftkit.model import SECOND
 from raftkit.report.explain._cause import Cause, at, each_of
 from raftkit.report.explain._history import RunHistory
@@ -15,13 +17,6 @@ from raftkit.trace import Applied, ServerCrashed, Started
 
 LONG_NS = 2 * SECOND
 """What has not changed for so long before the end is stuck."""
-
-BEYOND_RAFT = {
-    "handler_not_woken": "Raft has given the command to the service, at the index that it had promised",
-    "clerk_stopped": "the clerk waits for no server",
-    "unreachable_server": "the clerk asks only a server that it cannot reach",
-}
-"""Causes of a stuck call that no Raft can have a part in, and why."""
 
 _APPLY_LOOP = "the loop over apply_ch must not end, keep the lock, or wait for a handler"
 
@@ -51,11 +46,12 @@ def _in_handler(operation: Operation, request: Request) -> Cause:
     text = f"S{server} got {operation} at {at(delivery)}, and its handler has not returned"
     since = history.of(server, delivery)
     starts = [each for each in since if type(each) is Started]
-    is_write, key = bool(operation.called.value), operation.called.key
+    is_write = bool(operation.called.value)
+    key = re.compile(rf"{re.escape(operation.called.key)}(?!\d)")  # k1, and not k100
     fitting = (
         each
         for each in starts
-        if (operation.count_in(str(each.command)) if is_write else key in str(each.command))
+        if (operation.count_in(str(each.command)) if is_write else key.search(str(each.command)))
     )
     start = next(fitting, None)
     got = (each for each in since if type(each) is Applied)

@@ -98,7 +98,8 @@ def _denied(write: Operation, read: Operation) -> Found:
     advice = "return ErrVersion only for a Put that has changed nothing"
     if len(write.requests) > 1:
         advice = "return ErrMaybe if ErrVersion answers any request but the first, also after ErrWrongLeader"
-    return Cause("denied_write", (), text, advice, write.returned), write
+    is_retry = len(write.starts) > 1 and any(each.index in write.commits for each in write.starts[:-1])
+    return Cause("denied_retry" if is_retry else "denied_write", (), text, advice, write.returned), write
 
 
 def _wrong_version(put: Operation, read: Operation) -> Iterator[Found]:

@@ -109,7 +109,7 @@ export function kindOf(name) {
  */
 export function sentence(event, original) {
   if (!event.copy) return kindOf(event.event).sentence(event);
-  const duplicate = `a duplicate of the ${method(event)}${original ? ` sent at ${moment(original.at_ns)}` : ""}`;
+  const duplicate = original ? `a duplicate of the ${method(event)} sent at ${moment(original.at_ns)}` : `a late ${method(event)}`;
   if (event.event === "rpc_delivered") return `${route(event)}  ${duplicate} arrives${inWords(original?.args)}`;
   return `S${event.target} handles ${duplicate}${inWords(event.reply)}`;
 }

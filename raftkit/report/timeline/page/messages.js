@@ -27,6 +27,7 @@
  * @property {number} to
  * @property {number} leaves
  * @property {number} arrives  When it arrives or is lost.
+ * @property {number} [heldUntil]  When it is due, if it was held back.
  * @property {boolean} isReply
  * @property {boolean} isLost
  * @property {boolean} isDelayed
@@ -124,12 +125,17 @@ export class Messages {
       Object.assign(request, { arrives: at, isLost: false });
     } else if (stage === "delayed") {
       const held = e.held === "request" ? request : reply;
-      if (held) held.isDelayed = true;
+      if (held) Object.assign(held, { isDelayed: true, heldUntil: e.until_ns });
     } else if (stage === "dropped") {
       const lost = e.lost === "reply" ? reply : request;
       if (lost) Object.assign(lost, { arrives: at, isLost: true });
     } else if (stage === "answered" && reply) {
       Object.assign(reply, { arrives: at, isLost: false });
+      this.open.delete(index);
+    } else if (stage === "failed" && e.why === "timed out" && request?.heldUntil) {
+      // The request outlives its call. It goes on as a duplicate does: it is lost unless it arrives.
+      Object.assign(request, { arrives: request.heldUntil, isLost: true });
+      this.duplicates.set(e.call, [...(this.duplicates.get(e.call) ?? []), request]);
       this.open.delete(index);
     } else if (stage === "failed") {
       // Nobody was there, or the link went. The caller learns it seconds later; the message itself died at once.
@@ -146,7 +152,7 @@ export class Messages {
    */
   finish(end) {
     for (const arrow of this.arrows) {
-      if (arrow.isDuplicate && arrow.arrives > end) Object.assign(arrow, { arrives: end, isLost: false, isPending: true });
+      if (arrow.isLost && arrow.arrives > end) Object.assign(arrow, { arrives: end, isLost: false, isPending: true });
       if (arrow.arrives !== Infinity) continue;
       const isUnderWay = arrow.isDelayed || end - arrow.leaves < LONGEST_WAY_NS;
       Object.assign(arrow, isUnderWay ? { arrives: end, isPending: true } : { arrives: arrow.leaves, isLost: true });
