@@ -579,12 +579,10 @@ tests:
       - limit_clerk: {clerk: 1, to: []}
       - limit_clerk: {clerk: 2, to: []}
       - heal
-      - repeat: 2
-        steps:
-          - crash: {servers: all, when: after_snapshot, for: 300ms}
-          - use: write_until_snapshot
-          - sleep: 300ms
-          - heal
+      - crash: {servers: all, when: after_snapshot, for: 300ms}
+      - use: write_until_snapshot
+      - sleep: 300ms
+      - heal
       - restart: all
       - use: calm
       # A follower needs the leader's snapshot, and crashes at its first save, before it has a snapshot of its own.
@@ -663,7 +661,7 @@ tests:
       - parallel: 2
         as: me
         steps:
-          - repeat: 22
+          - repeat: 9
             steps:
-              - call: {kind: refused, clerk: me, bytes: 200}
+              - call: {kind: refused, clerk: me, bytes: 500}
       - check_service

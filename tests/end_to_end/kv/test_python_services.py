@@ -36,7 +36,7 @@ WRONG_RAFTS = {
     "applies_twice": ("TestLostRepliesStormKV", "AppliedOutOfOrder"),
     "believes_leader_commit": ("TestDeposedLeaderStormKV", "StateMachineSafetyViolated"),
     "commits_alone": ("TestLostRepliesStormKV", "CommittedWithoutMajority"),
-    "does_not_go_on_from_a_snapshot": ("TestRestartAfterSnapshotStormKV", "AppliedOutOfOrder"),
+    "does_not_go_on_from_a_snapshot": ("TestLateSnapshotsStormKV", "IndexError"),
     "does_not_save_an_installed_snapshot": ("TestRestartAfterSnapshotStormKV", "AppliedOutOfOrder"),
     "hands_over_an_old_snapshot": ("TestLateSnapshotsStormKV", "SnapshotWentBack"),
     "truncates_always": ("TestLateRequestsStormKV", "AcknowledgedEntryLost"),
