@@ -7,9 +7,8 @@ from hypothesis import HealthCheck, settings
 
 from raftkit.option_values import DRAWN_SEED
 
-if (
-    signal.getsignal(signal.SIGINT) is signal.SIG_IGN
-):  # behind a shell's &; tests send Ctrl-C to their processes
+# Tests send Ctrl-C to their processes, and a shell's & makes them ignore it.
+if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)
 
 UNSET = (
