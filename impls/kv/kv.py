@@ -12,7 +12,6 @@ import random
 import threading
 import time
 from collections.abc import Sequence
-from dataclasses import dataclass, field
 
 import msgspec
 
@@ -25,8 +24,7 @@ RETRY_SECONDS = 0.05
 """How long a clerk pauses when all servers have refused, as during an election."""
 
 
-@dataclass(frozen=True, slots=True)
-class Request:
+class Request(msgspec.Struct, frozen=True):
     """A call of a clerk. ``clerk`` and ``number`` identify it, however often it is sent."""
 
     clerk: int
@@ -36,29 +34,27 @@ class Request:
     value: str = ""
 
 
-@dataclass(frozen=True, slots=True)
-class Reply:
+class Reply(msgspec.Struct, frozen=True):
     """Without ``is_done`` the clerk must ask again; the request may still take effect."""
 
     is_done: bool
     value: str = ""
 
 
-@dataclass(slots=True)
-class State:
+class State(msgspec.Struct):
     """All that the log determines, and so all that a snapshot must hold."""
 
     index: int = 0  # of the last entry that was executed
-    values: dict[str, str] = field(default_factory=dict)
-    last_numbers: dict[int, int] = field(default_factory=dict)  # of each clerk's last write
+    values: dict[str, str] = msgspec.field(default_factory=dict)
+    last_numbers: dict[int, int] = msgspec.field(default_factory=dict)  # of each clerk's last write
 
 
-@dataclass(slots=True)
 class Waiter:
     """Where the applier leaves the reply for the handlers of a request."""
 
-    is_answered: threading.Event = field(default_factory=threading.Event)
-    reply: Reply = Reply(is_done=False)
+    def __init__(self) -> None:
+        self.is_answered = threading.Event()
+        self.reply = Reply(is_done=False)
 
 
 class KVServer:
