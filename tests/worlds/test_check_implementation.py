@@ -215,3 +215,11 @@ def test_undeclared_latin_1_is_refused_with_its_line(tmp_path: Path) -> None:
     with pytest.raises(ContractError) as raised:
         check_implementation(str(file))
     assert raised.value.where == f"{file}:5"
+
+
+def test_a_module_behind_a_broken_link_is_not_taken_for_a_misspelling(tmp_path: Path) -> None:
+    (tmp_path / "helpers.py").symlink_to(tmp_path / "elsewhere" / "helpers.py")
+    (tmp_path / "raft.py").write_text(f"import helpers\n{WHOLE}")
+    with pytest.raises(ContractError) as refused:
+        check_implementation(str(tmp_path / "raft.py"))
+    assert refused.value.advice.startswith("helpers.py is a link")

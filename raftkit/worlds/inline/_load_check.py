@@ -162,6 +162,8 @@ def _how_to_import(location: Location, error: ImportError) -> str:
     name = (error.name or "").partition(".")[0] if type(error.name) is str else ""
     if not isinstance(error, ModuleNotFoundError) or not name.isidentifier():
         return "import modules and packages in the same folder by their names"
+    if (location.path.parent / f"{name}.py").is_symlink():
+        return f"{name}.py is a link to a file that is missing, or that isolation hides: copy that file here"
     beside = [path.stem for path in location.path.parent.glob("*.py") if path != location.path]
     if close := get_close_matches(name, beside, 1):
         return f"did you mean {close[0]}, which is in the same folder?"
