@@ -53,6 +53,34 @@ def test_one_test_imports_nothing_of_other_commands(tmp_path):
     assert unused.intersection(found) == set()
 
 
+LISTS_FOLDERS = """
+import os, sys
+from raftkit.cli import main
+
+def note(event, arguments):
+    if event == "os.scandir":
+        with open("listed", "a") as file:
+            print(arguments[0], file=file)
+
+sys.addaudithook(note)
+main()
+"""
+
+
+@pytest.mark.slow
+def test_no_folder_above_the_suite_is_listed(tmp_path):
+    """Such a folder may be huge, or not readable."""
+    here = tmp_path.resolve() / "lab"
+    here.mkdir()
+    (here / "mine.yaml").write_text(
+        "part: mine\ntests: {TestMine: {servers: 3, steps: [check_one_leader]}}\n"
+    )
+    done = run("-c", LISTS_FOLDERS, "test", "mine.yaml", "--seed", "1", cwd=here)
+    assert done.returncode == 0, done.stdout + done.stderr
+    listed = set(map(Path, (here / "listed").read_text().splitlines()))
+    assert listed & {here, *here.parents} == {here}
+
+
 @pytest.mark.slow
 def test_workers_import_neither_pytest_nor_the_harness_again(tmp_path):
     found = imports("test", "2A", "-j", "2", cwd=tmp_path)
