@@ -210,9 +210,10 @@ def check_service(module: ModuleType) -> None:
 def _contract_mismatches(cls: type, file: str) -> Iterator[ContractError]:
     methods = dict(REQUIRED_METHODS)
     try:
-        if optional_parts(cls, file=f"{file}:{_line(cls)}").changes:
+        if optional_parts(cls).changes:
             methods["__init__"] = _WITH_VOTERS
     except ContractError as error:
+        error.where = f"{file}:{_line(cls)}"  # only now, because finding a class's line parses its file
         yield error
     yield from _mismatches(cls, methods, file)
 

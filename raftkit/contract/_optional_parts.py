@@ -29,7 +29,7 @@ _IN_ADAPTERS = {
 _Choice = TypeVar("_Choice", bound=StrEnum)
 
 
-def optional_parts(cls: type, *, file: str = "") -> OptionalParts:
+def optional_parts(cls: type) -> OptionalParts:
     """Return the optional parts of a class.
 
     Raises:
@@ -41,10 +41,9 @@ def optional_parts(cls: type, *, file: str = "") -> OptionalParts:
     if "change_members" in methods and "get_members" not in methods:
         raise ContractError(
             f"{cls.__name__} has change_members, but no method get_members without arguments",
-            where=file,
             wanted="def get_members(self) -> Members   # the configuration in force at this server",
         )
-    return _declared(cls, methods, file)
+    return _declared(cls, methods)
 
 
 def method_name(cls: type, name: str) -> str:
@@ -63,44 +62,43 @@ def has_method(cls: type, name: str, parameters: tuple[str, ...]) -> bool:
         return False
 
 
-def _declared(cls: type, methods: Collection[str], file: str) -> OptionalParts:
+def _declared(cls: type, methods: Collection[str]) -> OptionalParts:
     """Read the class attributes of the parts that it has. In any other class they may mean anything."""
     reads, changes = "read_index" in methods, "change_members" in methods
     has_learners = changes and getattr(cls, "has_learners", False)
     if type(has_learners) is not bool:
-        raise _wrong_value(cls, "has_learners", "True or False", file)
+        raise _wrong_value(cls, "has_learners", "True or False")
     return OptionalParts(
         reads=reads,
-        lease_drift_ppm=_lease_drift_ppm(cls, file) if reads else None,
-        changes=_choice(cls, "changes", ChangeRule.SINGLE, file) if changes else None,
-        in_force=_choice(cls, "in_force", InForce.APPENDED, file) if changes else InForce.APPENDED,
+        lease_drift_ppm=_lease_drift_ppm(cls) if reads else None,
+        changes=_choice(cls, "changes", ChangeRule.SINGLE) if changes else None,
+        in_force=_choice(cls, "in_force", InForce.APPENDED) if changes else InForce.APPENDED,
         has_learners=has_learners,
         transfers="transfer_leadership" in methods,
     )
 
 
-def _lease_drift_ppm(cls: type, file: str) -> int | None:
+def _lease_drift_ppm(cls: type) -> int | None:
     drift = getattr(cls, "lease_drift", None)
     if drift is None:
         return None
     if type(drift) not in (int, float) or not 0 <= drift <= MOST_DRIFT_PPM / PPM:
         wanted = f"a number from 0 to {MOST_DRIFT_PPM / PPM}; 0.1 means that a clock may be 10% fast or slow"
-        raise _wrong_value(cls, "lease_drift", wanted, file)
+        raise _wrong_value(cls, "lease_drift", wanted)
     return round(float(drift) * PPM)
 
 
-def _choice(cls: type, name: str, default: _Choice, file: str) -> _Choice:
+def _choice(cls: type, name: str, default: _Choice) -> _Choice:
     choices = type(default)
     try:
         return choices(getattr(cls, name, default))
     except ValueError:
-        raise _wrong_value(cls, name, " or ".join(f'"{each}"' for each in choices), file) from None
+        raise _wrong_value(cls, name, " or ".join(f'"{each}"' for each in choices)) from None
 
 
-def _wrong_value(cls: type, name: str, wanted: str, file: str) -> ContractError:
+def _wrong_value(cls: type, name: str, wanted: str) -> ContractError:
     return ContractError(
         f"{cls.__name__}.{name} has a wrong value",
-        where=file,
         found=f"{name} = {getattr(cls, name)!r:.60}",
         wanted=f"{name} = {wanted}",
     )

@@ -60,6 +60,8 @@ def _storms_left_out(options: Options, implementation: str) -> str:
     parts = {"" if service_part(name) else part_named(name) for name in options.names or PARTS}
     if options.storms_last or options.fits is not None or STORM in map(str.lower, options.names):
         return ""
+    if max(parts) < "2B":  # every storm builds on it, and reading the storms takes time
+        return ""
     storms = find_tests([STORM], suites_dir=suites_dir())
     possible, _ = tests_for(edition_of(locate(implementation, impls=impls_dir())), storms)
     fitting = [test.id for test in possible if _builds_on(test) <= max(parts)]
