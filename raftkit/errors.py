@@ -4,6 +4,7 @@ RaftkitError
 ├── SuiteError       a suite is not well formed: file, line, column
 ├── ContractError    an implementation is out of shape: what is there, what is wanted
 ├── RunFailed        a test ran, and something broke: carries a verdict and a Failure
+├── NotRepeatable    two runs of one seed differ
 └── KernelBug        ours: says what can no longer be trusted
 """
 
@@ -141,6 +142,10 @@ class RunFailed(RaftkitError):
             evidence=evidence,
         )
         return cls(failure, verdict, unless=unless)
+
+
+class NotRepeatable(RaftkitError):
+    """Two runs of one seed gave different traces."""
 
 
 class KernelBug(RaftkitError):
