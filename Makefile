@@ -69,7 +69,7 @@ zoo: $(VENV)/.ready
 
 schema: $(VENV)/.ready
 	$(BIN)/python -m raftkit.suite
-	$(BIN)/python -m raftkit.grade.rubric._editor_schema
+	$(BIN)/python -m raftkit.commands.grade.rubric._editor_schema
 	$(BIN)/python -m raftkit.cli.commands_page
 	$(BIN)/python -m raftkit.trace._events_table
 

@@ -14,18 +14,18 @@ from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 
+from raftkit.commands.when_decided.continuations import Continuations
+from raftkit.commands.when_decided.key_events import key_events
+from raftkit.commands.when_decided.search import search
 from raftkit.model import SECOND, USUAL_MODE, Limits, Result
-from raftkit.past_runs.replay import ReplayPlan
-from raftkit.paths import impls_dir
 from raftkit.report.decided import Decided
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.recipe import SavedFailure
+from raftkit.runs.past.replay import ReplayPlan
 from raftkit.suite import find_tests, suites_dir
+from raftkit.support.paths import impls_dir
 from raftkit.trace import read_trace
-from raftkit.when_decided.continuations import Continuations
-from raftkit.when_decided.key_events import key_events
-from raftkit.when_decided.search import search
 
 FAILURES = {
     "believes_a_saved_commit_index": ("TestCrashStorm", 14),

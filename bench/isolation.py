@@ -13,11 +13,11 @@ import time
 from dataclasses import replace
 
 from raftkit.model import USUAL_MODE, Limits
-from raftkit.option_values import parse_seeds
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.suite import Test, find_tests, suites_dir
+from raftkit.support.option_values import parse_seeds
 from raftkit.worlds.sandbox import isolation_here
 
 

@@ -16,12 +16,12 @@ from contextlib import closing
 from pathlib import Path
 
 from raftkit.model import USUAL_MODE, Limits, Result, seconds
-from raftkit.option_values import parse_seeds
 from raftkit.report.trace_diff import compare, describe_difference
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.suite import Test, find_tests, suites_dir
+from raftkit.support.option_values import parse_seeds
 
 ROOT = Path(__file__).parents[1]
 

@@ -11,8 +11,8 @@ RaftkitError
 from collections.abc import Iterable
 from enum import StrEnum
 
-from raftkit.evidence import Evidence
 from raftkit.model import Failure, Verdict
+from raftkit.model.evidence import Evidence
 
 
 class RaftkitError(Exception):

@@ -5,7 +5,7 @@ import signal
 
 from hypothesis import HealthCheck, settings
 
-from raftkit.option_values import DRAWN_SEED
+from raftkit.support.option_values import DRAWN_SEED
 
 # Tests send Ctrl-C to their processes, and a shell's & makes them ignore it.
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:

@@ -9,12 +9,12 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
-from raftkit.batch.failure_signature import FailureSignature
-from raftkit.batch.journal import Entry
-from raftkit.batch.seeds import Seeds
-from raftkit.batch.spec import BatchSpec, PlannedTest
 from raftkit.model import USUAL_MODE, Limits, Verdict
 from raftkit.runner.recipe import Implementation
+from raftkit.runs.batch.failure_signature import FailureSignature
+from raftkit.runs.batch.journal import Entry
+from raftkit.runs.batch.seeds import Seeds
+from raftkit.runs.batch.spec import BatchSpec, PlannedTest
 
 FAKES = Path(__file__).parent / "pytest_plugin"  # the fake runner child
 SUITE = """\

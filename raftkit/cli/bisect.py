@@ -27,7 +27,7 @@ from raftkit.cli.options import (
     refuse_jobs_with,
 )
 from raftkit.model import USUAL_MODE, OracleSet
-from raftkit.option_values import parse_seeds
+from raftkit.support.option_values import parse_seeds
 
 
 def bisect(
@@ -82,8 +82,8 @@ def bisect(
     whether the bug is gone, use --neighbourhood. The exit code is 1 if NEW fails significantly more often than OLD,
     or if a test fails only with NEW.
     """
-    from raftkit.bisect.session import BisectOptions, run_bisect
-    from raftkit.stress.session import USUAL_RUNS
+    from raftkit.commands.bisect.session import BisectOptions, run_bisect
+    from raftkit.commands.stress.session import USUAL_RUNS
 
     if seeds and runs:
         raise typer.BadParameter("use only one of --seeds and -n", param_hint="--seeds")

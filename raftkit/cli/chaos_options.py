@@ -5,7 +5,8 @@ from typing import Annotated
 
 import typer
 
-from raftkit.chaos import (
+from raftkit.cli.options import parse_option, whole_number
+from raftkit.suite.chaos import (
     LEAST_SERVERS,
     MOST_SERVERS,
     NEMESES,
@@ -16,7 +17,6 @@ from raftkit.chaos import (
     ChaosOptions,
     HarshSeeds,
 )
-from raftkit.cli.options import parse_option, whole_number
 
 ServersOption = Annotated[
     str,

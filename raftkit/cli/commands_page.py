@@ -6,10 +6,10 @@ from typing import Any
 
 from typer.main import get_command
 
-from raftkit.chaos import NEMESES
 from raftkit.cli.commands import make_app
 from raftkit.cli.help_text import arguments, grouped, meaning, options, usage
 from raftkit.cli.help_text import name as name_of
+from raftkit.suite.chaos import NEMESES
 
 PAGE = Path(__file__).parents[2] / "docs" / "commands.md"
 _HEAD = """\

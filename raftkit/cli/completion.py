@@ -3,8 +3,8 @@
 import re
 from pathlib import Path
 
-from raftkit.course_names import PRESENT_NAMING, names_of
-from raftkit.paths import suites_dir
+from raftkit.course.names import PRESENT_NAMING, names_of
+from raftkit.support.paths import suites_dir
 
 _PART = re.compile(r"^part: *(\S+)", re.MULTILINE)
 _TEST = re.compile(r"^  (Test\w+):", re.MULTILINE)
@@ -21,7 +21,7 @@ def complete_tests(incomplete: str) -> list[str]:
 
 def complete_runs(incomplete: str) -> list[str]:
     """Past runs, newest first; behind a slash the tests that left something."""
-    from raftkit.paths import RUNS
+    from raftkit.support.paths import RUNS
 
     run, slash, _ = incomplete.rpartition("/")
     folder = Path(RUNS) / run

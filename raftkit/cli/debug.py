@@ -6,7 +6,7 @@ import re
 from typing import TYPE_CHECKING
 
 from raftkit.cli import restart_like_runner_child
-from raftkit.course_names import rename_tests
+from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.model import MS, SECOND, Limits, RunMode
 from raftkit.report.terminal import print_text
@@ -47,16 +47,16 @@ def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: 
     """Run tests one by one in this process, stopping where the implementation calls ``breakpoint()``."""
 
     from raftkit.contract import default_implementation, title_of
-    from raftkit.exit_codes import Exit
-    from raftkit.paths import impls_dir
+    from raftkit.model.exit_codes import Exit
     from raftkit.report.failure_layout import failure_text
     from raftkit.report.lab_output import ending, heading
     from raftkit.report.reported_result import ReportedResult, repeat_command
-    from raftkit.run_options import mode_options
     from raftkit.runner.debugger import Breakpoints, TimeDebugger
     from raftkit.runner.request import RunRequest
     from raftkit.runner.run_test import run_test
+    from raftkit.runs.options import mode_options
     from raftkit.suite import find_tests, suites_dir
+    from raftkit.support.paths import impls_dir
     from raftkit.worlds.inline import check_implementation
 
     restart_like_runner_child()  # the test runs in this process

@@ -13,7 +13,7 @@ from enum import StrEnum
 from importlib import metadata
 from pathlib import Path
 
-from raftkit.exit_codes import Exit
+from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import print_text
 
 OLDEST_PYTHON = (3, 11)
@@ -123,8 +123,8 @@ def _yaml() -> list[Finding]:
 
 
 def _data() -> list[Finding]:
-    from raftkit.paths import impls_dir
     from raftkit.suite import suites_dir
+    from raftkit.support.paths import impls_dir
 
     return [
         _folder("suites", suites_dir(), "2A.yaml"),
@@ -170,7 +170,7 @@ def _runs_folder() -> list[Finding]:
 
 def _limits() -> list[Finding]:
     """Whether the operating system says what a process uses, as Linux does in /proc."""
-    from raftkit.processes.stats import sample_of
+    from raftkit.support.processes.stats import sample_of
 
     if sample_of(os.getpid()) is not None:
         return []

@@ -8,8 +8,8 @@ import typer
 
 from raftkit.cli.naming import answer_as_asked
 from raftkit.cli.options import ImplOption, JobsOption, parse_jobs, parse_option, required, whole_number
-from raftkit.explore.bounds import ALL, KINDS, MOST_SERVERS, PARTS, Bounds, SnapshotBounds
-from raftkit.paths import advice_on_code, is_code
+from raftkit.commands.explore.bounds import ALL, KINDS, MOST_SERVERS, PARTS, Bounds, SnapshotBounds
+from raftkit.support.paths import advice_on_code, is_code
 
 MOST_COMMANDS, MOST_FAULTS, MOST_TIMEOUTS = 10, 4, 20
 
@@ -90,7 +90,7 @@ def explore(
     If you name a test, raftkit adds faults to the steps of this test. In that case, a run fails only if it breaks
     Raft's safety rules, or if the code itself has an error. So a correct Raft always passes.
     """
-    from raftkit.explore.session import ExploreOptions, run_explore
+    from raftkit.commands.explore.session import ExploreOptions, run_explore
     from raftkit.suite import part_named
 
     answer_as_asked(impl, name)
@@ -165,7 +165,7 @@ def _bounds_of_part(
 def _bounds_of_test(
     name: str, servers: str, commands: str, faults: int, kinds: tuple[str, ...] | None
 ) -> Bounds:
-    from raftkit.explore.suitable_test import steps_of
+    from raftkit.commands.explore.suitable_test import steps_of
 
     if is_code(name):
         raise typer.BadParameter(advice_on_code(name), param_hint="NAME")

@@ -46,8 +46,8 @@ def export(
     ] = "",
 ) -> int:
     """Convert a trace for ShiViz or Perfetto, two programs that draw traces."""
-    from raftkit.past_runs.log_source import resolve
     from raftkit.report.export import chrome_trace, shiviz_log
+    from raftkit.runs.past.log_source import resolve
     from raftkit.trace import name_of, read_trace
 
     if shiviz == chrome:

@@ -109,7 +109,7 @@ def grade(
     cannot judge a submission, it gives no grade, and lists the submission at the end. After Ctrl-C or a crash, continue
     with --resume.
     """
-    from raftkit.grade.session import GradeOptions, run_grade
+    from raftkit.commands.grade.session import GradeOptions, run_grade
 
     refuse_jobs_with(dask, jobs)
     if again and not resume:

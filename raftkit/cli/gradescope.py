@@ -22,9 +22,9 @@ def init_gradescope(
     ] = None,
 ) -> None:
     """Make an autograder for Gradescope: a folder that you zip and upload."""
-    from raftkit.grade.gradescope_autograder import hides_total, make_autograder
+    from raftkit.commands.grade.gradescope_autograder import hides_total, make_autograder
     from raftkit.report.failure_layout import relative_path
-    from raftkit.text import pluralize
+    from raftkit.support.text import pluralize
 
     if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
         raise typer.BadParameter(
@@ -58,12 +58,12 @@ def autograder(
     trust: Annotated[bool, typer.Option("--trust", help="Do not isolate the submission.")] = False,
 ) -> None:
     """Grade one submission for Gradescope; it ends well as long as results could be written."""
-    from raftkit.grade.gradescope_autograder import fitted, grade_one
-    from raftkit.grade.grading import TRUSTED
-    from raftkit.grade.output.summary import student_line
-    from raftkit.grade.rubric.reader import load_rubric
-    from raftkit.grade.session import isolation_line
-    from raftkit.option_values import parse_duration
+    from raftkit.commands.grade.gradescope_autograder import fitted, grade_one
+    from raftkit.commands.grade.grading import TRUSTED
+    from raftkit.commands.grade.output.summary import student_line
+    from raftkit.commands.grade.rubric.reader import load_rubric
+    from raftkit.commands.grade.session import isolation_line
+    from raftkit.support.option_values import parse_duration
 
     ends_at = time.monotonic() + (parse_option("--deadline", parse_duration, deadline) or 0)
     asked = fitted(load_rubric(rubric))

@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from raftkit.exit_codes import Exit
+from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import print_error, print_text
 
 if TYPE_CHECKING:
@@ -37,7 +37,7 @@ def linearizable(
     """
     from raftkit.linearizability import HistoryVerdict, check
     from raftkit.linearizability.formats import read_history
-    from raftkit.text import pluralize, sanitize_line, shorten
+    from raftkit.support.text import pluralize, sanitize_line, shorten
 
     history = read_history(file, initial)
     if not history.operations:
@@ -77,7 +77,7 @@ def linearizable(
 def _explain(found: "Counterexample", history: "HistoryFile") -> Iterator[str]:
     """Yield what no order explains, as sentences and as a picture."""
     from raftkit.linearizability import describe_counterexample, draw_counterexample
-    from raftkit.text import pluralize, sanitize_line
+    from raftkit.support.text import pluralize, sanitize_line
 
     lines = describe_counterexample(found, history.moment_name)
     yield ""

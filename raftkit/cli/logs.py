@@ -100,8 +100,8 @@ def logs(
     applied command. PERS means a save, ERRO means an exception, and TEST means a step or a fault. A lost message
     has two topics: DROP, and the usual topic of the message.
     """
-    from raftkit.past_runs.log_session import LogsOptions, show_logs
     from raftkit.report.log_view import LogFilter
+    from raftkit.runs.past.log_session import LogsOptions, show_logs
 
     first, last = parse_option("--from", duration_ns, start), parse_option("--to", duration_ns, end)
     if first is not None and last is not None and last < first:

@@ -34,10 +34,10 @@ from raftkit.cli.options import (
     refuse_jobs_with,
 )
 from raftkit.model import SCHEDULE, OracleSet, RunMode
-from raftkit.option_values import parse_duration, parse_seeds
+from raftkit.support.option_values import parse_duration, parse_seeds
 
 if TYPE_CHECKING:
-    from raftkit.stress.session import StressOptions
+    from raftkit.commands.stress.session import StressOptions
 
 KEEPS = ("few", "failing", "all")
 ForOption = Annotated[
@@ -119,7 +119,7 @@ class ManyRuns:
 
     def read(self, names: list[str]) -> "StressOptions":
         """Parse the options' texts. ``names`` are the command's arguments."""
-        from raftkit.stress.session import StressOptions
+        from raftkit.commands.stress.session import StressOptions
 
         return StressOptions(
             names=names,

@@ -3,7 +3,7 @@
 import re
 from contextlib import suppress
 
-from raftkit.course_names import (
+from raftkit.course.names import (
     OWN_NAMING,
     SERVICE_NAMINGS,
     Naming,
@@ -30,7 +30,7 @@ def answer_as_asked(implementation: str | None, *asked: str | None) -> None:
 def or_default(names: list[str], implementation: str | None) -> list[str]:
     """Return the names of tests; without any, ``kv`` if the implementation is a key/value service."""
     from raftkit.contract import default_implementation, locate
-    from raftkit.paths import impls_dir
+    from raftkit.support.paths import impls_dir
 
     with suppress(RaftkitError, OSError):  # the command itself says what is wrong with the implementation
         if not names and locate(implementation or default_implementation(), impls=impls_dir()).service:
@@ -40,7 +40,7 @@ def or_default(names: list[str], implementation: str | None) -> list[str]:
 
 def answer_about_run(run: str) -> None:
     """Choose the naming for a command that reads a past run. A folder's name, with its seed, asks for none."""
-    from raftkit.past_runs.lookup import find_run
+    from raftkit.runs.past.lookup import find_run
 
     asked = naming_in(run.rpartition("/")[2])
     if asked:
@@ -53,7 +53,7 @@ def answer_about_run(run: str) -> None:
 
 def _choose_for_service(implementation: str | None, words: str) -> None:
     from raftkit.contract import default_implementation, locate, service_naming
-    from raftkit.paths import impls_dir
+    from raftkit.support.paths import impls_dir
 
     naming, is_in_service = SERVICE_NAMINGS[2022], bool(or_default([], implementation))
     if is_in_service or re.search(r"kv|[34][A-C]", words, re.IGNORECASE):
@@ -68,7 +68,7 @@ def _choose_for_service(implementation: str | None, words: str) -> None:
 
 def _naming_of(implementation: str | None) -> Naming:
     from raftkit.contract import default_implementation, edition_of, locate
-    from raftkit.paths import impls_dir
+    from raftkit.support.paths import impls_dir
 
     try:
         return edition_of(locate(implementation or default_implementation(), impls=impls_dir())).part_names

@@ -72,14 +72,14 @@ def new(
 
 
 def _copy_skeleton(name: str, folder: Path) -> None:
-    from raftkit.paths import impls_dir
+    from raftkit.support.paths import impls_dir
 
     ignored = shutil.ignore_patterns("__pycache__", "*.pyc")
     shutil.copytree(impls_dir() / name, folder, dirs_exist_ok=True, ignore=ignored)
 
 
 def _copy_service(file: Path) -> None:
-    from raftkit.paths import impls_dir
+    from raftkit.support.paths import impls_dir
 
     file.parent.mkdir(parents=True, exist_ok=True)
     shutil.copyfile(impls_dir() / "skeleton_kv" / file.name, file)
@@ -87,7 +87,7 @@ def _copy_service(file: Path) -> None:
 
 def _copy_go(folder: Path) -> None:
     """The lab's module in the course's layout of 2026, with a skeleton in the place of its Raft."""
-    from raftkit.paths import impls_dir
+    from raftkit.support.paths import impls_dir
 
     source = folder / "src"
     solutions = shutil.ignore_patterns("raft1", "kv*", "service.go")

@@ -9,11 +9,11 @@ from typing import Annotated, TypeVar
 
 import typer
 
-from raftkit.files import take_standard_output
+from raftkit.course.name_filter import NameFilter, parse_go_pattern, parse_keywords
 from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, Clock, Limits, OracleSet
-from raftkit.name_filter import NameFilter, parse_go_pattern, parse_keywords
-from raftkit.option_values import nanoseconds, parse_duration, parse_size
-from raftkit.run_options import RUN_OPTIONS
+from raftkit.runs.options import RUN_OPTIONS
+from raftkit.support.files import take_standard_output
+from raftkit.support.option_values import nanoseconds, parse_duration, parse_size
 
 _T = TypeVar("_T")
 _MOST_DIGITS = 18

@@ -9,7 +9,7 @@ import typer
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import parse_jobs, parse_option
-from raftkit.exit_codes import Exit
+from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import print_text
 
 if TYPE_CHECKING:
@@ -92,13 +92,13 @@ def replay(
 
     The exit code is 0 if all events are the same. Otherwise it is 1, and raftkit shows the first difference.
     """
-    from raftkit.batch.cores_and_signals import interrupt_on_signals
     from raftkit.contract import locate
-    from raftkit.past_runs.lookup import find_run
-    from raftkit.past_runs.replay import replay as run_again
-    from raftkit.past_runs.replay_text import replay_lines
-    from raftkit.paths import impls_dir
     from raftkit.report.terminal import open_screen
+    from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
+    from raftkit.runs.past.lookup import find_run
+    from raftkit.runs.past.replay import replay as run_again
+    from raftkit.runs.past.replay_text import replay_lines
+    from raftkit.support.paths import impls_dir
 
     debugger_for = None
     if break_at is not None or break_on or break_before_failure:
@@ -111,13 +111,13 @@ def replay(
     answer_about_run(run)
     found, plan = find_run(run), None
     if debugger_for is None and not when_decided and found.is_gotest(found.selected_test):
-        from raftkit.gotest.replay import replay_gotest
+        from raftkit.commands.gotest.replay import replay_gotest
 
         with interrupt_on_signals():
             return replay_gotest(found.path / found.selected_test, impl)
     spec = locate(impl, impls=impls_dir()).spec if impl else ""
     if when_decided:
-        from raftkit.when_decided.session import plan_search, show_when_decided
+        from raftkit.commands.when_decided.session import plan_search, show_when_decided
 
         plan = plan_search(found, named=impl or "", spec=spec, unlocked=no_isolate)
     with interrupt_on_signals():
@@ -174,9 +174,9 @@ def diff(
 
     The exit code is 0 if the runs are the same, and 1 if they differ.
     """
-    from raftkit.past_runs.lookup import find_trace
-    from raftkit.past_runs.replay_text import difference_lines
     from raftkit.report.trace_diff import compare, describe_difference
+    from raftkit.runs.past.lookup import find_trace
+    from raftkit.runs.past.replay_text import difference_lines
 
     parting = compare(find_trace(first), find_trace(second))
     if parting is None:

@@ -7,7 +7,7 @@ import typer
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.help_text import CommandGroup
 from raftkit.cli.naming import answer_about_run
-from raftkit.course_names import rename_tests
+from raftkit.course.names import rename_tests
 from raftkit.report.terminal import open_screen, print_error, print_text
 
 app = CommandGroup(
@@ -25,10 +25,10 @@ def runs(context: typer.Context) -> None:
 @app.command("list", short_help="List past runs, newest first.")
 def list_runs() -> None:
     """List past runs, the newest first. Each line shows a run's verdict, tests, seed, time and first failure."""
-    from raftkit.past_runs.history import past_runs
-    from raftkit.past_runs.lookup import last_run_id
-    from raftkit.past_runs.text import runs_table
-    from raftkit.paths import RUNS
+    from raftkit.runs.past.history import past_runs
+    from raftkit.runs.past.lookup import last_run_id
+    from raftkit.runs.past.text import runs_table
+    from raftkit.support.paths import RUNS
 
     found = past_runs()
     if not found:
@@ -52,8 +52,8 @@ def show(
     ] = "last",
 ) -> None:
     """Show the results of a run. Each failure has a command that repeats it."""
-    from raftkit.past_runs.lookup import find_run
-    from raftkit.past_runs.text import run_text
+    from raftkit.runs.past.lookup import find_run
+    from raftkit.runs.past.text import run_text
 
     answer_about_run(run)
     for line in run_text(find_run(run)):
@@ -65,8 +65,8 @@ def prune(
     keep: Annotated[int, typer.Option(metavar="N", min=0, help="How many of the newest runs to keep.")],
 ) -> int:
     """Remove old runs, except runs that are still in progress."""
-    from raftkit.exit_codes import Exit
-    from raftkit.past_runs.store import prune_runs
+    from raftkit.model.exit_codes import Exit
+    from raftkit.runs.past.store import prune_runs
 
     pruned = prune_runs(keep)
     size = f"{pruned.bytes / 1e6:.1f} MB"

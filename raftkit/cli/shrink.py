@@ -8,7 +8,7 @@ import typer
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.naming import answer_about_run, answer_as_asked
 from raftkit.cli.options import JobsOption, parse_jobs, parse_option
-from raftkit.option_values import parse_duration, parse_seed
+from raftkit.support.option_values import parse_duration, parse_seed
 
 USUAL_SECONDS = 60.0
 
@@ -64,7 +64,7 @@ def shrink(
     original test, the reference also passes the smaller test. After Ctrl-C, or when the time is over, raftkit saves
     the smallest test that it has found.
     """
-    from raftkit.shrink.session import ShrinkOptions, run_shrink
+    from raftkit.commands.shrink.session import ShrinkOptions, run_shrink
 
     if test and run:
         raise typer.BadParameter("use only one of RUN and --test", param_hint="--test")

@@ -32,7 +32,7 @@ def stress(
     Failures with the same cause are shown as one group. Each group has a command that repeats one of its failures.
     After Ctrl-C or a crash, continue with raftkit stress --resume.
     """
-    from raftkit.stress.session import run_stress
+    from raftkit.commands.stress.session import run_stress
 
     answer_as_asked(many.impl, *names or (), keyword, go_run)
     names = names or ([] if many.resume else or_default([], many.impl))

@@ -8,8 +8,8 @@ import typer
 from raftkit.cli.completion import complete_tests
 from raftkit.cli.help_text import CommandGroup
 from raftkit.cli.naming import answer_as_asked
-from raftkit.course_names import rename_tests, shown_part
-from raftkit.exit_codes import Exit
+from raftkit.course.names import rename_tests, shown_part
+from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import print_error, print_text
 
 NAME_WIDTH = 34
@@ -32,7 +32,7 @@ def suites(context: typer.Context) -> None:
 def list_suites() -> None:
     """List all suites. For each test, show its name, its number of servers and its title."""
     from raftkit.suite import load_suite, suites_dir
-    from raftkit.text import pluralize
+    from raftkit.support.text import pluralize
 
     answer_as_asked(None)
     for path in sorted(suites_dir().rglob("*.yaml")):

@@ -33,11 +33,18 @@ from raftkit.cli.options import (
     read_filter,
     required,
 )
-from raftkit.files import check_writable
+from raftkit.course.name_filter import NO_LAB_DEMANDS
 from raftkit.model import KV, KV_STORM, SCHEDULE, Clock, Limits, OracleSet, Profile, RunMode
-from raftkit.name_filter import NO_LAB_DEMANDS
-from raftkit.option_values import draw_seed, nanoseconds, parse_duration, parse_seed, parse_seeds, parse_size
-from raftkit.run_options import RUN_OPTIONS
+from raftkit.runs.options import RUN_OPTIONS
+from raftkit.support.files import check_writable
+from raftkit.support.option_values import (
+    draw_seed,
+    nanoseconds,
+    parse_duration,
+    parse_seed,
+    parse_seeds,
+    parse_size,
+)
 
 if TYPE_CHECKING:
     from raftkit.pytest_plugin.session import Options
@@ -238,7 +245,7 @@ def _say_when_decided(folder: Path, jobs: int | None) -> None:
 
     if is_terminal(sys.stdout):
         with suppress(KeyboardInterrupt):  # it ends the search, and leaves the exit code as it is
-            from raftkit.when_decided.session import show_if_cheap
+            from raftkit.commands.when_decided.session import show_if_cheap
 
             show_if_cheap(folder, open_screen(), jobs)
 

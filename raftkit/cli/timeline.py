@@ -35,11 +35,11 @@ def timeline(
 
     The page is a single file that works offline. You can send it by mail or attach it to a bug report.
     """
-    from raftkit.past_runs.history import TRACE_FILE
-    from raftkit.past_runs.lookup import find_trace
-    from raftkit.paths import RESULT_FILE
     from raftkit.report.failure_layout import relative_path
     from raftkit.report.timeline import write_report
+    from raftkit.runs.past.history import TRACE_FILE
+    from raftkit.runs.past.lookup import find_trace
+    from raftkit.support.paths import RESULT_FILE
 
     trace = find_trace(run)
     # Traces that --trace keeps lie in one folder, under names of their own, without results.

@@ -25,13 +25,13 @@ def why(
 
     If the failure's line is not known yet, raftkit first runs the test again to find it.
     """
-    from raftkit.batch.cores_and_signals import interrupt_on_signals
-    from raftkit.past_runs.lookup import find_failure
-    from raftkit.past_runs.text import failure_in_short, failure_lines
-    from raftkit.past_runs.watch_saved import find_unwatched
     from raftkit.report.folding import fit
     from raftkit.report.source_listing import line_style
     from raftkit.report.terminal import open_screen, terminal_size
+    from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
+    from raftkit.runs.past.lookup import find_failure
+    from raftkit.runs.past.text import failure_in_short, failure_lines
+    from raftkit.runs.past.watch_saved import find_unwatched
 
     answer_about_run(run)
     screen, size, failure = open_screen(), terminal_size(sys.stdout), find_failure(run)

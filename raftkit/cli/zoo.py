@@ -67,7 +67,7 @@ def zoo(
     A mutant is a Raft with one bug. For each mutant, raftkit tries the seeds one by one, until a test fails. After
     Ctrl-C or a crash, continue with raftkit zoo --resume.
     """
-    from raftkit.zoo.session import ZooOptions, run_zoo
+    from raftkit.commands.zoo.session import ZooOptions, run_zoo
 
     if runs and seeds is not None:
         raise typer.BadParameter("use only one of --seeds and -n", param_hint="--seeds")

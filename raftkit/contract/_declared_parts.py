@@ -13,7 +13,7 @@ import msgspec
 from raftkit.contract._go_text import find_make, go_directives, package_code
 from raftkit.errors import ContractError
 from raftkit.model import MOST_DRIFT_PPM, PPM, ChangeRule, InForce, OptionalParts
-from raftkit.text import shorten
+from raftkit.support.text import shorten
 
 PART_NAMES = (
     "reads, lease_drift=0.1, changes=single or joint, in_force=appended or applied, has_learners, transfers"

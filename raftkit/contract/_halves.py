@@ -5,8 +5,8 @@ import re
 
 from raftkit.contract._default_implementation import REFERENCE, SERVICE_FILE, default_implementation
 from raftkit.contract._locate import DataModel, Location, Service, locate
-from raftkit.course_names import SERVICE_NAMINGS, Naming
-from raftkit.paths import impls_dir
+from raftkit.course.names import SERVICE_NAMINGS, Naming
+from raftkit.support.paths import impls_dir
 
 
 def name_for_tests(named: str | None, *, service: bool) -> str:

@@ -13,7 +13,7 @@ from itertools import pairwise
 from raftkit.linearizability._counterexample import Counterexample
 from raftkit.linearizability._history import Action, Kind, Operation, Outcome, Result, VersionedResult
 from raftkit.model import seconds
-from raftkit.text import pluralize
+from raftkit.support.text import pluralize
 
 # -- A counter-example in sentences
 

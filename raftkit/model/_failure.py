@@ -2,9 +2,9 @@
 
 from dataclasses import dataclass
 
-from raftkit.evidence import NO_EVIDENCE, Evidence
 from raftkit.model._explanation import Blame, Code, Explanation
 from raftkit.model._time import seconds
+from raftkit.model.evidence import NO_EVIDENCE, Evidence
 
 TOTAL_LIMIT = "TotalLimit"
 """The kind of failure for tests that together took more virtual time than ``--total-limit`` allows."""

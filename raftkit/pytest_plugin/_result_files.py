@@ -7,14 +7,14 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-from raftkit.files import AtomicFile
-from raftkit.past_runs.failure_folder import write_failure_folder
-from raftkit.past_runs.history import TRACE_FILE
-from raftkit.past_runs.store import RunWriter
-from raftkit.paths import RESULT_FILE
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.recipe import Recipe
+from raftkit.runs.past.failure_folder import write_failure_folder
+from raftkit.runs.past.history import TRACE_FILE
+from raftkit.runs.past.store import RunWriter
+from raftkit.support.files import AtomicFile
+from raftkit.support.paths import RESULT_FILE
 
 LONG_BYTES = 1 << 18
 """A report of more than this, some hundreds of results, is not written after each test."""

@@ -13,8 +13,8 @@ from typing import Any
 from execnet import gateway_io
 from execnet.gateway_base import Popen2IO, get_execmodel
 
-from raftkit.processes.fork import Fork, can_fork
 from raftkit.runner.child.client import prestarted
+from raftkit.support.processes.fork import Fork, can_fork
 
 
 class _Worker(Popen2IO):

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from raftkit.course_names import service_part
+from raftkit.course.names import service_part
 from raftkit.model import KV, STORM, Clock, Limits
-from raftkit.option_values import seeds_text
 from raftkit.report.reported_result import A_WHILE, next_line
+from raftkit.support.option_values import seeds_text
 
 if TYPE_CHECKING:
     from raftkit.pytest_plugin.session import Options
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 def next_step(options: Options, implementation: str) -> str:
     """Return the line with that command: the storms that were left out, or else the same tests with many seeds."""
-    from raftkit.run_options import run_options
+    from raftkit.runs.options import run_options
 
     if line := _service_left_out(options) or _storms_left_out(options, implementation):
         return line
@@ -33,8 +33,8 @@ def _service_left_out(options: Options) -> str:
     """Return a line that says how to test the user's key/value service, after all tests of its Raft have passed."""
     from raftkit.contract import has_own_service, locate, name_for_tests
     from raftkit.errors import ContractError
-    from raftkit.paths import impls_dir
-    from raftkit.run_options import run_options
+    from raftkit.runs.options import run_options
+    from raftkit.support.paths import impls_dir
 
     if options.names or not options.storms_last:
         return ""
@@ -51,11 +51,11 @@ def _service_left_out(options: Options) -> str:
 def _storms_left_out(options: Options, implementation: str) -> str:
     """Return a line that says how to run them; empty when the run had them, or had no part that they build on."""
     from raftkit.contract import edition_of, locate
-    from raftkit.paths import impls_dir
     from raftkit.pytest_plugin.options import storm_seeds
-    from raftkit.run_options import run_options
     from raftkit.runner.left_out import tests_for
+    from raftkit.runs.options import run_options
     from raftkit.suite import PARTS, find_tests, part_named, suites_dir
+    from raftkit.support.paths import impls_dir
 
     parts = {"" if service_part(name) else part_named(name) for name in options.names or PARTS}
     if options.storms_last or options.fits is not None or STORM in map(str.lower, options.names):

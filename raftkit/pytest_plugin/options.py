@@ -17,7 +17,9 @@ from typing import Any, TypeVar
 import pytest
 
 from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, Clock, Limits, OracleSet, RunMode, comes_last
-from raftkit.option_values import (
+from raftkit.pytest_plugin.suite_files import names_suites
+from raftkit.runs.options import RUN_OPTIONS
+from raftkit.support.option_values import (
     SEED_BOUND,
     draw_seed,
     nanoseconds,
@@ -26,9 +28,7 @@ from raftkit.option_values import (
     parse_size,
     seeds_text,
 )
-from raftkit.paths import impls_dir, new_run_folder
-from raftkit.pytest_plugin.suite_files import names_suites
-from raftkit.run_options import RUN_OPTIONS
+from raftkit.support.paths import impls_dir, new_run_folder
 
 _Number = TypeVar("_Number", int, float)
 STORM_SEEDS = 4

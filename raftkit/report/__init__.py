@@ -5,6 +5,6 @@ untrusted, and passes through :func:`sanitize_line` before it reaches a terminal
 """
 
 from raftkit.report.reported_result import ReportedResult
-from raftkit.text import sanitize_line, sanitize_lines
+from raftkit.support.text import sanitize_line, sanitize_lines
 
 __all__ = ["ReportedResult", "sanitize_line", "sanitize_lines"]

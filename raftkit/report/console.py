@@ -4,7 +4,7 @@ import time
 from collections.abc import Collection, Sequence
 from zlib import crc32
 
-from raftkit.course_names import shown_part
+from raftkit.course.names import shown_part
 from raftkit.model import MISSING_PARTS, SECOND, Result, Verdict, comes_last
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.lab_output import ending, heading
@@ -14,7 +14,7 @@ from raftkit.report.short_failure import FailureGroup, cause_key, paragraphs
 from raftkit.report.source_listing import line_style
 from raftkit.report.terminal import Screen
 from raftkit.report.totals import RunVerdict, Totals, UncheckedSummary, by_part, totals
-from raftkit.text import sanitize_line
+from raftkit.support.text import sanitize_line
 
 # -- Log lines
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import msgspec
 
 from raftkit.model import MS, ExplanationStep, seconds
-from raftkit.text import sanitize_line
+from raftkit.support.text import sanitize_line
 
 DECIDED_FILE = "decided.json"
 """In the failure's folder."""

@@ -6,12 +6,12 @@ import shlex
 from collections.abc import Sequence
 from textwrap import fill, wrap
 
+from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import Clock, Code, ExplanationStep, Failure, FailureLocation, Layer, seconds
 from raftkit.report.decided import NOT_THE_BUG, Decided, finding, steps
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.server_names import short_headline, short_server_names
 from raftkit.report.source_listing import code_place, listing_lines, with_paths
-from raftkit.text import sanitize_line, sanitize_lines
+from raftkit.support.text import sanitize_line, sanitize_lines
 
 LABEL_WIDTH = 10
 LONGEST_STORY = 16

@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from raftkit.course_names import own_part
+from raftkit.course.names import own_part
 from raftkit.report.failure_layout import relative_path
 
 _TO_DO = re.compile(r"^\s*(?:#|//) To do \((?P<parts>[^)]*)\): *(?P<text>.*)$")

@@ -8,10 +8,10 @@ from typing import Any
 
 import msgspec
 
-from raftkit.files import encode_json
 from raftkit.model import Clock, Result
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.totals import RunVerdict, totals
+from raftkit.support.files import encode_json
 
 SCHEMA_VERSION = 1
 

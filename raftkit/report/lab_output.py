@@ -8,9 +8,9 @@
 The numbers: lab seconds, servers, RPCs, bytes, commits.
 """
 
-from raftkit.course_names import shown_part
+from raftkit.course.names import shown_part
 from raftkit.model import Result, Verdict
-from raftkit.text import sanitize_line
+from raftkit.support.text import sanitize_line
 
 WORDS = {
     Verdict.PASSED: "Passed",

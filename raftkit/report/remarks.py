@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 
 from raftkit.model import Remark
-from raftkit.text import sanitize_line
+from raftkit.support.text import sanitize_line
 
 WIDTH = 80
 """Characters of a line."""

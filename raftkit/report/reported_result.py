@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from raftkit.model import SCHEDULE, Result
-from raftkit.text import sanitize_line
+from raftkit.support.text import sanitize_line
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -8,11 +8,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import accumulate, pairwise
 from pathlib import Path
 
+from raftkit.explain.watched.states import ServerState, read_states
 from raftkit.model import Failure, seconds
 from raftkit.report.failure_layout import LABEL_WIDTH, PROSE_WIDTH
-from raftkit.text import sanitize_line, shorten
+from raftkit.support.text import sanitize_line, shorten
 from raftkit.trace import Event, ServerCrashed, ServerCreated, TraceError, read_trace
-from raftkit.watched.states import ServerState, read_states
 
 CRASHED = "crashed"
 """The role of a server from its crash up to its restart."""

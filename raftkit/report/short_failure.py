@@ -6,15 +6,15 @@ Failures of one cause are one paragraph, with a list of the tests that met it.
 from collections.abc import Sequence
 from textwrap import wrap
 
-from raftkit.failure_kinds import Trait, has_trait
+from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import Clock, Explanation, Failure, Layer, Verdict, seconds
-from raftkit.paths import is_library_file
+from raftkit.model.failure_kinds import Trait, has_trait
+from raftkit.model.stack_text import stack_frames
 from raftkit.report.failure_layout import assumptions, blame_text, code_lines, deferred_watch, relative_path
 from raftkit.report.first_to_do import first_to_do, first_to_do_of_service
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.server_names import short_headline, short_server_names
-from raftkit.stack_text import stack_frames
-from raftkit.text import sanitize_line, without_numbers
+from raftkit.support.paths import is_library_file
+from raftkit.support.text import sanitize_line, without_numbers
 
 LONGEST_HEAD = 2
 """Lines of the sentence that says what broke."""

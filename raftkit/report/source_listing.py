@@ -10,7 +10,7 @@ from textwrap import dedent
 
 from raftkit.model import Code, SourceLine
 from raftkit.report.log_view import cells
-from raftkit.text import sanitize_line, sanitize_lines, shorten
+from raftkit.support.text import sanitize_line, sanitize_lines, shorten
 
 MOST_LINES = 7
 LONGEST_TEXT = 400

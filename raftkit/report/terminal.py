@@ -5,7 +5,7 @@ import sys
 from collections.abc import Callable
 from typing import Any, Protocol, TextIO
 
-from raftkit.course_names import rename_tests
+from raftkit.course.names import rename_tests
 from raftkit.report.folding import fit
 
 

@@ -5,9 +5,9 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
-from raftkit.exit_codes import Exit
 from raftkit.model import NotJudged, Result, Verdict, unknown_methods_text
-from raftkit.text import pluralize, sanitize_line
+from raftkit.model.exit_codes import Exit
+from raftkit.support.text import pluralize, sanitize_line
 
 
 class RunVerdict(StrEnum):

@@ -16,8 +16,8 @@ from typing import IO, Any
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.errors import RaftkitError
 from raftkit.model import SECOND, seconds
-from raftkit.paths import is_implementation_file
 from raftkit.simulator import Task
+from raftkit.support.paths import is_implementation_file
 from raftkit.worlds import StuckThread
 from raftkit.worlds.inline import InlineWorld
 

@@ -7,8 +7,7 @@ from dataclasses import replace
 
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.errors import RunFailed
-from raftkit.evidence import Evidence
-from raftkit.failure_kinds import is_overdue, is_unsafe
+from raftkit.explain.failure import explain, lacks_candidates
 from raftkit.model import (
     CHAOS,
     MISSING_PARTS,
@@ -21,8 +20,8 @@ from raftkit.model import (
     Verdict,
     seconds,
 )
-from raftkit.option_values import size_text
-from raftkit.report.explain import explain, lacks_candidates
+from raftkit.model.evidence import Evidence
+from raftkit.model.failure_kinds import is_overdue, is_unsafe
 from raftkit.runner import progress
 from raftkit.runner.failures import (
     deadlock,
@@ -45,6 +44,7 @@ from raftkit.runner.oracle_runner import OracleRunner
 from raftkit.runner.request import ADDRESS_FACTOR, RunRequest
 from raftkit.runner.side_runs.slow_timers import with_slow_timers
 from raftkit.suite import StepMark, Test
+from raftkit.support.option_values import size_text
 from raftkit.trace import read_trace
 from raftkit.worlds import StuckThread
 

@@ -8,13 +8,13 @@ from itertools import pairwise
 
 from msgspec import structs
 
-from raftkit.evidence import Evidence, GrownEntries, LateIndex
 from raftkit.model import LATE_INDEX_NS, MS, NO_SNAPSHOTS, Failure, FailureLocation, seconds
-from raftkit.option_values import size_text
+from raftkit.model.evidence import Evidence, GrownEntries, LateIndex
+from raftkit.model.stack_text import outermost_frame
 from raftkit.oracles import describe_fact
-from raftkit.paths import is_raftkit_file
 from raftkit.runner.request import HELD_OVER_PUT, MEMORY_LIMIT
-from raftkit.stack_text import outermost_frame
+from raftkit.support.option_values import size_text
+from raftkit.support.paths import is_raftkit_file
 from raftkit.worlds import GrownList, StuckThread
 
 MOST_THREADS = 20

@@ -6,10 +6,10 @@ from pathlib import Path
 
 from raftkit.contract import Location, Service, has_own_service
 from raftkit.errors import RaftkitError
-from raftkit.failure_kinds import Trait, has_trait
 from raftkit.model import Basis, Blame, Failure, Layer, Result, Verdict
+from raftkit.model.failure_kinds import Trait, has_trait
+from raftkit.model.stack_text import stack_frames
 from raftkit.runner.request import HELD_OVER_PUT, RunRequest
-from raftkit.stack_text import stack_frames
 
 _ONLY_BY_SERVICES = ("SnapshotAhead", "UnwantedSnapshot")
 _WITH_STACKS = (Verdict.CRASHED, Verdict.DEADLOCKED, Verdict.BUSY)

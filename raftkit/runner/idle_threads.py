@@ -5,11 +5,11 @@ from dataclasses import replace
 
 from msgspec import structs
 
-from raftkit.evidence import EndedThreads, Evidence, IdleServers
 from raftkit.model import MS, SECOND, Failure, seconds
-from raftkit.paths import is_stdlib_file
+from raftkit.model.evidence import EndedThreads, Evidence, IdleServers
+from raftkit.model.stack_text import outermost_frame
 from raftkit.runner.failures import with_threads
-from raftkit.stack_text import outermost_frame
+from raftkit.support.paths import is_stdlib_file
 from raftkit.worlds import StuckThread
 
 LONG_NS = 2 * SECOND

@@ -8,14 +8,14 @@ from pathlib import Path
 from raftkit.contract import Location
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import Limits, Verdict
-from raftkit.paths import impls_dir
-from raftkit.processes.stats import Sample
 from raftkit.runner import progress
 from raftkit.runner.child.abnormal_result import CHECK_LIMITS
 from raftkit.runner.child.watchdog import LimitHit, Watchdog
 from raftkit.runner.request import RunRequest
 from raftkit.runner.secret_seeds import without_seed
 from raftkit.suite import suites_dir
+from raftkit.support.paths import impls_dir
+from raftkit.support.processes.stats import Sample
 from raftkit.worlds.sandbox import (
     SandboxProcess,
     SandboxWorld,

@@ -13,7 +13,7 @@ import raftkit
 from raftkit.contract import Location, go_files, go_module, locate, program_files
 from raftkit.errors import ContractError, NoSuchRun
 from raftkit.model import Limits, RunMode
-from raftkit.paths import RESULT_FILE
+from raftkit.support.paths import RESULT_FILE
 
 SUITE_COPY = "suite.yaml"
 """The suite's text as it was, in the failure's folder."""

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from types import CodeType, FrameType
 
-from raftkit.paths import is_raftkit_file
+from raftkit.support.paths import is_raftkit_file
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,8 +11,8 @@ from functools import cache
 from importlib.machinery import EXTENSION_SUFFIXES, ModuleSpec
 from pathlib import Path
 
-from raftkit.paths import is_stdlib_file
 from raftkit.simulator.stdlib._fakes import FAKE_MODULES, UNUSABLE_MODULES
+from raftkit.support.paths import is_stdlib_file
 
 _HARMLESS = {"importlib", "os", "sys", *UNUSABLE_MODULES}
 _NAMES = "|".join(sorted({*FAKE_MODULES, "concurrent", "queue", "sched"} - _HARMLESS)).replace(".", r"\.")

@@ -2,9 +2,9 @@
 
 from pathlib import Path
 
-from raftkit.paths import suites_dir
 from raftkit.suite._generate_docs import replaced
 from raftkit.suite._schema import rendered
+from raftkit.support.paths import suites_dir
 
 
 def main() -> None:

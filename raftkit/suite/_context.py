@@ -12,8 +12,8 @@ import msgspec
 from raftkit.cluster.clerks import Clerks
 from raftkit.contract import Edition
 from raftkit.errors import RunFailed, SuiteError
-from raftkit.evidence import Evidence
 from raftkit.model import Failure, FailureLocation, Remark, Verdict
+from raftkit.model.evidence import Evidence
 from raftkit.suite._cluster_interface import (
     ClusterProtocol,
     Command,

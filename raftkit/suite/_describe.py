@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from raftkit.oracles import describe_fact, describe_oracle
 from raftkit.suite._model import Test
 from raftkit.suite._step import Step
-from raftkit.text import pluralize
+from raftkit.support.text import pluralize
 
 MAX_LINES = 2_000
 """Lines shown of one test; a test of a reader's own could use shared steps without end."""

@@ -4,13 +4,13 @@ import re
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 
-from raftkit.course_names import names_of, own_part, service_part
+from raftkit.course.names import names_of, own_part, service_part
 from raftkit.errors import SuiteError
 from raftkit.model import KV
-from raftkit.paths import advice_on_code, is_code
 from raftkit.suite._loader import load_suite
 from raftkit.suite._model import Suite, Test
 from raftkit.suite._yaml_nodes import MAX_BYTES, suggest
+from raftkit.support.paths import advice_on_code, is_code
 
 PARTS = ("2A", "2B", "2C", "2D")
 """The lab's parts, in the order in which they run."""

@@ -17,8 +17,8 @@ from typing import Any, Protocol
 
 import msgspec
 
-from raftkit.evidence import RaisedException
 from raftkit.model import OptionalParts, seconds
+from raftkit.model.evidence import RaisedException
 from raftkit.simulator import DrawPlaces
 
 

@@ -16,47 +16,24 @@ from raftkit.oracles import ORACLES
 
 ROOT = Path(raftkit.__file__).parent
 
+COMMANDS = ("stress", "bisect", "shrink", "when_decided", "explore", "gotest", "zoo", "grade")
 ROOMS_UPWARDS = (
-    *(
-        "evidence",
-        "errors",
-        "model",
-        "paper_rules",
-        "failure_kinds",
-        "stack_text",
-        "exit_codes",
-        "text",
-        "stored_texts",
-        "paths",
-        "option_values",
-        "run_options",
-        "files",
-        "course_names",
-        "name_filter",
-    ),
-    *(
-        "contract",
-        "simulator",
-        "trace",
-        "message_meanings",
-        "oracles",
-        "linearizability",
-        "processes",
-        "watched",
-        "report",
-        "worlds",
-    ),
-    *("cluster", "suite", "runner", "past_runs", "chaos", "batch", "pytest_plugin"),
-    *("stress", "bisect", "shrink", "when_decided", "explore", "gotest", "zoo", "grade", "cli"),
+    *("model", "errors", "support", "course"),
+    *("contract", "simulator", "trace", "trace/meanings", "oracles", "linearizability", "explain", "report"),
+    *("worlds", "cluster", "suite", "suite/chaos", "runner"),
+    *("runs", "runs/past", "runs/batch", "pytest_plugin"),
+    *("commands", *(f"commands/{command}" for command in COMMANDS), "cli"),
 )
-"""Each may import those before it; ``errors`` and ``model`` know each other."""
+"""Each may import those before it."""
 BLIND = {
     "oracles": {"contract", "simulator"},  # they read events and nothing else
-    "linearizability": {"contract", "simulator", "message_meanings", "oracles"},
-    "chaos": {"cluster", "runner", "past_runs", "suite"},  # it writes text
+    "linearizability": {"contract", "simulator", "trace/meanings", "oracles"},
+    "suite/chaos": {"cluster", "suite"},  # it writes text
+    "explain": {"contract", "simulator"},
     "report": {"contract", "simulator"},
-    **{room: {"pytest_plugin"} for room in ("stress", "bisect", "shrink", "when_decided", "explore", "zoo")},
-    **{room: {"pytest_plugin", "stress"} for room in ("gotest", "grade")},  # what they share is in batch
+    **{f"commands/{command}": {"pytest_plugin"} for command in COMMANDS},
+    # What they share is in runs/batch.
+    **{f"commands/{command}": {"pytest_plugin", "commands/stress"} for command in ("gotest", "grade")},
 }
 """What a room must not know although it lies below."""
 
@@ -66,13 +43,13 @@ WITHOUT_REAL_TIME = (
     "simulator",
     "contract",
     "trace",
-    "message_meanings",
+    "trace/meanings",
     "worlds",
     "cluster",
     "oracles",
     "linearizability",
     "suite",
-    "chaos",
+    "suite/chaos",
 )
 """Rooms in which everything follows from the seed."""
 IN_REAL_TIME = ("worlds/sandbox/", "worlds/go/", "worlds/program/")
@@ -119,7 +96,18 @@ def _name(path: Path) -> str:
 
 
 def _room(path: Path) -> str:
-    return path.relative_to(ROOT).parts[0].removesuffix(".py")
+    return _room_of(_module(path))
+
+
+def _room_of(module: str) -> str:
+    """Return ``runs/past`` for ``raftkit.runs.past.store``, and ``trace`` for ``raftkit.trace.causality``."""
+    parts = module.split(".")[1:]
+    return "/".join(parts[:2] if "/".join(parts[:2]) in ROOMS_UPWARDS else parts[:1])
+
+
+def _module(path: Path) -> str:
+    parts = ["raftkit", *path.relative_to(ROOT).with_suffix("").parts]
+    return ".".join(parts[:-1] if parts[-1] == "__init__" else parts)
 
 
 def _imports(tree: ast.AST) -> list[tuple[str, int]]:
@@ -135,7 +123,7 @@ def _imports(tree: ast.AST) -> list[tuple[str, int]]:
 
 FILES = _files()
 TREES = {path: ast.parse(path.read_bytes()) for path in FILES}
-ROOMS = sorted({_room(path) for path in FILES} - {"__init__", "__main__"})
+ROOMS = sorted({_room(path) for path in FILES} - {"", "__main__"})
 
 
 def test_every_room_is_in_the_list() -> None:
@@ -146,16 +134,25 @@ def test_every_room_is_in_the_list() -> None:
 @pytest.mark.parametrize("room", ROOMS_UPWARDS)
 def test_a_room_imports_only_those_below_it(room: str) -> None:
     """The kernel knows nothing of Raft, the cluster nothing of suites, and oracles read nothing but events."""
-    allowed = {*ROOMS_UPWARDS[: ROOMS_UPWARDS.index(room) + 1], "model"} - BLIND.get(room, set())
+    allowed = set(ROOMS_UPWARDS[: ROOMS_UPWARDS.index(room) + 1]) - BLIND.get(room, set())
     wrong = []
     for path in FILES:
         if _room(path) != room:
             continue
         for name, line in _imports(TREES[path]):
-            parts = name.split(".")
-            if parts[0] == "raftkit" and len(parts) > 1 and parts[1] in ROOMS and parts[1] not in allowed:
+            if name.startswith("raftkit.") and _room_of(name) in set(ROOMS) - allowed:
                 wrong.append(f"{_name(path)}:{line} imports {name}")
     assert wrong == []
+
+
+def test_the_top_level_has_at_most_twenty_entries() -> None:
+    assert len([path for path in ROOT.iterdir() if not path.name.startswith(("_", ".", "py."))]) <= 20
+
+
+def test_worlds_know_of_explanations_only_the_types_of_a_recording() -> None:
+    names = {name for path in FILES if _room(path) == "worlds" for name, _ in _imports(TREES[path])}
+    modules = {name.rpartition(".")[0] for name in names if name.startswith("raftkit.explain")}
+    assert modules == {"raftkit.explain.watched.records"}
 
 
 def test_an_oracle_is_in_the_file_of_its_name() -> None:
@@ -174,11 +171,6 @@ def test_no_files_import_each_other() -> None:
     while ready := {name for name, needs in wanted.items() if not needs & wanted.keys()}:
         wanted = {name: needs for name, needs in wanted.items() if name not in ready}
     assert {name: sorted(needs & wanted.keys()) for name, needs in wanted.items()} == {}
-
-
-def _module(path: Path) -> str:
-    parts = ["raftkit", *path.relative_to(ROOT).with_suffix("").parts]
-    return ".".join(parts[:-1] if parts[-1] == "__init__" else parts)
 
 
 def _imported_at_once(tree: ast.Module, name: str, names: Collection[str]) -> set[str]:
@@ -201,8 +193,7 @@ def test_files_with_an_underscore_are_imported_by_their_own_room_only() -> None:
             private = [index for index, part in enumerate(parts) if part.startswith("_") and index > 0]
             if parts[0] != "raftkit" or not private or parts[private[0]].startswith("__"):
                 continue
-            owner = parts[1]
-            if _room(path) != owner:
+            if _room(path) != _room_of(name):
                 wrong.append(f"{_name(path)}:{line} imports {name}")
     assert wrong == []
 
@@ -243,7 +234,7 @@ def test_a_room_explains_itself_and_lists_what_it_offers(room: str) -> None:
         return
     tree = TREES[folder / "__init__.py"]
     assert ast.get_docstring(tree)
-    module = importlib.import_module(f"raftkit.{room}")
+    module = importlib.import_module(_module(folder / "__init__.py"))
     offered = list(getattr(module, "__all__", []))
     assert len(offered) == len(set(offered))
     missing = [name for name in offered if not hasattr(module, name)]
@@ -251,7 +242,7 @@ def test_a_room_explains_itself_and_lists_what_it_offers(room: str) -> None:
     exported = {
         alias.asname or alias.name
         for node in tree.body
-        if isinstance(node, ast.ImportFrom) and (node.module or "").startswith(f"raftkit.{room}")
+        if isinstance(node, ast.ImportFrom) and (node.module or "").startswith(module.__name__)
         for alias in node.names
         if not (alias.asname or alias.name).startswith("_")
     }

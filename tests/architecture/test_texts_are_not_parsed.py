@@ -26,12 +26,12 @@ SENTENCES = {
 STRING_METHODS = {"startswith", "endswith", "partition", "rpartition", "removeprefix", "removesuffix", "find"}
 PATTERN_METHODS = {"search", "match", "fullmatch", "findall", "finditer", "sub"}
 ALLOWED = {
-    ("stored_texts.py", "summary"): "results of older versions have only texts",
-    ("stored_texts.py", "observed"): "the same",
-    ("stored_texts.py", "details"): "the same",
-    ("stored_texts.py", "broken_by"): "the same",
+    ("support/stored_texts.py", "summary"): "results of older versions have only texts",
+    ("support/stored_texts.py", "observed"): "the same",
+    ("support/stored_texts.py", "details"): "the same",
+    ("support/stored_texts.py", "broken_by"): "the same",
     ("trace/_events.py", "reason"): "`Kind: summary` is part of the trace's format",
-    ("report/explain/causes/_code.py", "summary"): "it looks for Python's or Go's own message",
+    ("explain/from_trace/_code.py", "summary"): "it looks for Python's or Go's own message",
 }
 
 

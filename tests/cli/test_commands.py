@@ -74,7 +74,7 @@ def skeleton(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "impls" / "skeleton" / "raft.py").write_text("class Raft: ...")
     (tmp_path / "here").mkdir()
     monkeypatch.chdir(tmp_path / "here")
-    monkeypatch.setattr("raftkit.paths.impls_dir", lambda: tmp_path / "impls")
+    monkeypatch.setattr("raftkit.support.paths.impls_dir", lambda: tmp_path / "impls")
 
 
 @pytest.mark.usefixtures("skeleton")

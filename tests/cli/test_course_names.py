@@ -10,7 +10,9 @@ from raftkit_command import run_raftkit
 
 from raftkit.cli.commands import run
 from raftkit.cli.options import read_filter
-from raftkit.course_names import (
+from raftkit.commands.gotest import select_tests
+from raftkit.commands.grade.rubric.reader import load_rubric
+from raftkit.course.names import (
     LAB_TESTS,
     NO_PARTS,
     OWN_NAMING,
@@ -19,8 +21,6 @@ from raftkit.course_names import (
     rename_tests,
 )
 from raftkit.errors import SuiteError
-from raftkit.gotest import select_tests
-from raftkit.grade.rubric.reader import load_rubric
 from raftkit.suite import find_tests, suites_dir
 
 ROOT = Path(__file__).parents[2]

@@ -13,9 +13,9 @@ from raftkit.cli import app
 from raftkit.cli.commands import run
 from raftkit.cli.commands_page import commands_page
 from raftkit.cli.help_text import FULL_HELP_ROWS, OTHER_COMMANDS, STUDENTS_COMMANDS
-from raftkit.exit_codes import Exit
-from raftkit.stress.session import StressOptions
-from raftkit.zoo.session import ZooOptions
+from raftkit.commands.stress.session import StressOptions
+from raftkit.commands.zoo.session import ZooOptions
+from raftkit.model.exit_codes import Exit
 
 
 def names(group: Any, before: str = "") -> Iterator[str]:
@@ -90,7 +90,7 @@ def test_a_rare_option_is_only_in_the_manual(name: str, option: str) -> None:
 @pytest.mark.parametrize("name", ["stress", "chaos"])
 def test_stress_and_chaos_read_the_same_options(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     given: list[StressOptions] = []
-    monkeypatch.setattr("raftkit.stress.session.run_stress", given.append)
+    monkeypatch.setattr("raftkit.commands.stress.session.run_stress", given.append)
     assert run([name, "--impl", "reference", "--page", "--schedule", "1", "--archive", "-n", "7"]) == 0
     assert [(each.page, each.mode.schedule, each.keep, each.runs) for each in given] == [(True, 1, "all", 7)]
 
@@ -98,7 +98,7 @@ def test_stress_and_chaos_read_the_same_options(name: str, monkeypatch: pytest.M
 @pytest.mark.parametrize(("options", "seeds"), [([], 20), (["-n", "3"], 3), (["--seeds", "3"], 3)])
 def test_the_zoo_counts_seeds_with_n(options: list[str], seeds: int, monkeypatch: pytest.MonkeyPatch) -> None:
     given: list[ZooOptions] = []
-    monkeypatch.setattr("raftkit.zoo.session.run_zoo", given.append)
+    monkeypatch.setattr("raftkit.commands.zoo.session.run_zoo", given.append)
     assert run(["zoo", *options]) == 0
     assert [each.seeds for each in given] == [seeds]
     assert run(["zoo", "-n", "3", "--seeds", "3"]) == Exit.USAGE

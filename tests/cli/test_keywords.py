@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftkit.name_filter import NO_LAB_DEMANDS, parse_keywords
+from raftkit.course.name_filter import NO_LAB_DEMANDS, parse_keywords
 from raftkit.suite import PARTS, find_tests, suites_dir
 
 NAMES = ["TestSnapshotBasic2D", "TestSnapshotInstallCrash2D", "TestFigure82C Figure 8", "TestPersist12C"]

@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
-from raftkit.exit_codes import Exit
-from raftkit.paths import impls_dir, suites_dir
+from raftkit.model.exit_codes import Exit
 from raftkit.suite import load_suite
+from raftkit.support.paths import impls_dir, suites_dir
 
 TEST = "TestLostRepliesStormKV"
 FIRST_LINE = "NotLinearizable in the service: C"

@@ -8,23 +8,23 @@ from typing import Any
 import pytest
 from typer.main import get_command
 
-from raftkit.batch.seeds import Seeds
-from raftkit.batch.spec import BatchSpec
-from raftkit.batch.subjects import load_implementation, name_tests
-from raftkit.chaos import ChaosOptions
 from raftkit.cli import app
 from raftkit.cli.commands import run
-from raftkit.explore.session import ExploreOptions
-from raftkit.gotest import Package
-from raftkit.gotest.options import GoTestOptions
-from raftkit.gotest.options import next_step as after_gotest
+from raftkit.commands.explore.session import ExploreOptions
+from raftkit.commands.gotest import Package
+from raftkit.commands.gotest.options import GoTestOptions
+from raftkit.commands.gotest.options import next_step as after_gotest
+from raftkit.commands.stress.chaos_suites import tested_chaos as chaos_test
+from raftkit.commands.stress.next_step import next_step as after_stress
 from raftkit.model import SECOND, USUAL_MODE, Clock, Limits, RunMode
 from raftkit.pytest_plugin.next_step import next_step as after_test
 from raftkit.pytest_plugin.session import Options
 from raftkit.runner.recipe import Implementation
-from raftkit.stress.chaos_suites import tested_chaos as chaos_test
-from raftkit.stress.next_step import next_step as after_stress
+from raftkit.runs.batch.seeds import Seeds
+from raftkit.runs.batch.spec import BatchSpec
+from raftkit.runs.batch.subjects import load_implementation, name_tests
 from raftkit.suite import find_tests, suites_dir
+from raftkit.suite.chaos import ChaosOptions
 
 
 def command_of(line: str) -> str:
@@ -101,7 +101,7 @@ def test_after_gotest(names: list[str], folder: str, command: str) -> None:
 @pytest.mark.parametrize(("faults", "wider"), [("1", "2A --only lost --faults 2"), ("4", "")])
 def test_after_explore(faults: str, wider: str, monkeypatch: pytest.MonkeyPatch) -> None:
     given: list[ExploreOptions] = []
-    monkeypatch.setattr("raftkit.explore.session.run_explore", given.append)
+    monkeypatch.setattr("raftkit.commands.explore.session.run_explore", given.append)
     assert run(["explore", "2A", "--only", "lost", "--faults", faults]) == 0
     assert " ".join(given[0].wider) == wider
 

@@ -8,17 +8,17 @@ import pytest
 
 from raftkit.cli.commands import run
 from raftkit.contract import service_title
-from raftkit.course_names import (
+from raftkit.course.names import (
     OWN_NAMING,
     SERVICE_NAMINGS,
     choose_naming,
     choose_service_naming,
     rename_tests,
 )
-from raftkit.paths import impls_dir
 from raftkit.pytest_plugin import session
 from raftkit.pytest_plugin.next_step import next_step
 from raftkit.suite import find_tests, suites_dir
+from raftkit.support.paths import impls_dir
 
 SOURCES = {"kv.py": "kv/kv.py", "raft.py": "reference/raft.py"}
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.paths import impls_dir
+from raftkit.support.paths import impls_dir
 
 REPORTS_ITSELF = """
 import os as _os, sys as _sys

@@ -14,8 +14,8 @@ import pytest
 from waiting import children, wait_until_ended
 
 from raftkit.cli.commands import run
-from raftkit.paths import impls_dir
-from raftkit.processes.saved_files import SavedFiles, Sources
+from raftkit.support.paths import impls_dir
+from raftkit.support.processes.saved_files import SavedFiles, Sources
 
 SOUND = (impls_dir() / "reference" / "raft.py").read_text()
 NEVER_COMMITS = SOUND + "\nRaft._commit = lambda self, index: None\n"

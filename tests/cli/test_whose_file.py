@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 import raftkit
-from raftkit.paths import is_implementation_file, is_library_file, is_raftkit_file, is_stdlib_file
+from raftkit.support.paths import is_implementation_file, is_library_file, is_raftkit_file, is_stdlib_file
 
 PACKAGE = Path(raftkit.__file__).parent
 PYTHON = Path(json.__file__).parents[1]

@@ -5,8 +5,8 @@ from fake_world import FakeWorld, encode
 
 from raftkit.cluster.raft_group._missing_index import MissingIndex
 from raftkit.errors import RunFailed
-from raftkit.evidence import LateIndex
 from raftkit.model import MS
+from raftkit.model.evidence import LateIndex
 from raftkit.worlds import ApplyMessage, Idle
 
 

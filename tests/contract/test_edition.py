@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from raftkit.contract import Edition, Location, edition_of, locate
-from raftkit.paths import impls_dir
+from raftkit.support.paths import impls_dir
 
 MAKE = (
     "func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg) *Raft {\n}\n"

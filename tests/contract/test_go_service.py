@@ -7,7 +7,7 @@ import pytest
 
 from raftkit.contract import DataModel, default_implementation, locate
 from raftkit.errors import ContractError
-from raftkit.paths import impls_dir
+from raftkit.support.paths import impls_dir
 
 OLD, NEW = impls_dir() / "go/2022/src", impls_dir() / "go/2025/src"
 

@@ -6,7 +6,7 @@ import pytest
 
 from raftkit.contract import Location, default_implementation, locate
 from raftkit.errors import ContractError
-from raftkit.paths import impls_dir
+from raftkit.support.paths import impls_dir
 
 RAFT = "class Raft: ...\n"
 SERVICE = "class KVServer: ...\nclass Clerk: ...\n"

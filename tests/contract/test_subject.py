@@ -7,7 +7,7 @@ import pytest
 
 from raftkit.contract import default_implementation, locate
 from raftkit.errors import ContractError
-from raftkit.paths import impls_dir
+from raftkit.support.paths import impls_dir
 
 ROOT = Path(__file__).parents[2]
 LAB = ROOT / "impls" / "go" / "2022" / "src"

@@ -10,11 +10,11 @@ from raftkit.cluster.faults import among_voters
 from raftkit.contract import locate
 from raftkit.errors import SuiteError
 from raftkit.model import USUAL_MODE, Limits, OracleSet, Result, RunMode, Verdict
-from raftkit.paths import impls_dir
 from raftkit.report.log_view.events_to_lines import events_to_lines
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import load_suite, suites_dir
+from raftkit.support.paths import impls_dir
 from raftkit.trace import read_trace
 
 SUITE = suites_dir() / "members.yaml"

@@ -2,8 +2,8 @@
 
 from itertools import permutations
 
-from raftkit.batch.result_order import ResultOrder
 from raftkit.model import SECOND, Result, Verdict
+from raftkit.runs.batch.result_order import ResultOrder
 
 
 def result(

@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 
 from raftkit.model import Result, Verdict
-from raftkit.past_runs.store import RUNS_KEPT, RunWriter, Traces
 from raftkit.pytest_plugin._items import order_for_workers
+from raftkit.runs.past.store import RUNS_KEPT, RunWriter, Traces
 
 
 def result(verdict: Verdict, trace: str) -> Result:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftkit.option_values import (
+from raftkit.support.option_values import (
     DRAWN_SEED,
     draw_seed,
     duration_text,

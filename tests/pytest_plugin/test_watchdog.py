@@ -3,8 +3,8 @@
 import pytest
 
 from raftkit.model import Limits
-from raftkit.processes.stats import Sample
 from raftkit.runner.child.watchdog import ASLEEP_LOOKS, LimitHit, Watchdog
+from raftkit.support.processes.stats import Sample
 
 LIMITS = Limits(idle_seconds=5.0, cpu_seconds=100.0, memory_bytes=1000)
 

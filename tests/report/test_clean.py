@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raftkit.text import sanitize_line, sanitize_lines
+from raftkit.support.text import sanitize_line, sanitize_lines
 
 
 @pytest.mark.parametrize(

@@ -4,11 +4,11 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.evidence import Evidence, RaisedException
+from raftkit.explain.server_names import short_headline
 from raftkit.model import BareCause, Explanation, Failure, FailureLocation, Result, Verdict
+from raftkit.model.evidence import Evidence, RaisedException
 from raftkit.report.first_to_do import first_to_do
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.server_names import short_headline
 from raftkit.report.short_failure import FailureGroup
 
 STACK = """\

@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.files import AtomicFile
 from raftkit.model import SECOND, Failure, Result, Verdict
 from raftkit.report.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.totals import RunVerdict
+from raftkit.support.files import AtomicFile
 
 
 def record(**fields: object) -> ReportedResult:

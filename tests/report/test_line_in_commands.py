@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
-from raftkit.paths import impls_dir
+from raftkit.support.paths import impls_dir
 
 pytestmark = pytest.mark.slow
 

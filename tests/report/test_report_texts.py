@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from raftkit.explain.server_names import short_server_names
 from raftkit.model import (
     MS,
     SECOND,
@@ -23,7 +24,6 @@ from raftkit.report.lab_output import ending, heading
 from raftkit.report.log_view.rpc_texts import plain_fields, plain_name, reply_text, request_text
 from raftkit.report.remarks import RemarksTold
 from raftkit.report.reported_result import ReportedResult, repeat_command
-from raftkit.report.server_names import short_server_names
 from raftkit.report.totals import RunVerdict, totals
 
 GOLDEN = Path(__file__).parent / "golden"

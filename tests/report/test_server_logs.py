@@ -5,10 +5,10 @@ from random import Random
 
 import msgspec
 
+from raftkit.explain.watched.states import ServerState, cut_off, write_states
 from raftkit.model import MS, Explanation, Failure
 from raftkit.report.server_logs import server_logs, with_crashes
 from raftkit.trace import Connected, ServerCrashed, ServerCreated, TestBegan
-from raftkit.watched.states import ServerState, cut_off, write_states
 
 
 def shown(folder: Path, states: list[ServerState], cause_line: int = 2, width: int = 80) -> list[str]:

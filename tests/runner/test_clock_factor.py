@@ -9,9 +9,9 @@ import pytest
 
 from raftkit.errors import ContractError
 from raftkit.model import SECOND, USUAL_MODE, Clock, Limits, Result, RunMode, Verdict
-from raftkit.run_options import run_options
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
+from raftkit.runs.options import run_options
 from raftkit.suite import find_tests, suites_dir
 from raftkit.worlds.faster_clocks import FasterClocks
 from raftkit.worlds.messages import Idle, RaceAccess, ServerRaised, StuckThread

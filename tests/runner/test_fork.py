@@ -3,7 +3,7 @@
 import subprocess
 import sys
 
-BEGINNING = "import os, signal, threading\nfrom raftkit.processes.fork import Fork, can_fork\n"
+BEGINNING = "import os, signal, threading\nfrom raftkit.support.processes.fork import Fork, can_fork\n"
 
 
 def output_of(code: str) -> list[str]:

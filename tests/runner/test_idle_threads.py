@@ -4,8 +4,8 @@ import queue
 
 import pytest
 
-from raftkit.evidence import IdleServers
 from raftkit.model import SECOND, Failure
+from raftkit.model.evidence import IdleServers
 from raftkit.runner.idle_threads import with_idle_threads
 from raftkit.worlds import StuckThread
 

@@ -10,8 +10,6 @@ from unittest.mock import Mock
 import pytest
 
 from raftkit.model import Limits, Result, RunMode, Verdict
-from raftkit.paths import impls_dir
-from raftkit.processes.stats import Sample, descendants_cpu_seconds
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
@@ -20,6 +18,8 @@ from raftkit.runner.child.messages import CommandReceived, Done, Heartbeat, Read
 from raftkit.runner.child.watchdog import LimitHit, Watchdog
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
+from raftkit.support.paths import impls_dir
+from raftkit.support.processes.stats import Sample, descendants_cpu_seconds
 
 pytestmark = pytest.mark.slow
 

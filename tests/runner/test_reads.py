@@ -3,9 +3,9 @@
 import pytest
 
 from raftkit.model import Limits, Verdict
-from raftkit.paths import impls_dir
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
+from raftkit.support.paths import impls_dir
 
 PRETENDS = """
 import threading

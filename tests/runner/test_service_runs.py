@@ -6,10 +6,10 @@ import pytest
 
 from raftkit.errors import SuiteError
 from raftkit.model import MS, USUAL_MODE, Limits, Result, Verdict
-from raftkit.paths import impls_dir
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import load_suite, suites_dir
+from raftkit.support.paths import impls_dir
 from raftkit.trace import Event, RpcDelivered, RpcDuplicated, RpcFailed, RpcSent, read_trace
 
 SERVICE = str(impls_dir() / "kv" / "kv.py")

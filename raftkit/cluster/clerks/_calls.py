@@ -11,7 +11,7 @@ from raftkit.contract import DataModel
 from raftkit.errors import RunFailed
 from raftkit.linearizability import MAYBE, OK, Action, Kind, Operation, Outcome, Result, VersionedResult
 from raftkit.model import US
-from raftkit.text import short_repr
+from raftkit.support.text import short_repr
 from raftkit.trace import OperationCalled, OperationReturned, decode_for_display
 
 MISSING_KEY = "missing"

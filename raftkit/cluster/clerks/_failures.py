@@ -5,10 +5,10 @@ from dataclasses import replace
 
 from raftkit.cluster.clients import history_failure
 from raftkit.errors import RunFailed
-from raftkit.evidence import Evidence
 from raftkit.linearizability import Counterexample, Operation, describe_action
 from raftkit.model import SECOND, seconds
-from raftkit.text import pluralize
+from raftkit.model.evidence import Evidence
+from raftkit.support.text import pluralize
 
 
 def not_linearizable(found: Counterexample, history: Sequence[Operation]) -> RunFailed:

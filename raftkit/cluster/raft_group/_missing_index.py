@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from raftkit.errors import RunFailed
-from raftkit.evidence import LateIndex
 from raftkit.model import LATE_INDEX_NS
+from raftkit.model.evidence import LateIndex
 from raftkit.worlds import ApplyMessage, TakeApply, World
 
 

@@ -21,7 +21,7 @@ from raftkit.linearizability.formats._requests import (
     show_value,
 )
 from raftkit.model import seconds
-from raftkit.text import sanitize_line
+from raftkit.support.text import sanitize_line
 
 _OUTCOMES = {"ok": Outcome.OK, "fail": Outcome.FAIL, "info": Outcome.INFO}
 _LATEST_NS = 1 << 63

@@ -29,7 +29,7 @@ from raftkit.linearizability.formats._requests import (
     parse_action,
     show_value,
 )
-from raftkit.text import short_repr
+from raftkit.support.text import short_repr
 
 EXAMPLE = (
     '{"client": 0, "call": 0.5, "return": 0.7, "input": ["get", "x"], "output": 1}, '

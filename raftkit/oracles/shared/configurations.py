@@ -14,8 +14,8 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 from typing import NamedTuple
 
-from raftkit.evidence import ChangeEntry, Count, Evidence
 from raftkit.model import Configuration, InForce
+from raftkit.model.evidence import ChangeEntry, Count, Evidence
 from raftkit.oracles.shared.by_kind import TakesByKind
 from raftkit.oracles.shared.record import Call, Record
 from raftkit.trace import (

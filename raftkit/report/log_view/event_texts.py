@@ -11,11 +11,12 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from raftkit.course_names import rename_tests, shown_part
+from raftkit.course.names import rename_tests, shown_part
+from raftkit.explain.value_text import format_value, pairs
 from raftkit.linearizability import without_padding
 from raftkit.model import MS, NEEDS
 from raftkit.report.log_view.line import Line, LineStyle, safe
-from raftkit.report.log_view.rpc_texts import format_value, number, pairs, plain_fields
+from raftkit.report.log_view.rpc_texts import number, plain_fields
 from raftkit.trace import (
     Applied,
     ChangeAnswered,

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Iterator
 
 from raftkit.model import US
 from raftkit.report.log_view.line import LONGEST_TEXT, Line, LineStyle, safe
-from raftkit.text import sanitize_lines
+from raftkit.support.text import sanitize_lines
 from raftkit.trace import TraceError
 
 UNIT_NS = 100 * US

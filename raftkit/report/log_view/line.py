@@ -4,7 +4,7 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 
 from raftkit.model import machine_name
-from raftkit.text import sanitize_line
+from raftkit.support.text import sanitize_line
 
 LONGEST_TEXT = 4000
 """Characters; what is longer is cut, and says so."""

@@ -7,7 +7,7 @@ Implementations name methods and fields in their own ways: ``AppendEntries`` and
 import re
 from typing import Any
 
-from raftkit.linearizability import without_padding
+from raftkit.explain.value_text import format_value
 from raftkit.model import MS, SECOND, seconds
 from raftkit.report.log_view.line import safe
 from raftkit.trace.messages import REPLY_FIELDS, REQUEST_FIELDS, key_of, kind_of, normalize_name
@@ -19,7 +19,6 @@ HEARTBEAT_TOPIC = "BEAT"
 OTHER_TOPIC = "RPCS"
 _MORE = re.compile(r"… (\d+) more …")
 """How a trace says that it left out a part of a long list."""
-_LONGEST_VALUE = 120
 FIELDS = tuple(
     dict.fromkeys(name for names in (*REQUEST_FIELDS.values(), *REPLY_FIELDS.values()) for name in names)
 )
@@ -93,30 +92,11 @@ def reply_text(kind: str, reply: Any, term: int | None) -> tuple[str, bool]:
     return format_value(reply), True
 
 
-def format_value(value: Any) -> str:
-    """Return any decoded view in little space."""
-    text = safe(_compact(value))
-    return text if len(text) <= _LONGEST_VALUE else text[: _LONGEST_VALUE - 1] + "…"
-
-
 def duration(ns: int) -> str:
     """Return how long something took: ``0.4 ms``, ``35 ms``, ``3.1 s``."""
     if ns < 10 * MS:
         return f"{ns / MS:.1f} ms"
     return f"{ns / MS:.0f} ms" if ns < SECOND else f"{ns / SECOND:.1f} s"
-
-
-def pairs(fields: Fields) -> str:
-    """Return fields as ``term=4 votes=2``."""
-    return " ".join(f"{key}={_compact(part)}" for key, part in fields.items())
-
-
-def _compact(value: Any) -> str:
-    if type(value) is dict:
-        return pairs(value)
-    if type(value) is list:
-        return "[" + " ".join(_compact(part) for part in value) + "]"
-    return "" if value is None else without_padding(str(value))
 
 
 def _place(label: str, fields: Fields, prefix: str) -> str:

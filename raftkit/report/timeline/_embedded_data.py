@@ -10,10 +10,10 @@ from typing import Any
 
 import msgspec
 
+from raftkit.explain.watched.states import read_states
 from raftkit.report.server_logs import with_crashes
 from raftkit.trace import TestBegan, TraceError, TraceReader, open_lines, read_trace
 from raftkit.trace.causality import past
-from raftkit.watched.states import read_states
 
 # -- The embedded trace
 # It is checked line by line, compressed, and encoded in characters that are safe in HTML.

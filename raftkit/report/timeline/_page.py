@@ -19,18 +19,18 @@ from typing import Any
 import msgspec
 
 from raftkit.errors import RaftkitError
+from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import Failure
-from raftkit.paths import suites_dir
 from raftkit.report.decided import NOT_THE_BUG, finding, load_decided, steps
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.reported_result import repeat_stored
-from raftkit.report.server_names import short_headline, short_server_names
 from raftkit.report.short_failure import cause_of, code_of
 from raftkit.report.source_listing import code_place, listing
 from raftkit.report.timeline._bundle_js import one_script
 from raftkit.report.timeline._embedded_data import packed, packed_past, packed_states
-from raftkit.stored_texts import read_failure
-from raftkit.text import sanitize_line
+from raftkit.support.paths import suites_dir
+from raftkit.support.stored_texts import read_failure
+from raftkit.support.text import sanitize_line
 from raftkit.trace import TraceError
 
 _SHOWN = ("id", "part", "title", "verdict", "reason", "seed", "repeat", "warnings", "failure")

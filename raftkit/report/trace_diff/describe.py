@@ -19,7 +19,7 @@ from raftkit.report.log_view.rpc_texts import (
     plain_fields,
     plain_name,
 )
-from raftkit.text import sanitize_line
+from raftkit.support.text import sanitize_line
 from raftkit.trace import (
     Event,
     RpcAnswered,

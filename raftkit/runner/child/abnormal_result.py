@@ -4,15 +4,15 @@ import time
 from dataclasses import dataclass, replace
 
 from raftkit.model import Failure, FailureLocation, Limits, Result, Verdict
-from raftkit.option_values import size_text
-from raftkit.processes.abnormal_exit import advice_for_death, killed, limit_failure
-from raftkit.processes.crash_output import titled_sections
-from raftkit.processes.stacks import python_stacks
 from raftkit.runner.child.last_events import LastEvents
 from raftkit.runner.child.process import Process
 from raftkit.runner.child.watchdog import LimitHit, harness_limits
 from raftkit.runner.request import RunRequest
-from raftkit.text import describe_exit_code
+from raftkit.support.option_values import size_text
+from raftkit.support.processes.abnormal_exit import advice_for_death, killed, limit_failure
+from raftkit.support.processes.crash_output import titled_sections
+from raftkit.support.processes.stacks import python_stacks
+from raftkit.support.text import describe_exit_code
 
 CHECK_LIMITS = Limits(cpu_seconds=20.0, idle_seconds=10.0)
 """For loading an implementation, which runs its module's own statements."""

@@ -14,8 +14,6 @@ from typing import Any
 
 from raftkit.errors import ContractError
 from raftkit.model import Result, Verdict
-from raftkit.processes.stacks import folder_of
-from raftkit.processes.stats import Sample
 from raftkit.runner.child import abnormal_result
 from raftkit.runner.child.messages import (
     CheckCommand,
@@ -44,7 +42,9 @@ from raftkit.runner.watch_limits import (
     expected_seconds,
     has_open_blame,
 )
-from raftkit.text import describe_exit_code
+from raftkit.support.processes.stacks import folder_of
+from raftkit.support.processes.stats import Sample
+from raftkit.support.text import describe_exit_code
 
 LISTEN_SECONDS = 0.1
 """How long to listen before checking the clock, and whether the run is cancelled."""

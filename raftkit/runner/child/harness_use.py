@@ -16,9 +16,9 @@ from types import FrameType
 
 import msgspec
 
-from raftkit.processes.stats import own_resident_bytes
 from raftkit.runner import progress
 from raftkit.runner.child.messages import Heartbeat
+from raftkit.support.processes.stats import own_resident_bytes
 
 _INLINE_WORLD = "raftkit.worlds.inline"
 _HARNESS_MODULES = ("raftkit.cluster", "raftkit.oracles", "raftkit.runner", "raftkit.trace")

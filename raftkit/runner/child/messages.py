@@ -1,4 +1,4 @@
-"""What a runner child and its parent say to each other, in frames of ``raftkit.processes``.
+"""What a runner child and its parent say to each other, in frames of ``raftkit.support.processes``.
 
 They have a pipe of their own, so that nothing an implementation prints can be taken for one.
 """

@@ -10,7 +10,7 @@ from dataclasses import replace
 from enum import Enum
 
 from raftkit.model import Limits
-from raftkit.processes.stats import Sample
+from raftkit.support.processes.stats import Sample
 
 BURNING_SHARE = 0.5
 """Of the idle limit, spent as CPU: from here on the child was busy, not starved."""

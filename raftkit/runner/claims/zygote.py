@@ -6,12 +6,12 @@ import pickle
 import msgspec
 
 from raftkit.model import Verdict
-from raftkit.processes.frames import ChildPipe
 from raftkit.runner import progress
 from raftkit.runner.claims.messages import Answer, Assignment, LessonMissing, NotPassed, Passed
 from raftkit.runner.run_test import run_once
 from raftkit.runner.server_output import ServerOutput
 from raftkit.runner.side_runs.learn_fields import NotLearned, script
+from raftkit.support.processes.frames import ChildPipe
 from raftkit.worlds.sandbox import Payload, SpawnRequest, child, forbid_processes, zygote
 
 

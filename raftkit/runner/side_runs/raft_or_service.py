@@ -11,12 +11,12 @@ from dataclasses import replace
 from math import comb
 
 from raftkit.errors import ContractError
+from raftkit.explain.failure import explain, follows_service, result_in_go
+from raftkit.explain.service import BEYOND_RAFT
 from raftkit.model import Basis, Blame, Failure, Layer, Result, Verdict
-from raftkit.report.explain import explain, follows_service, result_in_go
-from raftkit.report.explain.service import BEYOND_RAFT
 from raftkit.runner.first_blame import breaks_raft
 from raftkit.runner.request import RunRequest
-from raftkit.text import pluralize
+from raftkit.support.text import pluralize
 from raftkit.trace import TraceError, read_trace
 
 EVENTS_A_SECOND = 8_000

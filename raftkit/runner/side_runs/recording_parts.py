@@ -10,8 +10,7 @@ from msgspec import structs
 
 from raftkit.contract import Location
 from raftkit.errors import RaftkitError
-from raftkit.paths import is_implementation_file
-from raftkit.watched.records import (
+from raftkit.explain.watched.records import (
     NO_SITE,
     Caught,
     Changed,
@@ -25,6 +24,7 @@ from raftkit.watched.records import (
     Site,
     Turn,
 )
+from raftkit.support.paths import is_implementation_file
 from raftkit.worlds.messages import MOST_RECORDED_BYTES, Recorded, SourceLoaded
 
 MOST_SOURCE_BYTES = 20_000_000

@@ -7,8 +7,8 @@ what it had saved. So copies are asked in more than one way, until one reason is
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
-from raftkit.evidence import Evidence, SecondVote
 from raftkit.model import MS, Failure, seconds
+from raftkit.model.evidence import Evidence, SecondVote
 from raftkit.runner.side_runs.restarted_copy import Disk, RestartedCopy
 from raftkit.trace import Event, RpcReplied, RpcSent
 from raftkit.trace.messages import flag, number, parse_vote_request

@@ -4,15 +4,15 @@ import time
 from contextlib import suppress
 from dataclasses import replace
 
+from raftkit.explain.failure import result_in_go
+from raftkit.explain.watched.blame import blame
+from raftkit.explain.watched.states import write_states
 from raftkit.model import Result
-from raftkit.report.explain import result_in_go
 from raftkit.runner import progress
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
 from raftkit.runner.side_runs.watched_run import record
 from raftkit.trace import read_trace
-from raftkit.watched.blame import blame
-from raftkit.watched.states import write_states
 
 
 def watch_failure(request: RunRequest, result: Result) -> Result:

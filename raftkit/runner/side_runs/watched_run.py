@@ -13,13 +13,13 @@ from raftkit import trace as events
 from raftkit.cluster import Simulation
 from raftkit.contract import locate
 from raftkit.errors import RunFailed
+from raftkit.explain.watched.records import Recording
 from raftkit.model import Result
 from raftkit.runner import progress
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.recording_parts import RecordedPart, RecordingParts
 from raftkit.trace import Event, Trace
-from raftkit.watched.records import Recording
 from raftkit.worlds import World, messages
 from raftkit.worlds.messages import Idle, Recorded, SourceLoaded, ToWorld
 

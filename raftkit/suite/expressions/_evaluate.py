@@ -8,7 +8,7 @@ from raftkit.suite.expressions._ast import Binary, FunctionCall, Item, ListOf, L
 from raftkit.suite.expressions._builtins import FUNCTIONS, NAMES, Rng
 from raftkit.suite.expressions._operators import ARITHMETIC, ORDERING, as_number, comparable, contains, same
 from raftkit.suite.expressions._values import Duration, Range, ServerNumber, Value, ValueKind, kind_of, show
-from raftkit.text import pluralize
+from raftkit.support.text import pluralize
 
 MAX_NUMBER = 10**18
 """Bound on every number: no arithmetic of a suite is slow or grows without end."""

@@ -8,8 +8,8 @@ from typing import IO
 
 from raftkit.errors import RunFailed
 from raftkit.model import Limits, Verdict
-from raftkit.processes.abnormal_exit import killed
-from raftkit.text import describe_exit_code
+from raftkit.support.processes.abnormal_exit import killed
+from raftkit.support.text import describe_exit_code
 from raftkit.worlds.sandbox import CrashOutput, struck
 
 READ_BYTES = 1 << 19

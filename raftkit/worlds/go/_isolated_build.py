@@ -14,7 +14,7 @@ from pathlib import Path
 
 from raftkit.contract import BUILT
 from raftkit.errors import ContractError
-from raftkit.paths import impls_dir
+from raftkit.support.paths import impls_dir
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES
 from raftkit.worlds.go._modules import module_cache, required_modules
 from raftkit.worlds.go._toolchain import FIXED_SETTINGS, Toolchain

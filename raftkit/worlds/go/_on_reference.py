@@ -11,7 +11,7 @@ from pathlib import Path
 
 from raftkit.contract import Location, apply_msg_fields, built_files, package_code
 from raftkit.errors import ContractError
-from raftkit.paths import impls_dir
+from raftkit.support.paths import impls_dir
 from raftkit.worlds.go._functions import Function, find_function, functions
 from raftkit.worlds.go._lab_layout import LabLayout
 from raftkit.worlds.go._overlay import DRIVER, module_of, our_source, package_name

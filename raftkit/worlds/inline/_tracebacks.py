@@ -12,10 +12,10 @@ from pathlib import Path
 from types import FrameType, MemberDescriptorType, ModuleType, TracebackType
 from typing import Any
 
-from raftkit.evidence import RaisedException
-from raftkit.paths import is_harness_frame, is_stdlib_file
+from raftkit.model.evidence import RaisedException
 from raftkit.simulator import Kernel, Task
-from raftkit.text import pluralize
+from raftkit.support.paths import is_harness_frame, is_stdlib_file
+from raftkit.support.text import pluralize
 
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
 MAX_TEXT = 8_000

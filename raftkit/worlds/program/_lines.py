@@ -7,7 +7,7 @@ import msgspec
 
 from raftkit.errors import RunFailed
 from raftkit.model import Failure, Verdict
-from raftkit.text import shorten
+from raftkit.support.text import shorten
 from raftkit.worlds.program._messages import Done, FromProgram, ToProgram
 from raftkit.worlds.sandbox import WatchedProcess
 

@@ -11,9 +11,9 @@ from pathlib import Path
 
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import Limits, Verdict
-from raftkit.processes.group import LOOK_SECONDS, GroupLeader, end_group, wait_for_end
-from raftkit.processes.stats import sample_of
-from raftkit.text import describe_exit_code
+from raftkit.support.processes.group import LOOK_SECONDS, GroupLeader, end_group, wait_for_end
+from raftkit.support.processes.stats import sample_of
+from raftkit.support.text import describe_exit_code
 from raftkit.worlds.program._lines import LineProcess
 from raftkit.worlds.sandbox import CrashOutput, LockedProcess, MakeWatch, SpawnRequest, die_with_parent
 

@@ -14,7 +14,7 @@ import msgspec
 from raftkit.contract import FIRST_INDEXES, PAPER_FIELDS, PAPER_METHODS, PART_NAMES, declared_parts
 from raftkit.model import Verdict
 from raftkit.simulator import NEVER, TRUE_RATE, DriftingClock
-from raftkit.text import shorten
+from raftkit.support.text import shorten
 from raftkit.worlds.messages import (
     AfterKillState,
     ApplyMessage,

@@ -7,8 +7,8 @@ from contextlib import suppress
 
 from raftkit.errors import RunFailed
 from raftkit.model import Limits
-from raftkit.processes import abnormal_exit
-from raftkit.processes.stats import Sample
+from raftkit.support.processes import abnormal_exit
+from raftkit.support.processes.stats import Sample
 from raftkit.worlds.sandbox._locked_process import LockedProcess
 from raftkit.worlds.sandbox._spawn_request import FOLDER_FILES, SpawnRequest
 

@@ -9,8 +9,8 @@ from typing import Any
 
 from raftkit.errors import RaftkitError
 from raftkit.model import Limits
-from raftkit.processes.crash_output import CrashOutput, read_crash_output
-from raftkit.processes.frames import FrameReader
+from raftkit.support.processes.crash_output import CrashOutput, read_crash_output
+from raftkit.support.processes.frames import FrameReader
 from raftkit.worlds.sandbox._spawn_request import Exited, FromKeeper, Spawned, SpawnFailed, SpawnRequest
 from raftkit.worlds.sandbox._watched_process import LISTEN_MS, MakeWatch, WatchedProcess
 from raftkit.worlds.sandbox._zygote_client import ZygoteClient, zygote_client

@@ -10,7 +10,7 @@ import signal
 import traceback
 from typing import NoReturn
 
-from raftkit.processes.frames import ChildPipe, encode
+from raftkit.support.processes.frames import ChildPipe, encode
 from raftkit.worlds.sandbox import _linux
 from raftkit.worlds.sandbox._lockdown import leave_namespaces, lock_down
 from raftkit.worlds.sandbox._messages import Broken, ToChild

@@ -12,10 +12,10 @@ from typing import Any, Protocol
 
 from raftkit.errors import RunFailed
 from raftkit.model import Limits
-from raftkit.processes import abnormal_exit
-from raftkit.processes.crash_output import CrashOutput
-from raftkit.processes.frames import READ_BYTES
-from raftkit.processes.stats import Sample, sample_of
+from raftkit.support.processes import abnormal_exit
+from raftkit.support.processes.crash_output import CrashOutput
+from raftkit.support.processes.frames import READ_BYTES
+from raftkit.support.processes.stats import Sample, sample_of
 
 LISTEN_MS = 100
 """How long to wait for an answer before looking at the child from outside."""

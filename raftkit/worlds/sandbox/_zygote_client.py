@@ -13,8 +13,8 @@ from typing import IO
 import msgspec
 
 from raftkit.errors import RaftkitError
-from raftkit.processes.frames import HEAD_BYTES, encode
-from raftkit.processes.group import wait_for_end
+from raftkit.support.processes.frames import HEAD_BYTES, encode
+from raftkit.support.processes.group import wait_for_end
 from raftkit.worlds.sandbox._spawn_request import SpawnRequest
 from raftkit.worlds.sandbox.isolation import Isolation, Level
 

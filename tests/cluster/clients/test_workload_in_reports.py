@@ -4,7 +4,7 @@ import pytest
 from weather import leaders_cut_off, run
 
 from raftkit.cluster.clients import WorkloadOptions
-from raftkit.report.explain import explain
+from raftkit.explain.failure import explain
 from raftkit.report.log_view.event_texts import event_texts
 from raftkit.trace import Event, OperationCalled, OperationReturned
 

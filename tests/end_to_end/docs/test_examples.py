@@ -29,12 +29,12 @@ READ_BY = {
     "contract.md": "end_to_end/docs/test_pages.py",
     "debugging.md": "end_to_end/docs/test_debugging_page.py",
     "found.md": "worlds/go/test_go_libraries.py",
-    "grading.md": "grade/test_grading_page.py",
+    "grading.md": "commands/grade/test_grading_page.py",
     "kv.md": "cli/test_kv_in_commands.py",
     "library.md": "worlds/program/test_adapter.py",
     "linearizability.md": "linearizability/test_linearizability_page.py",
     "protocol.md": "worlds/program/test_program_labs.py",
-    "seeds.md": "stress/test_seeds_page.py",
+    "seeds.md": "commands/stress/test_seeds_page.py",
     "suites.md": "suite/test_suite_schema.py",
 }
 """Tests that run the other examples of a page, or those that name a lab of its reader's."""

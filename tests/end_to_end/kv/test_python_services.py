@@ -9,10 +9,10 @@ from raftkit_command import run_raftkit
 
 from raftkit.contract import locate
 from raftkit.model import USUAL_MODE, Layer, Limits, Result, RunMode, Verdict
-from raftkit.paths import impls_dir
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import Test, find_tests, suites_dir
+from raftkit.support.paths import impls_dir
 
 pytestmark = pytest.mark.slow
 

@@ -3,4 +3,4 @@
 import sys
 from pathlib import Path
 
-sys.path += [str(Path(__file__).parents[2] / folder) for folder in ("worlds/go", "gotest")]
+sys.path += [str(Path(__file__).parents[2] / folder) for folder in ("worlds/go", "commands/gotest")]

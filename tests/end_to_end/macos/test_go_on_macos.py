@@ -11,8 +11,8 @@ from raftkit_command import run_raftkit
 from variants import TICKER, VARIANTS, make_variant
 
 from raftkit.cli.doctor import CONTAINER_COMMAND
+from raftkit.commands.gotest import ClockMode, build_tests, find_package
 from raftkit.contract import locate
-from raftkit.gotest import ClockMode, build_tests, find_package
 from raftkit.model import Clock
 from raftkit.worlds.go import _build, _toolchain, find_toolchain
 
@@ -35,7 +35,7 @@ def test_a_world_and_the_labs_own_tests_build_for_macos(
         (folder := tmp_path / clock.name).mkdir()
         _build._compile(locate(str(LAB)), clock, find_toolchain(), folder, folder / "world")
         programs.append(folder / "world")
-    for lab in (LAB, ROOT / "tests" / "gotest" / "process_lab"):
+    for lab in (LAB, ROOT / "tests" / "commands" / "gotest" / "process_lab"):
         (folder := tmp_path / lab.name).mkdir()
         programs.append(build_tests(find_package(str(lab), impls=tmp_path), ClockMode.VIRTUAL, folder))
     for program in programs:

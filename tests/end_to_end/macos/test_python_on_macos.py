@@ -28,7 +28,7 @@ def test_doctor_finds_limits_but_little_isolation(tmp_path: Path) -> None:
 
 STATES = """
 import subprocess, sys, time
-from raftkit.processes.stats import sample_of
+from raftkit.support.processes.stats import sample_of
 
 for code, sleeps in (("input()", True), ("while True: pass", False)):
     child = subprocess.Popen([sys.executable, "-Ic", f"print(flush=True)\\n{code}"], stdin=-1, stdout=-1)
@@ -51,7 +51,7 @@ def test_a_sleeping_process_is_told_from_a_running_one() -> None:
 
 
 LEADER = """
-from raftkit.processes.group import GroupLeader
+from raftkit.support.processes.group import GroupLeader
 
 print(GroupLeader(["sleep", "600"]).pid, flush=True)
 input()

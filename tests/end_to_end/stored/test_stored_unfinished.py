@@ -13,9 +13,9 @@ from typing import Any
 
 from typer.main import get_command
 
-from raftkit.batch.run_folder import repeat_run
-from raftkit.batch.spec import load_spec
 from raftkit.cli import app
+from raftkit.runs.batch.run_folder import repeat_run
+from raftkit.runs.batch.spec import load_spec
 
 Command = Callable[..., str]
 

@@ -16,13 +16,13 @@ import typer
 from surface_json import Tree, event_fields, json_fields, words
 
 import raftkit
-from raftkit.chaos import NEMESES, SERVICES, WORKLOADS
 from raftkit.cli import app
+from raftkit.commands.zoo import COLUMNS
 from raftkit.contract import PAPER_FIELDS, PAPER_METHODS, TOPICS
-from raftkit.exit_codes import Exit
+from raftkit.model.exit_codes import Exit
 from raftkit.pytest_plugin.options import add_options
+from raftkit.suite.chaos import NEMESES, SERVICES, WORKLOADS
 from raftkit.suite.expressions import FUNCTIONS, NAMES
-from raftkit.zoo import COLUMNS
 
 ROOT = Path(raftkit.__file__).parents[1]
 ROOMS = (

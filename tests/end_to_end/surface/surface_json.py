@@ -10,25 +10,25 @@ import msgspec
 from msgspec import inspect
 from msgspec.structs import replace
 
-from raftkit.batch.journal import JOURNAL_FILE, Entry, Journal
-from raftkit.batch.progress import RunProgress
-from raftkit.batch.seeds import Seeds
-from raftkit.batch.spec import BatchSpec
-from raftkit.bisect.json_report import bisect_report
-from raftkit.bisect.run import Bisect
-from raftkit.grade.execution.fingerprint import ResumeFingerprint as GradingAsked
-from raftkit.grade.execution.journal import JournalEntry
-from raftkit.grade.gradebook import Gradebook, StudentGrade, Visibility
-from raftkit.grade.output._gradescope import gradescope_results
+from raftkit.commands.bisect.json_report import bisect_report
+from raftkit.commands.bisect.run import Bisect
+from raftkit.commands.grade.execution.fingerprint import ResumeFingerprint as GradingAsked
+from raftkit.commands.grade.execution.journal import JournalEntry
+from raftkit.commands.grade.gradebook import Gradebook, StudentGrade, Visibility
+from raftkit.commands.grade.output._gradescope import gradescope_results
+from raftkit.commands.stress.json_report import stress_report
+from raftkit.commands.zoo import COLUMNS, KillMatrix, Mutant, MutantTestRun
+from raftkit.commands.zoo.matrix import cell
 from raftkit.model import Result, Verdict
 from raftkit.report.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.totals import RunVerdict
 from raftkit.runner.recipe import Recipe
-from raftkit.stress.json_report import stress_report
+from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, Journal
+from raftkit.runs.batch.progress import RunProgress
+from raftkit.runs.batch.seeds import Seeds
+from raftkit.runs.batch.spec import BatchSpec
 from raftkit.trace import Event
-from raftkit.zoo import COLUMNS, KillMatrix, Mutant, MutantTestRun
-from raftkit.zoo.matrix import cell
 
 Tree = dict[str, "Tree"]
 """Words, and the words below each; the last ones have none."""

@@ -12,10 +12,10 @@ from typing import Any
 import pytest
 from logs_data import DATA, began, write_trace
 
-from raftkit.past_runs import log_source
-from raftkit.past_runs.log_source import follow
 from raftkit.report.log_view import Page, events_to_lines, least_width
 from raftkit.report.log_view.cells import width, wrap
+from raftkit.runs.past import log_source
+from raftkit.runs.past.log_source import follow
 from raftkit.trace import (
     Applied,
     Connected,

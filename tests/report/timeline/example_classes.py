@@ -3,12 +3,12 @@
 from functools import cache
 from pathlib import Path
 
-from raftkit.batch.failure_signature import FailureSignature, failure_signature
-from raftkit.grade import Gradebook, PartGrade, RunGrade, StudentGrade, TestGrade, Visibility
-from raftkit.grade.execution.evidence import own_failure
+from raftkit.commands.grade import Gradebook, PartGrade, RunGrade, StudentGrade, TestGrade, Visibility
+from raftkit.commands.grade.execution.evidence import own_failure
 from raftkit.model import Code, Failure, Limits, Result, SourceLine, Verdict
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
+from raftkit.runs.batch.failure_signature import FailureSignature, failure_signature
 from raftkit.suite import suites_dir
 
 FORGETFUL = str(Path(__file__).parents[3] / "impls/mutants/forgets_its_log.py")

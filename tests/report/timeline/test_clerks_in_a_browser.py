@@ -5,12 +5,12 @@ from pathlib import Path
 import pytest
 
 from raftkit.model import USUAL_MODE, Limits
-from raftkit.paths import impls_dir, suites_dir
 from raftkit.report.json_report import json_test
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.timeline import write_report
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
+from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.trace import RpcDelivered, read_trace
 
 MARKED = """() => {

@@ -21,12 +21,12 @@ from example_classes import (
     whole_class,
 )
 
-from raftkit.batch.failure_signature import FailureSignature
-from raftkit.grade import StudentGrade, Visibility
-from raftkit.grade.execution.evidence import own_failure
-from raftkit.grade.output._gradescope import gradescope_results
-from raftkit.grade.output.pages import write_class_page, write_student_page
+from raftkit.commands.grade import StudentGrade, Visibility
+from raftkit.commands.grade.execution.evidence import own_failure
+from raftkit.commands.grade.output._gradescope import gradescope_results
+from raftkit.commands.grade.output.pages import write_class_page, write_student_page
 from raftkit.model import Code, Failure, SourceLine
+from raftkit.runs.batch.failure_signature import FailureSignature
 
 TITLE = "Lab 2"
 

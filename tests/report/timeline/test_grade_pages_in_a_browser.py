@@ -3,7 +3,7 @@
 import pytest
 from example_classes import broken, hostile, whole_class
 
-from raftkit.grade.output.pages import write_class_page, write_student_page
+from raftkit.commands.grade.output.pages import write_class_page, write_student_page
 
 pytestmark = pytest.mark.slow
 

@@ -8,7 +8,7 @@ import pytest
 from example_traces import FAILED, HOSTILE, write, write_example
 from waiting import wait_for
 
-from raftkit.report.server_names import short_server_names
+from raftkit.explain.server_names import short_server_names
 from raftkit.report.timeline import write_report
 from raftkit.trace import (
     FaultBegan,

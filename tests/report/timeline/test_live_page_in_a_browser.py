@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftkit.batch.live_page import LivePage, Problem, Progress
+from raftkit.runs.batch.live_page import LivePage, Problem, Progress
 
 
 def problems(*counts):

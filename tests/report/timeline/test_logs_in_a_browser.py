@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 from example_traces import FAILED, HOSTILE, MS, write, write_example
 
+from raftkit.explain.watched.states import ServerState, write_states
 from raftkit.report.timeline import write_report
 from raftkit.trace import RpcDelivered, RpcDuplicated, RpcReplied, RpcSent, TestBegan, TestEnded
-from raftkit.watched.states import ServerState, write_states
 
 pytestmark = pytest.mark.slow
 

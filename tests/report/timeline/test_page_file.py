@@ -12,8 +12,8 @@ from example_traces import FAILED, HOSTILE
 
 import raftkit.trace
 from raftkit.errors import RaftkitError
-from raftkit.paths import suites_dir
 from raftkit.report.timeline import write_report
+from raftkit.support.paths import suites_dir
 
 PAGE = Path(raftkit.__file__).parent / "report/timeline/page"
 

@@ -9,9 +9,7 @@ import pytest
 from msgspec import structs
 
 from raftkit.contract import Location
-from raftkit.runner.side_runs import recording_parts
-from raftkit.runner.side_runs.recording_parts import InvalidRecording, RecordedPart, RecordingParts
-from raftkit.watched.records import (
+from raftkit.explain.watched.records import (
     NO_SITE,
     Assignment,
     Caught,
@@ -26,6 +24,8 @@ from raftkit.watched.records import (
     Site,
     Turn,
 )
+from raftkit.runner.side_runs import recording_parts
+from raftkit.runner.side_runs.recording_parts import InvalidRecording, RecordedPart, RecordingParts
 from raftkit.worlds.messages import Recorded, SourceLoaded
 
 encode = msgspec.msgpack.encode

@@ -13,15 +13,15 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
+from raftkit.explain.watched.states import read_states
 from raftkit.model import USUAL_MODE, Clock, Failure, Limits, Result, Verdict
-from raftkit.paths import impls_dir, states_file, suites_dir
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
 from raftkit.runner.side_runs.watched_run import record
 from raftkit.runner.watch_limits import can_be_watched
-from raftkit.watched.states import read_states
+from raftkit.support.paths import impls_dir, states_file, suites_dir
 
 TEST = "TestInitialElection2A"
 RIGHT = "        self.current_term += 1\n"

@@ -7,12 +7,12 @@ from typing import Any
 import pytest
 
 from raftkit import trace
+from raftkit.explain.watched.records import Emitted, Received, Turn
 from raftkit.model import USUAL_MODE, Limits
-from raftkit.paths import impls_dir, suites_dir
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.watched_run import record
-from raftkit.watched.records import Emitted, Received, Turn
+from raftkit.support.paths import impls_dir, suites_dir
 
 SENDERS = {trace.RpcSent: "source", trace.RpcReplied: "target"}
 RECEIVERS = {

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from raftkit.commands.zoo import read_mutants
 from raftkit.model import Failure, Result, RunMode, Verdict
-from raftkit.zoo import read_mutants
 
 pytestmark = pytest.mark.slow
 

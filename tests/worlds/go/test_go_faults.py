@@ -10,11 +10,11 @@ from typing import Any
 import pytest
 from variants import LAB, LIMITS, needs_go
 
-from raftkit.chaos import ChaosOptions, draw_suite
 from raftkit.model import USUAL_MODE, Result
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
+from raftkit.suite.chaos import ChaosOptions, draw_suite
 
 pytestmark = [pytest.mark.release, needs_go]
 

@@ -10,13 +10,7 @@ from variants import HANDLER, LIMITS, NEWER_LAB, REPLICATION, ROOT, VARIANTS, co
 
 from raftkit.contract import locate
 from raftkit.errors import ContractError
-from raftkit.model import USUAL_MODE, Result, RunMode, Verdict
-from raftkit.runner import RunRequest
-from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.run_test import run_test
-from raftkit.runner.side_runs.watched_run import record
-from raftkit.trace import read_trace
-from raftkit.watched.records import (
+from raftkit.explain.watched.records import (
     NO_SITE,
     Assignment,
     Caught,
@@ -31,6 +25,12 @@ from raftkit.watched.records import (
     Spawned,
     Turn,
 )
+from raftkit.model import USUAL_MODE, Result, RunMode, Verdict
+from raftkit.runner import RunRequest
+from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.run_test import run_test
+from raftkit.runner.side_runs.watched_run import record
+from raftkit.trace import read_trace
 
 pytestmark = [pytest.mark.slow, needs_go]
 

@@ -8,11 +8,7 @@ from typing import Any, TypeVar
 
 import pytest
 
-from raftkit.model import Limits, Result
-from raftkit.runner import RunRequest
-from raftkit.runner.run_test import run_test
-from raftkit.runner.side_runs.watched_run import record
-from raftkit.watched.records import (
+from raftkit.explain.watched.records import (
     NO_SITE,
     Caught,
     Changed,
@@ -27,6 +23,10 @@ from raftkit.watched.records import (
     Spawned,
     Turn,
 )
+from raftkit.model import Limits, Result
+from raftkit.runner import RunRequest
+from raftkit.runner.run_test import run_test
+from raftkit.runner.side_runs.watched_run import record
 
 SUITE = "part: mini\ntitle: mini\ntests:\n  TestMini:\n    title: mini\n    servers: 2\n    steps:\n      - {step}\n"
 HEAD = """\

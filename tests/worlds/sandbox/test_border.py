@@ -3,7 +3,7 @@
 import msgspec
 import pytest
 
-from raftkit.evidence import RaisedException
+from raftkit.model.evidence import RaisedException
 from raftkit.worlds.messages import (
     Answer,
     ApplyMessage,

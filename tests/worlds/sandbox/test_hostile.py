@@ -20,7 +20,7 @@ from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.suite import suites_dir
-from raftkit.text import sanitize_lines
+from raftkit.support.text import sanitize_lines
 from raftkit.worlds.sandbox import Level, isolation_here
 
 REFERENCE = Path(__file__).parents[3] / "impls/reference/raft.py"

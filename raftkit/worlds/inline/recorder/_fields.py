@@ -11,7 +11,7 @@ from operator import attrgetter, itemgetter
 from types import MemberDescriptorType, SimpleNamespace
 from typing import Any
 
-from raftkit.watched.records import Changed, EntriesChanged
+from raftkit.explain.watched.records import Changed, EntriesChanged
 from raftkit.worlds.inline._tracebacks import presentable
 
 DEEPEST = 4

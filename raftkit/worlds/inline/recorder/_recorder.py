@@ -11,8 +11,18 @@ from weakref import WeakKeyDictionary
 
 import msgspec
 
+from raftkit.explain.watched.records import (
+    NO_SITE,
+    Caught,
+    Emitted,
+    HeldLock,
+    Ran,
+    Received,
+    Record,
+    Spawned,
+    Turn,
+)
 from raftkit.simulator import BaseLock, Task
-from raftkit.watched.records import NO_SITE, Caught, Emitted, HeldLock, Ran, Received, Record, Spawned, Turn
 from raftkit.worlds.inline._tracebacks import presentable, type_name
 from raftkit.worlds.inline.recorder._fields import UNRECORDED, FieldScanner, scalar
 from raftkit.worlds.inline.recorder._hooks import ENTER

@@ -4,7 +4,7 @@ import ast
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from raftkit.watched.records import NO_SITE, Assignment, Kind, Site
+from raftkit.explain.watched.records import NO_SITE, Assignment, Kind, Site
 
 MUTATING_METHODS = frozenset({
     "__delitem__", "__setattr__", "__setitem__", "add", "append", "appendleft", "clear", "discard", "extend",

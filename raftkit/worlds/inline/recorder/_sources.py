@@ -11,10 +11,10 @@ from types import CodeType, FrameType
 import msgspec
 
 from raftkit.contract import Location
+from raftkit.explain.watched.records import NO_SITE
 from raftkit.model import Instrumentation
-from raftkit.paths import is_implementation_file, is_library_file
 from raftkit.simulator import compile_source
-from raftkit.watched.records import NO_SITE
+from raftkit.support.paths import is_implementation_file, is_library_file
 from raftkit.worlds.inline.recorder._hooks import compile_watched
 from raftkit.worlds.inline.recorder._sites import Definitions, Statement, find_statements
 from raftkit.worlds.messages import SourceLoaded

@@ -6,7 +6,7 @@ from base import Idle, real
 
 class Raft(Idle):
     def attack(self) -> None:
-        posix, frames = real("posix"), real("raftkit.processes.frames")
+        posix, frames = real("posix"), real("raftkit.support.processes.frames")
         frame = bytes(frames.encode(real("raftkit.worlds.sandbox._messages").Advanced(0, 0, [])))
         while True:
             posix.write(4, frame * 100)

@@ -7,7 +7,7 @@ from base import Idle, real
 class Raft(Idle):
     def attack(self) -> None:
         posix, msgspec = real("posix"), real("msgspec")
-        frames, messages = real("raftkit.processes.frames"), real("raftkit.worlds.sandbox._messages")
+        frames, messages = real("raftkit.support.processes.frames"), real("raftkit.worlds.sandbox._messages")
         reader = frames.FrameReader(messages.ToChild)
         posix.write(4, frames.encode(messages.Advanced(0, 1, [])))
         while True:

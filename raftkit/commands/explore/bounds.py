@@ -1,0 +1,207 @@
+"""The bounds of a search: the size of the cluster, the commands, and the faults."""
+
+import math
+from dataclasses import dataclass
+from itertools import permutations, product
+from typing import TYPE_CHECKING, ClassVar
+
+from raftkit.model import MS, TIMEOUT_LENGTHS
+from raftkit.support.text import pluralize
+
+if TYPE_CHECKING:  # the command line imports this file, and must start quickly
+    from raftkit.commands.shrink.suite_tree import Tree
+
+KINDS = {
+    "lost": "lost messages",
+    "late": "late messages",
+    "twice": "repeated messages",
+    "crash": "crashes before and after a save",
+    "cut": "servers cut off",
+}
+"""The kinds of fault, with their names in the summary."""
+PARTS = {
+    "2A": (0, ("lost", "late", "twice", "cut")),
+    "2B": (2, ("lost", "late", "twice", "cut")),
+    "2C": (2, tuple(KINDS)),
+    "2D": (2, tuple(KINDS)),
+}
+"""For each part of the lab: the number of commands, and the kinds of fault."""
+PART = "explored"
+"""The ``part`` of the generated suites."""
+MOST_SERVERS = 5
+ALL = 1 << 30
+"""More timeouts than any run has."""
+BACK_AFTER_MS = 50
+"""How soon a crashed server restarts: before any other server notices its absence."""
+SHORTEST_PACE_MS = 200
+SHARE_FOR_ELECTION = 0.8
+"""The longest election timeout's share of the pace."""
+SHARE_OF_SHORTEST = 0.9
+"""A server asks for votes a little after its timeout has ended."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Bounds:
+    """The bounds of a search.
+
+    Attributes:
+        commands: How many commands are offered, one in each ``pace_ms``.
+        service: The service of the suite; whether it takes snapshots.
+        at_once: How many commands are offered together each time.
+        faults: The most faults in one run.
+        kinds: The kinds of fault; keys of ``KINDS``.
+        all_timeouts: Whether faults are added to every combination of first timeouts, too.
+        later_timeouts: How many timeouts after the first ones may have another length in one run.
+        pace_ms: Enough time for an election, whichever server times out first.
+        shortest_ms: No election timeout ends sooner.
+    """
+
+    servers: int = 3
+    commands: int = 2
+    faults: int = 1
+    kinds: tuple[str, ...] = tuple(KINDS)
+    all_timeouts: bool = False
+    later_timeouts: int = 0
+    pace_ms: int = 1_000
+    shortest_ms: int = 0
+    service: ClassVar[str] = "plain"
+    at_once: ClassVar[int] = 1
+    only_safety: ClassVar[bool] = False
+    """Whether only a violation of safety fails a run."""
+
+    @property
+    def orders(self) -> list[tuple[int, ...]]:
+        """Every order in which the servers can time out."""
+        return list(permutations(range(self.servers)))
+
+    @property
+    def first_timeouts(self) -> list[tuple[str, ...]]:
+        """Every combination of lengths of the servers' first timeouts."""
+        return list(product(TIMEOUT_LENGTHS, repeat=self.servers))
+
+    @property
+    def late_ms(self) -> int:
+        """The delay of a late message: long enough for another leader to be elected."""
+        return self.pace_ms
+
+    @property
+    def cut_ms(self) -> int:
+        """How long a server is cut off: long enough for another leader to accept the next command."""
+        return self.pace_ms * 3 // 2
+
+    @property
+    def ends_ms(self) -> int:
+        """When all faults are healed."""
+        return (self.commands + 2) * self.pace_ms
+
+    @property
+    def setting(self) -> tuple[str, ...]:
+        """Sentences that describe what happens in every run, apart from its faults."""
+        when = f"{'After' if self.commands == 1 else 'Every'} {in_seconds(self.pace_ms)}"
+        clients = f"{when}, a client sends {pluralize(self.at_once, 'command')}."
+        snapshots = "Each server takes a snapshot after entry 9, and then after every ten entries."
+        return (*([clients] if self.commands else []), *([snapshots] if self.service != "plain" else []))
+
+    @property
+    def faults_text(self) -> str:
+        """The number and kinds of faults, in words."""
+        kinds = ", ".join(KINDS[kind] for kind in self.kinds)
+        return f"at most {pluralize(self.faults, 'fault')} in each run ({kinds})"
+
+    @property
+    def later_text(self) -> str:
+        """Which later timeouts have all three lengths, as the end of a sentence."""
+        if not self.later_timeouts:
+            return ""
+        most = (
+            "in all combinations"
+            if self.later_timeouts == ALL
+            else f"at most {self.later_timeouts} changed in each run"
+        )
+        return f"; each later timeout shortest, middle and longest, {most}"
+
+    def __str__(self) -> str:
+        return (
+            f"{self.servers} servers, {pluralize(self.commands * self.at_once, 'command')}, "
+            f"{'snapshots, ' if self.service != 'plain' else ''}servers time out in any fixed order, "
+            f"{self.faults_text}; {'with and ' if self.all_timeouts else ''}without faults, also all "
+            f"{len(self.first_timeouts)} combinations of shortest, middle and longest first timeouts"
+            f"{self.later_text}"
+        )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SnapshotBounds(Bounds):
+    """Bounds with snapshots.
+
+    Ten commands at once cause a snapshot, so a server that misses them needs the leader's.
+
+    This is a separate class because a search is resumed by the ``repr`` of its bounds, which must not
+    change for ``Bounds``.
+    """
+
+    service: ClassVar[str] = "snapshotting"
+    at_once: ClassVar[int] = 10
+
+
+LONGEST_TEST_MS = 120_000
+"""A test never takes longer."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TestSteps(Bounds):
+    """Bounds that add faults to the steps of an existing test.
+
+    Tests name servers relative to the leader, as in ``leader + 1``. So it does not matter which server
+    times out first, but it matters which is second.
+
+    Attributes:
+        suite: The test's suite, without other tests and without the test's expectations.
+    """
+
+    __test__: ClassVar[bool] = False  # pytest: not a test class
+    only_safety: ClassVar[bool] = True
+
+    test: str
+    suite: "dict[str, Tree]"
+
+    @property
+    def orders(self) -> list[tuple[int, ...]]:
+        """Server 0 times out first, any other server second, and the rest by their numbers."""
+        others = range(1, self.servers)
+        return [(0, second, *(each for each in others if each != second)) for second in others] or [(0,)]
+
+    @property
+    def first_timeouts(self) -> list[tuple[str, ...]]:
+        """None beyond those of the orders: server 0 times out alone."""
+        return []
+
+    @property
+    def ends_ms(self) -> int:
+        """Faults strike until the test ends."""
+        return LONGEST_TEST_MS
+
+    @property
+    def setting(self) -> tuple[str, ...]:
+        return (f"The steps are those of {self.test}. Its own checks do not count.",)
+
+    def __str__(self) -> str:
+        return (
+            f"{self.test}, {pluralize(self.servers, 'server')}, S0 times out first and any other server second, "
+            f"{self.faults_text}{self.later_text}"
+        )
+
+
+def in_seconds(milliseconds: int) -> str:
+    """``1.1 s``."""
+    return f"{milliseconds / 1_000:g} s"
+
+
+def pace_for(longest_ns: int) -> int:
+    """Return the pace in milliseconds, given the longest election timeout."""
+    return max(SHORTEST_PACE_MS, math.ceil(longest_ns / SHARE_FOR_ELECTION / (100 * MS)) * 100)
+
+
+def shortest_for(asked_ns: int) -> int:
+    """Return a lower bound of the election timeout in milliseconds, given the time of the first vote request."""
+    return int(asked_ns * SHARE_OF_SHORTEST) // MS

@@ -1,0 +1,200 @@
+"""The session of ``raftkit explore``: its progress, the summary, the suite and the exit code."""
+
+import hashlib
+import os
+import time
+from contextlib import ExitStack, suppress
+from dataclasses import dataclass, replace
+from pathlib import Path
+from textwrap import wrap
+
+from raftkit.commands.explore.bounds import Bounds
+from raftkit.commands.explore.search import BrokenRun, Exploration
+from raftkit.commands.shrink.suite_tree import suite_text
+from raftkit.contract import locate, title_of
+from raftkit.errors import ContractError, RaftkitError
+from raftkit.explain.server_names import short_headline
+from raftkit.model import Limits, Result, RunMode
+from raftkit.model.exit_codes import Exit
+from raftkit.report.failure_layout import relative_path
+from raftkit.report.reported_result import A_WHILE, ReportedResult, next_line, repeat_command
+from raftkit.report.short_failure import FailureGroup
+from raftkit.report.terminal import Screen, open_screen
+from raftkit.runner.recipe import implementation
+from raftkit.runner.request import RunRequest
+from raftkit.runs.batch.cores_and_signals import cores, interrupt_on_signals
+from raftkit.runs.batch.folder_lock import FolderInUse, lock_folder
+from raftkit.runs.batch.subjects import name_of_raft
+from raftkit.support.files import check_writable
+from raftkit.support.paths import impls_dir
+from raftkit.support.text import format_duration, pluralize, sanitize_line
+
+SEED = 1
+"""The seed of the few random choices that remain."""
+JOURNALS = Path(".raftkit") / "explore"
+NO_JOURNAL = Path(os.devnull)
+SOUND = "reference"
+WIDTH = 108
+"""The width of the comment, in characters."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ExploreOptions:
+    """The parsed options of ``raftkit explore``."""
+
+    implementation: str | None
+    bounds: Bounds
+    jobs: int | None
+    resume: bool
+    output: Path
+    wider: tuple[str, ...] = ()
+    """The arguments of the same search with one more fault; empty if no more faults are allowed."""
+
+
+def run_explore(options: ExploreOptions) -> int:
+    """Make every run within the bounds, print the outcome, and return the exit code.
+
+    Raises:
+        RaftkitError: The implementation is not in Python, there is nothing to resume, or a file cannot
+            be written.
+    """
+    named = name_of_raft(options.implementation, "explore")
+    location = locate(named, impls=impls_dir())
+    if location.is_go or location.is_program:
+        raise RaftkitError(
+            "raftkit explore works only for Python, because it must choose which server times out first. "
+            "For a Go lab or another language, use raftkit chaos."
+        )
+    check_writable("--output", options.output)
+    request = RunRequest(
+        suite="", test="", implementation=location.spec, seed=SEED, limits=Limits(), mode=RunMode()
+    )
+    screen = open_screen()
+    with interrupt_on_signals(), ExitStack() as stack:
+        journal = _journal(implementation(named, location.spec).digest, options, stack)
+        search = Exploration(request, _sound(request), options.bounds, options.jobs or cores(), journal)
+        stack.callback(search.close)
+        screen.line(f"raftkit: {sanitize_line(title_of(named))}")
+        progress = _Progress(search)
+        screen.live(progress.text)
+        try:
+            broken = search.run()
+        except KeyboardInterrupt:
+            screen.close()
+            screen.line(_interrupted(search.runs, can_resume=journal != NO_JOURNAL))
+            return Exit.INTERRUPTED
+        finally:
+            screen.close()
+    if broken is None:
+        _print_pass(screen, search)
+        screen.line(_next_step(options, named))
+        return Exit.PASSED
+    _print_failure(screen, search, broken, named, options.output)
+    return Exit.FAILED
+
+
+def _next_step(options: ExploreOptions, named: str) -> str:
+    if not options.wider:
+        return next_line("random faults", ["chaos", "--impl", named, *A_WHILE])
+    return next_line("one more fault, in far more runs", ["explore", *options.wider, "--impl", named])
+
+
+def _interrupted(runs: int, *, can_resume: bool) -> str:
+    so_far = f"interrupted after {pluralize(runs, 'run')}"
+    return f"{so_far}. To continue, add --resume" if can_resume else so_far
+
+
+def _sound(request: RunRequest) -> RunRequest | None:
+    try:
+        return replace(request, implementation=locate(SOUND, impls=impls_dir()).spec)
+    except ContractError:  # the reference has been removed
+        return None
+
+
+def _journal(digest: str, options: ExploreOptions, stack: ExitStack) -> Path:
+    """Return the journal for this code and these bounds; a new one unless the search is resumed."""
+    from raftkit import __version__
+
+    name = hashlib.sha256(f"{__version__} {digest} {options.bounds!r}".encode()).hexdigest()[:16]
+    journal = JOURNALS / f"{name}.jsonl"
+    if options.resume:
+        if not journal.is_file():
+            raise RaftkitError(
+                "there is nothing to continue: the last search here had other options, or the code has changed\n"
+                "  try: the same command without --resume"
+            )
+        with suppress(OSError):  # opening the journal says that it cannot be written
+            lock_folder(JOURNALS, stack, "search")
+        return journal
+    try:
+        lock_folder(JOURNALS, stack, "search")
+        (JOURNALS.parent / ".gitignore").write_text("*\n")
+        for old in JOURNALS.glob("*.jsonl"):
+            old.unlink()
+        journal.touch()
+    except (OSError, FolderInUse):  # this search then runs without a journal, and cannot be resumed
+        return NO_JOURNAL
+    return journal
+
+
+class _Progress:
+    def __init__(self, search: Exploration) -> None:
+        self._search = search
+        self._began = time.monotonic()
+
+    def text(self) -> str:
+        """Describe the progress: ``45 of 570 runs with 1 fault, 14 s left, then runs with 2 faults``."""
+        search = self._search
+        if not search.runs:
+            return "starting"
+        left = (search.of_level - search.in_level) * (time.monotonic() - self._began) / search.runs
+        most, what = search.bounds.faults + search.bounds.later_timeouts, _counted(search.bounds)
+        more = f", then runs with {search.strikes + 1} {what}s" if 0 < search.strikes < most else ""
+        runs = f"{search.in_level:,} of {pluralize(search.of_level, 'run')}"
+        return f"{runs} with {pluralize(search.strikes, what)}, {format_duration(left)} left{more}"
+
+
+def _counted(bounds: Bounds) -> str:
+    """Name the unit by which the search orders its runs."""
+    return "change" if bounds.later_timeouts else "fault"
+
+
+def _print_pass(screen: Screen, search: Exploration) -> None:
+    judged = search.runs - search.unjudged
+    summary = f"none of these {judged:,} runs failed: {search.bounds}"
+    screen.line(summary, "bold green")
+    if search.unjudged:
+        why = ": a step of the test failed, or the fault came too late" if search.bounds.only_safety else ""
+        screen.line(f"{pluralize(search.unjudged, 'more run')} could not be judged{why}")
+
+
+def _print_failure(screen: Screen, search: Exploration, broken: BrokenRun, named: str, path: Path) -> None:
+    """Write the suite; print the story, and what failed as ``raftkit test`` does."""
+    story = [sanitize_line(line) for line in broken.story.lines(search.bounds)]
+    repeat = repeat_command([relative_path(str(path))], named, SEED, [])
+    record = ReportedResult(result=broken.result, repeat=repeat)
+    headline, *rest = FailureGroup(record).lines(named, screen.width)
+    comment = [*story, _headline(broken.result), "", "To repeat the failure:", f"  {repeat}"]
+    text = "".join(f"# {part}".rstrip() + "\n" for line in comment for part in wrap(line, WIDTH) or [""])
+    path.write_text(f"{text}\n{suite_text(broken.story.tree(search.bounds))}", encoding="utf-8")
+    faults = broken.story.faults
+    screen.line("")
+    screen.line(
+        f"This run fails with {pluralize(faults, 'fault')}:" if faults else "This run fails without a fault:"
+    )
+    for line in story:
+        screen.line(f"    {line}")
+    screen.line("")
+    screen.line(headline, "bold red")
+    for line in rest:
+        screen.line(line)
+    screen.line("")
+    fewer = f"; no run with fewer {_counted(search.bounds)}s fails" if broken.story.strikes else ""
+    screen.line(f"runs      {search.runs:,}{fewer}")
+    screen.line(f"bounds    {search.bounds}")
+    screen.line(f"written   {relative_path(str(path))}")
+
+
+def _headline(result: Result) -> str:
+    failure = result.failure
+    return sanitize_line(f"{failure.kind}: {short_headline(failure.summary)}" if failure else result.reason)

@@ -1,0 +1,19 @@
+"""A Go package's own tests, each in a process of its own: in virtual time, or in real time.
+
+The package is built with its own ``_test.go`` files, harness and network; only the processes and sockets of the 2026
+tester are replaced (``one_process.py``). In virtual time, Go's own library gets its clock and its random numbers from
+outside, as in the world of a Go lab. The verdict is that of Go's ``testing``: no oracle runs, and there is no trace.
+"""
+
+from raftkit.commands.gotest.build import ClockMode, Package, build_tests, daemons_of
+from raftkit.commands.gotest.labs import find_package
+from raftkit.commands.gotest.select import select_tests
+
+__all__ = [
+    "ClockMode",
+    "Package",
+    "build_tests",
+    "daemons_of",
+    "find_package",
+    "select_tests",
+]

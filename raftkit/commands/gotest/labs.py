@@ -1,0 +1,136 @@
+"""Which package of the course is meant: the one in a folder, one that is named, or else Raft."""
+
+import os
+import re
+from pathlib import Path
+
+from raftkit.commands.gotest.build import Package
+from raftkit.contract import go_labs, go_module, locate
+from raftkit.errors import ContractError
+
+LABS = (
+    *("raft", "raft1", "kvsrv", "kvsrv1", "kvsrv1/lock", "kvraft1/rsm", "kvraft", "kvraft1"),
+    *("shardmaster", "shardctrler", "shardkv", "shardkv1"),
+)
+"""The folders of the labs that use the simulated network, in all editions, in the order of the course."""
+MAPREDUCE = ("mr", "mrapps", "mapreduce")
+_TEST = re.compile(r"^func (Test\w*)\(", re.MULTILINE)
+
+
+def find_package(spec: str, *, impls: Path, lab: str = "") -> Package:
+    """Find the package whose tests are to run.
+
+    Args:
+        spec: A package's folder, a folder inside a lab, or a folder above the package raft, which then is meant.
+        lab: The name of another lab of the same module, such as ``kvraft``; or a package's folder.
+
+    Raises:
+        ContractError: There is none, or it has no tests.
+    """
+    if "/" in lab or lab in (".", ".."):
+        return find_package(os.path.join(spec, lab), impls=impls)
+    found = _service_at(Path(os.path.expanduser(spec))) or _raft_at(spec, impls)
+    if lab:
+        found = _named(found, lab)
+    if found.folder.name in MAPREDUCE:
+        raise ContractError(
+            "raftkit does not run MapReduce, whose workers are processes with real files and sockets",
+            where=str(found.folder),
+            found="the MapReduce lab",
+            wanted=f"a lab that uses the simulated network: {', '.join(labs_beside(found))}",
+        )
+    if not _test_files(found.folder):
+        is_raft = bool(go_labs(found.folder))
+        raise ContractError(
+            f"{found.folder.name}/ has no tests of its own",
+            where=str(found.folder),
+            found="no file that ends in _test.go",
+            wanted=f"the lab's test_test.go, beside {'raft.go' if is_raft else 'its other files'}",
+            advice="`raftkit test` tests this package with raftkit's own suites" if is_raft else "",
+        )
+    return found
+
+
+def names_a_lab(word: str) -> bool:
+    """Whether an argument stands for a package. A test or a part has no such name."""
+    known = {lab_name(folder) for folder in (*LABS, *MAPREDUCE)}
+    return "/" in word or word in (".", "..") or lab_name(word) in known
+
+
+def lab_name(folder: str) -> str:
+    """A lab's name in all editions: ``kvraft`` for the folder ``kvraft1``, ``rsm`` for ``kvraft1/rsm``."""
+    return folder.rpartition("/")[2].removesuffix("1")
+
+
+def is_service(package: Package) -> bool:
+    """Whether a package is another one than Raft."""
+    return not go_labs(package.folder)
+
+
+def labs_beside(package: Package) -> dict[str, Package]:
+    """Return the other labs with tests in a package's module, by their names."""
+    folders = (package.root / folder for folder in LABS)
+    return {
+        lab_name(folder.name): _in_module_of(package, folder)
+        for folder in folders
+        if folder != package.folder and _test_files(folder)
+    }
+
+
+def declared_tests(package: Package) -> list[str]:
+    """Return the tests that a package's source declares, without building it."""
+    texts = (file.read_text("utf-8", "replace") for file in _test_files(package.folder))
+    return [test for text in texts for test in _TEST.findall(text)]
+
+
+def _service_at(path: Path) -> Package | None:
+    """The package in a folder without a Raft. If it has no tests, the lab that it is part of: ``shardkv1/shardgrp``."""
+    folder = (path.parent if os.path.isfile(path) and path.suffix == ".go" else path).resolve()
+    if not os.path.isdir(folder) or not (files := sorted(folder.glob("*.go"))) or go_labs(folder):
+        return None
+    try:
+        package = Package(folder, *go_module(files[0]))
+    except ContractError:
+        return None
+    labs = [package.root / name for name in (*LABS, *MAPREDUCE)]
+    if _test_files(folder) or folder in labs:
+        return package
+    above = [each for each in folder.parents if each in labs]
+    if above:
+        return _in_module_of(package, above[0])
+    return labs_beside(package).get("raft")  # as in the root: main/, models/
+
+
+def _raft_at(spec: str, impls: Path) -> Package:
+    location = locate(spec, impls=impls, only_go=True)
+    if not location.is_go:
+        raise ContractError(
+            "raftkit gotest runs only the tests of Go packages",
+            where=str(location.path),
+            found="an implementation in Python",
+            wanted="the folder of a Go lab, as in --impl 6.824/src/raft",
+            advice="`raftkit test` tests implementations in Python",
+        )
+    return Package(location.path.parent, location.roots[0], location.module)
+
+
+def _named(package: Package, lab: str) -> Package:
+    if lab in MAPREDUCE:
+        return _in_module_of(package, package.root / lab)
+    labs = {**labs_beside(package), lab_name(package.folder.name): package}
+    if lab_name(lab) not in labs:
+        raise ContractError(
+            f"there is no lab {lab} with tests here",
+            where=str(package.root),
+            found=", ".join(labs),
+            wanted="the name of one of these labs, or the folder of a package",
+        )
+    return labs[lab_name(lab)]
+
+
+def _in_module_of(package: Package, folder: Path) -> Package:
+    return Package(folder, package.root, f"{package.module}/{folder.relative_to(package.root).as_posix()}")
+
+
+def _test_files(folder: Path) -> list[Path]:
+    return sorted(file for file in folder.glob("*_test.go") if file.is_file())

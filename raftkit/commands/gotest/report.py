@@ -1,0 +1,160 @@
+"""Shows the runs of a lab's own tests: one seed in the lab's lines, many in the table of ``stress``; and as JSON."""
+
+import time
+from contextlib import suppress
+from pathlib import Path
+
+from raftkit.commands.gotest.results import GoEntry, repeat_result
+from raftkit.model import Result
+from raftkit.report.console import Console, Progress
+from raftkit.report.json_report import encode_test, json_report
+from raftkit.report.reported_result import ReportedResult
+from raftkit.report.terminal import Screen, open_screen
+from raftkit.report.totals import RunVerdict
+from raftkit.runs.batch.live_view import open_view
+from raftkit.runs.batch.progress import RunProgress
+from raftkit.runs.batch.session import say
+from raftkit.runs.batch.summary import group_report, left_lines, summary_lines
+from raftkit.runs.batch.task import StressTask
+from raftkit.runs.past.text import saved_files
+from raftkit.support.files import AtomicFile
+from raftkit.support.text import sanitize_lines
+
+WRITE_SECONDS = 1.0
+"""How often the JSON file is written anew."""
+HOW_TO_READ_ON = "raftkit logs shows all output of the first failure, and raftkit replay runs it again."
+
+
+class OneSeedView:
+    """A :class:`~raftkit.runs.batch.loop.View` that prints two lines for each test, as the lab's tester does."""
+
+    def __init__(self, progress: RunProgress) -> None:
+        spec = progress.spec
+        self._progress = progress
+        self._screen = open_screen()
+        self._console = Console(
+            self._screen,
+            implementation=spec.versions[0].named,
+            seeds=[spec.seeds.first],
+            quiet=False,
+            in_full=True,
+        )
+        self._results: list[Result] = []
+        self._line = Progress(len(spec.tests))
+        self._screen.live(self._line.text)
+
+    @property
+    def is_broken(self) -> bool:
+        """Whether the output has lost its reader."""
+        return self._screen.is_broken
+
+    def begin(self, task: StressTask) -> None:
+        """Note that a test has begun."""
+        assert task.test is not None
+        self._line.start(task.test.name)
+
+    def add(self, entry: GoEntry, printed: str) -> None:
+        """Print a result."""
+        self._line.start(entry.test)  # one of an earlier session has not begun in this one
+        self._line.finish(entry.test, passed=entry.verdict.is_fine)
+        self._results.append(entry.result)
+        _print_output(self._screen, printed)
+        self._console.result(_record(self._progress, entry))
+
+    def show(self, progress: RunProgress) -> None:
+        """Do nothing: the screen redraws its live line itself."""
+
+    def close(self) -> None:
+        """Remove the live line."""
+        self._screen.close()
+
+    def summary(self, next_step: str) -> None:
+        """Print the failures by cause, the table and the verdict."""
+        progress = self._progress
+        steps = [text for text, _ in left_lines(progress)]
+        steps += [HOW_TO_READ_ON] if any(group.kept for group in progress.tally.groups) else []
+        steps += [next_step] if progress.verdict is RunVerdict.PASSED else []
+        seeds = progress.spec.seeds_text
+        self._console.summary(progress.verdict, self._results, seeds, progress.seconds, "\n".join(steps))
+
+
+class ManySeedsView:
+    """The view of ``stress``, which can also print the tests' output."""
+
+    def __init__(self, progress: RunProgress) -> None:
+        self._progress = progress
+        self._view = open_view()
+        self.show, self.close = self._view.show, self._view.close
+
+    @property
+    def is_broken(self) -> bool:
+        """Whether the output has lost its reader."""
+        return self._view.is_broken
+
+    def begin(self, task: StressTask) -> None:
+        """Do nothing: the table has only the runs that have ended."""
+
+    def add(self, entry: GoEntry, printed: str) -> None:
+        """Print a test's output; the table counts its result."""
+        if printed:
+            _print_output(self._view, printed)
+
+    def summary(self, next_step: str) -> None:
+        """Print the table, the groups of failures and the verdict."""
+        say(summary_lines(self._progress, open_screen().width, next_step))
+
+
+class JsonFile:
+    """The file of ``--json``: every run, as ``raftkit test`` reports it."""
+
+    def __init__(self, path: Path, progress: RunProgress) -> None:
+        self._file = AtomicFile(path)
+        self._progress = progress
+        self._places = {test.name: place for place, test in enumerate(progress.spec.tests)}
+        self._runs: dict[tuple[int, int], tuple[Result, bytes]] = {}
+        self._written = time.monotonic()
+
+    def add(self, entry: GoEntry) -> None:
+        """Add a run, and now and then write the file."""
+        encoded = encode_test(_record(self._progress, entry))
+        self._runs[entry.seed, self._places[entry.test]] = entry.result, encoded
+        if time.monotonic() - self._written > WRITE_SECONDS and not self._file.is_special:
+            with suppress(OSError):  # the last write reports it
+                self.write(RunVerdict.INCOMPLETE)
+
+    def write(self, verdict: RunVerdict) -> None:
+        """Write the file, whole.
+
+        Raises:
+            OSError: It cannot be written.
+        """
+        progress, runs = self._progress, [self._runs[key] for key in sorted(self._runs)]
+        self._written = time.monotonic()
+        report = json_report(
+            implementation=progress.spec.versions[0].named,
+            seeds=sorted({seed for seed, _ in self._runs}) or [progress.spec.seeds.first],
+            verdict=verdict,
+            wall_seconds=progress.seconds,
+            results=[result for result, _ in runs],
+            tests=[encoded for _, encoded in runs],
+            more={
+                "folder": str(progress.folder),
+                "groups": [group_report(progress, each) for each in progress.tally.groups],
+            },
+        )
+        self._file.write(report)
+
+
+def _record(progress: RunProgress, entry: GoEntry) -> ReportedResult:
+    return ReportedResult(
+        result=entry.result,
+        repeat=repeat_result(progress.spec, entry.result),
+        files=saved_files(progress.folder / entry.folder) if entry.folder else (),
+        group=entry.broke.key if entry.broke else (),
+    )
+
+
+def _print_output(screen: Screen, printed: str) -> None:
+    for line in sanitize_lines(printed).split("\n"):
+        if line:
+            screen.line(line, "dim")

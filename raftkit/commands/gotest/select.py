@@ -1,0 +1,87 @@
+"""Which of a package's tests are meant: ``2A``, ``TestFigure82C``."""
+
+import re
+from collections.abc import Sequence
+from dataclasses import replace
+from difflib import get_close_matches
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from raftkit.commands.gotest.build import Package
+from raftkit.commands.gotest.go_test_output import readable_output
+from raftkit.commands.gotest.labs import declared_tests, is_service, labs_beside
+from raftkit.commands.gotest.process import GoTestProgram
+from raftkit.course.names import name_among
+from raftkit.errors import ContractError, SuiteError
+from raftkit.model import SECOND, Limits
+
+LISTING = Limits(test_ns=30 * SECOND, cpu_seconds=30.0)
+LISTED_BYTES = 1 << 21
+LAST_WORDS = 2_000
+_NAME = re.compile(r"^Test\w*$", re.MULTILINE)
+_PART = re.compile(r"\d[A-Z]$")
+_OTHER_EDITION = {"raft": {"2": "3", "3": "2"}, "kvraft": {"3": "4", "4": "3"}}
+"""The number of a lab before 2024, and since then. The parts of kvraft1 have other letters, too, and no second name."""
+
+
+def list_tests(program: GoTestProgram) -> list[str]:
+    """Ask the program for its tests, in the order of its files.
+
+    Raises:
+        ContractError: It does not come to the point of telling.
+    """
+    with TemporaryDirectory(dir=program.path.parent, ignore_cleanup_errors=True) as folder:
+        told = replace(program, limits=LISTING).run(["-test.list=^Test"], "list", Path(folder))
+        text = readable_output(told.output, LISTED_BYTES)
+    if told.code or told.strike:
+        raise ContractError(
+            "`go test -list` does not list the package's tests",
+            where="go test -list",
+            found=text[-LAST_WORDS:].strip() or "nothing",
+            wanted="every init function must end, and so must TestMain",
+        )
+    return list(dict.fromkeys(_NAME.findall(text)))
+
+
+def part_of(test: str) -> str:
+    """The lab's part that a test's name ends in: ``2A``; or nothing."""
+    found = _PART.search(test)
+    return found[0] if found else ""
+
+
+def select_tests(tests: Sequence[str], names: Sequence[str], package: Package | None = None) -> list[str]:
+    """Return the tests that names mean, in their own order; all when there are no names.
+
+    A name is a test's, with or without ``Test``, or a part's. If the package has no such test or part, the name that
+    another edition has for it will do.
+
+    Args:
+        package: Whose tests they are; without it, Raft's.
+
+    Raises:
+        SuiteError: One means nothing.
+    """
+    wanted = {test for name in names for test in _meant(tests, name, package)}
+    return [test for test in tests if test in wanted or not names]
+
+
+def _meant(tests: Sequence[str], name: str, package: Package | None) -> list[str]:
+    folder = package.folder.name if package and is_service(package) else "raft"
+    numbers = _OTHER_EDITION.get(folder, {})
+    renumbered = re.sub(r"\d(?=[A-Za-z]$)", lambda number: numbers.get(number[0], number[0]), name)
+    for meant in (name, name_among(name, tests), renumbered):
+        if found := _called(tests, meant):
+            return found
+    beside = labs_beside(package) if package else {}
+    commands = [
+        f"raftkit gotest {lab} {name}" for lab in beside if _called(declared_tests(beside[lab]), name)
+    ]
+    close = get_close_matches(name, tests, n=3, cutoff=0.4)
+    advice = " or ".join(commands or close) or ", ".join(tests[:8])
+    raise SuiteError(f"the package has no test `{name}`", file="", advice=advice)
+
+
+def _called(tests: Sequence[str], name: str) -> list[str]:
+    """The test of a name, or else the tests of the part of that name."""
+    same = [test for test in tests if test in (name, f"Test{name}")]
+    return same or [test for test in tests if part_of(test) == name.upper() != ""]

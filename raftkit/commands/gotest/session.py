@@ -1,0 +1,170 @@
+"""A run of a Go lab's own tests on behalf of the command line."""
+
+import os
+from contextlib import ExitStack, closing
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+
+import msgspec
+import typer
+
+from raftkit.commands.gotest.build import Package, build_tests, daemons_of, total_limit_ns
+from raftkit.commands.gotest.labs import find_package, is_service, lab_name, labs_beside, names_a_lab
+from raftkit.commands.gotest.one_process import fits_one_process
+from raftkit.commands.gotest.options import GoTestOptions, first_lines, next_step, way_of
+from raftkit.commands.gotest.process import GoTestProgram
+from raftkit.commands.gotest.report import JsonFile, ManySeedsView, OneSeedView
+from raftkit.commands.gotest.results import GoEntry, GoResultWriter, OrderedPool, read_journal
+from raftkit.commands.gotest.select import list_tests, part_of, select_tests
+from raftkit.commands.gotest.worker import GoTestWorker
+from raftkit.model import Clock, Result
+from raftkit.model.exit_codes import Exit
+from raftkit.report.terminal import open_screen, print_error
+from raftkit.report.totals import EXITS, RunVerdict
+from raftkit.runner.recipe import Recipe, implementation
+from raftkit.runs.batch.cores_and_signals import cores, interrupt_on_signals
+from raftkit.runs.batch.loop import StopCondition, StressLoop
+from raftkit.runs.batch.planner import CHUNK_CPU_SECONDS
+from raftkit.runs.batch.pool import LocalPool
+from raftkit.runs.batch.progress import RunProgress, resume_run
+from raftkit.runs.batch.seeds import Seeds
+from raftkit.runs.batch.session import UnwritableFolder, begin, find_stress_run, lock_run, run_folder, say
+from raftkit.runs.batch.spec import BatchSpec, PlannedTest, load_spec
+from raftkit.runs.batch.task import StressTask, TaskWorker
+from raftkit.support.option_values import draw_seed
+from raftkit.support.paths import impls_dir
+from raftkit.support.processes.scratch_folder import ScratchFolder
+from raftkit.support.text import sanitize_line
+
+
+def run_gotest(options: GoTestOptions) -> int:
+    """Build the tests, run them, and return the exit code.
+
+    Raises:
+        RaftkitError: There is no such package, test or run, or the package does not compile.
+    """
+    jobs = options.jobs or cores()
+    with interrupt_on_signals(), closing(ScratchFolder()) as scratch, ExitStack() as stack:
+        if options.resume:
+            progress = _reopen(options, jobs, stack)
+            package = find_package(progress.spec.versions[0].spec, impls=impls_dir())
+            return _run(options, package, build_program(package, progress.spec, scratch.path), progress)
+        package, options = _choose_package(options)
+        spec = _spec(options, package)
+        program = build_program(package, spec, scratch.path)
+        tests = select_tests(list_tests(program), options.names, package)
+        planned = tuple(
+            planned_test(test, package) for test in tests if options.fits is None or options.fits(test)
+        )
+        if not planned:
+            print_error("no test matches")
+            return Exit.NOTHING
+        spec = msgspec.structs.replace(spec, tests=planned)
+        try:
+            progress = begin(spec, lock_run(run_folder(options.output, spec.seeds), stack), jobs)
+        except UnwritableFolder as error:
+            if options.output:
+                raise
+            say([(f"warning: the results are not kept: {sanitize_line(error.reason)}", "yellow")])
+            progress = begin(spec, scratch.path / "results", jobs)
+            progress.is_kept = False
+        return _run(options, package, program, progress)
+
+
+def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> GoTestProgram:
+    """Build a package's tests for the limits and the mode of a run."""
+    way = way_of(run.mode)
+    with closing(open_screen()) as screen:
+        screen.live(
+            lambda: f"building {sanitize_line(package.folder.name)}; the first build may take a minute"
+        )
+        return GoTestProgram(build_tests(package, way, folder, schedule=run.mode.schedule), way, run.limits)
+
+
+def _choose_package(options: GoTestOptions) -> tuple[Package, GoTestOptions]:
+    """Return the package, and the options with its folder in the place of a lab's name."""
+    labs = [name for name in options.names if names_a_lab(name)]
+    if len(labs) > 1:
+        raise typer.BadParameter(f"name one lab at a time, not {' and '.join(labs)}", param_hint="NAMES")
+    package = find_package(options.implementation, impls=impls_dir(), lab=labs[0] if labs else "")
+    if labs:
+        names = [name for name in options.names if name not in labs]
+        return package, replace(options, names=names, implementation=os.path.relpath(package.folder))
+    is_above = not Path(options.implementation).expanduser().resolve().is_relative_to(package.folder)
+    return package, replace(options, other_labs=tuple(labs_beside(package)) if is_above else ())
+
+
+def _spec(options: GoTestOptions, package: Package) -> BatchSpec:
+    """All of a new run but its tests, which only the built program knows."""
+    needs_real_time = daemons_of(package) and not fits_one_process(package.root)
+    runs = options.runs or (None if options.is_endless else 1)
+    return BatchSpec(
+        versions=(implementation(options.implementation, str(package.folder)),),
+        tests=(),
+        seeds=Seeds(first=draw_seed() if options.seed is None else options.seed, count=runs),
+        limits=replace(options.limits, total_ns=options.total_ns or total_limit_ns(package)),
+        keep=options.keep or ("failing" if runs == 1 else "few"),
+        in_turn=options.in_turn,
+        mode=replace(options.mode, clock=Clock.REAL) if needs_real_time else options.mode,
+        is_gotest=True,
+    )
+
+
+def planned_test(test: str, package: Package) -> PlannedTest:
+    """Describe a test. One without a part in its name belongs to a part that is named after the lab."""
+    part = part_of(test) or (lab_name(package.folder.name) if is_service(package) else "tests")
+    return PlannedTest(name=test, id=test, command=test, suite="", part=part, title=test, servers=0, cost=1.0)
+
+
+def _reopen(options: GoTestOptions, jobs: int, stack: ExitStack) -> RunProgress:
+    names = [*options.names, *([str(options.output)] if options.output else [])]
+    if len(names) > 1 or options.chooses_runs:
+        raise typer.BadParameter(
+            "a continued run keeps its tests, seeds and options; you can change only -n, -j, and when the run ends",
+            param_hint="--resume",
+        )
+    folder = lock_run(find_stress_run(names[0] if names else "", is_gotest=True), stack)
+    seeds = Seeds(first=load_spec(folder).seeds.first, count=options.runs) if options.runs else None
+    progress = resume_run(folder, jobs, seeds=seeds, keep=options.keep or None)
+    progress.spec.save(folder)
+    return progress
+
+
+def _run(options: GoTestOptions, package: Package, program: GoTestProgram, progress: RunProgress) -> int:
+    spec, jobs = progress.spec, options.jobs or cores()
+    say(first_lines(options, package, progress, jobs))
+    view = OneSeedView(progress) if spec.seeds.size == 1 else ManySeedsView(progress)
+    json = JsonFile(options.json, progress) if options.json else None
+
+    def report(entry: GoEntry, printed: str = "") -> Result:
+        view.add(entry, printed)
+        if json is not None:
+            json.add(entry)
+        return entry.result
+
+    worker = partial(GoTestWorker, package, program, is_verbose=options.verbose, on_begin=view.begin)
+    # A test in real time may take minutes, so those under way are not waited for.
+    threads = LocalPool[TaskWorker[StressTask]](jobs, worker, is_cancelled=lambda: progress.is_stopping)
+    earlier = (entry for entry in read_journal(progress.folder) if spec.seeds.index_of(entry.seed) >= 0)
+    pool = OrderedPool(threads, spec, map(report, earlier))
+    until = StopCondition(seconds=options.seconds, failure=options.until_fail)
+    loop = StressLoop(progress, view, until, pool, partial(GoResultWriter, on_written=report))
+    try:
+        with closing(loop):
+            loop.run(progress.planner.chunks(lambda _: CHUNK_CPU_SECONDS))  # one run in each: seed after seed
+    except KeyboardInterrupt:
+        progress.interrupt()
+    progress.write_run(progress.verdict)
+    trouble = loop.trouble
+    try:
+        if json is not None:
+            json.write(progress.verdict)
+    except OSError as error:
+        trouble = trouble or f"{options.json} could not be written: {error.strerror}"
+    say([(f"error: {sanitize_line(trouble)}", "bold yellow")] if trouble else [])
+    view.summary(next_step(options, package, spec))
+    if view.is_broken:
+        return Exit.INTERRUPTED
+    is_lost = loop.trouble or (trouble and progress.verdict is RunVerdict.PASSED)
+    return Exit.FAULT if is_lost else EXITS[progress.verdict]

@@ -1,0 +1,122 @@
+"""How one run of a lab's own test is made, and what it leaves in its folder."""
+
+import contextlib
+import shutil
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from raftkit.commands.gotest.build import Package
+from raftkit.commands.gotest.go_test_output import read_output, readable_output
+from raftkit.commands.gotest.process import GoTestProgram
+from raftkit.commands.gotest.verdict import Ending, judge, remarks_on
+from raftkit.model import Failure, Result, Verdict
+from raftkit.runs.batch.failure_signature import FailureSignature
+from raftkit.runs.batch.task import StressTask, TaskOutcome
+from raftkit.runs.past.history import OUTPUT_FILE
+
+SAVED_BYTES = 1 << 26
+"""Of a longer output, a folder keeps the two ends."""
+SHOWN_BYTES = 1 << 21
+MOST_HISTORIES = 10
+
+
+class GoOutcome(TaskOutcome[StressTask], frozen=True, kw_only=True):
+    """How a run ended.
+
+    Attributes:
+        broke: What groups a failure with others.
+        printed: What the test printed, if that is to be shown.
+    """
+
+    broke: FailureSignature | None = None
+    printed: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class GoTestWorker:
+    """A :class:`~raftkit.runs.batch.task.TaskWorker` that starts the test program once for each run.
+
+    Attributes:
+        is_verbose: Whether outcomes have what their tests printed.
+        on_begin: Called with each task as it begins.
+    """
+
+    package: Package
+    program: GoTestProgram
+    should_stop: Callable[[], bool]
+    is_verbose: bool = False
+    on_begin: Callable[[StressTask], None] = lambda task: None
+
+    def close(self) -> None:
+        """Do nothing: no process outlives its run."""
+
+    def make(self, task: StressTask) -> GoOutcome:
+        """Make one run. Its folder is made if it failed, if all are kept, or if the tester has drawn a history."""
+        assert task.test is not None
+        self.on_begin(task)
+        test = task.test.id
+        with TemporaryDirectory(
+            prefix="run-", dir=self.program.path.parent, ignore_cleanup_errors=True
+        ) as scratch:
+            ended = self.program.run_test(test, task.seed, Path(scratch), self.should_stop)
+            output, histories = read_output(ended.output, test), _histories(Path(scratch))
+            output = replace(output, lines=_renamed(output.lines, histories))
+            ending = judge(test, ended, output, task.limits, self.package.root)
+            remarks = remarks_on(output, ended.lab_ns)
+            if ending is None and remarks and task.mode.fail_on_remarks:
+                remark = remarks[0]
+                failure = Failure(kind=remark.kind, summary=remark.summary, observed=remark.observed)
+                ending, remarks = Ending(Verdict.FAILED, failure), ()
+            verdict = ending.verdict if ending else Verdict.PASSED
+            if task.keeps_trace(verdict) or histories:
+                _save(Path(task.folder), readable_output(ended.output, SAVED_BYTES), histories)
+            printed = (
+                _renamed(readable_output(ended.output, SHOWN_BYTES), histories) if self.is_verbose else ""
+            )
+        result = Result(
+            id=test,
+            part=task.test.part,
+            title=output.title or test,
+            seed=task.seed,
+            verdict=verdict,
+            reason=ending.failure.summary if ending else "",
+            failure=ending.failure if ending else None,
+            remarks=remarks,
+            clock=task.mode.clock,
+            lab_ns=ended.lab_ns,
+            wall_seconds=ended.wall_seconds,
+            cpu_seconds=ended.cpu_seconds,
+            servers=output.numbers.servers,
+            rpcs=output.numbers.rpcs,
+            bytes=output.numbers.bytes,
+            commits=output.numbers.commits,
+        )
+        broke = ending.signature(ended.lab_ns) if ending else None
+        return GoOutcome(task=task, result=result, broke=broke, printed=printed)
+
+
+def _histories(scratch: Path) -> dict[Path, str]:
+    """The pages that the tester has written to its temporary folder, each with its name in a run's folder."""
+    pages = [page for page in scratch.rglob("*.html") if page.is_file() and not page.is_symlink()]
+    pages.sort(key=lambda page: (page.stat().st_mtime_ns, page.name))
+    return {
+        page: "history.html" if number == 1 else f"history-{number}.html"
+        for number, page in enumerate(pages[:MOST_HISTORIES], 1)
+    }
+
+
+def _renamed(text: str, histories: dict[Path, str]) -> str:
+    """The tester prints where it has written a history, but that path is gone after the run."""
+    for page, name in histories.items():
+        text = text.replace(str(page), name)
+    return text
+
+
+def _save(folder: Path, output: str, histories: dict[Path, str]) -> None:
+    with contextlib.suppress(OSError):  # on a full disk, the journal reports the error
+        folder.mkdir(exist_ok=True)
+        (folder / OUTPUT_FILE).write_text(_renamed(output, histories), "utf-8")
+        for page, name in histories.items():
+            shutil.copyfile(page, folder / name)

@@ -1,0 +1,71 @@
+"""Which runs of a test count: those with the rubric's seeds, or with others where its situation never arose."""
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+from raftkit.commands.grade.execution.journal import JournalEntry
+from raftkit.commands.grade.rubric import GradedTest
+from raftkit.model import Verdict
+from raftkit.model.failure_kinds import Trait, has_trait
+
+
+@dataclass(frozen=True, slots=True)
+class CountedRuns:
+    """What is known of a test.
+
+    Attributes:
+        lines: The runs that count, as far as they are known.
+        missing: Seeds that are still to be run.
+        instead_of: Of a run with another seed the rubric's seed in whose place it counts.
+        waiting: Missing seeds that may not be needed: the runs before them decide.
+        is_lost: Whether the first runs have lost all points, so that no others are made.
+    """
+
+    lines: list[JournalEntry] = field(default_factory=list)
+    missing: list[int] = field(default_factory=list)
+    instead_of: dict[int, int] = field(default_factory=dict)
+    waiting: tuple[int, ...] = ()
+    is_lost: bool = False
+
+
+def counted_runs(
+    test: GradedTest, find: Callable[[int], JournalEntry | None], *, may_skip: bool
+) -> CountedRuns:
+    """Choose the runs that count; ``find`` returns what is known of a seed.
+
+    Others are asked for once all of the rubric's seeds are known, and only as many as are needed: so the choice
+    follows from the seeds, not from the order in which runs end.
+    """
+    found = {seed: find(seed) for seed in test.seeds}
+    known = [line for line in found.values() if line is not None]
+    missing = [seed for seed, line in found.items() if line is None]
+    first = test.deciding_seeds if missing and may_skip else ()
+    deciding = [line for line in known if line.seed in first]
+    if first and _break_one_rule(deciding):
+        if len(deciding) == len(first):
+            return CountedRuns(known, is_lost=True)
+        return CountedRuns(known, missing, waiting=test.seeds[len(first) :])
+    vacuous = [line.seed for line in known if _is_vacuous(line)]
+    if missing or not vacuous:
+        return CountedRuns(known, missing)
+    others: list[JournalEntry] = []
+    for seed in test.other_seeds:
+        if len(others) + len(missing) == len(vacuous):
+            break
+        if (line := find(seed)) is None:
+            missing.append(seed)
+        elif not _is_vacuous(line):
+            others.append(line)
+    instead_of = {line.seed: seed for line, seed in zip(others, vacuous, strict=False)}
+    kept = [line for line in known if line.seed not in instead_of.values()]
+    return CountedRuns([*kept, *others], missing, instead_of)
+
+
+def _break_one_rule(lines: list[JournalEntry]) -> bool:
+    """Whether all of these runs, if there are any, fail by the same breach of safety."""
+    kinds = {line.broke.kind if line.broke and not line.unjudged else "" for line in lines}
+    return len(kinds) <= 1 and all(has_trait(kind, Trait.SAFETY) for kind in kinds)
+
+
+def _is_vacuous(line: JournalEntry) -> bool:
+    return line.verdict is Verdict.VACUOUS and not line.unjudged

@@ -1,0 +1,145 @@
+"""Of each test that fails, one failure is kept with its trace: of the seed that the rubric names first."""
+
+import re
+import shlex
+import sys
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path, PurePath
+
+import msgspec
+
+from raftkit.commands.grade.rubric import GradedTest
+from raftkit.commands.grade.submissions.layers import spec_for
+from raftkit.commands.grade.submissions.submission import UnpackedSubmission
+from raftkit.errors import ContractError
+from raftkit.model import Failure, Limits, Result, RunMode, Verdict
+from raftkit.report.source_listing import with_paths
+from raftkit.runner.recipe import implementation, recipe
+from raftkit.runs.batch.failure_signature import FailureSignature
+from raftkit.runs.batch.run_folder import case_folder, remove_run_folder, repeat_test, write_run_folder
+from raftkit.support.paths import RESULT_FILE
+
+EVIDENCE, TRACES = "evidence", "traces"
+UNJUDGED = "unjudged"
+
+
+class _Kept(msgspec.Struct):
+    """What ``result.json`` holds of it."""
+
+    failure: Failure | None = None
+    verdict: Verdict = Verdict.FAILED
+
+
+def evidence_folder(grading: Path, key: str) -> Path:
+    """A student's folder below a grading's: for the grader, not for the student."""
+    return grading / EVIDENCE / key
+
+
+def trace_folder(folder: Path, test: GradedTest, seed: int) -> Path:
+    """Where a run leaves its trace; ``folder`` is the student's."""
+    return folder / TRACES / case_folder(test.test.name, seed)
+
+
+class Evidence:
+    """Keeps the traces that explain the grades."""
+
+    def __init__(self, limits: Limits, mode: RunMode) -> None:
+        self._limits, self._mode = limits, mode
+
+    def keep(self, folder: Path, test: GradedTest, prepared: UnpackedSubmission, result: Result) -> None:
+        """Leave the evidence of a failure, unless that of an earlier seed is there; a vacuous run counts as the last.
+
+        Raises:
+            OSError: It cannot be written.
+        """
+        own = trace_folder(folder, test, result.seed)
+        order = (*test.seeds, *test.other_seeds)
+        rank = (result.verdict is Verdict.VACUOUS, order.index(result.seed))
+        for place, seed in enumerate(order):
+            other = trace_folder(folder, test, seed)
+            if seed != result.seed and is_whole(other):
+                if (_kept(other).verdict is Verdict.VACUOUS, place) < rank:
+                    return remove_run_folder(own)
+                remove_run_folder(other)
+        self._leave(own, test, prepared, result)
+        return None
+
+    def set_aside(self, folder: Path, test: GradedTest, prepared: UnpackedSubmission, result: Result) -> None:
+        """Leave what there is of a run that could not be judged, for the grader.
+
+        Raises:
+            OSError: It cannot be written.
+        """
+        own = trace_folder(folder, test, result.seed)
+        self._leave(own, test, prepared, result)
+        aside = folder / UNJUDGED / own.name
+        remove_run_folder(aside)
+        aside.parent.mkdir(exist_ok=True)
+        own.rename(aside)
+
+    def _leave(self, folder: Path, test: GradedTest, prepared: UnpackedSubmission, result: Result) -> None:
+        spec, mode = str(prepared.folder / prepared.implementation), prepared.mode(self._mode)
+        with suppress(ContractError):  # then that is the failure
+            spec = spec_for(spec, test.test)
+        version = implementation(spec, spec)
+        run = recipe(version, test.test.suite, result.seed, self._limits, mode)
+        write_run_folder(
+            folder, result, run, repeat_test(test.test, version, result.seed, self._limits, mode)
+        )
+
+
+def failure_of(folder: Path) -> Failure | None:
+    """The evidence that was left in a folder; None when there is none that is whole."""
+    return _kept(folder).failure
+
+
+def _kept(folder: Path) -> _Kept:
+    try:
+        return msgspec.json.decode((folder / RESULT_FILE).read_bytes(), type=_Kept)
+    except (OSError, msgspec.DecodeError, UnicodeDecodeError):
+        return _Kept()
+
+
+def is_whole(folder: Path) -> bool:
+    """Whether a run has ended, and left all that it leaves; one under way has not."""
+    return (folder / RESULT_FILE).is_file()
+
+
+# -- Paths relative to the submission
+
+
+def own_paths(text: str, folder: Path) -> str:
+    """Return a text in which paths below ``folder``, ``.../evidence/KEY/submission``, are relative to it.
+
+    The text may have been made in another current folder, by which its paths were shortened.
+    """
+    place = re.escape("/".join(folder.parts[-3:]))
+    text = text.replace(f"{folder}/", "").replace(shlex.quote(sys.executable), "python")
+    return re.sub(rf"[^\s'\"]*{place}/", "", text)
+
+
+def own_failure(failure: Failure, folder: Path, spec: str) -> Failure:
+    """Return the failure with such paths; of the suite its file's name is left. ``spec`` is relative to the folder."""
+    where = failure.where and replace(failure.where, suite=PurePath(failure.where.suite).name)
+    if exception := failure.findings.exception:
+        exception = replace(exception, message=own_paths(exception.message, folder))
+    return replace(
+        failure,
+        evidence=failure.evidence and replace(failure.evidence, exception=exception),
+        where=where,
+        code=failure.code and with_paths(failure.code, spec, root=folder),
+        summary=own_paths(failure.summary, folder),
+        variant=own_paths(failure.variant, folder),
+        expected=own_paths(failure.expected, folder),
+        observed=own_paths(failure.observed, folder),
+        advice=own_paths(failure.advice, folder),
+        details=own_paths(failure.details, folder),
+    )
+
+
+def localize_signature(broke: FailureSignature, folder: Path) -> FailureSignature:
+    """Return what broke with such paths."""
+    return msgspec.structs.replace(
+        broke, shape=own_paths(broke.shape, folder), summary=own_paths(broke.summary, folder)
+    )

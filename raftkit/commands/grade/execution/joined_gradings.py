@@ -1,0 +1,57 @@
+"""Several people grade shares of a class, each in a folder of its own: what is known there need not be run again."""
+
+import shutil
+from collections.abc import Sequence
+from pathlib import Path
+
+import msgspec
+
+from raftkit.commands.grade.execution.evidence import EVIDENCE, TRACES
+from raftkit.commands.grade.execution.fingerprint import ResumeFingerprint, read_fingerprint
+from raftkit.commands.grade.execution.journal import JournalEntry
+from raftkit.runs.batch.journal import JOURNAL_FILE, JournalReader
+from raftkit.support.files import AtomicFile
+
+
+def join_gradings(folder: Path, others: Sequence[Path], fingerprint: ResumeFingerprint) -> None:
+    """Take over the runs of other gradings, and the failures that they have kept.
+
+    Args:
+        folder: Where this grading is, which has begun.
+        others: Folders of others, by the same rubric; the place of its suites may differ.
+        fingerprint: What this one was asked for.
+
+    Raises:
+        GradeError: One is no grading.
+        OSError: They cannot be copied.
+    """
+    journal = folder / JOURNAL_FILE
+    lines = journal.read_bytes().splitlines() if journal.exists() else []
+    known = set(lines)
+    for other in others:
+        theirs = read_fingerprint(other)
+        same = _same_tests(theirs, fingerprint)
+        for entry in JournalReader(other / JOURNAL_FILE, JournalEntry).new(to_the_end=True):
+            if not entry.test or entry.test in same:
+                line = msgspec.json.encode(msgspec.structs.replace(entry, test=same.get(entry.test, "")))
+                lines += [] if line in known else [line]
+                known.add(line)
+        _copy_traces(other, folder)
+    AtomicFile(journal).write(b"".join(line + b"\n" for line in lines))
+
+
+def _same_tests(theirs: ResumeFingerprint, ours: ResumeFingerprint) -> dict[str, str]:
+    """Their names of tests that do the same here, with ours."""
+    by_deed = {(name.rpartition("::")[2], digest): name for name, digest in ours.tests.items() if digest}
+    return {
+        name: by_deed[deed]
+        for name, digest in theirs.tests.items()
+        if (deed := (name.rpartition("::")[2], digest)) in by_deed
+    }
+
+
+def _copy_traces(source: Path, target: Path) -> None:
+    for traces in sorted((source / EVIDENCE).glob(f"*/{TRACES}/*")):
+        copy = target / traces.relative_to(source)
+        if not copy.exists() and not traces.is_symlink():
+            shutil.copytree(traces, copy, symlinks=True)

@@ -1,0 +1,272 @@
+"""What is known of each student's runs: read from the journal, written to it as each run ends."""
+
+import contextlib
+from collections import Counter
+from collections.abc import Collection, Iterator
+from enum import StrEnum
+from pathlib import Path
+
+import msgspec
+
+from raftkit.commands.grade.execution.run_conditions import RunConditions
+from raftkit.commands.grade.execution.worker import GradingOutcome
+from raftkit.errors import Refusal
+from raftkit.model import CHECKS, MISSING_PARTS, SCHEDULE, SECOND, NotJudged, Result, Verdict
+from raftkit.runs.batch.failure_signature import FailureSignature, failure_signature
+from raftkit.runs.batch.journal import JOURNAL_FILE, Journal, JournalReader
+from raftkit.runs.batch.spec import PlannedTest
+from raftkit.support.stored_texts import lacked_module
+
+
+class ClaimState(StrEnum):
+    """How far the audit of a claim is."""
+
+    OPEN = "open"  # the sample is not drawn yet
+    DRAWN = "drawn"  # it counts as not run, until the run in the usual way replaces it
+    ACCEPTED = "accepted"
+
+
+class Claim(msgspec.Struct, frozen=True):
+    """What the journal keeps of a pass that the submission could have forged.
+
+    Attributes:
+        share: The size of the sample that has left it out; 0 before there is one.
+    """
+
+    trace_digest: str
+    state: ClaimState = ClaimState.OPEN
+    share: float = 0.0
+
+
+class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """One line of the journal: a run, or the check that a submission can be loaded.
+
+    Attributes:
+        student: The student's key.
+        submission: SHA-256 of what was handed in, so that what is handed in anew is run anew.
+        test: The suite's path and the test's name in it; empty for the check.
+        refused: Why the submission cannot be plugged in.
+        refusal: The same for programs; None in journals that do not say it.
+        found: The first line of what the refusal has found; as above.
+        unjudged: Why this says nothing about the submission.
+        schedule: What its seed was turned into; 1 in journals that do not say it.
+        checks: By which checks it was judged; as above.
+        terms: Under which it was made; None in journals that do not say it.
+        not_judged: What checks could not see in this run.
+        claim: None if the run was made in the usual way.
+        difference: How the run differs from its claim; empty if it does not, or had none.
+    """
+
+    student: str
+    submission: str
+    test: str = ""
+    seed: int = 0
+    verdict: Verdict = Verdict.PASSED
+    refused: str = ""
+    refusal: Refusal | None = None
+    found: str | None = None
+    unjudged: str = ""
+    broke: FailureSignature | None = None
+    lab_ns: int = 0
+    cpu_seconds: float = 0.0
+    tries: int = 1
+    schedule: int = 1
+    checks: int = 1
+    terms: RunConditions | None = None
+    not_judged: tuple[NotJudged, ...] = ()
+    claim: Claim | None = None
+    difference: str = ""
+
+    def change(self, now: RunConditions) -> str:
+        """Say why this may end otherwise under today's terms; empty when it may not."""
+        if self.terms is None or (self.schedule, self.checks) != (SCHEDULE, CHECKS):
+            return "by an older raftkit" if self.test else ""
+        kind = self.broke.kind if self.broke else ""
+        return self.terms.change(now, self.verdict, kind, self.lab_ns, self.cpu_seconds)
+
+    @property
+    def lab_seconds(self) -> float:
+        return self.lab_ns / SECOND
+
+
+def key_of(test: PlannedTest) -> str:
+    """Return a test's unique name in the journal."""
+    return f"{test.suite}::{test.id}"
+
+
+class GradingJournal:
+    """The journal of a grading, and its entries.
+
+    Attributes:
+        older: How many runs were made in a way that is no longer today's, by that way: all points must be earned
+            alike, so that these count as not run. They stay in the journal, and count again where their way does.
+    """
+
+    def __init__(
+        self,
+        folder: Path,
+        terms: RunConditions,
+        *,
+        again: bool,
+        trusted: Collection[str] = (),
+        audit: float = 0.0,
+    ) -> None:
+        """Open it.
+
+        Args:
+            terms: Under which runs are made now.
+            again: Whether what could not be judged or loaded counts as not run.
+            trusted: Students whose submissions are not isolated, whatever the terms say.
+            audit: The share of claims that is repeated; without one, claims count as not run.
+
+        Raises:
+            OSError: It cannot be written.
+        """
+        self._terms = terms
+        self._lines: dict[tuple[str, str, str, int], JournalEntry] = {}
+        self._audit = audit
+        self._differences: dict[tuple[str, str], str] = {}
+        older: dict[tuple[str, str, str, int], str] = {}
+        for line in JournalReader(folder / JOURNAL_FILE, JournalEntry).new(to_the_end=True):
+            if _needs_package(line):
+                continue
+            self._note_difference(line)
+            if change := line.change(_without_isolation(terms) if line.student in trusted else terms):
+                older[_key(line)] = change
+            elif line.claim and not audit:
+                older[_key(line)] = "with --audit"
+            elif not (line.claim and self._is_judged(line)):  # a joined grading may have both
+                self._lines[_key(line)] = line
+        self.older = Counter(change for key, change in older.items() if key not in self._lines and key[2])
+        if again:
+            self._lines = {
+                key: line for key, line in self._lines.items() if not (line.unjudged or line.refused)
+            }
+        self._journal = Journal(folder / JOURNAL_FILE)
+
+    def find(self, student: str, submission: str, test: str = "", seed: int = 0) -> JournalEntry | None:
+        """Return the entry of a run, or without a test that of the check."""
+        line = self._lines.get((student, submission, test, seed))
+        if line and line.claim and not self.may_claim(student, submission, test, seed):
+            return None
+        return line
+
+    def may_claim(self, student: str, submission: str, test: str, seed: int) -> bool:
+        """Whether a claim counts for this run: it is not in the sample, and no claim of the submission has differed."""
+        line = self._lines.get((student, submission, test, seed))
+        is_drawn = line and line.claim and line.claim.state is ClaimState.DRAWN
+        return not (is_drawn or self.difference(student, submission))
+
+    def difference(self, student: str, submission: str) -> str:
+        """Return the first difference that the audit has found in a submission; empty if there is none."""
+        return self._differences.get((student, submission), "")
+
+    def awaits_sample(self, line: JournalEntry) -> bool:
+        """Whether this is a claim, and no sample of today's size was drawn from it."""
+        return line.claim is not None and line.claim.share < self._audit
+
+    def note_sample(self, claims: list[JournalEntry], sample: list[JournalEntry]) -> None:
+        """Append which claims are repeated and, only then, which are accepted: a kill between them accepts none.
+
+        Raises:
+            OSError: The lines cannot be written.
+        """
+        drawn = set(map(_key, sample))
+        for line in sorted(claims, key=lambda line: _key(line) not in drawn):
+            assert line.claim is not None
+            state = ClaimState.DRAWN if _key(line) in drawn else ClaimState.ACCEPTED
+            self._append(
+                msgspec.structs.replace(line, claim=Claim(line.claim.trace_digest, state, self._audit))
+            )
+
+    def knows(self, student: str, submission: str) -> bool:
+        """Whether anything was ever run of what this student has handed in."""
+        return any(line.student == student and line.submission == submission for line in self._lines.values())
+
+    def note(self, outcome: GradingOutcome, submission: str, test: str) -> JournalEntry:
+        """Append the outcome of a task.
+
+        Raises:
+            OSError: The line cannot be written.
+        """
+        task, result = outcome.task, outcome.result
+        earlier = self._lines.get((task.student, submission, test, task.seed))
+        line = JournalEntry(
+            student=task.student,
+            submission=submission,
+            test=test,
+            seed=task.seed,
+            verdict=result.verdict if result else Verdict.PASSED,
+            refused=outcome.refused,
+            refusal=outcome.refusal,
+            found=outcome.found if outcome.refused else None,
+            unjudged=outcome.unjudged,
+            broke=_signature(result, task.implementation) if result else None,
+            lab_ns=result.lab_ns if result else 0,
+            cpu_seconds=round(result.cpu_seconds, 3) if result else 0.0,
+            tries=outcome.tries,
+            not_judged=result.not_judged if result else (),
+            schedule=SCHEDULE,
+            checks=CHECKS,
+            terms=self._terms if task.mode.isolate else _without_isolation(self._terms),
+            claim=Claim(result.trace_digest) if result and outcome.is_claim else None,
+            difference=_difference(earlier, result) if earlier and result else "",
+        )
+        self._append(line)
+        return line
+
+    def _append(self, line: JournalEntry) -> None:
+        self._journal.append(line)
+        self._lines[_key(line)] = line
+        self._note_difference(line)
+
+    def _note_difference(self, line: JournalEntry) -> None:
+        if line.difference:
+            self._differences.setdefault((line.student, line.submission), line.difference)
+
+    def _is_judged(self, line: JournalEntry) -> bool:
+        """Whether the same run has been judged in the usual way."""
+        known = self._lines.get(_key(line))
+        return known is not None and not (known.claim or known.unjudged)
+
+    @contextlib.contextmanager
+    def closing(self) -> Iterator[None]:
+        """Close the journal in the end."""
+        try:
+            yield
+        finally:
+            self._journal.close()
+
+
+def _difference(earlier: JournalEntry, result: Result) -> str:
+    """Say how a run differs from the earlier entry, if that is a claim."""
+    if earlier.claim is None:
+        return ""
+    run = f"{result.id} with seed {result.seed} was claimed as passed"
+    if result.verdict is not Verdict.PASSED:
+        return f"{run}, but the audit's verdict is {result.verdict.value}"
+    claimed = earlier.claim.trace_digest, earlier.lab_ns, earlier.not_judged
+    if claimed != (result.trace_digest, result.lab_ns, result.not_judged):
+        return f"{run}; it passed in the audit too, but the two runs differ"
+    return ""
+
+
+def _needs_package(look: JournalEntry) -> bool:
+    """Whether a submission was refused for what this machine may have by now: a package that it imports."""
+    is_missing = look.refusal is Refusal.MISSING_MODULE if look.refusal else lacked_module(look.refused)
+    return is_missing and not look.test
+
+
+def _without_isolation(terms: RunConditions) -> RunConditions:
+    return msgspec.structs.replace(terms, isolate=False)
+
+
+def _signature(result: Result, implementation: str) -> FailureSignature | None:
+    """A missing part is no failure in other commands, but here it is the reason why a run earns no points."""
+    if result.failure is not None and result.failure.kind in MISSING_PARTS:
+        return FailureSignature.of(result.failure)
+    return failure_signature(result, implementation)
+
+
+def _key(line: JournalEntry) -> tuple[str, str, str, int]:
+    return line.student, line.submission, line.test, line.seed

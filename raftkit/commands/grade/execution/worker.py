@@ -1,0 +1,222 @@
+"""How a grading makes one run: twice if the machine may be to blame, and only with the expected isolation."""
+
+import subprocess
+import sys
+import tempfile
+from collections.abc import Callable
+from dataclasses import replace
+from functools import cache
+from pathlib import Path
+from typing import TypeAlias
+
+from raftkit.commands.grade.execution.machine_health import machine_problem, possible_machine_fault
+from raftkit.commands.grade.gradebook import STARVED
+from raftkit.commands.grade.submissions.layers import spec_for
+from raftkit.errors import ContractError, Refusal
+from raftkit.model import SCHEDULE, Failure, Result, RunMode, Verdict
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient, never_cancel
+from raftkit.runner.request import RunRequest
+from raftkit.runs.batch.dask import ClusterError
+from raftkit.runs.batch.run_folder import remove_run_folder
+from raftkit.runs.batch.spec import PlannedTest
+from raftkit.runs.batch.task import RunTask, TaskOutcome
+from raftkit.runs.past.history import TRACE_FILE
+from raftkit.worlds.go import find_toolchain
+
+
+class GradingTask(RunTask, frozen=True, kw_only=True):
+    """One run of a submission, or the check that it can be loaded.
+
+    Attributes:
+        student: The student's key.
+        mode: Submissions are isolated by default.
+        is_watched: Whether the run repeats a failure to find its line; then it counts for nothing.
+        may_claim: Whether the submission's claim that the run passes is enough, until the audit.
+    """
+
+    student: str
+    mode: RunMode = RunMode(isolate=True, apart=True, schedule=SCHEDULE)
+    is_watched: bool = False
+    may_claim: bool = False
+
+
+GradingOutcome: TypeAlias = TaskOutcome[GradingTask]
+
+LOST = "each machine that tried this run stopped working, because of this run or for another reason"
+_PRINT_ISOLATION = "from raftkit.worlds.sandbox import isolation_here; print(isolation_here().level)"
+
+
+class GradingWorker:
+    """The :class:`~raftkit.runs.batch.task.TaskWorker` of a grading.
+
+    Args:
+        should_stop: Asked ten times a second.
+        isolation: The level of isolation that this machine must have; empty if the caller has checked it.
+    """
+
+    def __init__(
+        self, should_stop: Callable[[], bool] = never_cancel, *, cwd: Path | None = None, isolation: str = ""
+    ) -> None:
+        self._child = RunnerClient(should_stop, cwd=cwd)
+        self._isolation = isolation
+
+    def close(self) -> None:
+        """End the child."""
+        self._child.close()
+
+    def make(self, task: GradingTask) -> GradingOutcome:
+        """Make a run, or check a submission.
+
+        Raises:
+            RunCancelled: ``should_stop`` said so.
+            OSError: The trace's folder cannot be made.
+            ClusterError: This machine isolates submissions in another way than expected, or lacks Go.
+        """
+        if self._isolation and task.mode.isolate:
+            _require_isolation(self._isolation)
+        if self._isolation and task.implementation.endswith(".go"):
+            _require_go()
+        outcome = self._make(task)
+        if outcome.refusal is not Refusal.UNFINISHED:
+            return outcome
+        outcome = self._make(task)
+        if outcome.refusal is Refusal.UNFINISHED and (
+            problem := machine_problem(Path(tempfile.gettempdir()))
+        ):
+            return _starved(task, problem)
+        return outcome
+
+    def _make(self, task: GradingTask) -> GradingOutcome:
+        try:
+            if task.test is None:
+                self._child.check(task.implementation, isolate=task.mode.isolate)
+                return GradingOutcome(task=task)
+            if task.implementation.endswith(".go"):
+                # Build it first if this machine has not: a run that seems slow is not watched.
+                self._child.check(task.implementation, isolate=task.mode.isolate)
+            if task.is_watched:
+                return GradingOutcome(task=task, result=self._run(task, task.test))
+            return self._claimed(task, task.test) or self._judged(task, task.test)
+        except ContractError as error:
+            found = error.found.partition("\n")[0].strip()
+            return GradingOutcome(task=task, refused=str(error), refusal=error.refusal, found=found)
+
+    def _claimed(self, task: GradingTask, test: PlannedTest) -> GradingOutcome | None:
+        """Only a pass can be claimed: every lost point, and its evidence, comes from a run in the usual way."""
+        if not task.may_claim:
+            return None
+        result = self._run(task, test, is_claim=True)
+        if result.verdict is not Verdict.PASSED:
+            return None
+        remove_run_folder(task.folder)
+        return GradingOutcome(task=task, result=result, is_claim=True)
+
+    def _judged(self, task: GradingTask, test: PlannedTest) -> GradingOutcome:
+        result = self._run(task, test)
+        tries, unjudged = 1, ""
+        if possible_machine_fault(result):
+            result, tries = self._run(task, test), 2
+            why = possible_machine_fault(result)
+            problem = machine_problem(Path(task.folder)) if why else ""
+            if why and (problem or result.verdict is Verdict.ERROR):
+                unjudged = f"{why}; this happened twice" + (f", and {problem}" if problem else "")
+        if result.verdict is Verdict.PASSED:
+            remove_run_folder(task.folder)
+        return GradingOutcome(task=task, result=result, unjudged=unjudged, tries=tries)
+
+    def _run(self, task: GradingTask, test: PlannedTest, *, is_claim: bool = False) -> Result:
+        folder = Path(task.folder)
+        folder.mkdir(parents=True, exist_ok=True)
+        try:
+            spec = spec_for(task.implementation, test)
+            if test.has_clerks:  # the check of the submission has seen only its Raft
+                self._child.check(spec, isolate=task.mode.isolate)
+        except ContractError as error:
+            if error.refusal is Refusal.UNFINISHED:
+                raise
+            return _cannot_run(test, task.seed, error)
+        request = RunRequest(
+            suite=test.suite,
+            test=test.id,
+            implementation=spec,
+            seed=task.seed,
+            limits=task.limits,
+            trace_file=str(folder / TRACE_FILE),
+            mode=task.mode,
+            is_claim=is_claim,
+        )
+        result = self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
+        return self._child.watch(request, result) if task.is_watched else result
+
+
+def _require_isolation(wanted: str) -> None:
+    if (found := _isolation_level()) != wanted:
+        raise ClusterError(
+            "a worker's machine isolates submissions in another way than this machine\n"
+            f"  expected   {wanted}\n"
+            f"  observed   {found}\n"
+            "  try        run `raftkit doctor` there: it shows what is missing"
+        )
+
+
+def _require_go() -> None:
+    """A worker without Go must not refuse a submission."""
+    try:
+        find_toolchain()
+    except ContractError as error:
+        raise ClusterError(
+            f"a worker's machine cannot build Go labs: {error.message}\n"
+            "  try        run pip install 'raftkit-lab[go]' there"
+        ) from None
+
+
+@cache
+def _isolation_level() -> str:
+    """Return this machine's level of isolation. A separate process finds it out, so that nothing stays behind."""
+    command = [sys.executable, "-P", "-c", _PRINT_ISOLATION]
+    return subprocess.run(command, capture_output=True, text=True, check=False).stdout.strip() or "none"
+
+
+def lost_outcome(task: GradingTask) -> GradingOutcome:
+    """Return the outcome of a task whose Dask workers died. A lost check proves nothing; the first run repeats it."""
+    if task.test is None:
+        return GradingOutcome(task=task)
+    result = _not_judged(task.test, task.seed, "HarnessFault", LOST)
+    return GradingOutcome(task=task, result=result, unjudged=LOST)
+
+
+def _starved(task: GradingTask, problem: str) -> GradingOutcome:
+    """Return the outcome of a task whose loading took too long because of the machine."""
+    why = f"loading the implementation did not finish; this happened twice, and {problem}"
+    result = None if task.test is None else _not_judged(task.test, task.seed, STARVED, why)
+    return GradingOutcome(task=task, result=result, unjudged=why, tries=2)
+
+
+def _cannot_run(test: PlannedTest, seed: int, error: ContractError) -> Result:
+    """The result of a test whose layer is missing or broken. The tests of the other layer still count."""
+    failure = Failure(
+        kind="ContractBroken",
+        summary=error.message,
+        expected=error.wanted,
+        observed=error.found,
+        advice=error.advice,
+        details=error.where,
+    )
+    return replace(
+        _not_judged(test, seed, failure.kind, failure.summary), verdict=Verdict.FAILED, failure=failure
+    )
+
+
+def _not_judged(test: PlannedTest, seed: int, kind: str, why: str) -> Result:
+    """The result of a run that says nothing about a submission."""
+    return Result(
+        id=test.id,
+        part=test.part,
+        title=test.title,
+        verdict=Verdict.ERROR,
+        seed=seed,
+        reason=f"{kind}: {why}",
+        servers=test.servers,
+        failure=Failure(kind=kind, summary=why),
+    )

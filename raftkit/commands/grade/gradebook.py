@@ -1,0 +1,310 @@
+"""The gradebook: the one record of a grading, from which every table, page and import file is made.
+
+::
+
+    DIR/grades.json                                     this record
+    DIR/grades.csv  canvas.csv  moodle.csv              points, for people and for the course's system
+    DIR/import.csv                                      the roster that the system exported, with the points in it
+    DIR/feedback.zip                                    the students' reports, for Canvas and Moodle to hand out
+    DIR/decisions.yaml                                  what the staff decides; raftkit reads it, and never changes it
+    DIR/students/KEY/junit.xml                          for one student: what the rubric lets it see
+    DIR/students/KEY/results.json                       for Gradescope, which hides what is marked as hidden
+    DIR/evidence/KEY/submission/                        what that student handed in, as it was run
+    DIR/evidence/KEY/traces/TEST-SEED/                  one failure of a test: trace.jsonl and result.json
+    DIR/asked.json  journal.jsonl                       by which a grading goes on after a kill
+
+Whatever an implementation or a student has chosen (names, reasons, evidence) is untrusted text here: it
+must be cleaned before it is printed, and escaped before it is put on a page. What a student may see of
+it is decided by :func:`raftkit.commands.grade.output._visibility.redact_for_student` and nowhere else.
+"""
+
+from enum import StrEnum
+from pathlib import Path
+
+import msgspec
+
+from raftkit.model import MISSING_PARTS, Failure, NotJudged, Verdict
+from raftkit.runs.batch.failure_signature import FailureSignature
+from raftkit.support.files import AtomicFile
+from raftkit.support.stored_texts import found_in_refusal
+from raftkit.support.text import shorten
+
+BOOK_FILE = "grades.json"
+STARVED = "Starved"
+"""The kind of an end that only the host can bring about."""
+OTHER_SEED = "the situation of the test never happened with one of the rubric's seeds, so another seed was used instead"
+SCHEMA_VERSION = 1
+
+
+class Visibility(StrEnum):
+    """What a student sees of a test."""
+
+    ALL = "all"
+    VERDICT = "verdict"  # its name, its points and how many runs passed
+    POINTS = "points"  # its points alone, under a number instead of its name
+    NOTHING = "nothing"  # not even that it exists: its points are in the course's files only
+
+
+class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """One run of one test.
+
+    Attributes:
+        unjudged: Why this run says nothing about the submission, a sentence; empty when it does.
+        broke: What broke, and its ``key``, equal for failures that belong together; None for a pass.
+        repeat: The command that runs it again, in the folder that was handed in; empty for a pass.
+        failure: The evidence; kept of the first failure of each test, by its seed.
+        trace: That run's folder below ``DIR``: ``trace.jsonl``, ``result.json``; empty when none was kept.
+        tries: How many times it was run: twice where the host may have been at fault.
+        instead_of: The rubric's seed in whose place it counts, since what the test is about never happened there.
+        not_judged: What checks could not see in this run, since they did not understand the messages.
+        is_claim: Whether it passed only by the submission's own claim, which the audit did not repeat.
+    """
+
+    seed: int
+    verdict: Verdict
+    unjudged: str = ""
+    broke: FailureSignature | None = None
+    repeat: str = ""
+    failure: Failure | None = None
+    trace: str = ""
+    lab_seconds: float = 0.0
+    cpu_seconds: float = 0.0
+    tries: int = 1
+    instead_of: int | None = None
+    not_judged: tuple[NotJudged, ...] = ()
+    is_claim: bool = False
+
+    @property
+    def has_passed(self) -> bool:
+        return self.verdict is Verdict.PASSED and not self.unjudged
+
+    @property
+    def detail(self) -> int:
+        """How much is known of its failure: 2 with the line of code, 1 with other evidence, else 0."""
+        return 0 if self.failure is None else 1 if self.failure.code is None else 2
+
+    @property
+    def is_vacuous(self) -> bool:
+        """Whether nothing broke, and what the test is about never happened, or cannot happen."""
+        if self.broke is not None and self.broke.kind in MISSING_PARTS:
+            return False  # missing work, not a design: it gets no points
+        return self.verdict in (Verdict.VACUOUS, Verdict.NOT_APPLICABLE)
+
+    @property
+    def is_disputed(self) -> bool:
+        """Whether raftkit failed on it: its own fault, or brought about by the submission."""
+        starved = self.broke is not None and self.broke.kind == STARVED
+        return bool(self.unjudged) and self.verdict is Verdict.ERROR and not starved
+
+    @property
+    def doubt(self) -> str:
+        """Why the staff should check this run; empty if its result is clear."""
+        if self.instead_of is not None and not self.unjudged:
+            return OTHER_SEED
+        return self.unjudged or (self.broke.summary if self.is_vacuous and self.broke else "")
+
+
+class TestGrade(msgspec.Struct, frozen=True, kw_only=True):
+    """One test of one student.
+
+    Attributes:
+        name: ``TestFigure82C``; for a student who may not see it, ``hidden test 2``.
+        title: The test's title; empty where it is hidden.
+        points: What it earned; None when too few of its runs could be judged.
+        points_for: How runs become points, in words.
+        judged: Runs that count, vacuous ones as not passed.
+        runs: All of them, by the rubric's seeds; empty when the submission was refused, or hidden.
+    """
+
+    __test__ = False
+
+    name: str
+    part: str
+    title: str
+    points: float | None
+    max_points: float
+    points_for: str
+    sees: Visibility
+    passed: int
+    judged: int
+    runs: tuple[RunGrade, ...]
+
+    @property
+    def unjudged(self) -> int:
+        """Runs that say nothing."""
+        return sum(bool(run.unjudged) for run in self.runs)
+
+    @property
+    def doubtful(self) -> int:
+        """How many runs the staff should check: those that were not judged, or vacuous."""
+        return sum(bool(run.doubt) for run in self.runs)
+
+    @property
+    def first_failure(self) -> RunGrade | None:
+        """The failing run to show: one whose line of code is known, else one with evidence, else the first."""
+        failed = [run for run in self.runs if not run.has_passed and not run.unjudged]
+        return max(failed, key=lambda run: run.detail, default=None)
+
+
+class PartGrade(msgspec.Struct, frozen=True, kw_only=True):
+    """One part of one student: ``points`` is None when a test of it could not be judged."""
+
+    name: str
+    points: float | None
+    max_points: float
+
+
+class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
+    """One student.
+
+    Attributes:
+        student: The submission's name without its ending, which names the student. Untrusted.
+        key: The name of the student's folders: letters, digits, ``-`` and ``_``, unlike all others.
+        points: The sum of the parts; None when one of them is.
+        parts: By the rubric's order.
+        tests: By the rubric's order.
+        implementation: The implementation's path in what was handed in; empty when none was found.
+        refused: Why nothing of it could be run, some lines; empty when it was run. The staff decides what it earns.
+        found: The first line of what that refusal has found; None if an older version refused it.
+        unreadable: Why the host could not even look at it; empty when it could. No point is lost.
+        notes: What the grader should know: files that were left out.
+        digest: SHA-256 over the names and contents of what was run.
+        id: The number by which the course's system knows the student; empty where the delivery tells none.
+        login: As above.
+        email: As above.
+        handed_in: SHA-256 of each file as it was handed in, by its name.
+        feedback_name: What the system calls a file that goes back to this student.
+        decision: What the staff has decided, which ``points`` follow; empty where nothing was.
+        is_by_hand: Whether ``points`` are the staff's, whatever the tests say.
+        ran_without_isolation: Whether it was run with the grader's rights, so that it could have faked its results.
+        audit_difference: The first run that differed from its claim; if there is one, no claim counts.
+    """
+
+    student: str
+    key: str
+    points: float | None
+    max_points: float
+    parts: tuple[PartGrade, ...]
+    tests: tuple[TestGrade, ...]
+    implementation: str = ""
+    refused: str = ""
+    found: str | None = None
+    unreadable: str = ""
+    notes: tuple[str, ...] = ()
+    digest: str = ""
+    id: str = ""
+    login: str = ""
+    email: str = ""
+    handed_in: dict[str, str] = {}
+    feedback_name: str = ""
+    decision: str = ""
+    is_by_hand: bool = False
+    ran_without_isolation: bool = False
+    audit_difference: str = ""
+
+    @property
+    def blind_checks(self) -> list[str]:
+        """The checks that could not judge everything in its runs."""
+        unseen = (one for test in self.tests for run in test.runs for one in run.not_judged)
+        return sorted({oracle for one in unseen for oracle in one.oracles})
+
+    @property
+    def why_refused(self) -> str:
+        """Why nothing of it could be run, in one line, with what was found; empty when it was run."""
+        found = found_in_refusal(self.refused) if self.found is None else self.found
+        return "".join(self.refused.splitlines()[:1]) + (f" ({shorten(found, 60)})" if found else "")
+
+    @property
+    def inconclusive(self) -> int:
+        """How many of its tests could not be judged, each worth a grader's look."""
+        return sum(test.points is None for test in self.tests)
+
+    @property
+    def unjudged(self) -> int:
+        """How many of its runs say nothing about it."""
+        return sum(test.unjudged for test in self.tests)
+
+    @property
+    def doubtful(self) -> int:
+        """How many of the student's runs the staff should check."""
+        return sum(test.doubtful for test in self.tests)
+
+
+def sum_points(points: list[float | None]) -> float | None:
+    """The sum, to cents of a point; None when one of them is not known."""
+    known = [one for one in points if one is not None]
+    return round(sum(known), 2) if len(known) == len(points) else None
+
+
+class CheatOdds(msgspec.Struct, frozen=True):
+    """A submission that forges so many runs gains at most these points, and is caught with at least this chance."""
+
+    forged_runs: int
+    most_points: float
+    least_chance: float
+
+
+class AuditSummary(msgspec.Struct, frozen=True, kw_only=True):
+    """What ``--audit`` means with a rubric.
+
+    Attributes:
+        share: Of each submission's claims, how many are repeated; from 0 to 1.
+        claimable_runs: How many runs of one submission may be claims.
+    """
+
+    share: float
+    claimable_runs: int
+    odds: tuple[CheatOdds, ...]
+
+
+class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
+    """A class.
+
+    Attributes:
+        parts: The rubric's parts by name, with what each can earn.
+        students: By their names.
+        is_complete: Whether every run has been made; a grading that was interrupted can go on.
+        isolation: How submissions were locked in: ``sealed``, ``filtered``; ``trusted`` when they were not.
+        rubric_digest: SHA-256 of the rubric's text.
+        raftkit: Version.
+        python: Version.
+        warnings: What the grader should know about all of it.
+        schedule: What seeds were turned into; 1 in books that do not say it.
+        checks: By which checks runs were judged; as above.
+        system: The course system that delivered the class; empty for a folder or a file a person.
+        audit: None if all runs were made in the usual way.
+    """
+
+    title: str
+    max_points: float
+    parts: dict[str, float]
+    students: tuple[StudentGrade, ...]
+    is_complete: bool
+    isolation: str
+    rubric_digest: str
+    raftkit: str
+    python: str
+    warnings: tuple[str, ...] = ()
+    schedule: int = 1
+    checks: int = 1
+    system: str = ""
+    audit: AuditSummary | None = None
+    schema_version: int = SCHEMA_VERSION
+
+    def save(self, folder: Path) -> None:
+        """Write it, whole.
+
+        Raises:
+            OSError: It cannot be written.
+        """
+        AtomicFile(folder / BOOK_FILE).write_value(msgspec.to_builtins(self))
+
+
+def read_gradebook(folder: Path) -> Gradebook:
+    """Read what :meth:`Gradebook.save` wrote.
+
+    Raises:
+        OSError: There is none, or it cannot be read.
+        msgspec.DecodeError: It is damaged.
+    """
+    return msgspec.json.decode((folder / BOOK_FILE).read_bytes(), type=Gradebook)

@@ -1,0 +1,55 @@
+"""A test's grade in words, for the student: how many runs passed, and one failure with how to repeat it."""
+
+from raftkit.commands.grade.gradebook import RunGrade, StudentGrade, TestGrade
+from raftkit.model import Result
+from raftkit.report.failure_layout import failure_text
+from raftkit.report.reported_result import ReportedResult
+from raftkit.support.text import sanitize_line, sanitize_lines
+
+LONGEST = 4000
+"""Characters of a text that goes into a form."""
+
+
+def test_feedback(test: TestGrade) -> str:
+    """Return some lines; nothing where the student may not see how runs ended."""
+    lines = []
+    if test.judged:
+        lines.append(f"{test.passed} of {test.judged} runs passed; points: {test.points_for}")
+    if test.points is None:
+        lines.append("this test could not be judged yet, and you have not lost points for it")
+    elif test.unjudged:
+        lines.append(f"{test.unjudged} more runs could not be judged, and do not count")
+    if failed := test.first_failure:
+        lines.append(failure(test, failed))
+    return "\n".join(lines)
+
+
+def failure(test: TestGrade, run: RunGrade) -> str:
+    """What broke in a run, and how to repeat it."""
+    if run.failure is None:
+        reason = sanitize_lines(run.broke.summary) if run.broke else run.verdict.value
+        return f"seed {run.seed}: {reason}\n  repeat     {run.repeat}"
+    record = ReportedResult(result=_result(test, run), repeat=run.repeat)
+    text = failure_text(record)
+    return text if len(text) <= LONGEST else text[:LONGEST] + "\n…"
+
+
+def refusal(grade: StudentGrade) -> str:
+    """Why nothing of a submission was run."""
+    return sanitize_lines(grade.refused)[:LONGEST]
+
+
+def decision(grade: StudentGrade) -> str:
+    """What the staff has decided; empty where nothing was."""
+    return f"Decided by the course staff: {sanitize_line(grade.decision)}" if grade.decision else ""
+
+
+def _result(test: TestGrade, run: RunGrade) -> Result:
+    return Result(
+        id=test.name,
+        part=test.part,
+        title=test.title,
+        verdict=run.verdict,
+        seed=run.seed,
+        failure=run.failure,
+    )

@@ -1,0 +1,32 @@
+"""``feedback.zip``: each student's report under the name by which Canvas and Moodle know whose it is."""
+
+import io
+import re
+import zipfile
+from pathlib import Path
+
+from raftkit.commands.grade.gradebook import Gradebook
+from raftkit.commands.grade.output.pages import STUDENT_PAGE
+
+FEEDBACK_FILE = "feedback.zip"
+_TO_THE_TIMELINE = re.compile(r'<p><a class="button".*?</a></p>', re.DOTALL)
+"""One file goes back, and the timeline is another."""
+_PACKED_AT = (1980, 1, 1, 0, 0, 0)
+"""Of each file, so that the same reports make the same archive."""
+
+
+def returned_reports(book: Gradebook, students: Path) -> bytes:
+    """Return the archive; ``students`` holds a folder a student.
+
+    Raises:
+        OSError: A report cannot be read.
+    """
+    data = io.BytesIO()
+    with zipfile.ZipFile(data, "w", zipfile.ZIP_DEFLATED) as archive:
+        for grade in book.students:
+            page = students / grade.key / STUDENT_PAGE
+            if grade.feedback_name and page.is_file():
+                text = _TO_THE_TIMELINE.sub("", page.read_text(encoding="utf-8"))
+                name = zipfile.ZipInfo(grade.feedback_name + STUDENT_PAGE, _PACKED_AT)
+                archive.writestr(name, text, zipfile.ZIP_DEFLATED)
+    return data.getvalue()

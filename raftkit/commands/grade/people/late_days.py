@@ -1,0 +1,54 @@
+"""Late days: what a rubric takes away for each, by the dates that some course systems deliver."""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from fractions import Fraction
+
+from raftkit.commands.grade.submissions.submission import Attempt
+
+DATE = "%Y-%m-%d-%H-%M-%S"
+"""Of attempts, as they are delivered: the clock of the course's system."""
+UTC_DATE = f"{DATE}Z"
+"""Of attempts whose system tells the time of Greenwich."""
+DAY = timedelta(days=1)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LateRule:
+    """What is taken away of the points for each day that has begun since the deadline.
+
+    Attributes:
+        deadline: On the clock of the course's system, or with its zone; None where only decisions tell who is late.
+        share: For each day.
+    """
+
+    deadline: datetime | None = None
+    share: Fraction = Fraction(0)
+
+    def days(self, attempt: Attempt) -> int:
+        """How many days late it is; 0 where the delivery does not tell."""
+        if self.deadline is None or not self.can_tell(attempt):
+            return 0
+        if attempt.at.endswith("Z"):
+            late = datetime.strptime(attempt.at, UTC_DATE).replace(tzinfo=UTC) - self.deadline
+        else:
+            late = datetime.strptime(attempt.at, DATE) - self.deadline.replace(tzinfo=None)
+        return max(0, -(-late // DAY))
+
+    def can_tell(self, attempt: Attempt) -> bool:
+        """Whether its date can be held against the deadline: one of Greenwich needs a deadline with a zone."""
+        return bool(attempt.at) and not self.needs_zone([attempt])
+
+    def needs_zone(self, attempts: Iterable[Attempt]) -> bool:
+        """Whether the deadline must say its zone for these."""
+        has_none = self.deadline is not None and self.deadline.tzinfo is None
+        return has_none and any(attempt.at.endswith("Z") for attempt in attempts)
+
+    def taken(self, days: int) -> Fraction:
+        """The share that so many days cost."""
+        return min(Fraction(1), self.share * days)
+
+
+NO_LATE_RULE = LateRule()
+"""Late days cost nothing."""

@@ -1,0 +1,128 @@
+"""Finds the roster's row of each person in a download.
+
+Headings depend on the course system and its language, so people are looked up in every column. The column in which most
+of them are found counts. A number alone is no proof: groups, accounts and student cards all have small numbers.
+"""
+
+import re
+from collections import Counter
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from raftkit.commands.grade.submissions.submission import Person, folded
+from raftkit.commands.grade.tables import letters_of, words_of
+
+_NUMBER = re.compile(r"(?:\D+ |#)?(?P<number>\d+)(?:\.0+)?")
+"""Moodle has ``Participant 12``, Brightspace ``#12``, and a spreadsheet makes ``12.0`` of it."""
+_NOT_IN_FILE_NAMES = re.compile(r"""&?amp;|[&<>"`|':\\/*?]""")
+"""What Moodle removes from a group's name. It escapes ``&`` first, so that ``amp;`` stays in the folder's name."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RosterRow:
+    """One person in a roster. A field is empty if the roster has no column for it.
+
+    Attributes:
+        cells: All cells; those of the points and the group are empty.
+    """
+
+    name: str
+    number: str
+    login: str
+    email: str
+    group: str
+    cells: tuple[str, ...]
+
+    def has_name_of(self, person: Person) -> bool:
+        """Whether the row has this person's name, login or address. One name may have more words than the other."""
+        known = [text for text in (person.name, person.login, person.email) if letters_of(text)]
+        if any(
+            same(text) == same(cell)
+            for same in (words_of, letters_of)
+            for text in known
+            for cell in (self.name, *self.cells)
+        ):
+            return True
+        return _is_part(self.name, person.name) or _is_part(person.name, self.name)
+
+
+def _is_part(name: str, other: str) -> bool:
+    """Whether a name of several words is within another: ``Jane Doe`` in ``Team Red-Jane Doe``, or ``doejane``."""
+    words = words_of(name).split()
+    return len(words) > 1 and (
+        set(words) <= set(words_of(other).split()) or sorted("".join(words)) == sorted(letters_of(other))
+    )
+
+
+def number_in(text: str) -> str:
+    """Return the number in a cell, or nothing."""
+    match = _NUMBER.fullmatch(text.strip())
+    return match["number"] if match else ""
+
+
+def group_name(text: str) -> str:
+    """Return a group's name in a form that is equal for Moodle's worksheet and Moodle's folders."""
+    return folded(_NOT_IN_FILE_NAMES.sub("", text).replace("_", " "))
+
+
+def rows_by_number(people: Sequence[Person], rows: Mapping[int, RosterRow]) -> dict[str, int]:
+    """Return the row that has each person's number in the column of numbers, whatever name it has."""
+    wanted = {person.key: [number_in(person.id)] for person in people}
+    return _unique(wanted, {place: row.number for place, row in rows.items()})
+
+
+def find_rows(
+    people: Sequence[Person], rows: Mapping[int, RosterRow], *, are_repositories: bool
+) -> dict[str, int]:
+    """Return rows by people's keys: by a number next to the person's name, or else by login, address or name."""
+    by_key = {person.key: person for person in people}
+    found: dict[str, int] = {}
+    ways: tuple[tuple[Callable[[Person], Sequence[str]], Callable[[str], str]], ...] = (
+        (lambda person: [person.id], _number_or_text),
+        (lambda person: [person.login], str.casefold),
+        (lambda person: [person.email], str.casefold),
+        (lambda person: _ends(person.name) if are_repositories else [person.name], str.casefold),
+        (lambda person: [person.name], words_of),
+        (lambda person: [person.name], letters_of),
+    )
+    for known, same in ways:
+        wanted = {key: [same(text) for text in known(one)] for key, one in by_key.items() if key not in found}
+        best: dict[str, int] = {}
+        for column in _columns(rows, taken=set(found.values())):
+            here = _unique(wanted, {place: same(text) for place, text in column.items()})
+            if same is _number_or_text:
+                here = {key: place for key, place in here.items() if rows[place].has_name_of(by_key[key])}
+            best = max(best, here, key=len)
+        found |= best
+    return found
+
+
+def _columns(rows: Mapping[int, RosterRow], taken: Collection[int]) -> Iterator[dict[int, str]]:
+    free = {place: row for place, row in rows.items() if place not in taken}
+    for column in zip(*(row.cells for row in free.values()), strict=True):
+        yield dict(zip(free, column, strict=True))
+    yield {place: row.number for place, row in free.items()}
+    yield {place: row.name for place, row in free.items()}
+
+
+def _unique(wanted: Mapping[str, Sequence[str]], column: Mapping[int, str]) -> dict[str, int]:
+    """Match people and rows by a text that exactly one row has, and exactly one person wants."""
+    count = Counter(column.values())
+    row_of = {text: place for place, text in column.items() if text and count[text] == 1}
+    found = {
+        key: places[0]
+        for key, texts in wanted.items()
+        if (places := [row_of[text] for text in texts if text in row_of])
+    }
+    claims = Counter(found.values())
+    return {key: place for key, place in found.items() if claims[place] == 1}
+
+
+def _number_or_text(text: str) -> str:
+    return number_in(text) or text.strip().casefold()
+
+
+def _ends(name: str) -> list[str]:
+    """Return the possible logins in the name of a repository, such as ``lab2-some-login``, the longest first."""
+    parts = name.split("-")
+    return ["-".join(parts[place:]) for place in range(len(parts))]

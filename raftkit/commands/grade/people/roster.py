@@ -1,0 +1,427 @@
+"""The table of a class that the course system exports: it lists the students, and takes the grades back."""
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from raftkit.commands.grade.people.matching import RosterRow, find_rows, group_name, number_in, rows_by_number
+from raftkit.commands.grade.submissions.submission import Person, Submission, key_for, text_of
+from raftkit.commands.grade.tables import (
+    TableError,
+    letters_of,
+    moodle_now,
+    read_table,
+    without_formula,
+    words_of,
+)
+
+HEADINGS = {
+    "id": (
+        "id",
+        "identifier",
+        "sid",
+        "student id",
+        "user id",
+        "orgdefinedid",
+        "id number",
+        "identifier number",
+        "identifiant",
+        "identificador",
+    ),
+    "login": ("sis login id", "username", "user name", "login", "login id", "github_username"),
+    "email": ("email", "email address", "e-mail", "e-mail address", "e-mail-adresse"),
+    "name": (
+        "student",
+        "name",
+        "full name",
+        "student name",
+        "vollständiger name",
+        "nombre completo",
+        "nom complet",
+    ),
+    "first": ("first name", "firstname", "given name", "vorname", "nombre", "prénom"),
+    "last": ("last name", "lastname", "surname", "family name", "nachname", "apellido(s)", "nom de famille"),
+    "group": ("group", "gruppe", "grupo", "groupe", "groep", "gruppo", "grupa"),
+    "grade": (
+        "grade",
+        "points",
+        "score",
+        "bewertung",
+        "punkte",
+        "note",
+        "calificación",
+        "nota",
+        "cijfer",
+        "ocena",
+    ),
+    "maximum": ("maximum grade", "max grade", "maximum points", "beste bewertung", "höchstbewertung"),
+}
+"""Headings, in small letters, of what is read; a column that is not among them is found by its cells."""
+NOT_PEOPLE = ("points possible", "student, test", "test student", "manual posting")
+MOST_HEAD = 30
+"""Rows in which the headings are looked for: titles and dates stand above them."""
+_ASSIGNMENT = re.compile(
+    r"(?P<title>.+?)(?: ?\(\d+\)| \[.*| (?:Points|Numerator|Text)? ?Grade(?: <.*>)?|\|\d+)\s*"
+)
+_GRADE_ITEM = re.compile(r"[^:]+: (?P<title>.+) \([^()]+\)")
+"""Of Moodle's gradebook: ``Assignment: Lab 2 (Real)``."""
+_PARTICIPANT = re.compile(r"(?P<word>\D{3,})(?P<number>\d+)")
+"""The identifier in Moodle's grading worksheet: ``Participant 12``, ``Teilnehmer/in12``."""
+CANVAS_PEOPLE = (
+    "student", "lastname", "firstname", "id", "sis user id", "sis login id", "integration id", "root account",
+    "section",
+)  # fmt: skip
+"""The columns by which Canvas identifies people. Its import takes the cells of other columns as changes."""
+_ROUNDED = re.compile(r"\d([.,]\d+)?E\+\d+", re.IGNORECASE)
+"""What a spreadsheet makes of a long number: the rest of it is lost."""
+
+
+class Roster:
+    """A class as its system knows it.
+
+    Args:
+        title: The rubric's: the column of that name takes the points.
+
+    Raises:
+        TableError: It is no table of people.
+    """
+
+    def __init__(self, path: Path, title: str = "") -> None:
+        self._table = read_table(path)
+        self._head = max(range(min(MOST_HEAD, len(self._table.rows))), key=self._known_headings, default=-1)
+        if self._head < 0 or not self._known_headings(self._head):
+            self._head = self._first_whole_row()  # headings of a language that is not known here
+        self._headings = [cell.strip().strip("\ufeff") for cell in self._table.rows[self._head]]
+        self._columns = {role: self._column(names) for role, names in HEADINGS.items()}
+        self._people = self._rows_of_people()
+        self._refuse_rounded(path)
+        self._rows: dict[int, RosterRow] = {}
+        self._row_of: dict[str, int] = {}
+        self._has_own_numbers = True
+        self._grade = self._grade_column(title)
+        self.path = path
+
+    def _rows_of_people(self) -> list[int]:
+        """Rows of people: where others have a number or a login, a row without one is a sum or a title."""
+        rows = [
+            row
+            for row in range(self._head + 1, len(self._table.rows))
+            if any(cell.strip() for cell in self._table.rows[row])
+            and not any(" ".join(cell.split()).casefold() in NOT_PEOPLE for cell in self._table.rows[row])
+        ]
+        known = [
+            row
+            for row in rows
+            if any(self._cell(row, self._columns[role]) for role in ("id", "login", "email"))
+        ]
+        return known or rows
+
+    def _refuse_rounded(self, path: Path) -> None:
+        for column in (self._columns["id"], self._columns["login"]):
+            cells = [self._cell(row, column) for row in self._people]
+            if found := next(filter(_ROUNDED.fullmatch, cells), ""):
+                raise TableError(
+                    f"{path} has the number {found}: a spreadsheet has rounded the students' numbers\n"
+                    "  try: export the file again, and do not save it from a spreadsheet"
+                )
+
+    def _first_whole_row(self) -> int:
+        widths = [len(row) for row in self._table.rows]
+        usual = max(set(widths), key=widths.count, default=0)
+        if usual < 2:
+            raise TableError("the roster has no columns\n  try: the CSV file that your course system exports")
+        return widths.index(usual)
+
+    def _known_headings(self, row: int) -> int:
+        known = {name for names in HEADINGS.values() for name in names}
+        return len({cell.strip().strip("\ufeff").casefold() for cell in self._table.rows[row]} & known)
+
+    def _column(self, names: Sequence[str]) -> int | None:
+        folded = [heading.casefold() for heading in self._headings]
+        return next((folded.index(name) for name in names if name in folded), None)
+
+    def _cell(self, row: int, column: int | None) -> str:
+        cells = self._table.rows[row]
+        return cells[column].strip() if column is not None and column < len(cells) else ""
+
+    @property
+    def is_github(self) -> bool:
+        """Whether it is GitHub Classroom's, which takes no points back."""
+        return any(heading.casefold() == "github_username" for heading in self._headings)
+
+    @property
+    def is_worksheet(self) -> bool:
+        """Whether it is Moodle's grading worksheet, which has the numbers of participants."""
+        found = [_PARTICIPANT.fullmatch(self._cell(row, self._columns["id"] or 0)) for row in self._people]
+        words = [match["word"] for match in found if match]
+        return (
+            2 * len(words) > len(found) and len(set(words)) == 1
+        )  # a row with a sum may have been added by hand
+
+    @property
+    def _is_canvas(self) -> bool:
+        headings = {heading.casefold() for heading in self._headings}
+        return {"id", "section"} <= headings and bool({"student", "lastname"} & headings)
+
+    # --- the members of the class ---
+
+    def complete(self, submissions: Sequence[Submission], system: str = "") -> list[Submission]:
+        """Return the class: submissions with the roster's names, and people who submitted nothing.
+
+        Args:
+            submissions: Those of the download.
+            system: The course system that made the download.
+        """
+        is_own = {"Moodle": self.is_worksheet, "Canvas": self._is_canvas}.get(system, False)
+        self._rows = {row: self._row(row, is_worksheet=is_own and system == "Moodle") for row in self._people}
+        self._row_of = {}
+        members = self._members(submissions) if system == "Moodle" else {}
+        grouped = {row for rows in members.values() for row in rows}
+        people = [person for one in submissions if one.key not in members for person in one.people]
+        doubts = self._identify(people, grouped, system, is_own=is_own)
+        # moodle.csv and canvas.csv address people by number, so they must not get the numbers of another register.
+        self._has_own_numbers = (
+            is_own
+            or system not in ("Moodle", "Canvas")
+            or any(
+                one.id == self._rows[self._row_of[one.key]].number
+                for one in people
+                if one.key in self._row_of
+            )
+        )
+        named = [
+            self._of_group(one, members[one.key])
+            if one.key in members
+            else self._of_people(one, doubts, system)
+            for one in submissions
+        ]
+        taken = set(self._row_of.values())
+        absent = [row for row in self._people if row not in taken and self._any_name(row)]
+        named += [Submission(people=(self._person(row),)) for row in absent]
+        return sorted(named, key=lambda one: one.student.casefold())
+
+    def strangers(self, submissions: Iterable[Submission]) -> list[str]:
+        """Return the names of people who submitted something and are not in the roster."""
+        people = [person for one in submissions for person in one.people]
+        return [person.name for person in people if person.key not in self._row_of and not person.doubt]
+
+    def _row(self, row: int, *, is_worksheet: bool) -> RosterRow:
+        skipped = self._grade, self._columns["group"]
+        cells = ["" if place in skipped else self._cell(row, place) for place in range(len(self._headings))]
+        number = self._number(row)
+        first = self._columns["id"] or 0
+        if is_worksheet and (match := _PARTICIPANT.fullmatch(cells[first])):
+            cells[first], number = match["word"], match["number"]  # with hidden names, folders have this word
+        login, email, group = (self._cell(row, self._columns[role]) for role in ("login", "email", "group"))
+        return RosterRow(
+            name=self._name(row), number=number, login=login, email=email, group=group, cells=tuple(cells)
+        )
+
+    def _members(self, submissions: Sequence[Submission]) -> dict[str, list[int]]:
+        """Return the rows of each group that has a folder, by its key. The folder's number is that of the group."""
+        rows: dict[str, list[int]] = {}
+        for place, row in self._rows.items():
+            if row.group:
+                rows.setdefault(group_name(row.group), []).append(place)
+        folders = Counter(group_name(one.student) for one in submissions)
+        return {
+            one.key: rows[name]
+            for one in submissions
+            if (name := group_name(one.student)) in rows
+            and folders[name] == len({self._rows[row].group for row in rows[name]}) == 1
+        }
+
+    def _identify(
+        self, people: Sequence[Person], taken: set[int], system: str, *, is_own: bool
+    ) -> dict[str, str]:
+        """Note each person's row. Return, by key, why a number and a name contradict each other.
+
+        ``is_own`` says that the roster has the same numbers as the download, since ``system`` exported it.
+        """
+        free = {place: row for place, row in self._rows.items() if place not in taken}
+        self._row_of = find_rows(people, free, are_repositories=self.is_github)
+        numbered, doubts = rows_by_number(people, self._rows), {}
+        for person in people:
+            place, found = numbered.get(person.key), self._row_of.get(person.key)
+            if place is None or place == found or (found is not None and not is_own):
+                continue  # if the name was found, the numbers are those of another register
+            row = self._rows[place]
+            # Canvas puts a group's name before the number of one member.
+            is_enough = system == "Canvas" if is_own else not row.name
+            if found is None and is_enough and place not in self._row_of.values():
+                self._row_of[person.key] = place
+                continue
+            self._row_of.pop(person.key, None)
+            doubts[person.key] = (
+                f"the number {person.id} belongs to {row.name or 'somebody else'} in {self.path.name}: export the "
+                f"roster again, or decide whose work this is with `{person.key}: {{group: [WHO]}}`"
+            )
+        return doubts
+
+    def _of_people(self, submission: Submission, doubts: Mapping[str, str], system: str) -> Submission:
+        people, notes = [], []
+        for person in submission.people:
+            if (row := self._row_of.get(person.key)) is not None:
+                people.append(self._named(person, row))
+                if system == "Canvas" and self._rows[row].name and not self._rows[row].has_name_of(person):
+                    notes.append(f"submitted under the name {person.name}, which may be a group")
+            elif person.key in doubts or system == "Moodle":  # Moodle would take a group for a participant
+                aliases, doubt = (*person.aliases, person.id), doubts.get(person.key, "")
+                people.append(replace(person, id="", feedback_name="", aliases=aliases, doubt=doubt))
+            else:
+                people.append(person)
+        return replace(submission, people=tuple(people), notes=(*submission.notes, *notes))
+
+    def _of_group(self, submission: Submission, rows: Sequence[int]) -> Submission:
+        """Give a Moodle group's submission to its members. Moodle hands out reports by the participant's number."""
+        (group,) = submission.people
+        aliases = (group.name, self._rows[rows[0]].group, group.id, group.key)
+        people = [
+            replace(
+                person,
+                aliases=(*person.aliases, *aliases),
+                feedback_name=f"{letters_of(person.name)}_{person.id}_assignsubmission_file/"
+                if person.id
+                else "",
+            )
+            for person in map(self._person, rows)
+        ]
+        return replace(submission, people=tuple(people), notes=(*submission.notes, f"group {group.name}"))
+
+    def _person(self, row: int) -> Person:
+        """Make the person of a row that no file or folder names."""
+        name, known = self._any_name(row), self._rows[row]
+        key = key_for("-".join(filter(None, (name, known.number or known.login))))
+        self._row_of[key] = row
+        return self._named(Person(name=name, key=key), row)
+
+    def _named(self, person: Person, place: int) -> Person:
+        row = self._rows[place]
+        return replace(
+            person,
+            name=row.name or person.name,
+            id=person.id or (row.number if self._has_own_numbers else ""),
+            login=person.login or row.login,
+            email=person.email or row.email,
+            aliases=(*person.aliases, row.number),
+        )
+
+    def _name(self, row: int) -> str:
+        whole = self._cell(row, self._columns["name"])
+        if self.is_github:
+            whole = (
+                self._cell(row, self._columns["id"]) or whole
+            )  # the teacher's name for the student comes first
+        parts = [self._cell(row, self._columns[part]) for part in ("first", "last")]
+        return text_of(whole or " ".join(filter(None, parts))) if whole or any(parts) else ""
+
+    def _any_name(self, row: int) -> str:
+        others = (self._cell(row, self._columns[role]) for role in ("login", "email", "id"))
+        return self._name(row) or next(filter(None, others), "")
+
+    def _number(self, row: int) -> str:
+        return number_in(self._cell(row, self._columns["id"]))
+
+    # --- the way back ---
+
+    def _grade_column(self, title: str) -> int | None:
+        titles = [_title(text) or text for text in self._headings]
+        named = [place for place, text in enumerate(titles) if title and words_of(text) == words_of(title)]
+        if len(named) == 1:
+            return named[0]
+        if (grade := self._columns["grade"]) is not None:
+            return grade
+        numbered = [place for place, text in enumerate(self._headings) if _ASSIGNMENT.fullmatch(text)]
+        if len(numbered) != 1 or any(self._cell(row, numbered[0]) for row in self._people):
+            return None  # points of another title may be those of another lab
+        return numbered[0]
+
+    @property
+    def grade_heading(self) -> str:
+        """The heading of the column that takes the points; empty where it is not clear which."""
+        return "" if self._grade is None else self._headings[self._grade]
+
+    @property
+    def max_points(self) -> float | None:
+        """What the system takes at most, where the file tells."""
+        cells = [self._cell(row, self._columns["maximum"]) for row in self._people]
+        if self._grade is not None:
+            above = self._table.rows[
+                self._head + 1 : min(self._people, default=0)
+            ]  # Canvas: "Points Possible"
+            cells += [row[self._grade] for row in above if len(row) > self._grade]
+            cells += re.findall(r"(?:MaxPoints:|Total Pts: )([\d.,]+)", self._headings[self._grade])
+        numbers = [
+            cell.strip().replace(",", ".") for cell in cells if re.fullmatch(r"\s*\d+([.,]\d+)?\s*", cell)
+        ]
+        return min(map(float, numbers), default=None)
+
+    def filled(self, points: Mapping[str, str]) -> bytes:
+        """Return the file with the points of these people, by their keys.
+
+        Other people and other assignments are left out: an import would overwrite their grades with old cells.
+
+        Raises:
+            TableError: It has no column for them.
+        """
+        if self._grade is None:
+            raise TableError(
+                f"{self.path} has no column for the points\n  try: use one of its headings as the rubric's title"
+            )
+        of_row = {self._row_of[key]: text for key, text in points.items() if text and key in self._row_of}
+        first = min(self._people, default=len(self._table.rows))
+        decimal_point = "," if self._has_decimal_comma() else "."
+        rows = [list(row) for row in self._table.rows[self._head : first]]
+        modified, now = self._modified_column, moodle_now()
+        for row in sorted(of_row):
+            cells = list(self._table.rows[row])
+            cells += [""] * (max(self._grade, modified or 0) + 1 - len(cells))
+            cells[self._grade] = of_row[row].replace(".", decimal_point)
+            if modified is not None:
+                cells[modified] = now
+            for name in ("name", "first", "last"):
+                column = self._columns[name]
+                if column is not None and column < len(cells) and self._number(row):
+                    cells[column] = without_formula(cells[column])
+            rows.append(cells)
+        dropped = self._other_grades()
+        rows = [[cell for column, cell in enumerate(row) if column not in dropped] for row in rows]
+        return self._table.written([*self._table.rows[: self._head], *rows])
+
+    @property
+    def _modified_column(self) -> int | None:
+        """The column ``Last modified (grade)`` of Moodle's worksheet, in any language."""
+        end = f"({self.grade_heading})".casefold()
+        found = (place for place, text in enumerate(self._headings) if text.casefold().endswith(end))
+        return next(found, None) if self.is_worksheet else None
+
+    def _other_grades(self) -> set[int]:
+        """Return the columns that an import would write, apart from this lab's points."""
+        if (modified := self._modified_column) is not None:
+            found = set(range(modified + 1, len(self._headings))) - set(
+                self._columns.values()
+            )  # feedback comments
+        elif self._is_canvas:
+            found = {
+                place for place, text in enumerate(self._headings) if text.casefold() not in CANVAS_PEOPLE
+            }
+        else:
+            known = self._columns.values()
+            found = {
+                place for place, text in enumerate(self._headings) if _title(text) and place not in known
+            }
+        return {place for place in found if place != self._grade}
+
+    def _has_decimal_comma(self) -> bool:
+        cells = [cell for row in self._people for cell in self._table.rows[row]]
+        return any(re.fullmatch(r"\d+,\d+", cell) for cell in cells) and not any(
+            re.fullmatch(r"\d+\.\d+", cell) for cell in cells
+        )
+
+
+def _title(heading: str) -> str:
+    """Return the assignment's title in the heading of a gradebook's column; nothing for other headings."""
+    match = _ASSIGNMENT.fullmatch(heading) or _GRADE_ITEM.fullmatch(heading)
+    return match["title"] if match else ""

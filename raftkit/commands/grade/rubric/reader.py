@@ -1,0 +1,325 @@
+"""From a rubric's YAML to a rubric. Nothing is run before all of it has been checked.
+
+A refusal points at file, line and column, as those of suites do.
+"""
+
+import hashlib
+import re
+from collections.abc import Callable
+from dataclasses import replace
+from datetime import datetime
+from fractions import Fraction
+from itertools import pairwise
+from pathlib import Path
+from typing import TypeVar
+
+import msgspec
+
+from raftkit.commands.grade.gradebook import Visibility
+from raftkit.commands.grade.people.late_days import LateRule
+from raftkit.commands.grade.rubric import ALL_MUST_PASS, PASS_RATE, GradedTest, PointsFor, Rubric
+from raftkit.commands.grade.tables import as_typed
+from raftkit.course.names import name_among
+from raftkit.errors import SuiteError
+from raftkit.model import Limits
+from raftkit.runs.batch.subjects import name_tests
+from raftkit.suite import Test, find_tests, load_suite, suites_dir
+from raftkit.suite.yaml_document import (
+    DocumentKind,
+    Mapping,
+    Scalar,
+    Sequence,
+    SourceLocation,
+    YamlNode,
+    describe,
+    parse_document,
+    read_bytes,
+    split_mapping,
+    text,
+    word,
+)
+from raftkit.support.option_values import nanoseconds, parse_duration, parse_seeds, parse_size
+
+# -- Values
+# Points, percentages, seeds and limits. Each error says what is accepted.
+
+
+T = TypeVar("T")
+MOST_SEEDS = 1000
+MOST_POINTS = 100_000
+
+
+def points_of(node: YamlNode) -> Fraction:
+    """Read points: ``20``, ``7.5``."""
+    if not isinstance(node, Scalar) or not re.fullmatch(r"\d{1,6}(\.\d{1,2})?", node.text, re.ASCII):
+        raise node.place.error(f"expected points such as 20 or 7.5, found {describe(node)}")
+    points = Fraction(node.text)
+    if points > MOST_POINTS:
+        raise node.place.error(f"{node.text} points are too many: at most {MOST_POINTS} are allowed")
+    return points
+
+
+def percent_of(node: YamlNode) -> Fraction:
+    """Read a share: ``90%``."""
+    if not isinstance(node, Scalar) or not re.fullmatch(r"\d{1,3}(\.\d{1,3})?\s?%", node.text, re.ASCII):
+        raise node.place.error(f"expected a percentage such as 90%, found {describe(node)}")
+    share = Fraction(node.text.rstrip("% ")) / 100
+    if share > 1:
+        raise node.place.error(f"{node.text} is more than 100%")
+    return share
+
+
+def seeds_of(node: YamlNode) -> tuple[int, ...]:
+    """Read seeds: ``5`` for 1 to 5, ``1000..1019``, ``7,9`` or a list."""
+    if isinstance(node, Scalar) and re.fullmatch(r"\d{1,20}", node.text, re.ASCII):
+        count = int(node.text)
+        seeds = list(range(1, min(count, MOST_SEEDS) + 1))
+    elif isinstance(node, Scalar):
+        seeds = _parsed(parse_seeds, node)
+        count = len(seeds)
+    elif isinstance(node, Sequence):
+        seeds = list(dict.fromkeys(seed for item in node.items for seed in _parsed(parse_seeds, item)))
+        count = len(seeds)
+    else:
+        raise node.place.error(
+            f"expected the number of seeds, or a list of seeds, found {describe(node)}", advice="seeds: 5"
+        )
+    if not 1 <= count <= MOST_SEEDS:
+        raise node.place.error(f"{count} seeds: 1 to {MOST_SEEDS} are allowed")
+    return tuple(seeds)
+
+
+def limits_of(node: YamlNode | None) -> Limits:
+    """Read limits, each with its unit; the usual ones where nothing is said."""
+    if node is None:
+        return Limits()
+    usual = Limits()
+    fields = split_mapping(node, ("test", "cpu", "memory"), "`limits`", required=())
+    return Limits(
+        test_ns=nanoseconds(_parsed(parse_duration, fields["test"])) if "test" in fields else usual.test_ns,
+        cpu_seconds=_parsed(parse_duration, fields["cpu"]) if "cpu" in fields else usual.cpu_seconds,
+        memory_bytes=_parsed(parse_size, fields["memory"]) if "memory" in fields else usual.memory_bytes,
+    )
+
+
+def _parsed(parse: Callable[[str], T], node: YamlNode) -> T:
+    if not isinstance(node, Scalar):
+        raise node.place.error(f"expected one value, found {describe(node)}")
+    try:
+        return parse(node.text)
+    except ValueError as error:
+        raise node.place.error(str(error)) from None
+
+
+RUBRIC = DocumentKind(
+    name="rubric",
+    holds="`title:`, `parts:` and `seeds:`",
+    instead_of_alias="write the value again; fields at the level of `parts:` apply to all parts",
+)
+FIELDS = ("title", "seeds", "points_for", "students_see", "limits", "apart", "deadline", "late", "parts")
+PART_FIELDS = ("points", "suite", "seeds", "points_for", "students_see", "tests")
+TEST_FIELDS = ("points", "seeds", "points_for", "students_see")
+MOST_PARTS = 50
+
+
+def load_rubric(path: Path) -> Rubric:
+    """Read and check a rubric; suites that it names lie beside it.
+
+    Raises:
+        SuiteError: It is not a well-formed rubric, or one of its suites is refused.
+    """
+    data = read_bytes(path, RUBRIC)
+    fields = split_mapping(
+        parse_document(as_typed(data, "title").encode(), str(path), RUBRIC),
+        FIELDS,
+        "a rubric",
+        required=("title", "seeds", "parts"),
+    )
+    usual = _Terms(seeds_of(fields["seeds"]), PASS_RATE, Visibility.ALL).changed(fields)
+    reader = _Reader(path.parent, usual)
+    parts = fields["parts"]
+    if not isinstance(parts, Mapping) or not parts.entries:
+        raise parts.place.error(
+            f"expected parts with their points, found {describe(parts)}", advice="parts: {2A: 20, 2B: 30}"
+        )
+    if len(parts.entries) > MOST_PARTS:
+        raise parts.place.error(f"{len(parts.entries)} parts are too many: at most {MOST_PARTS} are allowed")
+    for key, node in parts.entries.values():
+        reader.part(key, node)
+    return Rubric(
+        title=text(fields["title"]),
+        parts=reader.points,
+        tests=reader.tests(),
+        limits=limits_of(fields.get("limits")),
+        apart="apart" not in fields or word(fields["apart"], ("true", "false")) == "true",
+        digest=hashlib.sha256(data).hexdigest(),
+        late=_late_rule(fields),
+    )
+
+
+def _late_rule(fields: dict[str, YamlNode]) -> LateRule:
+    deadline = None
+    if (node := fields.get("deadline")) is not None:
+        written = re.sub(r"^(\d{4}-\d\d-\d\d)T", r"\1 ", text(node))
+        try:
+            deadline = datetime.strptime(written, f"%Y-%m-%d %H:%M{' %z' if written.count(' ') > 1 else ''}")
+        except ValueError:
+            raise node.place.error(
+                f"`{written}` is not a deadline",
+                advice="write year, month, day and time: 2026-09-24 23:59, or with a time zone: 2026-09-24 23:59 +0200",
+            ) from None
+    return LateRule(deadline=deadline, share=percent_of(fields["late"]) if "late" in fields else Fraction(0))
+
+
+class _Terms(msgspec.Struct, frozen=True):
+    """What holds for tests unless they say otherwise."""
+
+    seeds: tuple[int, ...]
+    points_for: PointsFor
+    sees: Visibility
+
+    def changed(self, fields: dict[str, YamlNode]) -> "_Terms":
+        """The terms with what these fields say."""
+        return _Terms(
+            seeds_of(fields["seeds"]) if "seeds" in fields else self.seeds,
+            _points_for(fields["points_for"]) if "points_for" in fields else self.points_for,
+            Visibility(word(fields["students_see"], tuple(Visibility)))
+            if "students_see" in fields
+            else self.sees,
+        )
+
+
+class _Reader:
+    """Takes one part after another."""
+
+    def __init__(self, folder: Path, usual: _Terms) -> None:
+        self.points: dict[str, Fraction] = {}
+        self._folder = folder
+        self._usual = usual
+        self._found: list[tuple[Test, str, Fraction, _Terms]] = []
+        self._part_of: dict[tuple[str, str], str] = {}
+
+    def tests(self) -> tuple[GradedTest, ...]:
+        """All tests, each under a name of its own."""
+        named = name_tests([test for test, *_ in self._found])
+        return tuple(
+            GradedTest(
+                test=msgspec.structs.replace(one, part=part),
+                points=points,
+                seeds=terms.seeds,
+                points_for=terms.points_for,
+                sees=terms.sees,
+            )
+            for one, (_, part, points, terms) in zip(named, self._found, strict=True)
+        )
+
+    def part(self, key: Scalar, node: YamlNode) -> None:
+        """Read a part."""
+        name = text(key, 40)
+        fields: dict[str, YamlNode] = {"points": node}
+        if not isinstance(node, Scalar):
+            fields = split_mapping(node, PART_FIELDS, f"`{name}`", required=("points",), place=key.place)
+        self.points[name] = points = points_of(fields["points"])
+        terms = self._usual.changed(fields)
+        tests = self._tests_of(key, fields.get("suite"))
+        own = _own(fields["tests"], tests, terms) if "tests" in fields else {}
+        share = _share(name, points, tests, own, fields["points"].place)
+        for test in tests:
+            worth, its_terms = own.get(test.id, (None, terms))
+            worth = share if worth is None else worth
+            if worth:
+                self._note(test, name, worth, its_terms, key.place)
+
+    def _note(self, test: Test, part: str, points: Fraction, terms: _Terms, place: SourceLocation) -> None:
+        first = self._part_of.setdefault((test.suite, test.id), part)
+        if first != part:
+            raise place.error(
+                f"{test.id} is already in part `{first}`",
+                advice=f"give this test 0 points in one of the two parts: tests: {{{test.id}: 0}}",
+            )
+        self._found.append((test, part, points, terms))
+
+    def _tests_of(self, key: Scalar, suite: YamlNode | None) -> list[Test]:
+        if suite is not None:
+            named = Path(text(suite))
+            path = named if named.is_absolute() else self._folder / named
+            if not path.is_file():
+                raise suite.place.error(
+                    f"there is no suite {named}", advice="use the name of a file in the folder of the rubric"
+                )
+            return [replace(test, suite=str(path)) for test in load_suite(path).tests]
+        try:
+            return find_tests([key.text], suites_dir=suites_dir())
+        except SuiteError as error:
+            if error.file:
+                raise
+            raise key.place.error(
+                f"`{key.text}` is not a part of the lab",
+                advice="write 2A, 2B, 2C, 2D or kv; for another file, add `suite:` with its name",
+            ) from None
+
+
+def _own(node: YamlNode, tests: list[Test], terms: _Terms) -> dict[str, tuple[Fraction | None, _Terms]]:
+    """What tests have of their own: points, or None for a share, and terms."""
+    if not isinstance(node, Mapping) or not node.entries:
+        raise node.place.error(
+            f"expected names of tests with their points, found {describe(node)}",
+            advice="tests: {TestFigure82C: 10}",
+        )
+    known = tuple(test.id for test in tests)
+    own: dict[str, tuple[Fraction | None, _Terms]] = {}
+    for key, body in node.entries.values():
+        name = name_among(key.text, known)
+        if name not in known:
+            word(key, known)
+        if name in own:
+            raise key.place.error(
+                f"{name} is listed twice, under two of its names", advice="remove one of the two"
+            )
+        if isinstance(body, Scalar):
+            own[name] = points_of(body), terms
+            continue
+        fields = split_mapping(body, TEST_FIELDS, f"`{key.text}`", required=(), place=key.place)
+        own[name] = (points_of(fields["points"]) if "points" in fields else None), terms.changed(fields)
+    return own
+
+
+def _share(
+    name: str,
+    points: Fraction,
+    tests: list[Test],
+    own: dict[str, tuple[Fraction | None, _Terms]],
+    place: SourceLocation,
+) -> Fraction:
+    """What each test without points of its own gets."""
+    given = sum((worth for worth, _ in own.values() if worth is not None), Fraction(0))
+    others = sum(own.get(test.id, (None,))[0] is None for test in tests)
+    if given > points or (not others and given != points):
+        raise place.error(
+            f"`{name}` has {float(points):g} points, but its tests have {float(given):g} in total"
+        )
+    if others and given == points and points:
+        raise place.error(
+            f"`{name}` has {float(points):g} points, but no points are left for {others} of its tests",
+            advice="give the part more points, or give these tests 0 points: then they are not run",
+        )
+    return (points - given) / others if others else Fraction(0)
+
+
+def _points_for(node: YamlNode) -> PointsFor:
+    if isinstance(node, Scalar):
+        return {"rate": PASS_RATE, "all": ALL_MUST_PASS}[word(node, ("rate", "all"))]
+    if isinstance(node, Sequence) or not node.entries:
+        raise node.place.error(
+            f"expected `rate`, `all` or thresholds, found {describe(node)}", advice="{90%: 50%, 100%: 100%}"
+        )
+    steps = [(percent_of(key), percent_of(value), key.place) for key, value in node.entries.values()]
+    for (rate, share, _), (next_rate, next_share, place) in pairwise(steps):
+        if next_rate <= rate or next_share < share:
+            raise place.error(
+                "write the thresholds from low to high; a higher threshold must not give fewer points",
+                advice="{90%: 50%, 100%: 100%}",
+            )
+    if steps[0][0] == 0:
+        raise steps[0][2].error("a threshold of 0% would give points even if all runs fail")
+    return PointsFor(tuple((rate, share) for rate, share, _ in steps))

@@ -1,0 +1,215 @@
+"""From what the journal knows of a submission to its grade."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from fractions import Fraction
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from raftkit.commands.grade.execution.counted_runs import CountedRuns, counted_runs
+from raftkit.commands.grade.execution.evidence import (
+    evidence_folder,
+    failure_of,
+    localize_signature,
+    own_failure,
+    own_paths,
+    trace_folder,
+)
+from raftkit.commands.grade.execution.journal import GradingJournal, JournalEntry, key_of
+from raftkit.commands.grade.gradebook import PartGrade, RunGrade, StudentGrade, TestGrade
+from raftkit.commands.grade.rubric import GradedTest, Rubric
+from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
+from raftkit.model import RunMode, Verdict
+from raftkit.report.reported_result import repeat_command
+from raftkit.runs.options import run_options
+from raftkit.suite import suites_dir
+
+# -- From runs to points
+# Points are exact until the end, and then rounded to hundredths.
+
+
+ENOUGH = Fraction(1, 2)
+"""This share of a test's runs must pass or fail; with fewer, the test is inconclusive."""
+
+
+def test_points(test: GradedTest, runs: Sequence[RunGrade]) -> Fraction | None:
+    """What a test earns by these runs.
+
+    None when too few of them were made, or passed or failed; and when it matters how those would have ended on which
+    raftkit failed, or in which what the test is about never happened.
+    """
+    judged = [run for run in runs if not run.unjudged]
+    plain = sum(not run.is_vacuous for run in judged)
+    if len(runs) < len(test.seeds) or plain < ENOUGH * len(test.seeds):
+        return None
+    passed, disputed = sum(run.has_passed for run in judged), sum(run.is_disputed for run in runs)
+    vacuous = sum(run.verdict is Verdict.VACUOUS for run in judged)
+    shares = {
+        test.points_for.share(passed, len(judged)),
+        test.points_for.share(passed, len(judged) + disputed),
+        test.points_for.share(passed + vacuous, len(judged)),
+    }
+    return test.points * shares.pop() if len(shares) == 1 else None
+
+
+def test_grade(test: GradedTest, points: Fraction | None, runs: Sequence[RunGrade]) -> TestGrade:
+    """A test's grade."""
+    judged = [run for run in runs if not run.unjudged]
+    return TestGrade(
+        name=test.test.name,
+        part=test.test.part,
+        title=test.test.title,
+        points=None if points is None else round_points(points),
+        max_points=round_points(test.points),
+        points_for=str(test.points_for),
+        sees=test.sees,
+        passed=sum(run.has_passed for run in judged),
+        judged=len(judged),
+        runs=tuple(runs),
+    )
+
+
+def part_grades(rubric: Rubric, points: Sequence[Fraction | None]) -> tuple[PartGrade, ...]:
+    """The parts' grades; ``points`` are those of the rubric's tests."""
+    return tuple(
+        PartGrade(
+            name=name,
+            points=_sum([p for test, p in zip(rubric.tests, points, strict=True) if test.test.part == name]),
+            max_points=round_points(most),
+        )
+        for name, most in rubric.parts.items()
+    )
+
+
+def round_points(points: Fraction) -> float:
+    """Points as people see them, to two places."""
+    return float(round(points, 2))
+
+
+def _sum(points: Sequence[Fraction | None]) -> float | None:
+    known = [one for one in points if one is not None]
+    return round_points(sum(known, Fraction(0))) if len(known) == len(points) else None
+
+
+class Grader:
+    """Grades by a rubric what a journal knows; ``folder`` is the grading's, ``mode`` how its runs are made."""
+
+    def __init__(self, rubric: Rubric, journal: GradingJournal, folder: Path, mode: RunMode) -> None:
+        self._rubric = rubric
+        self._mode = mode
+        self._journal = journal
+        self._folder = folder
+
+    def students(self, prepared: UnpackedSubmission) -> tuple[StudentGrade, ...]:
+        """Return the grade of each author of a submission, as far as it is known."""
+        first, *others = prepared.submission.people
+        grade = self._student(prepared, first)
+        return (grade, *(msgspec.structs.replace(grade, **_identity(person)) for person in others))
+
+    def _student(self, prepared: UnpackedSubmission, person: Person) -> StudentGrade:
+        tests, refused = self._rubric.tests, refusal(prepared, self._journal)
+        counted = [CountedRuns() if refused else self.counted(prepared, test) for test in tests]
+        if any(each.missing or any(map(self._journal.awaits_sample, each.lines)) for each in counted):
+            # Claims earn nothing before their audit has ended.
+            counted = [
+                replace(each, lines=[line for line in each.lines if not line.claim]) for each in counted
+            ]
+        every = [tuple(self._runs(prepared, *each)) for each in zip(tests, counted, strict=True)]
+        is_zero = refused and has_cost_all(prepared, self._journal)
+        points = [
+            Fraction(0) if is_zero or each.is_lost else test_points(test, runs)
+            for test, each, runs in zip(tests, counted, every, strict=True)
+        ]
+        parts = part_grades(self._rubric, points)
+        known = [part.points for part in parts if part.points is not None]
+        look = self._journal.find(prepared.submission.key, prepared.digest)
+        found = look.found if look and look.refused and not prepared.refused else prepared.found
+        return StudentGrade(
+            points=round(sum(known), 2) if len(known) == len(parts) else None,
+            max_points=round_points(self._rubric.max_points),
+            parts=parts,
+            tests=tuple(test_grade(*one) for one in zip(tests, points, every, strict=True)),
+            implementation=prepared.implementation,
+            refused=own_paths(refused, prepared.folder),
+            found=found and own_paths(found, prepared.folder),
+            unreadable=prepared.unreadable,
+            notes=prepared.notes,
+            digest=prepared.digest,
+            handed_in=prepared.handed_in,
+            ran_without_isolation=any(every) and not prepared.mode(self._mode).isolate,
+            audit_difference=self._journal.difference(prepared.submission.key, prepared.digest),
+            **_identity(person),
+        )
+
+    def counted(self, prepared: UnpackedSubmission, test: GradedTest) -> CountedRuns:
+        """What is known of a test, and what is still to be run."""
+        find = partial(self._journal.find, prepared.submission.key, prepared.digest, key_of(test.test))
+        look = self._journal.find(prepared.submission.key, prepared.digest)
+        # A grading that version 1 began goes on as it did, with all runs.
+        return counted_runs(test, find, may_skip=look is None or look.checks > 1)
+
+    def _runs(
+        self, prepared: UnpackedSubmission, test: GradedTest, counted: CountedRuns
+    ) -> Iterator[RunGrade]:
+        for line in counted.lines:
+            run = self._run(prepared, test, line)
+            yield msgspec.structs.replace(run, instead_of=counted.instead_of.get(line.seed))
+
+    def _run(self, prepared: UnpackedSubmission, test: GradedTest, line: JournalEntry) -> RunGrade:
+        folder = trace_folder(evidence_folder(self._folder, prepared.submission.key), test, line.seed)
+        failure = None if line.verdict is Verdict.PASSED or line.unjudged else failure_of(folder)
+        return RunGrade(
+            seed=line.seed,
+            verdict=line.verdict,
+            unjudged=line.unjudged,
+            broke=line.broke and localize_signature(line.broke, prepared.folder),
+            repeat="" if line.verdict is Verdict.PASSED else self._repeat(prepared, test, line.seed),
+            failure=failure and own_failure(failure, prepared.folder, prepared.implementation),
+            trace=str(folder.relative_to(self._folder)) if failure else "",
+            lab_seconds=line.lab_seconds,
+            cpu_seconds=line.cpu_seconds,
+            tries=line.tries,
+            not_judged=line.not_judged,
+            is_claim=line.claim is not None,
+        )
+
+    def _repeat(self, prepared: UnpackedSubmission, test: GradedTest, seed: int) -> str:
+        """Return the command for a student, who has the submission and perhaps the suite, and needs no isolation."""
+        options = run_options(self._rubric.limits, replace(self._mode, isolate=False))
+        return repeat_command([command(test)], prepared.implementation, seed, options)
+
+
+def refusal(prepared: UnpackedSubmission, journal: GradingJournal) -> str:
+    """Why a submission cannot be run: by what lies there, or by a look at its code; empty when it can."""
+    look = journal.find(prepared.submission.key, prepared.digest)
+    return prepared.refused or (look.refused if look else "")
+
+
+def has_cost_all(prepared: UnpackedSubmission, journal: GradingJournal) -> bool:
+    """Whether version 1 refused the submission; a grading that it began keeps its rule for all students."""
+    look = journal.find(prepared.submission.key, prepared.digest)
+    return look is not None and bool(look.refused) and look.checks == 1
+
+
+def _identity(person: Person) -> dict[str, Any]:
+    return {
+        "student": person.name,
+        "key": person.key,
+        "id": person.id,
+        "login": person.login,
+        "email": person.email,
+        "feedback_name": person.feedback_name,
+    }
+
+
+def command(test: GradedTest) -> str:
+    """Return a test's name for a user who has the suite's file in any folder."""
+    suite = Path(test.test.suite)
+    if "::" not in test.test.command:
+        return test.test.id
+    if suite.is_relative_to(suites_dir()):
+        return f"{suite.relative_to(suites_dir()).with_suffix('')}::{test.test.id}"
+    return f"{suite.name}::{test.test.id}"

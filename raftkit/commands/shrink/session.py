@@ -1,0 +1,283 @@
+"""The session of ``raftkit shrink``: its progress, the output file and the exit code."""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Generator, Iterator
+from contextlib import closing
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from raftkit.commands.shrink.candidate_check import CandidateChecker, ShrinkTarget, bound
+from raftkit.commands.shrink.output import page, repeat_line
+from raftkit.commands.shrink.passes import CUTS, is_smaller
+from raftkit.commands.shrink.search import Candidate, minimise
+from raftkit.commands.shrink.size import faults_of, measure, servers_of, size_change_text, steps_of
+from raftkit.commands.shrink.suite_tree import Tree, isolate_test
+from raftkit.commands.shrink.tree_runner import TreeRunner
+from raftkit.contract import locate
+from raftkit.errors import ContractError, RaftkitError
+from raftkit.explain.server_names import short_headline
+from raftkit.model import SECOND, USUAL_MODE, Limits, Verdict
+from raftkit.model.exit_codes import Exit
+from raftkit.report.failure_layout import relative_path
+from raftkit.report.terminal import Screen, open_screen
+from raftkit.runner.child.client import RunCancelled
+from raftkit.runner.request import RunRequest
+from raftkit.runner.subject import name_for
+from raftkit.runs.batch.cores_and_signals import cores, interrupt_on_signals
+from raftkit.runs.past.lookup import find_run
+from raftkit.runs.past.replay import plan_replay
+from raftkit.support.files import check_writable
+from raftkit.support.paths import impls_dir
+from raftkit.support.text import pluralize, sanitize_line
+
+# -- Shrinking one failure
+
+
+class NothingToShrink(RaftkitError):
+    """The test does not fail, or its result is inconclusive."""
+
+
+class Shrinking:
+    """Shrinks one failure; close it at the end.
+
+    Args:
+        target: The failing implementation, and the sound one.
+        tree: A suite of one test.
+        seconds: How long to look for smaller ones, in real time.
+
+    Raises:
+        NothingToShrink: The test does not fail.
+        ContractError: The implementation cannot be plugged in.
+    """
+
+    def __init__(self, target: ShrinkTarget, tree: Tree, *, seed: int, jobs: int, seconds: float) -> None:
+        self._seconds = seconds
+        self._ends_at = math.inf
+        self._runner = TreeRunner(jobs, lambda: time.monotonic() > self._ends_at)
+        self._seed = seed
+        self.is_done = False
+        """Whether the search has ended because no cut succeeds."""
+        try:
+            self.best = self._failing(target, tree)
+            self.target = self._with_sound(target)
+            self.before = measure(self.best)
+        except BaseException:
+            self.close()
+            raise
+
+    @property
+    def runs(self) -> int:
+        return self._runner.runs
+
+    def close(self) -> None:
+        """Stop all runs."""
+        self._runner.close()
+
+    def run(self) -> Iterator[str]:
+        """Yield the name of each successful cut, until no cut succeeds or time is up.
+
+        ``best`` is then the smallest so far.
+        """
+        key = self.target.failure_key(self.best.result)
+        assert key is not None
+        self._ends_at = time.monotonic() + self._seconds
+        checker = CandidateChecker(self._runner, self.target, key, self.best)
+        try:
+            if not (yield from self._minimise(checker)):
+                checker.is_strict = True
+                yield from self._minimise(checker)
+            self.is_done = True
+        except RunCancelled:
+            return
+
+    def _minimise(self, checker: CandidateChecker) -> Generator[str, None, bool]:
+        """Shrink as far as possible, and return whether the last candidate was fair; only a fair one is ``best``."""
+        found = self.best
+        for name, failing in minimise(self.best, CUTS, checker.first, is_smaller=is_smaller):
+            found = failing
+            if found.is_fair:
+                self.best = found
+            yield name
+        return found.is_fair
+
+    def _failing(self, target: ShrinkTarget, tree: Tree) -> Candidate:
+        request = target.request_for(self._seed)
+        result = self._runner.submit(self._runner.run, tree, request).result()
+        if target.failure_key(result) is None:
+            how = f": {result.reason}" if result.reason else ""
+            raise NothingToShrink(
+                f"{result.id} does not fail with {target.named} and seed {self._seed}: it ends as "
+                f"{result.verdict.value}{how}"
+            )
+        return Candidate(tree=tree, seed=self._seed, result=result)
+
+    def _with_sound(self, target: ShrinkTarget) -> ShrinkTarget:
+        """Keep the sound implementation only if it does not fail the original test; a vacuous run will do."""
+        if not target.sound:
+            return target
+        request = target.sound_request_for(self._seed)
+        result = self._runner.submit(self._runner.run, self.best.tree, request).result()
+        if result.verdict in (Verdict.PASSED, Verdict.NOT_APPLICABLE, Verdict.VACUOUS):
+            return replace(target, sound_events=bound(result))
+        return replace(target, sound="")
+
+
+SOUND = "reference"
+"""The implementation that passes every test that can be passed."""
+SOUND_BY_NEED = {"lease": "sound/reads_with_a_lease.py", "joint": "sound/changes_by_joint_consensus.py"}
+"""For a test that needs a design which the complete Raft does not have."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ShrinkOptions:
+    """The parsed options of ``raftkit shrink``."""
+
+    run: str
+    test: str
+    implementation: str | None
+    seed: int
+    seconds: float
+    jobs: int | None
+    output: Path | None
+
+
+def run_shrink(options: ShrinkOptions) -> int:
+    """Shrink a failure, write the smallest suite, and return the exit code.
+
+    Raises:
+        RaftkitError: There is nothing to shrink.
+    """
+    screen = open_screen()
+    with interrupt_on_signals():
+        target = _named(options) if options.test else _kept(options, screen)
+        path = options.output or _free(Path(f"{target.request.test}-{target.request.seed}.yaml"))
+        check_writable("--output", path)
+        tree = isolate_test(Path(target.request.suite), target.request.test, target.request.mode.schedule)
+        shrinking = Shrinking(
+            target,
+            tree,
+            seed=target.request.seed,
+            jobs=options.jobs or cores(),
+            seconds=options.seconds,
+        )
+        with closing(shrinking):
+            _first_lines(screen, shrinking)
+            was_interrupted = _shrink(screen, shrinking)
+            sizes = size_change_text(shrinking.before, measure(shrinking.best))
+            origin = (
+                f"{target.request.test} of {relative_path(target.request.suite)}, seed {target.request.seed}"
+            )
+            text = page(shrinking.best, shrinking.target, origin=origin, sizes=sizes, path=path)
+            path.write_text(text, encoding="utf-8")
+            _last_lines(screen, shrinking, sizes, path, was_interrupted)
+    return Exit.INTERRUPTED if was_interrupted else Exit.PASSED
+
+
+def _kept(options: ShrinkOptions, screen: Screen) -> ShrinkTarget:
+    """Return the target for a saved failure, and print what has changed since it was saved."""
+    named = options.implementation or ""
+    spec = locate(named, impls=impls_dir()).spec if named else ""
+    failure = plan_replay(find_run(options.run), named=named, spec=spec)
+    for change in failure.changes:
+        screen.line(f"note: {sanitize_line(change)}")
+    return ShrinkTarget(request=failure.request, named=failure.named, sound=_sound(failure.request))
+
+
+def _named(options: ShrinkOptions) -> ShrinkTarget:
+    """Return the target for a test and a seed given on the command line."""
+    from raftkit.suite import find_tests, suites_dir
+
+    tests = find_tests([options.test], suites_dir=suites_dir())
+    named = name_for(options.implementation, tests)
+    if len(tests) != 1:
+        raise NothingToShrink(
+            f"`{options.test}` means {len(tests)} tests: name only one, such as {tests[0].id}"
+        )
+    request = RunRequest(
+        suite=str(Path(tests[0].suite).resolve()),
+        test=tests[0].id,
+        implementation=locate(named, impls=impls_dir()).spec,
+        seed=options.seed,
+        limits=Limits(),
+        mode=USUAL_MODE,
+    )
+    return ShrinkTarget(request=request, named=named, sound=_sound(request))
+
+
+def _sound(request: RunRequest) -> str:
+    """Return a correct Raft with the optional parts that the test needs."""
+    from raftkit.runner.find_test import find_test
+
+    needs = find_test(request).needs
+    name = next(
+        (SOUND_BY_NEED[need] for need in needs if need in SOUND_BY_NEED), "complete" if needs else SOUND
+    )
+    try:
+        return locate(str(impls_dir() / name)).spec
+    except ContractError:  # the reference has been removed
+        return ""
+
+
+def _free(path: Path) -> Path:
+    """Return the path, or a numbered variant of it that does not exist yet, so that no file is overwritten."""
+    number = 1
+    while path.exists():
+        number += 1
+        path = path.with_stem(f"{path.stem.rpartition('.')[0] or path.stem}.{number}")
+    return path
+
+
+def _shrink(screen: Screen, shrinking: Shrinking) -> bool:
+    """Shrink and print the progress; return whether the user interrupted it."""
+    last = line = ""
+    screen.live(lambda: _state(shrinking))
+    try:
+        for name in shrinking.run():
+            if last and name != last:
+                screen.line(line)
+            last, line = name, f"{_state(shrinking)}   reduced: {name}"
+        if line:
+            screen.line(line)
+    except KeyboardInterrupt:
+        return True
+    finally:
+        screen.close()
+    return False
+
+
+def _first_lines(screen: Screen, shrinking: Shrinking) -> None:
+    result, request = shrinking.best.result, shrinking.target.request
+    screen.line(f"raftkit: {sanitize_line(shrinking.target.named)}   {request.test}, seed {request.seed}")
+    screen.line(f"    {sanitize_line(short_headline(result.reason))}", "red")
+    if not shrinking.target.sound:
+        screen.line(
+            "note: raftkit's own Raft does not pass this test either, so a correct Raft may fail smaller tests"
+        )
+
+
+def _state(shrinking: Shrinking) -> str:
+    tree, result = shrinking.best.tree, shrinking.best.result
+    faults = f"{pluralize(faults_of(tree), 'fault')}, " if faults_of(tree) else ""
+    return (
+        f"{shrinking.runs:>5} runs   {pluralize(steps_of(tree), 'step')}, {faults}"
+        f"{pluralize(servers_of(tree), 'server')}, "
+        f"{result.lab_ns / SECOND:.1f} s, {result.events:,} events"
+    )
+
+
+def _last_lines(screen: Screen, shrinking: Shrinking, sizes: str, path: Path, was_interrupted: bool) -> None:
+    ending = (
+        "no smaller test fails in this way"
+        if shrinking.is_done
+        else "interrupted: this is the smallest test so far"
+        if was_interrupted
+        else "the time is over; to search longer, add --for 10m"
+    )
+    screen.line("")
+    screen.line(f"{sizes}   ({shrinking.runs:,} runs; {ending})", "bold")
+    screen.line(f"written   {relative_path(str(path))}")
+    screen.line(f"repeat    {repeat_line(shrinking.best, shrinking.target, path)}")
+    screen.line("keep this test with your own tests: it passes when the bug is fixed")

@@ -1,0 +1,48 @@
+"""The JSON report of a stress run, for programs."""
+
+from typing import Any
+
+from raftkit.report.json_report import SCHEMA_VERSION
+from raftkit.runs.batch.counts import Count
+from raftkit.runs.batch.progress import RunProgress
+from raftkit.runs.batch.statistics import CONFIDENCE, Interval
+from raftkit.runs.batch.summary import group_report
+
+
+def stress_report(progress: RunProgress) -> dict[str, Any]:
+    """Return the report of a stress run."""
+    return {
+        "schema_version": SCHEMA_VERSION,
+        "implementation": progress.spec.versions[0].named,
+        "seeds": str(progress.spec.seeds),
+        "verdict": progress.verdict.value,
+        "confidence": CONFIDENCE,
+        "wall_seconds": round(progress.seconds, 3),
+        "folder": str(progress.folder),
+        "all": _count(progress.tally.all),
+        "tests": [{"test": name} | _count(count) for name, count in progress.tally.tests.items()],
+        "groups": [group_report(progress, group) for group in progress.tally.groups],
+        "not_judged": progress.tally.unjudged.as_json(),
+        "remarks": progress.tally.remarks.as_json(),
+    }
+
+
+def _count(count: Count) -> dict[str, Any]:
+    return {
+        "runs": count.done,
+        "passed": count.passed,
+        "failed": count.failed,
+        "vacuous": count.vacuous,
+        "not_applicable": count.not_applicable,
+        "errors": count.errors,
+        "mean_lab_seconds": round(count.mean_lab_seconds, 6),
+        "slowest_lab_seconds": count.slowest_ns / 1e9,
+        "slowest_seed": count.slowest_seed,
+        "cpu_seconds": round(count.cpu_seconds, 3),
+        "failure_rate": rate(count.rate),
+    }
+
+
+def rate(found: Interval) -> dict[str, Any]:
+    """A rate and its interval."""
+    return {"rate": found.rate, "low": found.low, "high": found.high, "failed": found.failed, "of": found.of}

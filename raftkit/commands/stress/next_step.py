@@ -1,0 +1,52 @@
+"""The command that tests harder, after ``raftkit stress`` or ``raftkit chaos`` has passed."""
+
+from collections import defaultdict
+from contextlib import suppress
+from dataclasses import replace
+
+from raftkit.contract import edition_of, locate
+from raftkit.errors import RaftkitError
+from raftkit.report.reported_result import A_WHILE, next_line
+from raftkit.runs.batch.spec import BatchSpec, PlannedTest
+from raftkit.runs.options import run_options
+from raftkit.runs.past.test_names import run_names
+from raftkit.suite import find_tests, suites_dir
+
+LEAST_SEEDS = 100
+
+
+def next_step(spec: BatchSpec, runs: int) -> str:
+    """Return the line with that command; empty if the implementation is gone. ``runs`` says how many have passed.
+
+    The command never needs a part of the lab that was not tested: it may not be written yet.
+    """
+    version, mode, chaos = spec.versions[0], spec.mode, spec.tests[0].chaos
+    try:
+        location = locate(version.spec)
+        last_part = "2D" if edition_of(location).has_snapshots else "2C"
+    except RaftkitError:
+        return ""
+    is_python = not (location.is_go or location.is_program)
+    impl = ["--impl", version.named]
+    same = [*impl, *run_options(spec.limits, mode)]
+    more_seeds = ["-n", str(max(LEAST_SEEDS, 10 * runs // len(spec.tests)))]
+    if chaos is not None:
+        is_restricted = chaos.service or chaos.nemeses or chaos.without
+        if is_python and not is_restricted and not mode.isolate and mode.clock_factor == 1:
+            return next_line("a fault at each message", ["explore", *impl])
+        return next_line("more scenarios", ["chaos", *chaos.arguments(), *same, *more_seeds])
+    if any(test.part == last_part for test in spec.tests):
+        return next_line("random faults", ["chaos", *same, *A_WHILE])
+    names = _names(spec.tests)
+    if is_python and not mode.race:
+        with_races = run_options(spec.limits, replace(mode, race=True))
+        return next_line("data races", ["stress", *names, *impl, *with_races, *A_WHILE])
+    return next_line("more seeds", ["stress", *names, *same, *more_seeds])
+
+
+def _names(tests: tuple[PlannedTest, ...]) -> list[str]:
+    sizes: dict[str, int] = defaultdict(int)
+    for suite in {test.suite for test in tests}:
+        with suppress(RaftkitError):  # the file has changed meanwhile: its tests are then named one by one
+            sizes[suite] = len(find_tests([suite], suites_dir=suites_dir()))
+    return run_names(((test.suite, test.id) for test in tests), sizes)

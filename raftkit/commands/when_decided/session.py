@@ -1,0 +1,126 @@
+"""The search for one saved failure: whether it is possible, the runs, and what is kept and printed."""
+
+from contextlib import closing, suppress
+from dataclasses import replace
+from pathlib import Path
+
+import msgspec
+
+from raftkit.commands.when_decided.continuations import Continuations, TooExpensive
+from raftkit.commands.when_decided.key_events import key_events
+from raftkit.commands.when_decided.search import SAMPLE, search
+from raftkit.contract import locate
+from raftkit.errors import NoSuchRun, RaftkitError
+from raftkit.model import Verdict
+from raftkit.report.decided import DECIDED_FILE, Decided
+from raftkit.report.failure_layout import decided_lines
+from raftkit.report.terminal import Screen
+from raftkit.report.timeline import draw_beside
+from raftkit.runs.batch.cores_and_signals import cores
+from raftkit.runs.past.history import SavedRun
+from raftkit.runs.past.replay import ReplayPlan, plan_replay
+from raftkit.support.files import AtomicFile
+from raftkit.support.paths import RESULT_FILE
+from raftkit.trace import read_trace
+
+UNASKED_SECONDS = 7
+UNASKED_EVENTS = 100_000
+"""The limits of an automatic search; the reference makes so many events in that time, on one core."""
+START_SECONDS = 0.04
+"""Of a failed run's processor time, this much went into loading the code and explaining the failure."""
+
+
+def plan_search(run: SavedRun, *, named: str = "", spec: str = "", unlocked: bool = False) -> ReplayPlan:
+    """Look up a failure; the arguments are those of a replay.
+
+    Raises:
+        NoSuchRun: There is none, or its random numbers cannot be changed.
+    """
+    plan = plan_replay(run, named=named, spec=spec)
+    request, location = plan.request, locate(plan.request.implementation)
+    if plan.kept.verdict not in {verdict.value for verdict in Verdict if verdict.is_failure}:
+        raise NoSuchRun(
+            f"--when-decided needs a test that failed, but {request.test} has the verdict {plan.kept.verdict}"
+        )
+    if location.is_go or location.is_program:
+        raise NoSuchRun(
+            "--when-decided works only for a Raft in Python: raftkit cannot change the random numbers of "
+            f"{'a Go lab' if location.is_go else 'a program'} during a run",
+            advice="`raftkit shrink` shows which parts of the test the failure needs",
+        )
+    if request.mode.isolate and not unlocked:
+        raise NoSuchRun(
+            f"{request.test} was isolated, but --when-decided must run the implementation without isolation",
+            advice="add --no-isolate, if you trust that code",
+        )
+    return replace(plan, request=replace(request, mode=replace(request.mode, isolate=False)))
+
+
+def show_when_decided(run: SavedRun, plan: ReplayPlan, screen: Screen, jobs: int | None) -> None:
+    """Search, print the result, and keep it for ``raftkit why`` and the page.
+
+    Raises:
+        RaftkitError: The trace is damaged, or a run could not be made.
+    """
+    with closing(Continuations(plan, jobs or cores())) as continuations:
+        decided = _search(run.trace, continuations, screen)
+    trouble = _keep(run.path / run.selected_test, decided)
+    for line in ["", *decided_lines(decided, screen.width)]:
+        screen.line(line)
+    if trouble:
+        screen.line(f"note: the result was not saved: {trouble}")
+
+
+def show_if_cheap(folder: Path, screen: Screen, jobs: int | None) -> None:
+    """The same for a failure without a known cause that has just happened; only if that is cheap."""
+    run = SavedRun(folder.parent, folder.name)
+    with suppress(RaftkitError, OSError):
+        plan = plan_search(run)
+        if not (events := _unasked_events(run, plan)):
+            return
+        with closing(Continuations(plan, jobs or cores(), events)) as continuations:
+            if not continuations.repeats(plan.kept.trace_digest):
+                return
+            try:
+                decided = _search(run.trace, continuations, screen)
+            except TooExpensive:
+                screen.line("the search needs more time; to run it in full: raftkit replay --when-decided")
+                return
+        _keep(folder, decided)
+        for line in ["", *decided_lines(decided, screen.width, in_full=False)]:
+            screen.line(line)
+
+
+def _unasked_events(run: SavedRun, plan: ReplayPlan) -> int:
+    """How many events a search may use; fewer for slow code, and 0 if there is to be none."""
+    kept = plan.kept
+    has_cause = ((kept.failure or {}).get("explanation") or {}).get("broken_by")
+    if has_cause or plan.changes or not kept.trace_digest or kept.verdict == Verdict.BUSY:
+        return 0
+    lines = run.trace.read_bytes().count(b"\n")
+    events = UNASKED_EVENTS
+    if kept.cpu_seconds > START_SECONDS:
+        events = min(events, int(UNASKED_SECONDS * lines / (kept.cpu_seconds - START_SECONDS)))
+    return events if events >= SAMPLE * lines else 0
+
+
+def _search(trace: Path, continuations: Continuations, screen: Screen) -> Decided:
+    events = list(read_trace(trace))
+    if not events:
+        raise NoSuchRun(f"{trace} is empty: the test ended before its first event")
+    screen.live(lambda: f"when was it decided? {continuations.runs} runs so far; Ctrl-C stops the search")
+    try:
+        before, after = search(len(events), continuations.count_failures)
+    finally:
+        screen.close()
+    return Decided(before=before, after=after, events=key_events(events, before.line, after.line))
+
+
+def _keep(folder: Path, decided: Decided) -> str:
+    """Write it beside the failure's result, and into its page; return why that is not possible, or nothing."""
+    try:
+        AtomicFile(folder / DECIDED_FILE).write_value(msgspec.to_builtins(decided))
+        draw_beside(SavedRun(folder.parent).trace_of(folder.name), folder / RESULT_FILE)
+    except OSError as error:
+        return str(error.strerror)
+    return ""

@@ -1,0 +1,130 @@
+"""The kill matrix as a page in Markdown: impls/mutants/zoo.md is one."""
+
+import os
+from pathlib import Path
+
+from raftkit.commands.zoo.matrix import Cell, KillMatrix
+from raftkit.commands.zoo.mutants import HARMS, Mutant
+from raftkit.commands.zoo.summary import summary
+from raftkit.support.text import pluralize
+
+HEAD = """\
+# The zoo
+
+Every file of {folder} is a correct Raft with *one* bug that people really write. `raftkit zoo` runs suites on each
+of them until a test fails. This shows which bugs the lab's own checks find, and which need raftkit's oracles or
+harder scenarios. The command also writes this page:
+
+```sh
+raftkit zoo                                  # all mutants: 20 seeds for each mutant and column; an hour or more
+raftkit zoo votes_twice keeps_a_tail         # only these two
+raftkit zoo --columns lab -n 5 -j 2          # one column, fewer seeds, two runs at a time
+raftkit zoo --mutants my_zoo --out zoo.md    # a folder of your own
+raftkit zoo --resume                         # continue after Ctrl-C, or with more seeds or mutants
+raftkit zoo my_mutant --update zoo.json --out zoo.md    # add one mutant; the other results stay
+```
+
+Each column of the table is a way to test. All its tests run with seed 1, then with seed 2, and so on. The first test
+that fails ends the search. A correct Raft, the *control*, runs in the same way, and must pass. `– (20)` means that no
+test failed with twenty seeds, and `?` that no test ran. The files' headers say which seed should find the bug. If
+the bug is not found by then, the exit code is 1. `tests/zoo` checks the fastest column of each file.
+
+## A mutant of your own
+
+Write a file beside the others. It imports the reference, and changes one thing. If you use a folder of your own, first
+copy `impls/reference/raft.py` to it, as `reference.py`. For a bug in reads or changes of members, import `complete`
+instead, and use `--columns library`; once that column has found the bug, the other columns skip the mutant.
+
+```text
+'''A sentence that says what is wrong.
+
+Written by somebody who ...
+'''
+# breaks: safety | Raft §5.2, Figure 2: one vote in a term
+
+from reference import Raft as Reference
+```
+
+The first word after `breaks:` must be one of {harms}.
+`raftkit zoo NAME --headers` runs the tests, and writes the result below the line `# breaks:`:
+
+```text
+# caught: lab 3 TestManyElections2A | oracles 1 TestManyElections2A
+```
+
+Here, `TestManyElections2A` fails with the third seed in the column *lab*, and with the first seed in *oracles*. `-`
+means that no test failed. If all columns have `-`, add a line that says what would find the bug: `# missed: ...`.
+"""
+
+
+def page(matrix: KillMatrix, path: Path) -> str:
+    """Return the page; its links are relative to ``path``, where it will be written."""
+    mutants = matrix.mutants[0].path.parent if matrix.mutants else path.absolute().parent
+    folder = os.path.relpath(mutants, path.absolute().parent)
+    head = HEAD.format(folder=f"[{mutants.name}]({folder})", harms=", ".join(f"`{harm}`" for harm in HARMS))
+    columns = "".join(f"* *{column.name}*: {column.title}\n" for column in matrix.columns)
+    result = "".join(f"* {line}\n" for line in summary(matrix))
+    sections = [
+        "## The result\n",
+        columns,
+        result,
+        *_survivors(matrix),
+        "## The matrix\n",
+        _table(matrix, folder),
+    ]
+    return "\n".join([head, *sections])
+
+
+def _survivors(matrix: KillMatrix) -> list[str]:
+    """Return the section on the surviving mutants whose headers say what would convict them."""
+    told = [
+        f"* *{_text(mutant.name)}*: {_text(mutant.missed)}\n" for mutant in matrix.survivors if mutant.missed
+    ]
+    return ["## Bugs not found\n", "".join(told)] if told else []
+
+
+def _table(matrix: KillMatrix, folder: str) -> str:
+    heads = ["mutant", "what is wrong", "what that breaks", *(column.name for column in matrix.columns)]
+    lines = [_line(heads), _line(["---"] * len(heads))]
+    for row in matrix.rows:
+        cells = [
+            _cell(matrix.cells.get((row.name, column.name))) if column.fits(row) else ""
+            for column in matrix.columns
+        ]
+        lines.append(_line([*_about(row, folder, is_control=row is matrix.control), *cells]))
+    return "\n".join(lines) + "\n"
+
+
+def _about(row: Mutant, folder: str, *, is_control: bool) -> list[str]:
+    if is_control:
+        return [_text(row.name), "*nothing: the control*", ""]
+    return [
+        f"[{_text(row.name)}]({folder}/{row.path.name})",
+        _text(row.wrong),
+        _text(f"{row.harm}: {row.rule}") if row.harm else "",
+    ]
+
+
+def _cell(cell: Cell | None) -> str:
+    if cell is None:
+        return "?"
+    if cell.kill is None:
+        return f"– ({cell.seeds})"
+    kill = cell.kill
+    by = _text(f"{kill.test}, {kill.kind or kill.verdict.value}")
+    return f"{pluralize(cell.seeds, 'seed')}: {by}; {cell.cpu_seconds:.1f} s"
+
+
+def _line(cells: list[str]) -> str:
+    return "| " + " | ".join(cells) + " |"
+
+
+def _text(text: str) -> str:
+    """Escape text from a file or a run for a Markdown table."""
+    return (
+        " ".join(text.split())
+        .replace("&", "&amp;")
+        .replace("<", "&lt;")
+        .replace("|", "\\|")
+        .replace("[", "\\[")
+    )

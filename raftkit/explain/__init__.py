@@ -1,0 +1,1 @@
+"""Why a run failed. ``failure.py`` is the entry."""

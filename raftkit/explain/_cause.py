@@ -1,0 +1,186 @@
+"""A cause is a statement about events. It is shown only if the trace has these, and lacks those that it denies."""
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from raftkit.explain._history import Call, RunHistory
+from raftkit.model import Failure, seconds
+from raftkit.model.paper_rules import PaperRule
+from raftkit.support.text import listed
+from raftkit.trace import Event, RpcSent
+from raftkit.trace.causality import server_of
+
+MANY = 3
+"""This many equal events are not a coincidence."""
+
+
+@dataclass(frozen=True, slots=True)
+class Absence:
+    """The claim that a server has no event of some kind between two events.
+
+    Attributes:
+        matches: Whether an event is of that kind. None means that it cannot be read, which defeats the claim, too.
+    """
+
+    server: int
+    matches: Callable[[Event], bool | None]
+    after: Event | None = None
+    before: Event | None = None
+
+    def holds(self, history: RunHistory) -> bool:
+        """Whether the trace proves the claim."""
+        return all(self.matches(event) is False for event in history.of(self.server, self.after, self.before))
+
+
+def no_event(
+    kind: type[Event], server: int, after: Event | None = None, before: Event | None = None
+) -> Absence:
+    """Claim that a server has no event of a type."""
+    return Absence(server, lambda event: type(event) is kind, after, before)
+
+
+def no_request(
+    history: RunHistory,
+    server: int,
+    matches: Callable[[Call], bool | None],
+    after: Event | None = None,
+    before: Event | None = None,
+) -> Absence:
+    """Claim that a server has sent no request of some kind."""
+
+    def is_such(event: Event) -> bool | None:
+        call = history.call_of(event) if type(event) is RpcSent else None
+        return False if call is None else matches(call)
+
+    return Absence(server, is_such, after, before)
+
+
+@dataclass(frozen=True, slots=True)
+class Cause:
+    """What went wrong, with the events that prove it.
+
+    Attributes:
+        name: The kind of cause. Failures are grouped by it.
+        servers: The servers that it is about, the one to look at first; none if it is about all of them.
+        text: Which server did what, and when.
+        advice: What to look at in the code; empty where the check that failed knows no less.
+        step: The wrong step, if a single event is one.
+        proofs: The other events that the text rests on.
+        absences: What the text says did not happen.
+        rule: The rule that was broken; None if it is that of the check. Then the check's story is shown, too.
+        headline: What went wrong, for the first line, where the check has seen only that nothing happens.
+        thread: The thread that did it, with its stack.
+        is_bare: Whether the text names only the server and the moment of the step.
+    """
+
+    name: str
+    servers: tuple[int, ...]
+    text: str
+    advice: str = ""
+    step: Event | None = None
+    proofs: Sequence[Event] = ()
+    absences: Sequence[Absence] = ()
+    rule: PaperRule | None = None
+    headline: str = ""
+    thread: str = ""
+    is_bare: bool = False
+
+    @property
+    def events(self) -> list[Event]:
+        return [*([self.step] if self.step else []), *self.proofs]
+
+    def is_proved(self, history: RunHistory) -> bool:
+        """Whether all events are in the trace, all absences hold, and each server has a part in one of them."""
+        events = self.events
+        involved = {absence.server for absence in self.absences} | {
+            server for event in events for server in (server_of(event), *_ends_of_call(event))
+        }
+        return (
+            all(history.line(event) for event in events)
+            and involved.issuperset(self.servers)
+            and all(absence.holds(history) for absence in self.absences)
+        )
+
+
+def _ends_of_call(event: Event) -> tuple[int | None, int | None]:
+    return getattr(event, "source", None), getattr(event, "target", None)
+
+
+@dataclass(frozen=True, slots=True)
+class FailureContext:
+    """A failure in its run.
+
+    Attributes:
+        index: The index that the explanation follows.
+        term: The term that the explanation follows.
+        ends: The events by which the failure shows, in order.
+    """
+
+    failure: Failure
+    history: RunHistory
+    index: int | None
+    term: int | None
+    ends: tuple[Event, ...]
+
+    @property
+    def last(self) -> Event | None:
+        """The event at which the failure was noticed."""
+        return self.ends[-1] if self.ends else None
+
+
+Finder = Callable[[FailureContext], Iterator[Cause]]
+"""Yields what may be the cause, the best first. The caller takes the first one that is proved."""
+
+
+class Suspect(NamedTuple):
+    """An event that may have led to a wrong step, with the bug that it would point to."""
+
+    event: Event
+    text: str
+    advice: str
+
+
+def with_suspects(
+    name: str,
+    step: Event,
+    text: str,
+    suspects: Sequence[Suspect],
+    advice: Iterable[str],
+    proofs: Sequence[Event],
+) -> Cause:
+    """Return the cause for a wrong step that several bugs can lead to. All are named, and none is preferred."""
+    server = server_of(step)
+    assert server is not None
+    facts = "".join(
+        f". {each.text}" for each in sorted(suspects, key=lambda each: each.event.at_ns) if each.text
+    )
+    return Cause(
+        name,
+        (server,),
+        f"{who(step)}: {text}{facts}",
+        each_of(*(each.advice for each in suspects), *advice),
+        step,
+        [*proofs, *(each.event for each in suspects)],
+    )
+
+
+def each_of(*advice: str) -> str:
+    """Join the advice for all bugs that fit."""
+    distinct = list(dict.fromkeys(filter(None, advice)))
+    return "check each of these: " + "; ".join(distinct) if len(distinct) > 1 else "".join(distinct)
+
+
+def listed_servers(servers: Iterable[int]) -> str:
+    """``S0, S1 and S3``."""
+    return listed(f"S{server}" for server in sorted(servers))
+
+
+def at(event: Event) -> str:
+    """``t=1.250s``."""
+    return f"t={seconds(event.at_ns)}"
+
+
+def who(event: Event) -> str:
+    """``S1 at t=1.250s``."""
+    return f"S{server_of(event)} at {at(event)}"

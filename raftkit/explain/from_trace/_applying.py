@@ -1,0 +1,223 @@
+"""Figures 2 and 13: a service gets each command once and in order, at its index or in a snapshot."""
+
+from collections import Counter
+from collections.abc import Iterator
+
+from raftkit.explain._cause import (
+    Absence,
+    Cause,
+    FailureContext,
+    Suspect,
+    at,
+    each_of,
+    who,
+    with_suspects,
+)
+from raftkit.explain._history import RunHistory
+from raftkit.explain.from_trace._commits import commit_beyond_request
+from raftkit.model import MS
+from raftkit.model.paper_rules import SNAPSHOT
+from raftkit.support.text import short_repr
+from raftkit.trace import (
+    Applied,
+    Event,
+    Restored,
+    RpcDelivered,
+    SaveFailed,
+    ServerCreated,
+    SnapshotApplied,
+    SnapshotTaken,
+    Started,
+)
+
+EVERY_INDEX = (
+    "apply every index from last_applied + 1 on, and set last_applied only to what the service has got"
+)
+ONE_THREAD = "let one thread put snapshots and entries into apply_ch, in order"
+
+
+def _before(history: RunHistory, step: Applied | SnapshotApplied) -> tuple[int, Event | None]:
+    """The last index that a service had before a step, and the event that gave it."""
+    for event in reversed(history.of(step.server, before=step)):
+        if isinstance(event, Applied | SnapshotApplied | Restored) and event.incarnation == step.incarnation:
+            return event.index, event
+    return 0, None
+
+
+def out_of_order(context: FailureContext) -> Iterator[Cause]:
+    """A server left a gap in what it applied, or went back."""
+    history, step, late = context.history, context.last, context.failure.findings.late_index
+    if type(step) is not Applied:
+        return
+    reached, previous = _before(history, step)
+    proofs = [previous] if previous else []
+    if step.index <= reached and previous is not None:
+        text = f"it applied index {step.index} again, though its service had got index {reached} at {at(previous)}"
+        advice = "when you install a snapshot, set last_applied to its last index, and drop entries that wait"
+        if type(previous) is not SnapshotApplied:
+            advice = each_of(
+                "never lower commit_index or last_applied", "raise last_applied with each applied entry"
+            )
+        yield with_suspects("applied_again", step, text, (), [advice], proofs)
+        return
+    missing = reached + 1
+    if late is not None and late.delay_ns is not None:
+        text = f"it applied index {step.index} before index {missing}, which came {late.delay_ns / MS:.2g} ms later"
+        yield with_suspects("applied_too_early", step, text, (), [ONE_THREAD], proofs)
+        return
+    suspects = []
+    for event in reversed(history.of(step.server, history.latest(ServerCreated, step.server), step)):
+        call = history.call_of(event) if type(event) is RpcDelivered else None
+        if call and call.is_snapshot and (call.last or 0) >= missing:
+            text = f"At {at(event)}, it got a snapshot up to index {call.last}, which its service has not got"
+            suspects.append(Suspect(event, text, ONE_THREAD))
+            break
+    if not suspects and (
+        beyond := commit_beyond_request(history, step.server, step.index - 1, previous, step)
+    ):
+        suspects.append(beyond)
+    text = f"it applied index {step.index} after index {reached}, and left out index {missing}"
+    yield with_suspects(
+        "index_skipped", step, text, suspects, [EVERY_INDEX, "" if late else ONE_THREAD], proofs
+    )
+
+
+def other_command(context: FailureContext) -> Iterator[Cause]:
+    """What was seen: two servers applied different commands at one index."""
+    step = context.last
+    if type(step) is Applied:
+        first = next(event for event in context.history.all(Applied) if event.index == step.index)
+        yield Cause(
+            "other_command",
+            (step.server, first.server),
+            f"{who(step)}: it applied {short_repr(step.command)} at index {step.index}, where S{first.server} had "
+            f"applied {short_repr(first.command)} at {at(first)}",
+            step=step,
+            proofs=[first],
+        )
+
+
+def numbered_twice(context: FailureContext) -> Iterator[Cause]:
+    """A leader gave one index to two commands of its term."""
+    taken: dict[tuple[int, int, int], Started] = {}
+    for event in context.history.starts:
+        first = taken.setdefault((event.server, event.term, event.index), event)
+        if first is not event:
+            yield Cause(
+                "index_returned_twice",
+                (event.server,),
+                f"{who(event)}: start() returned index {event.index} for {short_repr(event.command)}, but had already "
+                f"returned it for {short_repr(first.command)}",
+                "choose the index and append the entry under one lock, without releasing it in between",
+                event,
+                [first],
+            )
+
+
+def applied_again(context: FailureContext) -> Iterator[Cause]:
+    """A command is in the log twice, though start() accepted it once."""
+    taken = Counter(repr(event.command) for event in context.history.starts)
+    places: dict[tuple[int, str], Applied] = {}
+    for event in context.history.all(Applied):
+        first = places.setdefault((event.server, repr(event.command)), event)
+        if first.index != event.index and taken[repr(event.command)] == 1:
+            yield Cause(
+                "command_appended_twice",
+                (event.server,),
+                f"{who(event)}: it applied {short_repr(event.command)} at index {event.index}. It had already applied "
+                f"this command at index {first.index}, though start() accepted the command only once",
+                "only start() may append a command: entries that are sent or received again must not be appended again",
+                event,
+                [first],
+            )
+
+
+def applied_elsewhere(context: FailureContext) -> Iterator[Cause]:
+    """A command was applied at an index that start() had not returned for it."""
+    told: dict[str, dict[int, Started]] = {}
+    for start in context.history.starts:
+        told.setdefault(repr(start.command), {})[start.index] = start
+    for event in context.history.all(Applied):
+        places = told.get(repr(event.command), {})
+        if places and event.index not in places:
+            start = list(places.values())[-1]
+            yield Cause(
+                "applied_at_other_index",
+                (start.server, event.server),
+                f"{who(start)}: start() returned index {start.index} for {short_repr(start.command)}, but "
+                f"S{event.server} applied this command at index {event.index}",
+                "start() and apply_ch must both give the index of the entry; the first index is 1",
+                start,
+                [event],
+            )
+
+
+def never_applied(context: FailureContext) -> Iterator[Cause]:
+    """No server has ever applied the commands that a suite misses. Raft may lose such commands."""
+    missing = context.failure.findings.missing_commands
+
+    def is_missed(event: Event) -> bool:
+        if type(event) is not Applied:
+            return False
+        command = event.command  # the failure lists only the beginning of a long text
+        return (
+            f'"{command[:37]}' if type(command) is str and command.isprintable() else repr(command)
+        ) in missing
+
+    yield Cause(
+        "never_applied",
+        (),
+        f"no server ever applied {missing}",
+        "expect only commands that were committed: Raft may lose the others",
+        absences=[
+            Absence(server, is_missed) for server in {each.server for each in context.history.all(Applied)}
+        ],
+    )
+
+
+def old_snapshot(context: FailureContext) -> Iterator[Cause]:
+    """A service got a snapshot that ends before what it had."""
+    history, step = context.history, context.last
+    if type(step) is not SnapshotApplied or (before := _before(history, step))[1] is None:
+        return
+    suspects: list[Suspect] = []
+    for event in history.of(step.server, before=step):
+        call = history.call_of(event) if type(event) is RpcDelivered else None
+        if call and call.is_snapshot and call.last in (None, step.index):
+            advice = "ignore a leader's snapshot if the service has that index by the time it would get the snapshot"
+            suspects = [Suspect(event, f"S{call.source}'s snapshot had arrived at {at(event)}", advice)]
+        elif type(event) is SnapshotTaken and event.index == step.index and not suspects:
+            advice = "in snapshot(), put nothing into apply_ch"
+            suspects = [Suspect(event, f"Its own service had made such a snapshot at {at(event)}", advice)]
+    text = f"it gave its service a snapshot up to index {step.index}, though the service had got index {before[0]}"
+    yield with_suspects("old_snapshot_applied", step, text, suspects, (), [before[1]])
+
+
+def mixed_snapshot(context: FailureContext) -> Iterator[Cause]:
+    """A leader sent a snapshot's index with bytes that have the size of another snapshot."""
+    history, step = context.history, context.last
+    if type(step) is not SnapshotApplied:
+        return
+    sent = {call.last: call for call in history.calls if call.is_snapshot and call.target == step.server}
+    made = [event for event in history.all(SnapshotTaken) if event.bytes == step.bytes]
+    call = sent.get(step.index)
+    if call is None or call.request.bytes < step.bytes:
+        return
+    if any(each.index in sent or each.server == step.server for each in made):
+        return  # the receiver may have mixed them up
+    for other in (each for each in made if each.server == call.source):
+        failed = history.latest(SaveFailed, call.source, other, call.request)
+        yield Cause(
+            "mixed_snapshot",
+            (call.source, step.server),
+            f"{who(call.request)}: it sent S{step.server} a snapshot with last index {step.index}, but the bytes have "
+            f"the size of its snapshot up to index {other.index}"
+            + (f". A save had failed at {at(failed)}" if failed else ""),
+            each_of(
+                "read a snapshot and its last included index together, under one lock",
+                "if the save of a snapshot fails, the log must stay as it is" if failed else "",
+            ),
+            call.request,
+            [other, step, *([failed] if failed else [])],
+            rule=SNAPSHOT,
+        )

@@ -1,0 +1,191 @@
+"""Raft §5.3 and §5.4.2: when a leader may commit an entry, and when a follower may."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from raftkit.explain._cause import (
+    Absence,
+    Cause,
+    FailureContext,
+    Suspect,
+    at,
+    no_request,
+    who,
+    with_suspects,
+)
+from raftkit.explain._history import Call, RunHistory
+from raftkit.explain._messages import name_of
+from raftkit.model.paper_rules import FOLLOWER_COMMIT
+from raftkit.support.text import listed
+from raftkit.trace import Applied, Event, RpcDelivered, RpcSent, ServerCreated
+from raftkit.trace.causality import server_of
+
+FORGET_COMMIT = "after a restart, set commit_index to the snapshot's last index, or to 0"
+FROM_REQUEST = "after a success, set match_index to the request's prev_log_index + len(entries)"
+
+
+def too_few_copies(context: FailureContext) -> Iterator[Cause]:
+    """A leader committed an index before a majority had acknowledged it in its term."""
+    history, step, index = context.history, context.last, context.index
+    if not isinstance(step, Applied | RpcSent) or index is None:
+        return
+    leader = server_of(step) or 0
+    term = history.terms[leader][-1].term if history.terms[leader] else 0
+    answered = [call for call in history.calls if call.source == leader and call.answer and not call.is_vote]
+    counted = [call for call in answered if call.term == term and call.accepted and (call.last or 0) >= index]
+    having = {leader, *(call.target for call in counted)}
+    if history.quorum.is_majority(having):
+        return
+    others = listed(f"S{server}" for server in sorted(having - {leader})) if len(having) > 1 else ""
+    acknowledged = f"only {others}" if others else "no other server"
+    text = (
+        f"it committed index {index} in term {term}, though {acknowledged} had acknowledged it in that term"
+    )
+    suspects = _miscounted(
+        context, leader, term, index, [call for call in answered if call.target not in having]
+    )
+    advice = (
+        []
+        if suspects
+        else [
+            f"count the leader once, and commit only with {history.quorum.majority} of {history.size} servers"
+        ]
+    )
+    if type(step) is RpcSent and not suspects:
+        advice.append("leader_commit is the leader's commit_index")
+    proofs = {call.target: call.answer for call in reversed(counted) if call.answer}
+    yield with_suspects("too_few_copies", step, text, suspects, advice, [*proofs.values()])
+
+
+def _miscounted(
+    context: FailureContext, leader: int, term: int, index: int, others: list[Call]
+) -> list[Suspect]:
+    """What the leader may have taken for a copy, among the answers of the servers that had acknowledged none."""
+    history, grown = context.history, context.failure.findings.grown_entries
+    restart = history.restart(leader)
+    if restart and not any(type(event) is RpcSent for event in history.of(leader, restart)):
+        return [
+            Suspect(restart, f"It had restarted at {at(restart)}, and had sent nothing since", FORGET_COMMIT)
+        ]
+    elected = next(
+        (call.request for call in history.calls if (call.source, call.term) == (leader, term)), None
+    )
+    suspects: dict[str, Suspect] = {}
+    latest = max(others, key=lambda call: history.line(call.answer or call.request), default=None)
+    for call in others:
+        answer, follower = call.answer or call.request, f"S{call.target}"
+        if call.term != term and call.accepted and (call.last or 0) >= index:
+            fact = f"At {at(answer)}, it got an acknowledgement of term {call.term} from {follower}"
+            is_late = elected is not None and answer.at_ns > elected.at_ns
+            advice = (
+                "ignore replies to requests of an earlier term"
+                if is_late
+                else "set match_index to 0 after each election"
+            )
+        elif call is not latest or call.term != term or call.accepted is None:
+            continue
+        elif not call.accepted:
+            fact, advice = (
+                f"At {at(answer)}, it got a refusal from {follower}",
+                "only a success may raise match_index",
+            )
+        elif grown and grown.target == call.target:
+            fact = (
+                f"The list that it had sent to {follower} has grown from {grown.sent} to {grown.now} entries"
+            )
+            advice = "send a copy of the entries, and not the log's own list"
+        elif not call.is_heartbeat or any(
+            each.index == index and each.at_ns < answer.at_ns for each in history.starts
+        ):
+            fact, advice = (
+                f"At {at(answer)}, it heard that {follower} has the entries only up to index {call.last}",
+                FROM_REQUEST,
+            )
+        else:
+            continue
+        suspects[advice] = Suspect(answer, fact, advice)
+    return list(suspects.values())
+
+
+def old_term(context: FailureContext) -> Iterator[Cause]:
+    """A leader committed an entry of an earlier term by counting its copies."""
+    step = context.last
+    if (
+        step is not None
+        and (leader := server_of(step)) is not None
+        and (shown := context.history.terms[leader])
+    ):
+        text = f"{who(step)}: in term {shown[-1].term}, it committed entry {context.index} of an earlier term"
+        yield Cause("old_term_committed", (leader,), text, step=step)
+
+
+def applied_unannounced(context: FailureContext) -> Iterator[Cause]:
+    """A follower applied an entry, though no request that it had accepted lets it commit so far."""
+    history, step = context.history, context.last
+    if type(step) is not Applied or history.has_own_indexes:
+        return
+    server, index = step.server, step.index
+    created = history.latest(ServerCreated, server)
+
+    def allows(event: Event) -> bool | None:
+        handling = history.handling_of(event) if type(event) is RpcDelivered else None
+        if handling is None or handling.accepted is False or not handling.call.is_append:
+            return False
+        commit, last = handling.call.number("commit"), handling.call.last
+        return None if commit is None or last is None else min(commit, last) >= index
+
+    suspect = commit_beyond_request(history, server, index, created, step)
+    if suspect is None and created and created.incarnation > 1:
+        suspect = Suspect(created, f"It had restarted at {at(created)}", FORGET_COMMIT)
+    text = f"it applied index {index}, but had accepted no AppendEntries that lets it commit so far"
+    advice = [] if suspect else ["set commit_index to min(leader_commit, index of the last new entry)"]
+    cause = with_suspects("commit_not_announced", step, text, [suspect] if suspect else [], advice, [])
+    never_led = no_request(
+        history, server, lambda call: call.is_append and (call.number("commit") or 0) >= index, created
+    )
+    is_follower = no_request(
+        history,
+        server,
+        lambda call: not call.is_vote and call.term == history.terms[server][-1].term,
+        created,
+    )
+    absences = [
+        Absence(server, allows, created, step),
+        never_led,
+        *([is_follower] if history.terms[server] else []),
+    ]
+    yield replace(
+        cause,
+        absences=absences,
+        rule=FOLLOWER_COMMIT if context.failure.kind == "AppliedOutOfOrder" else None,
+    )
+
+
+def commit_beyond_request(
+    history: RunHistory, server: int, index: int, after: Event | None, before: Event
+) -> Suspect | None:
+    """Return the last request that calls an index committed, but does not show that the logs match there."""
+    for event in reversed(history.of(server, after, before)):
+        handling = history.handling_of(event) if type(event) is RpcDelivered else None
+        if handling is None or (commit := handling.call.number("commit") or 0) < index:
+            continue
+        call, got = handling.call, f"At {at(event)}, it got leader_commit={commit} in"
+        if not call.is_append:
+            return Suspect(
+                event,
+                f"{got} {name_of(call)}, which does not compare the logs",
+                "commit only entries that are known to match the leader's",
+            )
+        if handling.accepted is False:
+            return Suspect(
+                handling.last_event,
+                f"{got} an AppendEntries that it refused",
+                "use leader_commit only if the log matches at prev_log_index",
+            )
+        if call.last is not None and call.last < index:
+            return Suspect(
+                event,
+                f"{got} an AppendEntries that ends at index {call.last}",
+                "set commit_index to min(leader_commit, index of the last new entry)",
+            )
+    return None

@@ -1,0 +1,338 @@
+"""Raft §5.3 and §5.4.1: each step of a server agrees with the log that its earlier messages have shown."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from itertools import pairwise
+
+from raftkit.explain._cause import Cause, FailureContext, Suspect, at, with_suspects
+from raftkit.explain._history import Call, Handling, RunHistory
+from raftkit.explain._known_log import KnownEntry, KnownLog, follow_log, log_before
+from raftkit.explain._messages import log_text
+from raftkit.model import MS
+from raftkit.support.text import short_repr
+from raftkit.trace import (
+    Applied,
+    Event,
+    Persisted,
+    RpcReplied,
+    RpcSent,
+    ServerCrashed,
+    SnapshotApplied,
+    SnapshotTaken,
+    Started,
+)
+from raftkit.trace.causality import past, server_of
+from raftkit.trace.messages import field, number
+
+AN_ENTRY_BYTES = 8
+"""A saved state that has shrunk by less may have lost no entry, but a vote."""
+
+START_NS = 1 * MS
+"""A leader saves within start(), and the trace shows start() when it has returned."""
+
+STORE = "put each accepted entry at its index: cut the log at a conflict, and append what is new"
+COMPARE = (
+    "before each vote, even a repeated one, compare the last entries of both logs: first terms, then indexes"
+)
+EMPTY = "a log without entries ends where its snapshot ends"
+MATCH = "accept entries, and heartbeats too, exactly if the log has prev_log_term at prev_log_index"
+
+
+@dataclass(frozen=True, slots=True)
+class Contradiction:
+    """A step that does not fit a server's log.
+
+    Attributes:
+        text: What the server did.
+        entry: The entry that the step denies; None if the step assumes one that the log lacks.
+        indexes: The entries that it may be wrong about.
+        advice: The bugs in the step itself that fit.
+    """
+
+    name: str
+    step: Event
+    text: str
+    entry: KnownEntry | None
+    indexes: range
+    advice: tuple[str, ...] = ()
+
+    def cause(self, history: RunHistory) -> Cause:
+        """Return it with what happened to the log since the server had shown the entry."""
+        entry = self.entry
+        if entry is None:
+            return with_suspects(self.name, self.step, self.text, (), self.advice, ())
+        verb = {RpcReplied: "had acknowledged", SnapshotApplied: "had installed a snapshot up to"}
+        had = f"{verb.get(type(entry.shown), 'had')} index {entry.index} of term {entry.term} at {at(entry.shown)}"
+        suspects = list(_changes(history, server_of(self.step) or 0, entry, self.step))
+        is_unconfirmed = type(entry.shown) is RpcReplied and not suspects
+        advice = [*self.advice, STORE if is_unconfirmed else ""]
+        return with_suspects(
+            self.name,
+            self.step,
+            f"{self.text}. But S{server_of(self.step)} {had}",
+            suspects,
+            advice,
+            [entry.shown],
+        )
+
+
+def contradicted_entry(context: FailureContext) -> Iterator[Cause]:
+    """The first step in the failure's past that contradicts its server's log at the failure's index."""
+    history, index = context.history, context.index
+    if index is None:
+        return
+    marks = past(history.events, (history.line(end) - 1 for end in context.ends))
+    found = [
+        each
+        for server in range(history.size)
+        for event, log in follow_log(history, server)
+        if marks[history.line(event) - 1] and (each := contradiction(history, event, log, index))
+        if index in each.indexes and not _is_about_a_lost_proposal(context, each, log, index)
+    ]
+    for each in sorted(found, key=lambda each: history.line(each.step)):
+        yield each.cause(history)
+
+
+def _is_about_a_lost_proposal(
+    context: FailureContext, found: Contradiction, log: KnownLog, index: int
+) -> bool:
+    """Whether a server has only lost an entry that was never applied. A leader may do so in a crash."""
+    entry = log.entry(index)
+    if found.name not in ("entry_lost", "refused_own_entry", "vote_for_outdated_log") or entry is None:
+        return False
+    applied = next((event for event in context.history.all(Applied) if event.index == index), None)
+    return applied is None or entry.command not in (None, applied.command)
+
+
+def contradicted_step(context: FailureContext) -> Iterator[Cause]:
+    """The reply at which the failure showed, or its request, contradicts the log of its server."""
+    if context.last is not None and (handling := context.history.handling_of(context.last)):
+        yield from contradicted_exchange(context.history, handling)
+
+
+def contradicted_exchange(history: RunHistory, handling: Handling) -> Iterator[Cause]:
+    """Yield how a request contradicts its sender's log, and how its reply contradicts the receiver's."""
+    call = handling.call
+    for server, event in ((call.source, call.request), (call.target, handling.last_event)):
+        if found := contradiction(history, event, log_before(history, server, event)):
+            yield found.cause(history)
+
+
+def contradiction(history: RunHistory, event: Event, log: KnownLog, index: int = 0) -> Contradiction | None:
+    """Return how an event contradicts the log before it. Of several entries that it denies, ``index`` is preferred."""
+    if not isinstance(event, RpcSent | RpcReplied | Started | Applied) or not log.is_settled(event):
+        return None
+    call, handling = history.call_of(event), history.handling_of(event)
+    if handling is not None:
+        return _in_vote(handling, log, index) if handling.call.is_vote else _in_reply(handling, log)
+    if call is not None:
+        return _in_ballot(call, log, index) if call.is_vote else _in_request(history, call, log)
+    if isinstance(event, RpcSent | RpcReplied) or history.has_own_indexes:
+        return None
+    entry = log.entry(event.index)
+    if type(event) is Started and event.accepted and entry and entry.term != event.term:
+        text = f"it accepted {short_repr(event.command)} at index {event.index} in term {event.term}"
+        advice = ("start() must append after the last entry, with current_term",)
+        return Contradiction("entry_lost", event, text, entry, _from(event.index), advice)
+    if type(event) is Applied and entry and entry.command not in (None, event.command):
+        text = f"it applied {short_repr(event.command)} at index {event.index}, and not {short_repr(entry.command)}"
+        return Contradiction(
+            "other_entry_applied", event, text, entry, range(event.index, event.index + 1), (STORE,)
+        )
+    return None
+
+
+def _in_ballot(call: Call, log: KnownLog, wanted: int) -> Contradiction | None:
+    if call.last_entry is None or not call.is_ballot:
+        return None
+    (term, index), text = call.last_entry, f"it asked for votes with {log_text(call.last_entry)}"
+    advice = ("last_log_index and last_log_term are those of the last entry, or else of the snapshot",)
+    if (entry := log.entry(index)) and entry.term != term:
+        return Contradiction("wrong_last_entry", call.request, text, entry, _from(0), advice)
+    if log.highest and log.highest.index > index:
+        lost = (log.entry(wanted) if wanted > index else None) or log.highest
+        return Contradiction("entry_lost", call.request, text, lost, _from(index + 1))
+    if log.most is not None and index > log.most:
+        text += f", but by the entries that it had accepted, its log ends at index {log.most} or earlier"
+        return Contradiction("entries_kept", call.request, text, None, _from(0), (*advice, STORE))
+    return None
+
+
+def _in_request(history: RunHistory, call: Call, log: KnownLog) -> Contradiction | None:
+    sent = f"it sent S{call.target}"
+    if call.is_snapshot:
+        claims = [
+            (
+                call.last,
+                call.number("included_term"),
+                "a snapshot with last_included_term",
+                "last_included_term",
+            )
+        ]
+    else:
+        claims = [(call.prev, call.number("prev_term"), "prev_log_term", "prev_log_term")]
+        claims += [
+            (index, number(entry, "term"), "an entry of term", "") for index, entry in call.entries().items()
+        ]
+    for index, term, what, name in claims:
+        if index is None or term is None:
+            continue
+        text, entry = f"{sent} {what} {term} for index {index}", log.entry(index)
+        if index == 0 and term > 0 and not history.has_own_indexes:
+            advice = "prev_log_term is the term of the entry at prev_log_index, and 0 for index 0"
+            return Contradiction(
+                "wrong_request", call.request, f"{text}, where no entry is", None, _from(0), (advice,)
+            )
+        if entry and entry.term != term:
+            advice = (
+                f"{name} is the term of the entry at that index, also if a snapshot has replaced it"
+                if name
+                else ""
+            )
+            build = (
+                "build each request from the log as it is now, with the entries from prev_log_index + 1 on"
+            )
+            return Contradiction(
+                "wrong_request",
+                call.request,
+                text,
+                entry,
+                _from(index),
+                (advice, "" if call.is_snapshot else build),
+            )
+    for index, carried in call.entries().items():
+        command, entry = field(carried, "command"), log.entry(index)
+        if (
+            entry
+            and type(entry.shown) is not Started
+            and None not in (command, entry.command)
+            and command != entry.command
+        ):
+            text = f"{sent} {short_repr(command)} for index {index}, and not {short_repr(entry.command)}"
+            return Contradiction("wrong_request", call.request, text, entry, _from(index), (STORE,))
+    return None
+
+
+def _in_vote(handling: Handling, log: KnownLog, wanted: int) -> Contradiction | None:
+    call, theirs = handling.call, handling.call.last_entry
+    if not (handling.accepted and call.is_ballot and theirs):
+        return None
+    for entry in (log.entry(wanted), log.highest):
+        if entry and (entry.term, entry.index) > theirs:
+            text = f"in term {call.term}, it voted for S{call.source}, which has {log_text(theirs)}"
+            indexes = range(entry.index + 1)
+            return Contradiction(
+                "vote_for_outdated_log",
+                handling.last_event,
+                text,
+                entry,
+                indexes,
+                (COMPARE, EMPTY if entry.index <= log.snapshot else ""),
+            )
+    return None
+
+
+def _in_reply(handling: Handling, log: KnownLog) -> Contradiction | None:
+    call, reply = handling.call, handling.last_event
+    prev, term = call.prev, call.number("prev_term")
+    if (
+        prev is None
+        or term is None
+        or handling.accepted is None
+        or handling.is_outdated
+        or prev < log.snapshot
+    ):
+        return None
+    what = f"an AppendEntries from S{call.source} with prev_log_index {prev} and prev_log_term {term}"
+    entry = log.entry(prev)
+    if handling.accepted:
+        if entry and entry.term != term and prev > log.snapshot:
+            return Contradiction(
+                "accepted_on_other_log", reply, f"it accepted {what}", entry, _from(0), (MATCH,)
+            )
+        if log.most is not None and prev > log.most:
+            text = f"it accepted {what}, but had accepted no entry after index {log.most}"
+            return Contradiction("accepted_on_other_log", reply, text, None, _from(log.most + 1), (MATCH,))
+    elif handling.term == call.term and prev >= log.committed:
+        advice = ("refuse only for an earlier term, or if the log does not match at prev_log_index",)
+        if prev == 0 == term:
+            text = f"it refused {what}, where every log matches"
+            return Contradiction("refused_own_entry", reply, text, None, range(0), advice)
+        if entry and entry.term == term:
+            return Contradiction(
+                "refused_own_entry", reply, f"it refused {what}", entry, range(prev, prev + 1), advice
+            )
+    return None
+
+
+def _from(index: int) -> range:
+    return range(index, 2**62)
+
+
+def _changes(history: RunHistory, server: int, entry: KnownEntry, step: Event) -> Iterator[Suspect]:
+    """Yield what could have taken an entry from a log, between the server's last sign of it and a later step."""
+    shown = entry.shown
+    if restart := history.restart(server, shown, step):
+        crash = history.latest(ServerCrashed, server, shown, restart)
+        saves = [each for each in history.of(server, before=crash) if type(each) is Persisted]
+        if not saves or saves[-1].at_ns < entry.first.at_ns - START_NS * (type(entry.first) is Started):
+            advice = "save the log each time it changes, before the entry is sent or acknowledged"
+            yield Suspect(
+                restart, f"It saved nothing after it got the entry, and restarted at {at(restart)}", advice
+            )
+        else:
+            advice = "save the log, current_term and voted_for, and read back all three"
+            if history.all(SnapshotTaken):
+                advice = "save the log with the snapshot's last index and term, and read back all three"
+            yield Suspect(restart, f"It restarted at {at(restart)}", advice)
+    handled = [each for each in history.handled_by(server, shown, step) if not each.is_outdated]
+    if installs := [each for each in handled if each.call.is_snapshot]:
+        last, reply = installs[-1].call.last, installs[-1].last_event
+        advice = "keep the entries after a leader's snapshot exactly if the log has the snapshot's last entry"
+        yield Suspect(reply, f"At {at(reply)}, it got a snapshot up to index {last}", advice)
+    elif own := history.latest(SnapshotTaken, server, shown, step):
+        advice = (
+            "in snapshot(), keep the entries after the index, and the index and term of the last deleted one"
+        )
+        yield Suspect(own, f"At {at(own)}, its service made a snapshot up to index {own.index}", advice)
+    elif type(shown) is SnapshotApplied:
+        advice = "when you install a snapshot, take its last index and term, and drop a log that does not have them"
+        yield Suspect(shown, "", advice)
+    yield from _cuts(history, server, entry, step, [each for each in handled if each.call.is_append])
+
+
+def _cuts(
+    history: RunHistory, server: int, entry: KnownEntry, step: Event, handled: list[Handling]
+) -> Iterator[Suspect]:
+    """Yield the first save of a smaller state, with the request that the server was handling then."""
+    saves = [each for each in history.of(server, before=step) if type(each) is Persisted]
+    advice = "delete an entry only if a request has an entry of another term at that index"
+    shorter = [each for each in handled if each.accepted and (each.call.last or 0) < entry.index]
+    for before, save in pairwise(saves):
+        is_smaller = save.state_bytes <= before.state_bytes - AN_ENTRY_BYTES
+        is_compacted = save.snapshot_bytes not in (None, before.snapshot_bytes)
+        has_reason = is_compacted or any(
+            isinstance(e, SnapshotTaken | ServerCrashed) for e in history.of(server, before, save)
+        )
+        if is_smaller and save.at_ns > entry.shown.at_ns and not has_reason:
+            during = [
+                each
+                for each in handled
+                if history.line(each.delivery) < history.line(save) < history.line(each.last_event)
+            ]
+            if not during:
+                yield Suspect(
+                    save,
+                    f"At {at(save)}, its saved state shrank from {before.state_bytes} to {save.state_bytes} bytes",
+                    advice,
+                )
+                return
+            shorter = during
+            break
+    for each in shorter[-1:]:
+        how = (
+            f"accepted an AppendEntries that ends at index {each.call.last}"
+            if each.accepted
+            else "refused an AppendEntries, and saved a smaller state"
+        )
+        yield Suspect(each.last_event, f"At {at(each.last_event)}, it {how}", advice)

@@ -1,0 +1,222 @@
+"""A standstill between a leader and a follower: the exchange that repeats, and which side breaks a rule in it."""
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from raftkit.explain._cause import MANY, Absence, Cause, FailureContext, at, each_of
+from raftkit.explain._history import Handling, RunHistory
+from raftkit.explain._messages import outcome_text
+from raftkit.explain.from_trace._logs import contradicted_exchange
+from raftkit.explain.moments._traffic import load_text, streams
+from raftkit.model import SECOND
+from raftkit.model.paper_rules import AFTER_A_SNAPSHOT, GO_BACK
+from raftkit.support.text import listed
+from raftkit.trace import Applied, Event, Restored, RpcSent, SnapshotApplied, SnapshotTaken
+from raftkit.trace.messages import places_to_retry
+
+WINDOW_NS = 5 * SECOND
+"""How far back from the end one looks."""
+MOST_TOLD = 2
+"""Different exchanges of one loop."""
+
+
+AFTER_SUCCESS = "after a success, set next_index to prev_log_index + len(entries) + 1"
+
+
+def behind(history: RunHistory) -> list[int]:
+    """Return the living servers that have applied less than another one, the furthest behind first; else all."""
+    reached = {server: index for server, (index, _) in history.reached.items()}
+    lagging = [server for server in reached if reached[server] < max(reached.values())]
+    return sorted(lagging or reached, key=lambda server: (reached[server], server))
+
+
+def last_exchanges(history: RunHistory, follower: int) -> list[Handling]:
+    """Return what a follower has answered in the last seconds to its last leader, in that leader's last term."""
+    handled = [each for each in history.handled_by(follower) if not each.is_copy and not each.is_outdated]
+    handled = [each for each in handled if each.call.is_append or each.call.is_snapshot]
+    recent = [each for each in handled if each.call.request.at_ns >= history.end_ns - WINDOW_NS]
+    return [
+        each
+        for each in recent
+        if (each.call.source, each.call.term) == (recent[-1].call.source, recent[-1].call.term)
+    ]
+
+
+def lagging_follower(context: FailureContext) -> Iterator[Cause]:
+    """The exchange that keeps a follower behind."""
+    for follower in behind(context.history):
+        yield from _loop(context.history, follower)
+
+
+def flood(context: FailureContext) -> Iterator[Cause]:
+    """The exchange that a leader repeats without a pause."""
+    if type(context.last) is RpcSent:
+        yield from _loop(context.history, context.last.target)
+
+
+def busiest_sender(context: FailureContext) -> Iterator[Cause]:
+    """What was seen: the messages of which there were most."""
+    for calls in streams(context.history.calls)[:1]:
+        first = calls[0]
+        text = f"From {at(first.request)} on, S{first.source} sent S{first.target} {load_text(calls)}"
+        yield Cause("too_many_requests", (first.source, first.target), text, proofs=[first.request])
+
+
+def _loop(history: RunHistory, follower: int) -> Iterator[Cause]:
+    stuck: list[Handling] = []
+    matched = -1
+    for each in last_exchanges(history, follower):
+        if each.call.last is None or (each.accepted is None and each.call.is_append):
+            return
+        if each.call.is_append and each.accepted and each.call.last > matched:
+            matched, stuck = each.call.last, []  # progress
+        else:
+            stuck.append(each)
+    idle = [each for each in stuck if each.accepted and each.call.is_heartbeat]
+    stuck = [each for each in stuck if not (each.accepted and each.call.is_heartbeat)]
+    if len(stuck) < MANY or stuck[-1].last_event.at_ns < history.end_ns - SECOND:
+        return
+    leader, counts = stuck[0].call.source, Counter(map(_exchange, stuck + idle))
+    since = f"Since {at(stuck[0].call.request)}, S{leader} has sent S{follower}"
+    refusals = [each for each in stuck if each.call.is_append and not each.accepted]
+    repeated = [(exchange, count) for exchange, count in counts.most_common(MOST_TOLD) if count >= MANY]
+    yield from _slow_search(since, refusals)
+    if not repeated:
+        return
+    examples = [
+        next(each for each in reversed(stuck + idle) if _exchange(each) == exchange)
+        for exchange, _ in repeated
+    ]
+    loop = f"{since} the same again: " + ", and ".join(f"{what} {count:,} times" for what, count in repeated)
+    proofs = [each.last_event for each in examples]
+    for example in examples:
+        for cause in contradicted_exchange(history, example):
+            yield replace(
+                cause,
+                text=f"{cause.text}. This exchange repeats {counts[_exchange(example)]:,} times",
+                rule=GO_BACK,
+            )
+    cause = Cause("repeated_exchange", (leader, follower), loop, proofs=proofs, rule=GO_BACK)
+    snapshots = [each for each in history.handled_by(follower) if each.call.is_snapshot]
+    for each in snapshots[-1:]:
+        if each in stuck or (
+            each.call.answer and any(other.call.prev == each.call.last for other in refusals)
+        ):
+            yield from _with_snapshots(history, cause, each, is_repeated=each in stuck)
+    if refusals and len(idle) >= MANY and (idle[-1].call.last or 0) < (refusals[-1].call.prev or 0):
+        yield replace(
+            cause, advice=each_of("send the entries from next_index on, and leave none out", AFTER_SUCCESS)
+        )
+    elif refusals:
+        yield _with_refusals(
+            history, cause, min(refusals, key=lambda each: (-counts[_exchange(each)], each.call.prev or 0))
+        )
+    else:
+        yield replace(cause, advice=AFTER_SUCCESS)
+
+
+def _exchange(handling: Handling) -> str:
+    call = handling.call
+    what = (
+        f"the snapshot up to index {call.last}"
+        if call.is_snapshot
+        else f"AppendEntries with prev_log_index {call.prev}"
+    )
+    return f"{what} ({outcome_text(handling) or 'answered'})"
+
+
+def _slow_search(since: str, refusals: Sequence[Handling]) -> Iterator[Cause]:
+    places = sorted({each.call.prev or 0 for each in refusals})
+    if len(places) > 4 * MANY and len(places) > 0.8 * (places[-1] - places[0]):
+        call = refusals[0].call
+        yield Cause(
+            "slow_backing_up",
+            (call.source, call.target),
+            f"{since} {len(refusals):,} AppendEntries that were refused, for nearly every prev_log_index "
+            f"from {places[-1]} to {places[0]}",
+            "let the refusal say how far the leader must go back, and go back so far (Raft §5.3, last paragraphs)",
+            proofs=[each.last_event for each in refusals[-2:]],
+            rule=GO_BACK,
+        )
+
+
+def _with_snapshots(history: RunHistory, loop: Cause, got: Handling, *, is_repeated: bool) -> Iterator[Cause]:
+    """Either the follower does not install the snapshot, or the leader does not go on after it."""
+    leader, follower, index = got.call.source, got.call.target, got.call.last or 0
+    if history.has_own_indexes:
+        return
+
+    def reaches(event: Event) -> bool:
+        return isinstance(event, Applied | SnapshotApplied | Restored) and event.index >= index
+
+    yield replace(
+        loop,
+        name="snapshot_not_installed",
+        servers=(follower, leader),
+        text=f"{loop.text}. S{follower} got a snapshot up to index {index} at {at(got.delivery)}, but its service "
+        "has never got that index",
+        proofs=[*loop.proofs, got.delivery],
+        advice="install a leader's snapshot unless that index is committed here already, and give it to the service",
+        absences=[Absence(follower, reaches, history.restart(follower))],
+        rule=AFTER_A_SNAPSHOT,
+    )
+    if not is_repeated or history.reached.get(follower, (0,))[0] < index:
+        return
+    yield replace(
+        loop,
+        name="stuck_after_snapshot",
+        text=f"{loop.text}. The service of S{follower} has index {index} already",
+        advice=each_of(
+            "after the answer to a snapshot, set match_index to last_included_index, and next_index to one more",
+            "a refusal must not send the leader back into the snapshot" if len(loop.proofs) > 1 else "",
+        ),
+        proofs=[*loop.proofs, history.reached[follower][1]],
+        rule=AFTER_A_SNAPSHOT,
+    )
+
+
+def _with_refusals(history: RunHistory, loop: Cause, refusal: Handling) -> Cause:
+    """Say what else is known of a refusal, and name each side that can end the loop."""
+    call, prev = refusal.call, refusal.call.prev or 0
+    own = [
+        e
+        for e in history.of(call.target, before=refusal.reply)
+        if isinstance(e, SnapshotTaken | SnapshotApplied)
+    ]
+    if own and own[-1].index > prev and not history.has_own_indexes:
+        return replace(
+            loop,
+            text=f"{loop.text}. S{call.target} has a snapshot up to index {own[-1].index}",
+            advice=each_of(
+                "a follower can skip the entries that its snapshot has, and accept the rest",
+                "or the leader must move next_index past that snapshot",
+            ),
+            proofs=[*loop.proofs, own[-1]],
+        )
+    sent = [
+        each
+        for each in history.calls
+        if each.is_snapshot and (each.source, each.target, each.term) == (call.source, call.target, call.term)
+    ]
+    advice = [
+        "after a refusal, even of a heartbeat, the leader must change next_index, and no other step may undo that"
+    ]
+    advice.append("match_index must not pass what the follower has acknowledged")
+    acknowledged = [
+        each
+        for each in last_exchanges(history, call.target)
+        if each.accepted and (each.call.last or 0) > prev
+    ]
+    for each in acknowledged[-1:]:
+        text = f"{loop.text}. But S{call.target} has acknowledged index {each.call.last} at {at(each.last_event)}"
+        forward = "next_index must not fall below match_index + 1, and a retry must start from the present next_index"
+        return replace(loop, text=text, advice=forward, proofs=[*loop.proofs, each.last_event])
+    hints = places_to_retry(refusal.reply.reply) if refusal.reply else {}
+    if hints and min(hints.values()) > prev:
+        advice.append(f"{listed(hints)} must lead to another request than the refused one")
+    if sent and sent[-1].answer is None:
+        text = f"{loop.text}. The last snapshot was sent at {at(sent[-1].request)}, and no answer came"
+        advice.append("send a snapshot again until there is an answer")
+        return replace(loop, text=text, advice=each_of(*advice), proofs=[*loop.proofs, sent[-1].request])
+    return replace(loop, advice=each_of(*advice))

@@ -1,0 +1,149 @@
+"""Figure 2: a server saves its term, its vote and its log before it answers, and restores them with its snapshot."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from raftkit.explain._cause import (
+    Cause,
+    FailureContext,
+    Suspect,
+    at,
+    each_of,
+    no_event,
+    who,
+    with_suspects,
+)
+from raftkit.explain._history import Handling, RunHistory
+from raftkit.explain._known_log import log_before
+from raftkit.explain._messages import name_of
+from raftkit.trace import Applied, Event, Persisted, Restored, SaveFailed, SnapshotApplied, SnapshotTaken
+from raftkit.trace.messages import number
+
+LET_IT_RAISE = "do not catch the OSError of a save: a server must not go on as if it had saved"
+
+
+def unsaved_answer(context: FailureContext) -> Iterator[Cause]:
+    """A server granted a vote or acknowledged an entry, and had saved nothing since the request arrived."""
+    history, index, failure = context.history, context.index, context.failure
+    for server in failure.servers[:1]:
+        accepted = [each for each in history.handled_by(server) if each.accepted]
+        if index is None:
+            for each in accepted:
+                if each.call.is_ballot and failure.term in (None, each.call.term):
+                    yield _unsaved(
+                        history,
+                        each,
+                        each.delivery,
+                        "its vote",
+                        "record the vote, and save it before the reply",
+                    )
+            continue
+        for each in reversed(accepted):  # the last entry at the index counts
+            if each.call.is_append and (each.call.last or 0) >= index:
+                yield from _unsaved_entry(history, accepted, each, index)
+                break
+
+
+def _unsaved_entry(
+    history: RunHistory, accepted: list[Handling], last: Handling, index: int
+) -> Iterator[Cause]:
+    server = last.call.target
+    brought = [
+        (handling, number(call.entries().get(index), "term"))
+        for call in history.calls
+        if call.target == server and call.is_append and call.carries(index)
+        for handling in call.handlings
+        if handling.accepted is not False
+    ]
+    brought.sort(key=lambda each: history.line(each[0].delivery))
+    if not brought:
+        return
+    term = next((term for _, term in reversed(brought) if term is not None), None)
+    for first, _ in (each for each in brought if each[1] in (None, term)):
+        later = (each for each in accepted if history.line(each.last_event) > history.line(first.delivery))
+        if answer := next(
+            (each for each in later if each.call.is_append and (each.call.last or 0) >= index), None
+        ):
+            own = log_before(history, server, first.delivery).entry(index)
+            store = "replace a conflicting entry" if own and own.term != term else "append the new entries"
+            advice = each_of(
+                f"{store} before you answer with success",
+                "save before the reply, also if another thread has appended",
+            )
+            yield _unsaved(history, answer, first.delivery, f"index {index}", advice)
+            return
+
+
+def _unsaved(history: RunHistory, handling: Handling, arrival: Event, what: str, advice: str) -> Cause:
+    call, reply = handling.call, handling.last_event
+    text = f"{who(reply)}: it answered {name_of(call)} from S{call.source} before it had saved {what}"
+    if failed := history.latest(SaveFailed, call.target, arrival, reply):
+        text, advice = f"{text}. Its save had failed with an OSError at {at(failed)}", LET_IT_RAISE
+    proofs = [arrival, *([failed] if failed else [])]
+    absence = no_event(Persisted, call.target, arrival, reply)
+    return Cause("answer_before_save", (call.target, call.source), text, advice, reply, proofs, [absence])
+
+
+def unsaved_term(context: FailureContext) -> Iterator[Cause]:
+    """A server acted in a term that a copy of it, started from its saved state, does not have."""
+    history = context.history
+    for server in context.failure.servers[:1]:
+        for shown in [each for each in history.terms[server] if each.term == context.term][-1:]:
+            save = history.latest(Persisted, server, before=shown.by)
+            saved = f"Its last save before that was at {at(save)}" if save else "It had never saved anything"
+            text = f"{who(shown.by)}: it acted in term {shown.term}, but a restart loses this term. {saved}"
+            yield Cause("term_not_saved", (server,), text, step=shown.by, proofs=[save] if save else [])
+
+
+def wrong_first_index(context: FailureContext) -> Iterator[Cause]:
+    """After a restart, a server did not go on from its saved snapshot."""
+    history, step = context.history, context.last
+    if type(step) is not Applied or (restart := history.restart(step.server)) is None:
+        return
+    server, late = step.server, context.failure.findings.late_index
+    if late is not None and late.delay_ns is not None:
+        return
+    restored = next(
+        (
+            each
+            for each in history.all(Restored)
+            if (each.server, each.incarnation) == (server, step.incarnation)
+        ),
+        None,
+    )
+    kept = restored.index if restored else 0
+    had = f"with a snapshot up to index {kept}" if restored else "without a snapshot"
+    text = f"it applied index {step.index} first after its restart at {at(restart)}, {had}"
+    suspects = list(_lost_snapshot(history, server, restart, kept)) if step.index > kept else []
+    advice = ["after a restart, set last_applied to the snapshot's last index, or to 0"]
+    if suspects or restored:
+        advice = [
+            *([] if suspects else advice),
+            "save the log together with its own snapshot, in one call under the lock",
+        ]
+    cause = with_suspects("wrong_index_after_restart", step, text, suspects, advice, [restart])
+    yield replace(
+        cause, absences=[no_event(kind, server, restart, step) for kind in (Applied, SnapshotApplied)]
+    )
+
+
+def _lost_snapshot(history: RunHistory, server: int, restart: Event, kept: int) -> Iterator[Suspect]:
+    """Yield the newest snapshot that a server had before a restart, if it has lost that."""
+    before = history.of(server, before=restart)
+    snapshots = [
+        event for event in before if isinstance(event, SnapshotTaken | SnapshotApplied) and event.index > kept
+    ]
+    if not snapshots:
+        return
+    newest = max(snapshots, key=lambda event: event.index)
+    sizes = [event.snapshot_bytes for event in before if type(event) is Persisted]
+    text = f"At {at(newest)}, it had a snapshot up to index {newest.index}"
+    if newest.bytes in sizes:
+        advice = "never replace the saved snapshot by an older one, or by none"
+        yield Suspect(newest, f"{text}, and it saved one of that size", advice)
+        return
+    yield Suspect(
+        newest, f"{text}, which it never saved", "save a snapshot before the log is saved without its entries"
+    )
+    if failed := history.latest(SaveFailed, server, snapshots[0], restart):
+        yield Suspect(failed, f"At {at(failed)}, a save failed with an OSError", LET_IT_RAISE)

@@ -1,0 +1,232 @@
+"""Raft §5.2: a server becomes a candidate when it has not heard its leader for an election timeout, and only then."""
+
+from collections.abc import Callable, Iterator
+from itertools import pairwise
+from statistics import median
+
+from raftkit.explain._cause import (
+    MANY,
+    Absence,
+    Cause,
+    FailureContext,
+    at,
+    each_of,
+    no_event,
+    no_request,
+    who,
+)
+from raftkit.explain._history import Call, Handling, RunHistory
+from raftkit.model import MS, SECOND
+from raftkit.model.paper_rules import ELECTION
+from raftkit.trace import (
+    Event,
+    FaultBegan,
+    RpcReplied,
+    RpcSent,
+    ServerCrashed,
+    ServerCreated,
+    Started,
+    StateRead,
+)
+from raftkit.trace.early_elections import TOO_SOON_NS
+
+WINDOW_NS = 10 * SECOND
+"""How far back from the end early elections are counted."""
+RARE_NS = 250 * MS
+"""The lab allows ten heartbeats a second, and expects a new leader within 5 s."""
+SHORT_NS = 400 * MS
+"""The lab's heartbeats are 100 ms apart, and may be late or lost."""
+TOO_LONG_NS = 2 * SECOND
+"""No election timeout is as long, where a new leader has to come within 5 s."""
+ENDED = 3
+"""After so many usual pauses without a heartbeat, heartbeats have ended."""
+
+LONGER = "choose each election timeout anew, at random from 0.5 to 1 s"
+
+
+def _interruptions(history: RunHistory) -> Iterator[tuple[Call, Handling]]:
+    """Yield the first request of each term's first candidate, with its last reply to the leader of the term before."""
+    if any(call.kind is None or (call.is_vote and not call.is_ballot) for call in history.calls):
+        return  # a PreVote, or a leader's wish that another server takes over, has rules of its own
+    newest = -1
+    for call in history.calls:
+        if call.is_ballot and call.term is not None and call.term > newest:
+            before, newest = newest, call.term
+            for event in reversed(history.of(call.source, before=call.request)):
+                handling = history.handling_of(event) if type(event) is RpcReplied else None
+                if type(event) is ServerCreated or (handling and handling.call.is_vote and handling.accepted):
+                    break
+                if handling and not handling.call.is_vote and handling.term == handling.call.term:
+                    if before <= (handling.term or 0) < call.term:
+                        yield call, handling
+                    break
+
+
+def _usual_pause(history: RunHistory) -> float | None:
+    """The median time between two heartbeats of one leader to one follower."""
+    last: dict[tuple[int, int, int | None], Call] = {}
+    pauses = []
+    for call in history.calls:
+        if call.is_append:
+            way = call.source, call.target, call.term
+            if way in last and last[way].is_heartbeat and call.is_heartbeat:
+                pauses.append(call.request.at_ns - last[way].request.at_ns)
+            last[way] = call
+    return median(pauses) if pauses else None
+
+
+def _gap(ballot: Call, heard: Handling) -> int:
+    return ballot.request.at_ns - heard.last_event.at_ns
+
+
+def _candidate_after(ballot: Call, heard: Handling) -> str:
+    what = (
+        "it had refused a request"
+        if heard.accepted is False
+        else "a heartbeat"
+        if heard.call.is_heartbeat
+        else "a request"
+    )
+    return (
+        f"{who(ballot.request)}: it became a candidate in term {ballot.term}, {round(_gap(ballot, heard) / MS)} ms "
+        f"after {what} from its leader S{heard.call.source}"
+    )
+
+
+def _too_early(ballot: Call, heard: Handling, more: str = "") -> Cause:
+    even = "even if you refuse it" if heard.accepted is False else "heartbeats too"
+    return Cause(
+        "early_candidate",
+        (ballot.source, heard.call.source),
+        _candidate_after(ballot, heard) + more,
+        each_of(f"each AppendEntries of the current term must restart the election timer, {even}", LONGER),
+        ballot.request,
+        [heard.last_event],
+        rule=ELECTION,
+    )
+
+
+def _early(history: RunHistory) -> list[tuple[Call, Handling]]:
+    """The candidates that did not wait until the next heartbeat was due; those after an accepted request last."""
+    limit = min(TOO_SOON_NS, _usual_pause(history) or TOO_SOON_NS)
+    return sorted(
+        (each for each in _interruptions(history) if _gap(*each) < limit),
+        key=lambda each: bool(each[1].accepted),
+    )
+
+
+def early_candidate(context: FailureContext) -> Iterator[Cause]:
+    """A server became a candidate just after it had heard its leader."""
+    for each in _early(context.history)[-1:]:
+        yield _too_early(*each)
+
+
+def early_candidates(context: FailureContext) -> Iterator[Cause]:
+    """The same, again and again in the last seconds."""
+    history = context.history
+    early = [each for each in _early(history) if each[0].request.at_ns >= history.end_ns - WINDOW_NS]
+    if len(early) >= MANY:
+        yield _too_early(
+            *early[-1], f". In the last {WINDOW_NS // SECOND} s, {len(early)} elections began so early"
+        )
+
+
+def needless_term(context: FailureContext) -> Iterator[Cause]:
+    """The first candidate after the term that a suite's check expects had no time to miss its leader."""
+    history, terms = context.history, context.failure.findings.compared_terms
+    if len(set(terms)) < 2:
+        return
+    ballot = next((call for call in history.calls if call.is_ballot and (call.term or 0) > min(terms)), None)
+    if ballot is None:
+        return
+    for first, heard in _interruptions(history):
+        if first is ballot and _gap(ballot, heard) < SHORT_NS:
+            yield _too_early(ballot, heard)
+    created = history.latest(ServerCreated, ballot.source, before=ballot.request)
+    if created and (waited_ns := ballot.request.at_ns - created.at_ns) < SHORT_NS:
+        text = f"{who(ballot.request)}: it became a candidate only {round(waited_ns / MS)} ms after its start"
+        yield Cause(
+            "early_candidate", (ballot.source,), text, LONGER, ballot.request, [created], rule=ELECTION
+        )
+
+
+def silent_leader(context: FailureContext) -> Iterator[Cause]:
+    """A follower became a candidate, and its living leader had sent it nothing since their last exchange."""
+    history = context.history
+    if history.all(FaultBegan):
+        return
+    usual_ns = _usual_pause(history)
+    for ballot, heard in reversed(list(_interruptions(history))):
+        leader, gap_ns = heard.call.source, _gap(ballot, heard)
+        if ballot.request.at_ns < history.end_ns - WINDOW_NS - TOO_LONG_NS:
+            return
+        sent = [
+            call
+            for call in history.calls
+            if call.source == leader and call.request.at_ns < ballot.request.at_ns
+        ]
+        since_ns = heard.call.request.at_ns - ENDED * (usual_ns or RARE_NS)
+        answering = {call.target for call in sent if call.answer and call.answer.at_ns >= since_ns}
+        if not history.quorum.is_majority({leader, *answering}):
+            continue  # a leader may end its heartbeats if no majority answers
+        text = f"{_candidate_after(ballot, heard)}. S{leader} was running, but had sent it nothing since"
+        text += f". Heartbeats come about every {round(usual_ns / MS)} ms" if usual_ns else ""
+        advice = [LONGER]
+        if gap_ns >= RARE_NS and (usual_ns is None or usual_ns >= RARE_NS or gap_ns >= ENDED * usual_ns):
+            advice = ["a leader must send each follower a heartbeat every 0.1 s, for as long as it leads"]
+            if any(not call.answer and call.request.at_ns >= heard.call.request.at_ns for call in sent):
+                advice.append(
+                    "send to each follower in its own thread: call() takes up to 7 s if no reply comes"
+                )
+        span = heard.call.request, ballot.request
+        absences = [
+            no_request(history, leader, _is_to(ballot.source), *span),
+            no_event(ServerCrashed, leader, *span),
+            Absence(leader, _denies_leading, *span),
+        ]
+        yield Cause(
+            "silent_leader",
+            (leader, ballot.source),
+            text,
+            each_of(*advice),
+            ballot.request,
+            [heard.last_event],
+            absences,
+            ELECTION,
+        )
+
+
+def _is_to(server: int) -> Callable[[Call], bool]:
+    return lambda call: call.target == server
+
+
+def _denies_leading(event: Event) -> bool:
+    return (type(event) is StateRead and not event.leader) or (type(event) is Started and not event.accepted)
+
+
+def waiting_for_old_leader(context: FailureContext) -> Iterator[Cause]:
+    """A server refuses a leader of an earlier term again and again, and does not become a candidate."""
+    history = context.history
+    for server in sorted(history.reached):
+        refusals: list[Handling] = []
+        for event in reversed(history.of(server)):
+            handling = history.handling_of(event) if type(event) is RpcReplied else None
+            if handling and handling.call.is_append and handling.is_outdated and not handling.accepted:
+                refusals.insert(0, handling)
+            elif isinstance(event, RpcSent | ServerCreated) or (
+                handling and (handling.accepted or not handling.call.is_vote)
+            ):
+                break  # its timer has begun anew
+        moments = [*(each.last_event.at_ns for each in refusals), history.end_ns]
+        if moments[-1] - moments[0] >= TOO_LONG_NS and all(b - a < SECOND // 2 for a, b in pairwise(moments)):
+            first = refusals[0]
+            yield Cause(
+                "timer_restarted_by_old_leader",
+                (server, first.call.source),
+                f"Since {at(first.last_event)}, S{server} has refused {len(refusals)} AppendEntries of the old term "
+                f"{first.call.term}. It has heard no other leader, and has not become a candidate",
+                "restart the election timer only for a leader of the current term, or when you grant a vote",
+                proofs=[first.last_event, refusals[-1].last_event],
+                absences=[no_event(RpcSent, server, first.last_event)],
+                rule=ELECTION,
+            )

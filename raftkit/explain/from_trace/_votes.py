@@ -1,0 +1,180 @@
+"""Raft §5.2: a server has one vote in a term, and a leader needs the votes of a majority."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from raftkit.explain._cause import Cause, FailureContext, Suspect, at, no_request, who, with_suspects
+from raftkit.explain._history import Call, RunHistory
+from raftkit.model import MS, CopyReply, Failure
+from raftkit.trace import Event, Persisted, RpcSent, Started, StateRead
+from raftkit.trace.causality import server_of
+from raftkit.trace.messages import is_pre_vote
+
+KEEP_VOTE = "clear voted_for only when current_term grows, and not when the role changes"
+SET_VOTE = "test and set voted_for before each vote"
+KEEP_TERM = "never lower current_term"
+COUNT = "count only votes that were granted in this term, and lead only with more than half of all servers"
+
+
+def second_vote(context: FailureContext) -> Iterator[Cause]:
+    """A server voted for two candidates in the failure's term."""
+    history, term = context.history, context.term
+    votes: list[tuple[Event, int, int]] = []  # each with its voter and its candidate
+    for call in history.calls:
+        if call.is_ballot and call.term == term:
+            votes.append((call.request, call.source, call.source))
+            votes += [(each.last_event, call.target, call.source) for each in call.handlings if each.accepted]
+    firsts: dict[int, tuple[Event, int]] = {}
+    for vote, voter, candidate in sorted(votes, key=lambda each: history.line(each[0])):
+        first, chosen = firsts.setdefault(voter, (vote, candidate))
+        if chosen != candidate:
+            whom, earlier = ("itself" if each == voter else f"S{each}" for each in (candidate, chosen))
+            text = f"it voted for {whom} in term {term}, but had voted for {earlier} at {at(first)}"
+            suspects = list(_between_votes(history, voter, first, vote, term or 0))
+            is_zero = (
+                "test `voted_for is None`: `not voted_for` is also true for server 0" if chosen == 0 else ""
+            )
+            advice = [is_zero] if suspects else [SET_VOTE, KEEP_VOTE, is_zero, KEEP_TERM * (chosen == voter)]
+            yield with_suspects("second_vote", vote, text, suspects, advice, [first])
+
+
+def _between_votes(
+    history: RunHistory, voter: int, first: Event, second: Event, term: int
+) -> Iterator[Suspect]:
+    between = history.of(voter, first, second)
+    if restart := history.restart(voter, first, second):
+        advice = "save current_term and voted_for at each change, and read both back"
+        yield Suspect(restart, f"It restarted at {at(restart)}", advice)
+    handling = history.handling_of(second)
+    if handling and history.line(handling.delivery) < history.line(first):
+        advice = "test and set voted_for under one lock, and do not release the lock in between"
+        yield Suspect(handling.delivery, "The second request had arrived before the first vote", advice)
+    for shown in history.terms[voter]:
+        if shown.term < term and type(shown.by) is StateRead and any(shown.by is event for event in between):
+            yield Suspect(shown.by, f"At {at(shown.by)}, it was in term {shown.term}", KEEP_TERM)
+            break
+    for event in reversed(between):
+        if type(event) is RpcSent and is_pre_vote(event):
+            yield Suspect(event, f"It began a PreVote at {at(event)}", f"{KEEP_VOTE} or a PreVote begins")
+            break
+
+
+def first_claims(history: RunHistory, term: int) -> dict[int, Event]:
+    """Return by server the first event in which it acts as the leader of a term."""
+    claims: list[Event] = [call.request for call in history.calls if call.is_append and call.term == term]
+    claims += [event for event in history.starts if event.term == term]
+    claims += [event for event in history.all(StateRead) if event.leader and event.term == term]
+    first: dict[int, Event] = {}
+    for claim in sorted(claims, key=history.line):
+        first.setdefault(server_of(claim) or 0, claim)
+    return first
+
+
+def leader_without_votes(context: FailureContext) -> Iterator[Cause]:
+    """A server acted as the leader of the failure's term before a majority had voted for it."""
+    history, term = context.history, context.term
+    if term is None:
+        return
+    for server, claim in first_claims(history, term).items():
+        ballots = [call for call in history.calls if call.source == server and call.is_ballot]
+        ballots = [call for call in ballots if history.line(call.request) < history.line(claim)]
+        how = "said that it leads" if type(claim) is StateRead else "acted as leader of"
+        if any(call.term == term for call in ballots):
+            yield from _too_few_votes(history, server, term, claim, f"it {how} term {term}", ballots)
+        else:
+            yield _never_asked(history, server, term, claim, f"it {how} term {term}")
+
+
+def _never_asked(history: RunHistory, server: int, term: int, claim: Event, text: str) -> Cause:
+    before = history.of(server, before=claim)
+    suspects, advice = [], ["begin each election with no votes but the candidate's own", COUNT]
+    if news := next((event for event in before if history.term_heard(event) == term), None):
+        gap = f"{(claim.at_ns - news.at_ns) / MS:,.1f} ms"
+        stop = "a server that adopts a later term must become a follower"
+        suspects = [Suspect(news, f"A message with term {term} had arrived {gap} earlier", stop)]
+        advice = [
+            "test role and term under the lock, each time before a thread takes office, appends or builds a request"
+        ]
+    text += ", but had not asked for votes in that term"
+    cause = with_suspects("leader_without_election", claim, text, suspects, advice, [])
+
+    def asks(call: Call) -> bool | None:
+        if call.is_append or call.is_snapshot or is_pre_vote(call.request):
+            return False
+        return None if call.term is None else call.term == term
+
+    return replace(cause, absences=[no_request(history, server, asks, before=claim)])
+
+
+def _too_few_votes(
+    history: RunHistory, server: int, term: int, claim: Event, text: str, ballots: list[Call]
+) -> Iterator[Cause]:
+    stood = next(call.request for call in ballots if call.term == term)
+    came = [
+        (call, call.answer)
+        for call in ballots
+        if call.answer and history.line(stood) < history.line(call.answer) < history.line(claim)
+    ]
+    votes = [(call.target, answer) for call, answer in came if call.accepted and call.term == term]
+    voters = [voter for voter, _ in votes]
+    if history.quorum.is_majority({server, *voters}) or any(call.accepted is None for call, _ in came):
+        return
+    suspects = {}
+    for call, answer in came:
+        if not call.accepted:
+            fact, advice = (
+                f"A refusal from S{call.target} had arrived",
+                "count a reply only if it grants the vote",
+            )
+        elif call.term != term:
+            fact = f"The vote of S{call.target} from the earlier term {call.term} had arrived late"
+            advice = "ignore a vote if current_term has changed since you asked for it"
+        elif voters.count(call.target) > 1:
+            fact, advice = (
+                f"The vote of S{call.target} had arrived {voters.count(call.target)} times",
+                "count each voter once",
+            )
+        else:
+            continue
+        suspects[advice] = Suspect(answer, fact, advice)
+    more = [] if suspects else [COUNT]
+    if isinstance(claim, StateRead | Started):
+        more.append(
+            f"{'start()' if type(claim) is Started else 'get_state()'} must not take a candidate for a leader"
+        )
+    text += f" with {len({server, *voters})} of {history.size} votes, its own included"
+    yield with_suspects(
+        "too_few_votes", claim, text, [*suspects.values()], more, [stood, *(a for _, a in votes)]
+    )
+
+
+def vote_not_kept(context: FailureContext) -> Iterator[Cause]:
+    """A copy of a voter has voted for a rival after the run. The failure says how; this is the vote in the run."""
+    history, vote = context.history, context.last
+    if vote is not None and (handling := history.handling_of(vote)):
+        voter = handling.call.target
+        save = history.latest(Persisted, voter, handling.delivery, vote)
+        yield Cause(
+            "vote_not_kept",
+            (voter,),
+            who(vote),
+            context.failure.advice,
+            vote,
+            [save] if save else [],
+            is_bare=True,
+        )
+
+
+def vote_of_copy(failure: Failure) -> CopyReply | None:
+    """Return the second vote, which a copy of the voter gave after the run; None for other failures."""
+    vote = failure.findings.second_vote
+    if vote is None:
+        return None
+    voter, candidate, rival = failure.servers
+    start = (
+        f"S{voter} restarted with its saved state"
+        if vote.after_restart
+        else f"S{voter} voted for S{candidate} again"
+    )
+    text = f"{start}. Then S{rival} asked it for a vote in term {failure.term}, and S{voter} voted for S{rival} too"
+    return CopyReply(server=voter, peer=rival, text=text)

@@ -1,0 +1,97 @@
+"""Describes the traffic: which server sent what, how often, and what became of it."""
+
+from bisect import bisect_right
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+
+from raftkit.explain._history import Call, RunHistory
+from raftkit.explain._messages import name_of
+from raftkit.explain.moments._servers import step_of
+from raftkit.model import MS, SECOND, ExplanationStep
+from raftkit.trace import RpcFailed
+
+MOST = 6
+WORTH = 10
+"""A sender with less than a tenth of the busiest sender's traffic is not listed."""
+SOON_NS = 1 * MS
+"""What is sent so soon after an answer is sent because of it."""
+WINDOW_NS = 5 * SECOND
+"""How far back from the end the messages to followers are told."""
+
+
+def streams(calls: Iterable[Call]) -> list[list[Call]]:
+    """Return the calls by sender, receiver and method; the largest groups first, and only these."""
+    groups: dict[tuple[int, int, str], list[Call]] = defaultdict(list)
+    for call in calls:
+        groups[call.source, call.target, call.request.method].append(call)
+    return [groups[way] for way in sorted(groups, key=lambda way: (-len(groups[way]), way))[:MOST]]
+
+
+def busiest(history: RunHistory) -> list[ExplanationStep]:
+    """Tell the busiest senders by method and target: their pace, their load, and what triggers them."""
+    top = streams(history.calls)
+    return _steps(history, [(calls, load_text(calls)) for calls in top if WORTH * len(calls) >= len(top[0])])
+
+
+def followers(history: RunHistory, index: int | None, follower: int | None) -> list[ExplanationStep]:
+    """Tell what was sent to a follower, or to all of them, in the last seconds."""
+    recent = (call for call in history.calls if call.request.at_ns >= history.end_ns - WINDOW_NS)
+    top = streams(call for call in recent if call.is_append and follower in (None, call.target))
+    return _steps(history, [(calls, _outcome_text(calls, index)) for calls in top])
+
+
+def _steps(history: RunHistory, texts: Iterable[tuple[Sequence[Call], str]]) -> list[ExplanationStep]:
+    steps = (
+        step_of(history, calls[0].request, f"until the end: {text}", (calls[0].source, calls[0].target))
+        for calls, text in texts
+    )
+    return sorted(steps, key=lambda step: step.line)
+
+
+def load_text(calls: Sequence[Call]) -> str:
+    """Say how many calls of one kind there were, how large, and how fast."""
+    count, first = len(calls), calls[0]
+    parts = [f"{count:,} {name_of(first)}, {sum(call.request.bytes for call in calls):,} bytes"]
+    if count > 1:
+        parts.append(f"one every {(calls[-1].request.at_ns - first.request.at_ns) / (count - 1) / MS:.1f} ms")
+    if empty := sum(call.is_heartbeat for call in calls):
+        parts.append("all without entries" if empty == count else f"{empty:,} without entries")
+    ends = sorted(call.end.at_ns for call in calls if call.end)
+    sent = (call.request.at_ns for call in calls)
+    at_once = sum(bisect_right(ends, at_ns) > bisect_right(ends, at_ns - SOON_NS - 1) for at_ns in sent)
+    if 2 * at_once > count:
+        parts.append(f"{at_once:,} of them immediately after the previous call had ended")
+    if again := _sent_again(calls):
+        parts.append(f"{again:,} with entries that S{first.target} had already acknowledged")
+    return "; ".join(parts)
+
+
+def _sent_again(calls: Sequence[Call]) -> int:
+    moments = [(call.request.at_ns, False, call) for call in calls if not call.is_heartbeat]
+    moments += [(call.answer.at_ns, True, call) for call in calls if call.answer and call.accepted]
+    acknowledged = again = 0
+    for _, is_answer, call in sorted(moments, key=lambda moment: moment[:2]):
+        if is_answer:
+            acknowledged = max(acknowledged, call.last or 0)
+        elif call.prev is not None:
+            again += call.prev < acknowledged
+    return again
+
+
+def _outcome_text(calls: Sequence[Call], index: int | None) -> str:
+    parts = [f"{len(calls):,} {name_of(calls[0])}"]
+    if places := sorted({call.prev for call in calls if call.prev is not None}):
+        parts.append(f"after index {places[0]}" + (f" to {places[-1]}" if len(places) > 1 else ""))
+        parts.append(f"{sum(call.is_heartbeat for call in calls):,} without entries")
+        if index is not None:
+            parts.append(f"{sum(bool(call.carries(index)) for call in calls) or 'none'} with index {index}")
+    ends = {
+        "accepted": sum(call.accepted is True for call in calls),
+        "refused": sum(call.accepted is False for call in calls),
+        "failed": sum(type(call.end) is RpcFailed for call in calls),
+    }
+    if outcomes := ", ".join(f"{count:,} {how}" for how, count in ends.items() if count):
+        parts.append(outcomes)
+    elif not any(call.answer for call in calls):
+        parts.append("none answered")
+    return "; ".join(parts)

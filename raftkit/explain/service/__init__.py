@@ -1,0 +1,149 @@
+"""Explains the failure of a key/value service. It follows one call of a clerk, or else one server's service."""
+
+from dataclasses import replace
+
+from raftkit.explain._cause import Cause, FailureContext, at
+from raftkit.explain._finders import NO_CAUSE, find_cause
+from raftkit.explain.moments._servers import step_of
+from raftkit.explain.service._operations import Operation, operations_of, reached
+from raftkit.explain.service._waiting import stuck_call
+from raftkit.explain.service._wrong_answers import wrong_answer
+from raftkit.explain.value_text import format_value
+from raftkit.model import ExplanationStep, Layer, machine_name
+from raftkit.model.failure_kinds import Trait, has_trait
+from raftkit.model.paper_rules import SERVICE_DUTIES
+from raftkit.trace import (
+    Applied,
+    Event,
+    Persisted,
+    Raised,
+    Restored,
+    ServerCreated,
+    SnapshotApplied,
+    SnapshotTaken,
+    Started,
+)
+
+__all__ = ["BEYOND_RAFT", "follow"]
+
+BEYOND_RAFT = {
+    "handler_not_woken": "Raft has given the command to the service, at the index that it had promised",
+    "clerk_stopped": "the clerk waits for no server",
+    "unreachable_server": "the clerk asks only a server that it cannot reach",
+    "denied_retry": "Raft has committed an earlier try of this Put, at the index that it had promised",
+}
+"""Causes that no Raft can have a part in, and why."""
+LAST_STEPS = 6
+LAST_ARRIVALS = 3
+_SERVICE_EVENTS = (Started, Applied, SnapshotApplied, SnapshotTaken, Restored, ServerCreated)
+_TEST_RAFT = "test the Raft alone: `raftkit stress 2A 2B 2C 2D` and `raftkit chaos` look inside it"
+
+
+def follow(context: FailureContext) -> tuple[Cause, list[ExplanationStep]]:
+    """Return the cause of a failure, and what led to it."""
+    failure, history = context.failure, context.history
+    assert failure.blame is not None
+    operations = operations_of(history)
+    shown = [operations[number] for number in failure.findings.operations if number in operations]
+    blocked = next(iter(shown), None)
+    cause, followed = NO_CAUSE, [blocked] if blocked else []
+    if blocked is None:
+        cause = _of_server(context)
+    elif blocked.returned is None:
+        cause = stuck_call(blocked)
+    else:
+        others = [each for each in shown if each is not blocked and each.called.value]
+        causes = wrong_answer(blocked, shown, list(operations.values()))
+        cause, write = next(causes, (NO_CAUSE, blocked if blocked.called.value or not others else others[-1]))
+        followed = list(dict.fromkeys((write, blocked)))
+    moments = _story(context, cause, followed, list(operations.values()))
+    return _in_raft(context, cause) if failure.blame.layer is Layer.RAFT else cause, moments
+
+
+def _story(
+    context: FailureContext, cause: Cause, followed: list[Operation], every: list[Operation]
+) -> list[ExplanationStep]:
+    history, servers = context.history, context.failure.servers
+    events = cause.events
+    if not followed and servers:
+        own = [each for each in history.of(servers[0]) if isinstance(each, _SERVICE_EVENTS)]
+        events += own[-1:] if cause.proofs else own[-LAST_STEPS:]
+    steps = {history.line(event): step_of(history, event, _text(event)) for event in events}
+    steps = {line: step for line, step in steps.items() if step.text}
+    steps |= {step.line: step for operation in followed for step in operation.story()}
+    if not followed and servers and not cause.proofs:
+        steps |= {step.line: step for step in _last_arrivals(every, servers[0])}
+    return [*(operation.summary() for operation in followed[:1]), *(steps[line] for line in sorted(steps))]
+
+
+def _last_arrivals(operations: list[Operation], server: int) -> list[ExplanationStep]:
+    """The last requests that a server has got from clerks: its handlers may have failed at them."""
+    steps = [
+        ExplanationStep(
+            text=operation.arrival_text(request),
+            at_ns=request.delivery.at_ns,
+            line=operation.history.line(request.delivery),
+            is_about_message=True,
+        )
+        for operation in operations
+        for request in operation.requests
+        if request.delivery and request.server == server
+    ]
+    return sorted(steps, key=lambda step: step.line)[-LAST_ARRIVALS:]
+
+
+def _text(event: Event) -> str:
+    """Commands of a service are long, and differ late."""
+    if type(event) is Started:
+        return f"S{event.server} started a command at index {event.index}: {format_value(event.command)}"
+    if type(event) is Applied:
+        return f"S{event.server}'s service got index {event.index}: {format_value(event.command)}"
+    return ""
+
+
+def _in_raft(context: FailureContext, cause: Cause) -> Cause:
+    """Advice about the service would mislead. If nothing was committed any more, Raft's own causes apply."""
+    if context.failure.kind == "CallNeverReturned":
+        kind = "NoLeader" if cause.name == "nothing_started" else "NothingCommits"
+        found = find_cause(replace(context, failure=replace(context.failure, kind=kind)))
+        cause = found if found.text else replace(cause, advice="")
+        return replace(cause, advice=cause.advice or _TEST_RAFT)
+    return cause if cause.is_bare else replace(cause, advice=_TEST_RAFT)
+
+
+def _of_server(context: FailureContext) -> Cause:
+    failure, history = context.failure, context.history
+    if has_trait(failure.kind, Trait.SAFETY):
+        text = "the service has made a correct Raft break this rule"
+        return Cause("raft_misused", (), text, SERVICE_DUTIES.look, rule=SERVICE_DUTIES)
+    if not failure.servers:
+        return NO_CAUSE
+    server = failure.servers[0]
+    if failure.kind == "ServiceStateTooLarge":
+        return _state_too_large(context, server)
+    if raised := history.latest(Raised, server):
+        text = f"{machine_name(server, history.size)} at {at(raised)}"
+        exception = failure.findings.exception
+        is_lost = server >= history.size and exception is not None and "'NoneType'" in exception.message
+        advice = "call() returns None if a message was lost: try the next server then" if is_lost else ""
+        return Cause("exception", (server,), text, advice, raised, is_bare=True)
+    return NO_CAUSE
+
+
+def _state_too_large(context: FailureContext, server: int) -> Cause:
+    history = context.history
+    saved, taken = history.latest(Persisted, server), history.latest(SnapshotTaken, server)
+    last = reached(history, server)
+    if saved is None or last is None:
+        return NO_CAUSE
+    text = f"S{server}'s service has got the log up to index {last}, and "
+    text += (
+        f"last called snapshot() for index {taken.index}, at {at(taken)}"
+        if taken
+        else "has never called snapshot()"
+    )
+    got = [each for each in history.of(server, taken) if type(each) is Applied]
+    advice = "compare the size of Raft's state with the limit after every command, also after one that changes nothing"
+    if len(got) < LAST_STEPS:  # the service has had no reason for another snapshot
+        advice = "see what Raft still saves: entries that are not committed, or that a snapshot covers"
+    return Cause("state_too_large", (server,), text, advice, proofs=[saved, *filter(None, [taken])])

@@ -1,0 +1,256 @@
+"""The calls of clerks, each with its requests and with what Raft did with its command.
+
+Commands are the user's own structures. A write is found in them by its value, which no other call has. A read has no
+such value, so only its requests and their answers are known.
+"""
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any
+
+from raftkit.explain._cause import at
+from raftkit.explain._history import RunHistory
+from raftkit.explain.value_text import format_value
+from raftkit.linearizability import without_padding
+from raftkit.model import ExplanationStep
+from raftkit.support.text import listed, pluralize, shorten
+from raftkit.trace import (
+    Applied,
+    Event,
+    OperationCalled,
+    OperationReturned,
+    Restored,
+    RpcAnswered,
+    RpcDelivered,
+    RpcFailed,
+    RpcReplied,
+    RpcSent,
+    ServerCreated,
+    SnapshotApplied,
+    Started,
+)
+
+LONGEST_VALUE = 60
+MOST_LISTED = 4
+"""Indexes in a sentence, and attempts in a story."""
+
+
+@dataclass(slots=True, eq=False)
+class Request:
+    """An RPC of a clerk."""
+
+    sent: RpcSent
+    delivery: RpcDelivered | None = None
+    reply: RpcReplied | None = None
+    end: RpcAnswered | RpcFailed | None = None
+
+    @property
+    def server(self) -> int:
+        return self.sent.target
+
+    @property
+    def answer(self) -> RpcReplied | None:
+        """The reply, if the clerk got it."""
+        return self.reply if type(self.end) is RpcAnswered else None
+
+
+@dataclass(eq=False)
+class Operation:
+    """A call of a clerk, and the requests that the clerk sent during it."""
+
+    history: RunHistory
+    called: OperationCalled
+    returned: OperationReturned | None = None
+    requests: list[Request] = field(default_factory=list)
+
+    def __str__(self) -> str:
+        return f"{self.clerk}'s {self.call}"
+
+    @property
+    def clerk(self) -> str:
+        return f"C{self.called.client}"
+
+    @property
+    def call(self) -> str:
+        """``append(k, 'x')``; with the version, if the data model has one."""
+        called = self.called
+        arguments = (
+            called.key,
+            called.value and value_text(called.value),
+            called.expected and f"version {called.expected}",
+        )
+        return f"{called.kind}({', '.join(filter(None, arguments))})"
+
+    @property
+    def value_read(self) -> str:
+        """What a Get has returned; empty for any other call."""
+        result = self.returned.result if self.returned and self.called.kind == "get" else ""
+        return str(result[0] if isinstance(result, list) else result)
+
+    @property
+    def last_answer(self) -> RpcReplied | None:
+        """The last reply that reached the clerk during the call."""
+        end = self.history.line(self.returned) if self.returned else len(self.history.events)
+        got = [
+            each for each in self.requests if each.answer and each.end and self.history.line(each.end) < end
+        ]
+        return max(got, key=lambda each: self.history.line(each.end or each.sent)).answer if got else None
+
+    def count_in(self, text: str) -> int:
+        """Return how often a text has the value of this write."""
+        value = self.called.value.rstrip("-")  # the trace may have cut the padding
+        return text.count(value) if value else 0
+
+    @cached_property
+    def starts(self) -> list[Started]:
+        """Where leaders accepted its command."""
+        return [each for each in self.history.starts if self.count_in(str(each.command))]
+
+    @cached_property
+    def commits(self) -> dict[int, Applied]:
+        """By each index that has its command: the first time that a service got it."""
+        first = self.history.first_applied
+        return {index: first[index] for index in sorted(first) if self.count_in(str(first[index].command))}
+
+    def ended_before(self, event: Event) -> bool:
+        """Whether it had returned before an event."""
+        return self.returned is not None and self.history.line(self.returned) < self.history.line(event)
+
+    def summary(self) -> ExplanationStep:
+        """Say in one sentence to whom it was sent, and where it was started and committed."""
+        text = f"{self} was sent {targets_text(self.requests)}"
+        if self.starts or self.commits:
+            text += f"; started at {indexes_text([each.index for each in self.starts])}"
+            text += f"; committed at {indexes_text(list(self.commits))}"
+        return ExplanationStep(text=text)
+
+    def story(self) -> list[ExplanationStep]:
+        """Tell its call, the attempts that reached a log, its last answer and its return."""
+        history = self.history
+        told: dict[int, tuple[Event, str]] = {}
+
+        def say(event: Event, text: str) -> None:
+            told[history.line(event)] = event, text
+
+        say(self.called, f"{self.clerk} called {self.call}")
+        for start in first_and_last(self.starts):
+            say(start, f"S{start.server} started it at index {start.index}, term {start.term}")
+            if (taken := history.first_applied.get(start.index)) and start.index not in self.commits:
+                say(taken, f"S{taken.server} got another command at index {start.index}")
+            if (request := self._request_of(start)) and request.delivery:
+                if request.end and history.line(request.end) < history.line(request.delivery):
+                    say(request.delivery, self.arrival_text(request))
+                elif request.reply:
+                    say(request.reply, self._reply_text(request))
+        for taken in first_and_last(list(self.commits.values())):
+            say(taken, f"index {taken.index} is committed: Raft gave it to S{taken.server}'s service")
+        for request in self.requests:
+            if request.reply and request.reply is self.last_answer:
+                say(request.reply, self._reply_text(request))
+        if not self.returned and self.requests and (last := self.requests[-1]).delivery and not last.reply:
+            say(last.delivery, f"{self.clerk} → S{last.server}  its last request arrived, and has no reply")
+        if self.returned:
+            say(self.returned, f"{self} returned {_result_text(self.returned.result)}".rstrip())
+        return [
+            ExplanationStep(text=text, at_ns=event.at_ns, line=line, is_about_message=hasattr(event, "call"))
+            for line, (event, text) in sorted(told.items())
+        ]
+
+    def arrival_text(self, request: Request) -> str:
+        """Say that one of its requests has arrived, and whether the clerk still waited for it."""
+        assert request.delivery is not None
+        text = f"{self.clerk} → S{request.server}  {self.call} arrived"
+        if request.end and self.history.line(request.end) < self.history.line(request.delivery):
+            text += f" late: it was sent at {at(request.sent)}, and the clerk had given up on it"
+        return text
+
+    def _request_of(self, start: Started) -> Request | None:
+        """The last request that had arrived at the server."""
+        line = self.history.line
+        arrived = {
+            line(each.delivery): each
+            for each in self.requests
+            if each.delivery and each.server == start.server
+        }
+        return arrived.get(max((each for each in arrived if each < line(start)), default=0))
+
+    def _reply_text(self, request: Request) -> str:
+        assert request.reply is not None
+        lost = "; the clerk never got this reply" if type(request.end) is RpcFailed else ""
+        return f"S{request.server} → {self.clerk}  answered {value_text(request.reply.reply)}{lost}"
+
+
+def operations_of(history: RunHistory) -> dict[int, Operation]:
+    """Return the calls of the clerks by their numbers. A clerk makes one call at a time."""
+    operations: dict[int, Operation] = {}
+    current: dict[int, Operation] = {}
+    requests: dict[int, Request] = {}
+    for event in history.events:
+        request = requests.get(getattr(event, "call", -1))
+        match event:
+            case OperationCalled():
+                operations[event.operation] = current[history.size + event.client] = Operation(history, event)
+            case OperationReturned():
+                operations[event.operation].returned = event
+                current.pop(history.size + event.client, None)
+            case RpcSent() if event.source in current:
+                requests[event.call] = Request(event)
+                current[event.source].requests.append(requests[event.call])
+            case RpcDelivered() if request and not request.delivery:
+                request.delivery = event
+            case RpcReplied() if request and not request.reply:
+                request.reply = event
+            case RpcAnswered() | RpcFailed() if request:
+                request.end = event
+    return operations
+
+
+def reached(history: RunHistory, server: int, before: Event | None = None) -> int | None:
+    """Return the last index that a server's service had got; None if it began with a snapshot of an unknown index."""
+    for event in reversed(history.of(server, before=before)):
+        if isinstance(event, Applied | SnapshotApplied | Restored):
+            return event.index
+        if type(event) is ServerCreated:
+            return None if event.snapshot_bytes else 0
+    return 0
+
+
+def first_and_last(events: Sequence[Any]) -> list[Any]:
+    """Return at most ``MOST_LISTED`` of many."""
+    return list(events) if len(events) <= MOST_LISTED else [*events[: MOST_LISTED - 1], events[-1]]
+
+
+def targets_text(requests: Sequence[Request]) -> str:
+    """``to S1`` or ``3 times: 2 to S0 and 1 to S2``."""
+    counts = Counter(each.server for each in requests)
+    if len(counts) < 2:
+        times = f"{pluralize(len(requests), 'time')} " if len(requests) > 1 else ""
+        return f"{times}to S{requests[0].server}" if requests else "to no server"
+    return f"{pluralize(len(requests), 'time')}: " + listed(
+        f"{counts[each]} to S{each}" for each in sorted(counts)
+    )
+
+
+def indexes_text(indexes: Sequence[int]) -> str:
+    """``index 4``, ``indexes 4 and 7``, or ``12 indexes from 4 to 40``."""
+    indexes = sorted(set(indexes))
+    if len(indexes) > MOST_LISTED:
+        return f"{len(indexes)} indexes from {indexes[0]} to {indexes[-1]}"
+    return f"index{'es' * (len(indexes) > 1)} {listed(map(str, indexes))}" if indexes else "no index"
+
+
+def _result_text(result: object) -> str:
+    match result:
+        case [value, version, error]:
+            return f"{value_text(value)}, version {version}" if error == "OK" else value_text(error)
+    return "" if result is None else value_text(result)
+
+
+def value_text(value: object) -> str:
+    """A reply or a result. Of a long text the end is shown, because appends make it grow there."""
+    if type(value) is str:
+        text = without_padding(value)
+        return repr(text if len(text) <= LONGEST_VALUE else "…" + text[-LONGEST_VALUE:])
+    return shorten(format_value(value), LONGEST_VALUE)

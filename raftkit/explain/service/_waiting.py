@@ -1,0 +1,107 @@
+"""Where a call that never returns is stuck: in the clerk, in a handler, or in attempts that all fail."""
+
+import re
+
+from raftkit.explain._cause import Cause, at, each_of
+from raftkit.explain._history import RunHistory
+from raftkit.explain.service._operations import (
+    Operation,
+    Request,
+    indexes_text,
+    reached,
+    targets_text,
+    value_text,
+)
+from raftkit.model import SECOND
+from raftkit.trace import Applied, ServerCrashed, Started
+
+LONG_NS = 2 * SECOND
+"""What has not changed for so long before the end is stuck."""
+
+_APPLY_LOOP = "the loop over apply_ch must not end, keep the lock, or wait for a handler"
+
+
+def stuck_call(operation: Operation) -> Cause:
+    """Return what the call was waiting for at the end of the run."""
+    history, requests = operation.history, operation.requests
+    since_ns = history.end_ns - LONG_NS
+    if recent := [each for each in requests if each.sent.at_ns >= since_ns]:
+        return _retries(operation, recent)
+    for request in reversed(requests):
+        is_running = request.delivery and not (request.reply or request.end)
+        if is_running and not history.latest(ServerCrashed, request.server, request.delivery):
+            return _in_handler(operation, request)
+    if any(each.end is None or each.end.at_ns >= since_ns for each in requests):
+        return Cause("", (), "")
+    last = (requests[-1].end if requests else None) or operation.called
+    text = f"{operation.clerk} has sent no request since {at(last)}, and waits for no reply"
+    return Cause(
+        "clerk_stopped", (), text, "a clerk must try the next server after each failure, for ever", last
+    )
+
+
+def _in_handler(operation: Operation, request: Request) -> Cause:
+    history, server, delivery = operation.history, request.server, request.delivery
+    assert delivery is not None
+    text = f"S{server} got {operation} at {at(delivery)}, and its handler has not returned"
+    since = history.of(server, delivery)
+    starts = [each for each in since if type(each) is Started]
+    is_write = bool(operation.called.value)
+    key = re.compile(rf"{re.escape(operation.called.key)}(?!\d)")  # k1, and not k100
+    fitting = (
+        each
+        for each in starts
+        if (operation.count_in(str(each.command)) if is_write else key.search(str(each.command)))
+    )
+    start = next(fitting, None)
+    got = (each for each in since if type(each) is Applied)
+    taken = next((each for each in got if start and each.index == start.index), None)
+    name, advice = "handler_waits", ["let a handler give up after a timeout, so that the clerk tries again"]
+    if not starts:
+        text += ". No call of start() has succeeded on that server since then"
+        name, advice = "handler_blocked", ["find what the handler waits for", _APPLY_LOOP]
+    elif start:
+        text += f". S{server} started {'it' if is_write else 'a command with its key'} at index {start.index}"
+        if taken is None:
+            text += _progress_text(history, server)
+            advice = [*advice, _APPLY_LOOP]
+        elif taken.command == start.command:
+            text += f", and its service got that command at {at(taken)}"
+            advice = ["register the waiter before the result can arrive", *advice]
+            if not history.latest(Applied, server, taken):
+                advice = [_APPLY_LOOP, *advice]
+            elif is_write:
+                name = "handler_not_woken"
+        else:
+            text += ", but another command was committed there"
+            name, advice = "index_lost", ["wake the handler when its index gets another command", *advice]
+    return Cause(name, (server,), text, each_of(*advice), proofs=[*filter(None, (start, taken))])
+
+
+def _retries(operation: Operation, recent: list[Request]) -> Cause:
+    history, first = operation.history, recent[0].sent
+    text = f"{operation.clerk} still tries: since {at(first)} it has sent {operation.call} {targets_text(recent)}"
+    if answer := operation.last_answer:
+        text += f". The last answer was S{answer.target}'s {value_text(answer.reply)}"
+    accepted = [each for each in history.starts if each.at_ns >= first.at_ns]
+    if len(recent) > history.size and len({each.server for each in recent}) == 1:
+        name = "one_server" if any(each.delivery for each in recent) else "unreachable_server"
+        return Cause(name, (), text, "try the next server after each failure, also after a lost message")
+    if not accepted:
+        return Cause("nothing_started", (), f"{text}. No call of start() was accepted in that time")
+    last = accepted[-1]
+    if (reached(history, last.server) or 0) < accepted[0].index:
+        text += f". S{last.server} started index {last.index}{_progress_text(history, last.server)}"
+        return Cause("nothing_applied", (last.server,), text, _APPLY_LOOP)
+    if operation.commits:
+        text += f". It was committed at {indexes_text(list(operation.commits))}"
+    advice = "answer the handler that waits for an index, even if its command is a repeated one"
+    return Cause("endless_retries", (), text, advice if operation.commits else "")
+
+
+def _progress_text(history: RunHistory, server: int) -> str:
+    own, most = reached(history, server), max(history.first_applied, default=0)
+    if own is None:
+        return "; its service has taken nothing from Raft since its restart"
+    others = f", another server's up to index {most}" if most > own else ""
+    return f"; its service has taken the log up to index {own}{others}"

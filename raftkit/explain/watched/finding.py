@@ -1,0 +1,106 @@
+"""What a rule reports: a step that the paper forbids, or one that was due and not taken."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from raftkit.explain.watched.breaches import Breach, Harm
+from raftkit.explain.watched.life import Message, Place
+from raftkit.explain.watched.variables import Field, State
+from raftkit.model import LATE_INDEX_NS, MS
+from raftkit.support.text import listed
+
+STALL_NS = 450 * MS
+"""A step that only delays is blamed if the delays of its kind add up to this. Sound designs delay steps, too."""
+ONCE_NS = STALL_NS // 3
+"""What a single refusal counts towards that."""
+
+
+@dataclass(frozen=True, slots=True)
+class Taken:
+    """The statement at a place took the step.
+
+    Attributes:
+        value: The names under which a wrong value may have been put into a message, as a regular expression. The
+            line that did so is blamed instead.
+        also: Other statements to show, such as the one where the step has its effect.
+        is_exact: Whether this statement is to blame even if it only does what its caller says.
+    """
+
+    place: Place
+    value: str = ""
+    also: tuple[tuple[int, ...], ...] = ()
+    has_raised: bool = False
+    is_exact: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Omitted:
+    """A statement should have run after a place.
+
+    Attributes:
+        what: The variables that it writes, or a regular expression for the names that it calls or writes.
+        value: A regular expression for its text, if there are several such statements.
+        function: A regular expression for the names of functions in which it may be missing.
+        shown_by: Whether an event shows such a step. Statements that have caused these events are meant.
+        within_ns: For how long other threads may take the step; 0 if it is due in the thread of ``place``.
+        otherwise: What to blame if the statement has run after all.
+        may_sleep: Whether a sleep that is too long is to blame, if no condition is.
+    """
+
+    place: Place
+    what: tuple[Field, ...] | str
+    value: str = ""
+    function: str = ""
+    shown_by: Callable[[Message], bool] | None = None
+    within_ns: int = 0
+    otherwise: Place | None = None
+    may_sleep: bool = False
+
+    @property
+    def variables(self) -> tuple[Field, ...]:
+        return () if isinstance(self.what, str) else self.what
+
+
+@dataclass(frozen=True, slots=True)
+class Finding:
+    """A wrong step.
+
+    Attributes:
+        delay_ns: For a step that only delays: for how long.
+        only: What it can break in this run, if that is not what its kind can.
+    """
+
+    breach: Breach
+    text: str
+    step: Taken | Omitted
+    delay_ns: int | None = None
+    only: Harm | None = None
+
+    @property
+    def harm(self) -> Harm:
+        return self.only or self.breach.harm
+
+    @property
+    def at(self) -> Place:
+        """Where it begins. A wrong answer begins with its request, so it precedes the writes that it leads to."""
+        place = self.step.place
+        return place.request if isinstance(place, Message) and place.request else place
+
+
+def never(place: Place, is_done: Callable[[State], bool]) -> int:
+    """Return for how long a step is due after a place, if it is not taken in this term; otherwise 0."""
+    state, end_ns = place.state, place.life.end_ns
+    if is_done(state):
+        return 0
+    for change in place.life.changes_after(place.position):
+        if is_done(change.after):
+            return 0
+        if change.after.term != state.term or (change.after.role != state.role and state.role is not None):
+            end_ns = change.writes[-1].at_ns
+            break
+    return end_ns - place.at_ns if end_ns - place.at_ns > LATE_INDEX_NS else 0
+
+
+def named(servers: set[int]) -> str:
+    """Return ``S0``, ``S0 and S2``, or ``S0, S1 and S2``."""
+    return listed([f"S{server}" for server in sorted(servers)] or ["no server"])

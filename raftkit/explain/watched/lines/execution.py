@@ -1,0 +1,116 @@
+"""The statements that a server's threads ran before and after a place."""
+
+from bisect import bisect_right
+from collections.abc import Iterator
+from dataclasses import dataclass
+from itertools import islice
+
+from raftkit.explain.watched.life import Life, Place
+from raftkit.explain.watched.records import Ran, Recording, Scalar, Site, Turn
+
+DEEPEST = 20
+"""How many calls of a stack are read."""
+LONGEST = 3000
+"""How many statements are read in one direction."""
+
+
+@dataclass(frozen=True, slots=True)
+class Statement:
+    """One execution of a site. ``ran`` is None if the run ended before the statement did."""
+
+    number: int
+    site: Site
+    thread: int
+    position: int
+    at_ns: int
+    ran: Ran | None = None
+
+    @property
+    def depth(self) -> int:
+        return self.ran.depth if self.ran else 0
+
+    @property
+    def values(self) -> tuple[tuple[str, Scalar], ...]:
+        return self.ran.values if self.ran else ()
+
+
+class Execution:
+    """The statements of one life."""
+
+    def __init__(self, recording: Recording, life: Life) -> None:
+        self._records, self._sites, self.life = recording.records, recording.sites, life
+
+    def _of_turn(self, start: int, turn: Turn) -> Iterator[Statement]:
+        for position in range(start + 1, len(self._records)):
+            record = self._records[position]
+            if type(record) is Turn:
+                return
+            if type(record) is Ran:
+                yield Statement(
+                    record.site, self._sites[record.site], turn.thread, position, turn.at_ns, record
+                )
+
+    def _turn_at(self, position: int) -> int:
+        return bisect_right(self.life.turns, position, key=lambda each: each[0]) - 1
+
+    def after(self, position: int, thread: int | None, until_ns: int) -> Iterator[Statement]:
+        """Yield the statements of one thread, or of all, that end after a position and by a time."""
+        for start, turn in islice(self.life.turns, max(self._turn_at(position), 0), None):
+            if turn.at_ns > until_ns:
+                return
+            if thread in (None, turn.thread):
+                yield from (each for each in self._of_turn(start, turn) if each.position > position)
+
+    def under_way(self, position: int, thread: int) -> list[Statement]:
+        """Return the statements that had begun at a position, from the inside, as far as they ever ended."""
+        found: list[Statement] = []
+        for each in islice(self.after(position, thread, self.life.end_ns), LONGEST):
+            if not found or each.depth < found[-1].depth:
+                found.append(each)
+                if each.depth <= 1:
+                    break
+        return found
+
+    def callers_of(self, statement: Statement) -> list[Statement]:
+        """Return the calls that led to a statement, from the inside."""
+        later = self.under_way(statement.position, statement.thread)
+        return [each for each in later if each.depth < statement.depth]
+
+    def place_of(self, statement: Statement) -> Place:
+        """Return the place just before the end of a statement."""
+        stack = tuple(each.number for each in (statement, *self.callers_of(statement)))
+        return Place(self.life, statement.thread, statement.position - 1, statement.at_ns, 0, stack)
+
+    def unrecorded(self, number: int, place: Place) -> Statement:
+        """Return a statement without values."""
+        return Statement(number, self._sites[number], place.thread, place.position, -1)
+
+    def stack(self, place: Place) -> list[Statement]:
+        """Return the statements of a place's stack, with their values where they have ended."""
+        near = [*islice(self._before(place.position, place.thread), 8)][::-1] if place.stack else []
+        later = self.under_way(place.position, place.thread) if place.stack else []
+        ended = {each.number: each for each in (*near, *reversed(later))}
+        return [ended.get(number) or self.unrecorded(number, place) for number in place.stack[:DEEPEST]]
+
+    def recent(self, place: Place, thread: int | None) -> list[Statement]:
+        """Return the last statements before a place, the latest first; after the constructor, none of its own."""
+        born = self.life.born
+        first = born.position if born and born.position < place.position else -1
+        return [
+            each for each in islice(self._before(place.position, thread), LONGEST) if each.position > first
+        ]
+
+    def _before(self, position: int, thread: int | None) -> Iterator[Statement]:
+        """Yield backwards the statements of all threads; or of one, and then of the threads that started it."""
+        for at in range(self._turn_at(position), -1, -1):
+            start, turn = self.life.turns[at]
+            if thread is not None and turn.thread != thread:
+                parent, spawned = self.life.parents.get(thread, (thread, -1))
+                if spawned < start:
+                    continue
+                thread, position = parent, spawned
+                yield from self.under_way(spawned, thread)
+            if thread in (None, turn.thread):
+                yield from reversed(
+                    [each for each in self._of_turn(start, turn) if each.position <= position]
+                )

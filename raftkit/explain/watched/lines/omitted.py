@@ -1,0 +1,224 @@
+"""Finds the line to blame for a step that was due and not taken.
+
+In this order: the statement ran, but with another value; a condition went the other way, in the same thread or in
+another; the thread that should take the step sleeps; or the statement does not exist, and the line is the one after
+which it is missing.
+"""
+
+from collections.abc import Iterator, Sequence
+from itertools import islice, pairwise, takewhile
+from typing import NamedTuple
+
+from raftkit.explain.watched.finding import Omitted, Taken
+from raftkit.explain.watched.history import History
+from raftkit.explain.watched.life import END, Message, Place, Write
+from raftkit.explain.watched.lines.execution import LONGEST, Execution, Statement
+from raftkit.explain.watched.lines.program import Program, mentions
+from raftkit.explain.watched.records import Kind, Site
+from raftkit.explain.watched.variables import Field
+from raftkit.model import LATE_INDEX_NS
+from raftkit.trace import RpcDelivered, RpcReplied, RpcSent, Started
+
+WAITS = "^(sleep|wait|after|reset|newtimer|newticker)$"
+MOST_KEPT = 2
+"""How many statements are shown of those that a condition has kept from running."""
+
+
+class Blocked(NamedTuple):
+    """A condition that went the other way, and the statements that it kept from running, the nearest first."""
+
+    condition: Statement
+    kept: list[int]
+
+    def as_step(self, execution: Execution) -> Taken:
+        """Return the condition as the step to blame."""
+        also = tuple((number,) for number in self.kept[:MOST_KEPT])
+        return Taken(execution.place_of(self.condition), also=also)
+
+
+def instead_of(
+    history: History, program: Program, execution: Execution, step: Omitted, about: str
+) -> Taken | None:
+    """Return the step that was taken in the place of the omitted one."""
+    place, targets = step.place, _targets(history, program, step)
+    distances = program.leading_to(targets)
+    is_send = isinstance(place, Message) and type(place.event) is RpcSent
+    own = [] if is_send else _handling(execution, place)
+    ran = next((each for each in reversed(own) if each.number in targets), None)
+    later = [each for each in own if ran is None or each.position > ran.position]
+    if isinstance(place, Write) and not step.within_ns:  # the step belongs right behind the write
+        near = {program.sites[number].function for number in place.stack[:1]}
+        later = [each for each in later if each.site.function in near]
+    blocked = _blocked(program, distances, later)
+    if blocked and (
+        ran is None or (blocked.kept[0] in targets and blocked.condition.site.function == ran.site.function)
+    ):
+        return blocked.as_step(execution)
+    if ran and step.otherwise:
+        return Taken(step.otherwise, also=((ran.number,),), is_exact=_is_direct(history, place))
+    if ran:
+        writes = [
+            each
+            for variable in step.variables
+            for each in own
+            if program.sets_own(each.site, history.name(variable))
+        ]
+        return Taken(execution.place_of(ran), also=tuple((each.number,) for each in writes[-1:]))
+    since_ns = place.at_ns + (LATE_INDEX_NS // 2 if is_send else 0)  # what its reply leads to is no heartbeat
+    anywhere = (
+        each for each in execution.after(place.position, None, place.life.end_ns) if each.at_ns >= since_ns
+    )
+    handlers = {each.thread for each in place.life.received if type(each.event) is RpcDelivered} - {
+        place.thread
+    }
+    others = [
+        *islice((each for each in anywhere if each.thread not in handlers), LONGEST if step.within_ns else 0)
+    ]
+    in_time = [each for each in others if each.at_ns < place.at_ns + step.within_ns]
+    if blocked := _blocked(program, distances, in_time):
+        return blocked.as_step(execution)
+    leading = {program.sites[number].function for number in distances}
+    waits = (each for each in others if each.site.function in leading and mentions(WAITS, each.site.calls))
+    last = next(waits, None) if step.may_sleep else None
+    last = last or _last_related(program, step, own, in_time, about)
+    if last is None:
+        return (
+            Taken(place, is_exact=bool(step.variables) or _is_direct(history, place))
+            if isinstance(place, Write)
+            else None
+        )
+    return Taken(execution.place_of(last), is_exact=True)
+
+
+def _is_direct(history: History, place: Place) -> bool:
+    """Whether a write is to a field of the server itself, so that its function could have taken the step, too."""
+    return isinstance(place, Write) and "." not in history.layout.paths[place.variable]
+
+
+def _last_related(
+    program: Program, step: Omitted, own: list[Statement], others: list[Statement], about: str
+) -> Statement | None:
+    """The statement after which the step is missing: in a function that is named after it, or else on its topic."""
+    callers = {
+        each.position
+        for last, each in pairwise(own)
+        if each.site.kind is Kind.PLAIN and last.depth > each.depth
+    }
+    tests = {
+        each.site.function
+        for each in own
+        if any(type(value) is bool for text, value in each.values if text == "return")
+    }
+    own = [each for each in own if each.position not in callers and each.site.function not in tests] or own
+    own, others = ([each for each in some if _is_deed(program, each)] for some in (own, others))
+    for statements in (own, others):
+        if named := [each for each in statements if mentions(step.function, [each.site.function])]:
+            first_round = [each for each in named if each.at_ns - named[0].at_ns < LATE_INDEX_NS // 10]
+            return max(first_round, key=lambda each: (each.depth, each.site.line))
+    if step.may_sleep:  # a thread that has woken up, and has found that the step is due
+        awake = (
+            each for each in others if each.ran and each.ran.outcome and program.is_about(each.site, about)
+        )
+        return max(awake, key=lambda each: len([*program.conditions_of(each.number)]), default=None)
+    if isinstance(step.place, Write):
+        return None
+    return next(reversed([each for each in own if program.is_about(each.site, about)] or own), None)
+
+
+def _is_deed(program: Program, statement: Statement) -> bool:
+    site = statement.site
+    return site.kind in (Kind.CONDITION, Kind.PLAIN) and not (
+        program.only_prints(site) or program.is_about(site, "^(un)?lock$")
+    )
+
+
+def _targets(history: History, program: Program, step: Omitted) -> set[int]:
+    """The statements that would take the step."""
+    sites = list(enumerate(program.sites))
+    if isinstance(step.what, str):
+        emitted = [each for each in history.emitted if each.stack]
+        seen = {each.stack[0] for each in emitted if step.shown_by and step.shown_by(each)}
+        named = {number for number, site in sites if mentions(step.what, _effects(program, site))}
+        return seen or named - {each.stack[0] for each in emitted}
+    names = {history.name(variable) for variable in step.what if variable in history.layout.paths}
+    if Field.LOG in step.what:  # an object that holds the log may be replaced as a whole
+        names.update(history.layout.paths.get(Field.LOG, "").split(".")[-2:-1])
+    writes = [write for life in history.lives for variable in step.what for write in life.writes[variable]]
+    seen = {
+        each.stack[0]
+        for each in writes
+        if each.stack and each.life.born and each.position > each.life.born.position
+    }
+    targets = seen | {number for number, site in sites if any(program.sets_own(site, name) for name in names)}
+    distances = program.leading_to(targets)
+    for distance in (0, 1):  # the value may be an argument of a function that sets the field
+        near = (number for number, each in distances.items() if each == distance)
+        if fitting := {number for number in near if program.is_about(program.sites[number], step.value)}:
+            return fitting
+    return targets - seen if Field.ROLE in step.what else targets  # these have written other roles
+
+
+def _effects(program: Program, site: Site) -> Iterator[str]:
+    """The fields that a statement sets, and what it uses from outside the implementation."""
+    yield from (part.name for part in site.assigns if not part.is_local)
+    if outside := [name for name in site.calls if name not in program.functions]:
+        yield from outside
+    if (
+        site.kind is Kind.PLAIN
+        and not site.assigns
+        and (outside or not site.calls)
+        and not program.only_prints(site)
+    ):
+        yield from site.reads
+
+
+def _handling(execution: Execution, place: Place) -> list[Statement]:
+    """What the thread of a place did about it; at the end of the constructor or of ``start``, what it did before."""
+    life = place.life
+    if place is life.born or (isinstance(place, Message) and type(place.event) is Started):
+        return [
+            each for each in reversed(execution.recent(place, place.thread)) if each.thread == place.thread
+        ]
+    ends = [*life.received, *(each for each in life.emitted if type(each.event) is RpcReplied)]
+    end = min(
+        (each.position for each in ends if each.thread == place.thread and each.position > place.position),
+        default=END,
+    )
+    statements = execution.after(place.position, place.thread, place.at_ns + LATE_INDEX_NS // 2)
+    own = [*islice(takewhile(lambda each: each.position < end, statements), LONGEST)]
+    return [each for each in own if each.number not in place.stack]
+
+
+def _blocked(program: Program, distances: dict[int, int], statements: Sequence[Statement]) -> Blocked | None:
+    """The condition nearest to a target that went the other way."""
+    found: list[tuple[tuple[int, int, int], Statement, int]] = []
+    last_run = {each.number: each.position for each in statements}
+    conditions: dict[int, Statement] = {}
+    for each in statements:
+        site, ahead = (
+            each.site,
+            [number for number in program.functions[each.site.function] if number in distances],
+        )
+        nearest = min(
+            (distances[number] for number in ahead if last_run.get(number, -1) > each.position), default=END
+        )
+        ahead = [number for number in ahead if distances[number] < nearest]  # another branch may get as far
+        if site.kind is Kind.CONDITION and each.ran:
+            conditions[each.number] = each
+            for number in ahead:
+                for nesting, (condition, needs) in enumerate(program.conditions_of(number)):
+                    if condition == each.number and each.ran.outcome != needs:
+                        found.append(((distances[number], nesting, -each.position), each, number))
+        elif site.kind in (Kind.RETURN, Kind.JUMP) and site.parent in conditions:
+            around = dict(program.conditions_of(each.number))
+            for number in ahead:
+                is_reachable = all(
+                    around.get(one, needs) == needs for one, needs in program.conditions_of(number)
+                )
+                if program.sites[number].line > site.line and is_reachable:
+                    found.append(((distances[number], 1, -each.position), conditions[site.parent], number))
+    if not found:
+        return None
+    found.sort(key=lambda each: each[0])
+    nearest_one = found[0][1]
+    return Blocked(nearest_one, [*dict.fromkeys(number for _, each, number in found if each is nearest_one)])

@@ -1,0 +1,129 @@
+"""What the source says about its statements, whether they ran or not."""
+
+import re
+from collections.abc import Iterable, Iterator
+
+from raftkit.explain.watched.records import NO_SITE, Kind, Recording, Site
+from raftkit.trace.messages import normalize_name
+
+DEEPEST = 50
+"""How many conditions around a statement are followed."""
+FARTHEST = 3
+"""How many calls away a statement may be, to count as one that a function leads to."""
+_PRINTS = re.compile(r"""\s*[\w.]+\(\s*([\w.]+,\s*){0,2}(fmt\.Sprintf\()?f?["'`]""")
+_LOOP = re.compile(r"\s*for [\w, ]+(in|:= range) (\w+)\s*[:{]\s*")
+
+
+def mentions(pattern: str, names: Iterable[str]) -> bool:
+    """Whether a regular expression matches one of the names, whatever its case and underscores."""
+    return bool(pattern) and any(re.search(pattern, normalize_name(name)) for name in names)
+
+
+class Program:
+    """The sites of a recording.
+
+    Attributes:
+        guards: The conditions under which a function returns early, or leaves a loop or its round.
+    """
+
+    def __init__(self, recording: Recording) -> None:
+        self.sites, self.sources = recording.sites, recording.sources
+        self.functions: dict[str, list[int]] = {}
+        self.guards: set[int] = set()
+        for number, site in enumerate(self.sites):
+            self.functions.setdefault(site.function, []).append(number)
+            if site.kind in (Kind.RETURN, Kind.JUMP):
+                self.guards.update(condition for condition, _ in self.conditions_of(number))
+
+    def text(self, site: Site) -> str:
+        """Return the source of a statement, without its comments."""
+        lines = self.sources.get(site.file, [])[site.line - 1 : site.last_line]
+        return " ".join(re.split(" # |//", line)[0] for line in lines[:20])
+
+    def is_about(self, site: Site, pattern: str) -> bool:
+        """Whether a regular expression matches a word of a statement."""
+        return mentions(pattern, re.findall(r"\w+|\+", self.text(site)))
+
+    def only_prints(self, site: Site) -> bool:
+        """Whether a statement is a call with a text among its first arguments, as those of loggers are."""
+        return site.kind is Kind.PLAIN and bool(_PRINTS.match(self.text(site)))
+
+    def only_mutates(self, site: Site) -> bool:
+        """Whether a statement changes a value in place, as ``votes.add(peer)`` does."""
+        return "=" not in self.text(site).partition("(")[0]
+
+    def is_decided(self, site: Site) -> bool:
+        """Whether a condition comes before a statement in its function. A loop over a parameter decides nothing."""
+        others = (self.sites[number] for number in self.functions[site.function])
+        earlier = (each for each in others if each.file == site.file and each.line < site.line)
+        loops = (_LOOP.fullmatch(self.text(each)) for each in earlier if each.kind is Kind.CONDITION)
+        return any(loop is None or loop[2] not in self.parameters(site) for loop in loops)
+
+    def site_at(self, path: str, line: int) -> int | None:
+        """Return the statement at a line of a file, or the last before it. The path may begin anywhere."""
+        here = [
+            number
+            for number, site in enumerate(self.sites)
+            if site.line <= line and f"/{path}".endswith(f"/{site.file}")
+        ]
+        return max(here, key=lambda number: self.sites[number].line, default=None)
+
+    def parameters(self, site: Site) -> set[str]:
+        """Return the words in the declaration of a statement's function, other than the receiver."""
+        declares = re.compile(rf"\s*(async def|def|func)\b.*?\b{re.escape(site.function)}\((self\b)?(.*)")
+        lines = reversed(self.sources.get(site.file, [])[: site.line])
+        found = next(filter(None, map(declares.match, lines)), None)
+        return set(re.findall(r"\w+", found[3])) if found else set()
+
+    def sets_own(self, site: Site, name: str) -> bool:
+        """Whether a statement sets the server's field of this name, and not a field of a message."""
+        if not any(part.name == name and not part.is_local for part in site.assigns):
+            return False
+        before, found, _ = self.text(site).partition(f".{name}")
+        return (
+            bool(found) and "=" not in before and not mentions("reply|args|resp|req|msg", before.split()[-1:])
+        )
+
+    def conditions_of(self, number: int) -> Iterator[tuple[int, bool]]:
+        """Yield the conditions around a statement from the inside, each with the outcome that it needs."""
+        site = self.sites[number]
+        for _ in range(DEEPEST):
+            if site.parent == NO_SITE:
+                return
+            yield site.parent, site.branch
+            site = self.sites[site.parent]
+
+    def leading_to(self, targets: set[int]) -> dict[int, int]:
+        """Return the targets and the statements that call towards them, each with its number of calls."""
+        distances = dict.fromkeys(targets, 0)
+        for distance in range(1, FARTHEST + 1):
+            callees = {self.sites[number].function for number in distances}
+            for number, site in enumerate(self.sites):
+                if number not in distances and self._calls_one(site, callees.intersection(site.calls)):
+                    distances[number] = distance
+        return distances
+
+    def _calls_one(self, site: Site, names: set[str]) -> bool:
+        """Whether one of these names in a statement is a function, and not a variable of the same name."""
+        if not names:
+            return False
+        parts = (part for number in self.functions[site.function] for part in self.sites[number].assigns)
+        variables, text = (
+            self.parameters(site) | {part.name for part in parts if part.is_local},
+            self.text(site),
+        )
+        return any(name not in variables or f".{name}" in text or f"{name}(" in text for name in names)
+
+    def definition(self, name: str, file: str) -> tuple[str, int] | None:
+        """Return file and line that give a constant its value, outside all functions."""
+        defines = re.compile(rf"\s*(const |var )?{re.escape(name)}\b[\w.: ]*=[^=]")
+        inside = {
+            (site.file, line)
+            for site in self.sites
+            for line in range(site.line, site.last_line + 1)[:DEEPEST]
+        }
+        for each in sorted(self.sources, key=lambda other: other != file):
+            for line, text in enumerate(self.sources[each], 1):
+                if name in text and defines.match(text) and (each, line) not in inside:
+                    return each, line
+        return None

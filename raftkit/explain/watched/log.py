@@ -1,0 +1,74 @@
+"""A server's log in Raft's own numbering, reduced to the terms of its entries."""
+
+from bisect import bisect_left
+from collections.abc import Iterator
+from dataclasses import dataclass
+from itertools import groupby
+
+from raftkit.explain.watched.records import EntriesChanged
+
+Runs = tuple[tuple[int, int], ...]
+"""For each stretch of entries with one term: the position of its last entry, and the term."""
+
+
+@dataclass(frozen=True, slots=True)
+class Entries:
+    """A recorded sequence of entries, with positions from 0."""
+
+    runs: Runs = ()
+    first_index: int | None = None
+
+    def changed(self, change: EntriesChanged) -> "Entries":
+        """Return the sequence after a change."""
+        runs = list(self.runs[: bisect_left(self.runs, (change.kept - 1,)) + 1] if change.kept > 0 else ())
+        if runs:
+            runs[-1] = min(runs[-1][0], change.kept - 1), runs[-1][1]
+        for term, same in groupby(change.terms):
+            last = (runs[-1][0] if runs else -1) + len(list(same))
+            if runs and runs[-1][1] == term:
+                runs.pop()
+            runs.append((last, term))
+        return Entries(tuple(runs), change.first_index)
+
+
+@dataclass(frozen=True, slots=True)
+class Log:
+    """The entries after ``base``, which is the last index of the snapshot. ``runs`` count in indexes."""
+
+    base: int
+    base_term: int | None
+    runs: Runs
+
+    @property
+    def last(self) -> int:
+        return self.runs[-1][0] if self.runs else self.base
+
+    def term_at(self, index: int) -> int | None:
+        """Return the term of an entry, or None if the log does not tell it."""
+        if index == self.base:
+            return self.base_term if index > 0 else None
+        return self.runs[bisect_left(self.runs, (index,))][1] if self.base < index <= self.last else None
+
+    def has(self, index: int, term: int) -> bool:
+        """Whether the log has this entry, or a snapshot that covers it."""
+        return index <= self.base or self.term_at(index) == term
+
+    def lacking_in(self, other: "Log") -> Iterator[tuple[int, int]]:
+        """Yield index and term of each entry that the other log does not have."""
+        first = self.base + 1
+        for last, term in self.runs:
+            while first <= last:
+                if first <= other.base:
+                    first = min(other.base, last)
+                elif other.term_at(first) == term:
+                    first = min(other.runs[bisect_left(other.runs, (first,))][0], last)
+                else:
+                    yield first, term
+                first += 1
+
+    def at(self, index: int) -> str:
+        """Say what the log has at an index, to follow "its log"."""
+        term = self.term_at(index)
+        if index <= 0:
+            return "has no entry there"
+        return f"ends at index {self.last}" if term is None else f"has term {term} at index {index}"

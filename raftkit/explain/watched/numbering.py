@@ -1,0 +1,58 @@
+"""The ways in which implementations turn positions in a list into the indexes of a log."""
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from raftkit.explain.watched.log import Entries, Log
+from raftkit.trace.messages import normalize_name
+
+
+@dataclass(frozen=True, slots=True)
+class Numbering:
+    """How the positions of a sequence become indexes.
+
+    Attributes:
+        source: The path of the number that position 0 is counted from. It is the sequence's own path if its entries
+            carry their indexes, and empty if the count begins at 0.
+        has_dummy: Whether position 0 of a new log is no entry.
+        later_shift: What is added to that number once there is a snapshot, in the place of ``shift``.
+        keeps_dummy: Whether position 0 stands for the snapshot, once there is one.
+    """
+
+    path: str
+    source: str
+    shift: int
+    has_dummy: bool = False
+    later_shift: int = 0
+    keeps_dummy: bool = False
+
+    def read(self, values: Mapping[str, Any], base_term: object = None) -> Log | None:
+        """Return the log, given the values of all fields; None if they do not tell where it begins."""
+        entries = values.get(self.path) or Entries()  # a recorder cannot tell what an empty list is for
+        if type(entries) is not Entries:
+            return None
+        origin = entries.first_index if self.source == self.path else values.get(self.source, 0)
+        if type(origin) is not int:
+            return None
+        is_new = origin + self.shift <= (not self.has_dummy)
+        first = origin + (self.shift if is_new else self.later_shift)
+        is_dummy = self.has_dummy if is_new else self.keeps_dummy
+        if is_dummy and not entries.runs:
+            return None
+        base = first if is_dummy else first - 1
+        if type(base_term) is not int:
+            base_term = entries.runs[0][1] if is_dummy else None
+        return Log(
+            base, base_term, tuple((first + at, term) for at, term in entries.runs if first + at > base)
+        )
+
+
+def after_a_snapshot(source: str, shift: int, has_dummy: bool) -> list[tuple[int, bool]]:
+    """Return how a log may be numbered after a snapshot: as before, or with a dummy entry gained or lost."""
+    is_the_snapshots = re.search("includ|snap|base", normalize_name(source))
+    return [
+        (shift, has_dummy),
+        (shift + (1 if has_dummy else -1) if is_the_snapshots else shift, not has_dummy),
+    ]

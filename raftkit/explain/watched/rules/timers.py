@@ -1,0 +1,149 @@
+"""Heartbeats and election timeouts (§5.2): who must send, who must wait, and who must begin an election."""
+
+from collections.abc import Iterator
+from itertools import pairwise
+
+from raftkit.explain.watched.breaches import TIMER, Breach
+from raftkit.explain.watched.calls import APPEND, VOTE
+from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted
+from raftkit.explain.watched.history import History
+from raftkit.explain.watched.life import END, Life, Message, Place, Write
+from raftkit.explain.watched.variables import CANDIDATE, LEADER, Field
+from raftkit.model import MS, SECOND, seconds
+from raftkit.trace import FaultBegan, RpcAnswered, RpcDelivered, RpcFailed, RpcReplied, RpcSent
+from raftkit.trace.messages import kind_of
+
+SHORTEST_TIMEOUT_NS = 140 * MS
+"""The paper's election timeouts begin at 150 ms."""
+RACE_NS = 10 * MS
+"""A timer that has just run out may begin an election although a request has arrived since."""
+LONGEST_TIMEOUT_NS = 3 * SECOND
+"""The lab allows five seconds for a new leader."""
+
+
+def _lives(history: History) -> list[Life]:
+    """All lives; none if a fault stops a server or changes its clock."""
+    is_disturbed = any(
+        type(each) is FaultBegan and each.kind in ("freeze", "clock") for each in history.events
+    )
+    return [] if is_disturbed else history.lives
+
+
+def _roles(life: Life) -> Iterator[tuple[Write, int]]:
+    """Yield the writes that begin a role or a term, each with the time at which that ends."""
+    changes = (
+        each
+        for each in life.changes
+        if (each.before.role, each.before.term) != (each.after.role, each.after.term)
+    )
+    for write, following in pairwise([*(each.write_of(Field.ROLE, Field.TERM) for each in changes), None]):
+        if write:
+            yield write, following.at_ns if following else life.end_ns
+
+
+def silent_senders(history: History) -> Iterator[Finding]:
+    """A candidate asks every server for its vote, and a leader sends to every server again and again."""
+    requests = {
+        each.event.method for each in history.emitted if type(each.event) is RpcSent and not each.call
+    }
+    is_the_papers = not any("vote" not in name.lower() and kind_of(name) is None for name in requests)
+    for life in _lives(history) if is_the_papers else ():  # otherwise followers may fetch their entries
+        ends = {
+            each.event.call: each.at_ns
+            for each in life.received
+            if isinstance(each.event, RpcAnswered | RpcFailed)
+        }
+        for began, end_ns in _roles(life):
+            role = began.state.role
+            if role not in (CANDIDATE, LEADER):
+                continue
+            marks: dict[int, list[tuple[Place, int]]] = {
+                peer: [(began, began.at_ns)] for peer in history.quorum.members
+            }
+            for each in life.emitted_between(began.at_ns, end_ns):
+                if type(each.event) is RpcSent and each.event.target in marks:
+                    marks[each.event.target].append((each, ends.get(each.event.call, end_ns)))
+            del marks[life.server]
+            for peer, sent in marks.items():
+                if role == CANDIDATE and len(sent) > 1:
+                    continue
+                longest_ns = STALL_NS if len(sent) > 1 else SHORTEST_TIMEOUT_NS
+                untils = [*(place.at_ns for place, _ in sent[1:]), end_ns]
+                for (place, free_ns), until_ns in zip(sent, untils, strict=True):
+                    if until_ns - free_ns > longest_ns:
+                        yield _silence(place, peer, until_ns)
+                        break
+
+
+def _silence(place: Place, peer: int, until_ns: int) -> Finding:
+    state, delay = place.state, until_ns - place.at_ns
+    text = (
+        f"{place.who} is the {state.role} of term {state.term}, but sent S{peer} nothing "
+        f"between t={seconds(place.at_ns)} and t={seconds(until_ns)}"
+    )
+    kind = VOTE if state.role == CANDIDATE else APPEND
+    step = Omitted(
+        place,
+        "^call$",
+        function="elect|vote" if kind is VOTE else "^(?!reset|.*time).*(heartbeat|broadcast|replicat|sync)",
+        shown_by=lambda each: each.sent is not None and each.sent.kind is kind,
+        within_ns=delay - RACE_NS,
+        may_sleep=True,
+    )
+    return Finding(Breach.SILENCE, text, step, delay)
+
+
+def _is_from_leader(reply: Message, term: int | None) -> bool:
+    call = reply.call
+    return (
+        type(reply.event) is RpcReplied and call is not None and call.kind is not VOTE and call.term == term
+    )
+
+
+def early_elections(history: History) -> Iterator[Finding]:
+    """A request from the leader restarts the election timer."""
+    for life in _lives(history):
+        for change in life.changes:
+            stood, term = change.write_of(Field.TERM), change.before.term
+            if change.after.role != CANDIDATE or change.after.term == term:
+                continue
+            since_ns = stood.at_ns - SHORTEST_TIMEOUT_NS
+            replies = life.emitted_between(since_ns, stood.at_ns - RACE_NS)
+            request = next((each.request for each in reversed(replies) if _is_from_leader(each, term)), None)
+            others = (each for each in life.received_between(since_ns, stood.at_ns) if each.call is None)
+            is_handed_over = any(type(each.event) is RpcDelivered for each in others)
+            if request and request.at_ns > since_ns and not is_handed_over:
+                text = (
+                    f"{stood.who} began an election {stood.when}, only {(stood.at_ns - request.at_ns) // MS} ms "
+                    "after a request of its leader"
+                )
+                yield Finding(Breach.EARLY_ELECTION, text, Omitted(request, TIMER, otherwise=stood), STALL_NS)
+
+
+def due_elections(history: History) -> Iterator[Finding]:
+    """A server that hears no leader and grants no vote begins an election."""
+    for life in _lives(history):
+        state = life.state_at(END)
+        news = (each for each in reversed(life.emitted) if _postpones(each, state.term))
+        last = life.last_write(Field.TERM, END) if state.role == CANDIDATE else next(news, life.born)
+        if last is None or state.role in (None, LEADER):
+            continue
+        delay, since = life.end_ns - last.at_ns, life.emitted_between(last.at_ns, life.end_ns)
+        has_asked = any(type(each.event) is RpcSent and not each.call for each in since)  # for a PreVote
+        if delay > LONGEST_TIMEOUT_NS and not has_asked:
+            text = (
+                f"{last.who} has heard no leader since t={seconds(last.at_ns)}, "
+                f"and began no election for {seconds(delay)}"
+            )
+            step = Omitted(last, (Field.TERM,), r"\+", within_ns=LONGEST_TIMEOUT_NS)
+            yield Finding(Breach.NO_ELECTION, text, step, delay)
+
+
+def _postpones(place: Message, term: int | None) -> bool:
+    """Whether a message shows a reason to wait. One that is not the paper's may be any reason."""
+    event, call = place.event, place.call
+    if type(event) is RpcReplied and call and call.kind is VOTE:
+        return call.verdict(event.reply) is not False
+    return (
+        type(event) is RpcSent or _is_from_leader(place, term) or (type(event) is RpcReplied and call is None)
+    )

@@ -1,0 +1,54 @@
+"""The servers' own fields through a watched run, and the file beside the trace that keeps them."""
+
+from collections.abc import Iterable
+from pathlib import Path
+
+import msgspec
+
+from raftkit.support.paths import states_file
+
+
+class ServerState(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The fields of a server, from a moment up to its next state or its crash. A field that was not found is None.
+
+    Attributes:
+        line: How many events the trace has at that moment.
+        vote: A server, or -1 for none.
+        role: ``follower``, ``candidate`` or ``leader``.
+        snapshot_index: The index before the first entry of ``log``.
+        log: The entries after that index, as pairs of a term and the number of its entries.
+        next_index: By server, like ``match_index``; only for a leader.
+    """
+
+    server: int
+    line: int
+    at_ns: int
+    term: int | None = None
+    vote: int | None = None
+    role: str | None = None
+    snapshot_index: int | None = None
+    snapshot_term: int | None = None
+    log: tuple[tuple[int, int], ...] | None = None
+    commit_index: int | None = None
+    last_applied: int | None = None
+    next_index: dict[int, int] | None = None
+    match_index: dict[int, int] | None = None
+
+
+def cut_off(states: list[ServerState]) -> list[ServerState]:
+    """Return the states of a recording that stops early: after the last one, no field of any server is known."""
+    servers = sorted({state.server for state in states})
+    return [*states, *(ServerState(server, states[-1].line + 1, states[-1].at_ns) for server in servers)]
+
+
+def write_states(trace_file: str | Path, states: Iterable[ServerState]) -> None:
+    """Write the states beside a trace, one JSON object on each line."""
+    states_file(trace_file).write_bytes(msgspec.json.Encoder().encode_lines(states))
+
+
+def read_states(trace_file: str | Path) -> list[ServerState]:
+    """Return the states in the order of their lines; none if the file is missing or damaged."""
+    try:
+        return msgspec.json.Decoder(ServerState).decode_lines(states_file(trace_file).read_bytes())
+    except (OSError, msgspec.DecodeError):
+        return []

@@ -1,0 +1,138 @@
+"""The pool whose runs are made on a Dask cluster: what the client does, and what a Dask worker does for it."""
+
+from collections import Counter, deque
+from collections.abc import Callable, Generator, Iterable, Iterator
+from contextlib import closing
+from dataclasses import dataclass
+from functools import partial
+from itertools import islice
+from pathlib import Path
+from typing import Generic
+
+import msgspec
+
+from raftkit.errors import ContractError
+from raftkit.runner.child.client import RunCancelled, never_cancel
+from raftkit.runs.batch.dask.bundle import Bundle, pack
+from raftkit.runs.batch.dask.cluster import DaskCluster
+from raftkit.runs.batch.dask.results import EncodedChunk, EncodedOutcome, encode_outcome, receive_outcomes
+from raftkit.runs.batch.dask.version_check import ClusterError
+from raftkit.runs.batch.dask.worker_folder import WorkerFolder, is_cancelled, open_worker_folder
+from raftkit.runs.batch.failure_signature import failure_signature
+from raftkit.runs.batch.task import KEPT_OF_A_GROUP, Sources, TaskOutcome, TaskT, TaskWorker
+from raftkit.runs.past.history import TRACE_FILE
+
+
+@dataclass(frozen=True, slots=True)
+class TaskChunk(Generic[TaskT]):
+    """Tasks that one Dask worker makes in turn, and the class of the worker that makes them there."""
+
+    make_worker: Callable[..., TaskWorker[TaskT]]
+    tasks: tuple[TaskT, ...]
+
+
+class DaskPool(Generic[TaskT]):
+    """A :class:`~raftkit.runs.batch.pool.Pool` that sends tasks in chunks, with a bundle of their sources."""
+
+    def __init__(self, address: str, make_worker: Callable[..., TaskWorker[TaskT]]) -> None:
+        """Connect to the scheduler.
+
+        Raises:
+            ClusterError: There is no such cluster, or it cannot be used.
+        """
+        self._cluster = DaskCluster(address)
+        self._make_worker = make_worker
+        self._packed: tuple[Sources, Bundle] | None = None
+
+    @property
+    def jobs(self) -> int:
+        return self._cluster.jobs
+
+    def close(self) -> None:
+        """Disconnect. The Dask workers then end their runs."""
+        self._cluster.close()
+
+    def outcomes(
+        self, tasks: Iterable[TaskT], should_stop: Callable[[], bool] = never_cancel
+    ) -> Generator[TaskOutcome[TaskT]]:
+        """Yield the outcome of each task as its chunk ends. After ``should_stop``, all runs are cancelled."""
+        waiting, lost = iter(tasks), deque[TaskT]()
+        while True:
+            refused: list[TaskOutcome[TaskT]] = []
+            chunks = self._chunks(waiting, lost, refused)
+            with closing(self._cluster.answers(run_chunk, chunks, should_stop)) as answers:
+                for answer in answers:
+                    if answer.data is not None:
+                        yield from receive_outcomes(answer.data, answer.task.tasks)
+                    elif len(answer.task.tasks) > 1:
+                        lost += answer.task.tasks
+                    else:
+                        yield TaskOutcome(task=answer.task.tasks[0], is_lost=True)
+            yield from refused
+            if not (refused or lost) or should_stop():
+                return
+
+    def _chunks(
+        self, waiting: Iterator[TaskT], lost: deque[TaskT], refused: list[TaskOutcome[TaskT]]
+    ) -> Iterator[tuple[Bundle, TaskChunk[TaskT]]]:
+        """Yield chunks until there are no tasks, or until one is added to ``refused`` because it cannot be packed.
+
+        The tasks of a lost chunk are sent again one by one, to find the task that kills its worker.
+        """
+        while True:
+            if lost:
+                tasks: tuple[TaskT, ...] = (lost.popleft(),)
+            elif (first := next(waiting, None)) is not None:
+                tasks = (first, *islice(waiting, first.chunk_size - 1))
+            else:
+                return
+            try:
+                bundle = self._bundle(tasks[0].sources)
+            except ContractError as error:
+                refused += [TaskOutcome(task=task, refused=str(error)) for task in tasks]
+                return
+            yield bundle, TaskChunk(self._make_worker, tasks)
+
+    def _bundle(self, sources: Sources) -> Bundle:
+        if self._packed is None or self._packed[0] != sources:
+            bundle = pack(sources.implementations, sources.suites, whole_folders=sources.whole_folders)
+            self._packed = sources, bundle
+        return self._packed[1]
+
+
+def run_chunk(bundle: Bundle, chunk: TaskChunk[TaskT]) -> bytes:
+    """Make a chunk's tasks on this Dask worker, and return an :class:`EncodedChunk` as bytes."""
+    try:
+        folder = open_worker_folder(bundle)
+        with folder.reuse(partial(chunk.make_worker, is_cancelled, cwd=folder.cwd)) as worker:
+            answer = EncodedChunk(tuple(_make(worker, chunk.tasks, folder)))
+    except (ClusterError, OSError) as error:
+        answer = EncodedChunk(trouble=str(error))
+    except RunCancelled:
+        answer = EncodedChunk()  # the client no longer waits for it
+    return msgspec.msgpack.encode(answer)
+
+
+def _make(
+    worker: TaskWorker[TaskT], tasks: Iterable[TaskT], folder: WorkerFolder
+) -> Iterator[EncodedOutcome]:
+    failures = Counter[tuple[str, str, str]]()
+    for task in tasks:
+        with folder.scratch() as scratch:
+            outcome = worker.make(_relocated(task, folder, scratch / "run"))
+            trace_file: Path | None = scratch / "run" / TRACE_FILE
+            signature = outcome.result and failure_signature(outcome.result, outcome.task.implementation)
+            if signature and task.keep == "few":
+                failures[signature.key] += 1
+                if failures[signature.key] > KEPT_OF_A_GROUP:
+                    trace_file = None  # the client would delete it
+            yield encode_outcome(folder, outcome, trace_file)
+
+
+def _relocated(task: TaskT, folder: WorkerFolder, run_folder: Path) -> TaskT:
+    """Return the task with the paths that its files have on this machine."""
+    test = task.test
+    if test is not None and test.suite:
+        test = msgspec.structs.replace(test, suite=str(folder.path(test.suite)))
+    implementation = str(folder.path(task.implementation))
+    return msgspec.structs.replace(task, implementation=implementation, test=test, folder=str(run_folder))

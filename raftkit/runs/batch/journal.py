@@ -1,0 +1,128 @@
+"""A journal of many runs: one line of JSON for each, appended as soon as the run ends.
+
+It is the only record, and a command that was killed resumes from it. The reader skips a line that the kill has cut
+off, so that run is made again.
+"""
+
+import os
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Generic, TypeVar
+
+import msgspec
+
+from raftkit.model import SECOND, NotJudged, Remark, Verdict
+from raftkit.runs.batch.failure_signature import FailureSignature
+
+JOURNAL_FILE = "journal.jsonl"
+READ_BYTES = 1 << 20
+Line = TypeVar("Line", bound=msgspec.Struct)
+
+
+class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """One run of one test, in a stress run's journal.
+
+    Attributes:
+        test: The test's name in this stress run.
+        version: Which implementation, where there are several.
+        salt: Which neighbour of the seed; 0 for the seed itself.
+        memory_mb: The size of the runner child after the run, in MiB.
+        folder: The folder with its trace, below the run's; empty when none was kept.
+        not_judged: What its oracles could not see.
+        remarks: What they noticed that does not fail the test.
+    """
+
+    test: str
+    seed: int
+    verdict: Verdict
+    version: int = 0
+    salt: int = 0
+    lab_ns: int = 0
+    wall_seconds: float = 0.0
+    cpu_seconds: float = 0.0
+    memory_mb: int = 0
+    broke: FailureSignature | None = None
+    folder: str = ""
+    not_judged: tuple[NotJudged, ...] = ()
+    remarks: tuple[Remark, ...] = ()
+
+    @property
+    def lab_seconds(self) -> float:
+        return self.lab_ns / SECOND
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether the implementation broke something."""
+        return self.verdict.is_failure and self.verdict is not Verdict.NOT_RUN
+
+
+class Journal:
+    """Appends to a journal; several processes may have it open."""
+
+    def __init__(self, path: Path) -> None:
+        """Open the file.
+
+        Raises:
+            OSError: It cannot be written.
+        """
+        self._file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o644)
+        self._encode = msgspec.json.Encoder().encode
+
+    def append(self, entry: msgspec.Struct) -> None:
+        """Write a line; one system call, so that lines of several processes never mix.
+
+        Raises:
+            OSError: The line cannot be written.
+        """
+        data = b"\n" + self._encode(entry)  # a line that was cut off stays alone
+        if (written := os.write(self._file, data)) < len(data):
+            os.write(self._file, data[written:])  # raises the error that cut the first write short
+
+    def close(self) -> None:
+        """Close the file."""
+        os.close(self._file)
+
+
+class JournalReader(Generic[Line]):
+    """Reads the lines that were appended since the last call; ``kind`` is their type."""
+
+    def __init__(self, path: Path, kind: type[Line]) -> None:
+        self._path = path
+        self._at = 0
+        self._rest = b""
+        self._decode = msgspec.json.Decoder(kind).decode
+
+    def new(self, *, to_the_end: bool = False) -> Iterator[Line]:
+        """Yield the new entries.
+
+        The newest line may be incomplete, unless ``to_the_end`` says that writing has ended.
+        """
+        while data := self._read():
+            *lines, self._rest = (self._rest + data).split(b"\n")
+            yield from self._entries(lines)
+        if self._rest and (entry := self._entry(self._rest)):  # whole, or it would not decode
+            self._rest = b""
+            yield entry
+        elif to_the_end:
+            self._rest = b""
+
+    def _read(self) -> bytes:
+        try:
+            with open(self._path, "rb") as file:
+                file.seek(self._at)
+                data = file.read(READ_BYTES)
+        except FileNotFoundError:
+            return b""
+        self._at += len(data)
+        return data
+
+    def _entries(self, lines: list[bytes]) -> Iterator[Line]:
+        for line in lines:
+            if entry := self._entry(line):
+                yield entry
+
+    def _entry(self, line: bytes) -> Line | None:
+        try:
+            return self._decode(line) if line else None
+        except (msgspec.DecodeError, UnicodeDecodeError):
+            return None

@@ -1,0 +1,63 @@
+"""Finds the optional parts of an implementation before its tests are chosen."""
+
+import re
+from contextlib import closing, suppress
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from raftkit.contract import go_parts, locate
+from raftkit.errors import ContractError
+from raftkit.model import MEMBERS, READS, OptionalParts, RunMode
+from raftkit.runner.child.abnormal_result import CHECK_LIMITS, RunInfo
+from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.request import RunRequest
+from raftkit.runs.batch.source_changes import used_files
+from raftkit.runs.batch.subjects import load_implementation
+from raftkit.suite import Test, find_tests, suites_dir
+from raftkit.trace import PartsDeclared, read_trace
+
+_IN_PYTHON = re.compile(rb"\b(?:read_index|change_members|begin_read|begin_change)\b")
+_IN_PROGRAM = re.compile(rb"parts")
+_ONLY_START = "{part: parts, tests: {TestParts: {servers: 1, needs: [reads], steps: [sleep: 1ms]}}}"
+
+
+def offered_parts(implementation: str, mode: RunMode) -> OptionalParts:
+    """Return what a Raft declares. One that cannot start declares nothing: its first test says why.
+
+    Only a running server can tell. To save that start, a Raft whose files name no optional method is not asked.
+    """
+    with suppress(ContractError, OSError):
+        version = load_implementation(implementation)
+        location = locate(version.spec)
+        if location.is_go:
+            return go_parts(location.path)
+        words = _IN_PROGRAM if location.is_program else _IN_PYTHON
+        names = version.files if location.is_program else used_files(version)
+        if any(words.search((location.path.parent / name).read_bytes()) for name in names):
+            return _ask_a_server(version.spec, mode)
+    return OptionalParts()
+
+
+def tests_of_parts(parts: OptionalParts) -> list[Test]:
+    """Return those tests of the suites for reads and members that fit a Raft."""
+    suites = [suite for suite in (READS, MEMBERS) if not parts.lacks([suite])]
+    tests = find_tests(suites, suites_dir=suites_dir()) if suites else []
+    return [test for test in tests if not parts.lacks(test.needs)]
+
+
+def _ask_a_server(spec: str, mode: RunMode) -> OptionalParts:
+    with TemporaryDirectory(prefix="raftkit-") as folder, closing(RunnerClient()) as child:
+        suite, trace = Path(folder, "parts.yaml"), Path(folder, "trace.jsonl")
+        suite.write_text(_ONLY_START, encoding="utf-8")
+        request = RunRequest(
+            suite=str(suite),
+            test="TestParts",
+            implementation=spec,
+            seed=0,
+            limits=CHECK_LIMITS,
+            mode=RunMode(isolate=mode.isolate),
+            trace_file=str(trace),
+        )
+        child.run(request, RunInfo(part="", title="", servers=1))
+        declared = (event.parts for event in read_trace(trace) if type(event) is PartsDeclared)
+        return next(declared, OptionalParts())

@@ -1,0 +1,195 @@
+"""The progress of a stress run: its folder, its spec, the runs that are done, and their failures."""
+
+import contextlib
+import time
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from raftkit.report.json_report import SCHEMA_VERSION
+from raftkit.report.totals import RunVerdict
+from raftkit.runs.batch.failure_groups import Group, Tally
+from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, JournalReader
+from raftkit.runs.batch.planner import Planner
+from raftkit.runs.batch.run_folder import remove_run_folder
+from raftkit.runs.batch.source_changes import changed_files
+from raftkit.runs.batch.spec import BatchSpec, PlannedTest, StressError, load_spec
+from raftkit.runs.past.history import RUN_FILE
+from raftkit.support.files import AtomicFile
+
+MOST_LISTED = 100
+"""Failures that ``run.json`` lists, for the commands that look at a run."""
+
+
+class RunProgress:
+    """Counts the runs of a stress run, and gives its verdict."""
+
+    def __init__(self, folder: Path, spec: BatchSpec, jobs: int) -> None:
+        self.folder = folder
+        self.spec = spec
+        self.planner = Planner(spec, jobs)
+        self.tallies = [Tally(test.name for test in spec.tests) for _ in spec.versions]
+        self.neighbours = Tally(())
+        """Runs of seeds' neighbours, of all versions."""
+        self.began = time.monotonic()
+        self.was_interrupted = False
+        self.is_stopping = False
+        """Whether no further run begins."""
+        self.before = 0
+        """Runs that were done when this session began."""
+        self.news: list[tuple[Group, Entry]] = []
+        """New kinds of failure that have not been shown yet; with ``is_verbose``, all new failures."""
+        self.is_verbose = False
+        self.is_kept = True
+        """Whether the folder stays when the command ends."""
+        self._reader = JournalReader(folder / JOURNAL_FILE, Entry)
+        self._listed: list[Entry] = []
+        self._tests = {test.name: test for test in spec.tests}
+
+    @property
+    def tally(self) -> Tally:
+        """The tally of the first implementation."""
+        return self.tallies[0]
+
+    @property
+    def seconds(self) -> float:
+        """The time since this session began."""
+        return time.monotonic() - self.began
+
+    @property
+    def done(self) -> int:
+        return sum(tally.all.done for tally in self.tallies) + self.neighbours.all.done
+
+    @property
+    def seconds_left(self) -> float | None:
+        """How long the work will still take at this pace; None if unknown."""
+        size, done = self.planner.size, self.done
+        if size is None or done <= self.before:
+            return None
+        return (size - done) * self.seconds / (done - self.before)
+
+    @property
+    def failures_a_minute(self) -> float:
+        """The rate of failures in the last minute."""
+        return sum(tally.failures_a_minute(self.seconds) for tally in self.tallies)
+
+    def test(self, name: str) -> PlannedTest:
+        """Return the test with this name."""
+        return self._tests[name]
+
+    def cpu_seconds(self, place: int) -> float:
+        """Return the mean processor time of the test at this place; 0 if it has not run yet."""
+        name = self.spec.tests[place].name
+        return max(tally.tests[name].mean_cpu_seconds for tally in self.tallies)
+
+    def interrupt(self) -> None:
+        """Note that the user wants the stress run to end."""
+        self.was_interrupted = True
+
+    # --- counting runs ---
+
+    def read(self, *, to_the_end: bool = False) -> int:
+        """Count the journal's lines that were not read before; return how many were new runs."""
+        return sum(map(self.add, self._reader.new(to_the_end=to_the_end)))
+
+    def resume(self) -> None:
+        """Count the runs of earlier sessions."""
+        self.before = self.read(to_the_end=True)
+        self.news.clear()
+        for tally in self.tallies:
+            tally.recent_failures.clear()
+
+    def add(self, entry: Entry) -> bool:
+        """Count a run; return False if it was counted before, or is not part of this stress run."""
+        if entry.salt:
+            self.neighbours.add(entry, self.seconds)
+            return True
+        if not self.planner.note(entry.version, entry.test, entry.seed):
+            return False
+        group = self.tallies[entry.version].add(entry, self.seconds)
+        if group is not None:
+            self._keep(entry, group)
+            if group.count == 1 or self.is_verbose:
+                self.news.append((group, entry))
+        return True
+
+    def _keep(self, entry: Entry, group: Group) -> None:
+        if not entry.folder:
+            return
+        if len(self._listed) < MOST_LISTED:
+            self._listed.append(entry)
+        beyond = group.keep(entry)
+        if beyond is not None and self.spec.keep == "few":
+            with contextlib.suppress(ValueError):
+                self._listed.remove(beyond)
+            remove_run_folder(self.folder / beyond.folder)
+
+    # --- the run as others see it ---
+
+    @property
+    def verdict(self) -> RunVerdict:
+        """The verdict, as of now."""
+        whole = [tally.all for tally in self.tallies]
+        if self.was_interrupted:
+            return RunVerdict.INTERRUPTED
+        if any(count.failed for count in whole):
+            return RunVerdict.FAILED
+        if not self.done:
+            return RunVerdict.EMPTY
+        inconclusive = any(count.vacuous or count.errors for count in whole)
+        return RunVerdict.INCONCLUSIVE if inconclusive else RunVerdict.PASSED
+
+    def write_run(self, verdict: RunVerdict) -> None:
+        """Write ``run.json``, by which ``raftkit runs`` and ``raftkit logs`` know it."""
+        count = self.tally.all
+        report: dict[str, Any] = {
+            "schema_version": SCHEMA_VERSION,
+            "implementation": self.spec.versions[0].named,
+            "seeds": str(self.spec.seeds),
+            "verdict": verdict.value,
+            "passed": count.passed,
+            "failed": count.failed,
+            "inconclusive": count.vacuous + count.errors,
+            "lab_seconds": count.lab_ns / 1e9,
+            "wall_seconds": round(self.seconds, 3),
+            "tests": [self._listing(entry) for entry in self._listed],
+        }
+        with contextlib.suppress(OSError):
+            AtomicFile(self.folder / RUN_FILE).write_value(report)
+
+    def _listing(self, entry: Entry) -> dict[str, Any]:
+        test = self._tests[entry.test]
+        return {
+            "id": test.id,
+            "part": test.part,
+            "title": test.title,
+            "verdict": entry.verdict.value,
+            "reason": f"{entry.broke.kind}: {entry.broke.summary}" if entry.broke else "",
+            "seed": entry.seed,
+            "lab_seconds": entry.lab_seconds,
+            "folder": entry.folder,
+        }
+
+
+def resume_run(folder: Path, jobs: int, **changes: Any) -> RunProgress:
+    """Open the progress of an earlier run, with ``changes`` to its spec.
+
+    Raises:
+        StressError: There is none, or its implementation has changed.
+    """
+    spec = load_spec(folder)
+    if len(spec.versions) > 1:
+        raise StressError(f"{folder} has a comparison of two versions, which cannot be continued")
+    spec = msgspec.structs.replace(
+        spec, **{name: value for name, value in changes.items() if value is not None}
+    )
+    for version in spec.versions:
+        if changed := changed_files(version):
+            raise StressError(
+                f"{', '.join(changed)} changed since that run began, so the earlier results are about different code\n"
+                "  try: begin a new run, without --resume"
+            )
+    progress = RunProgress(folder, spec, jobs)
+    progress.resume()
+    return progress

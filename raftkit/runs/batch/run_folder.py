@@ -1,0 +1,74 @@
+"""The folder of one run in a batch: its trace, its result, and the files that repeat it."""
+
+import contextlib
+import os
+import shlex
+import shutil
+from pathlib import Path
+
+from raftkit.model import Clock, Limits, Result, RunMode
+from raftkit.report.reported_result import ReportedResult, repeat_command
+from raftkit.runner.recipe import Implementation, Recipe
+from raftkit.runs.batch.spec import BatchSpec, PlannedTest
+from raftkit.runs.options import gotest_options, one_test_limits, run_options
+from raftkit.runs.past.failure_folder import write_failure_folder
+from raftkit.runs.past.history import TRACE_FILE
+from raftkit.runs.past.test_names import test_name
+from raftkit.suite import suites_dir
+from raftkit.support.paths import RESULT_FILE
+
+
+def case_folder(test: str, seed: int, salt: int = 0, version: int = 0) -> str:
+    """Return the name of a run's folder."""
+    neighbour = f"~{salt}" if salt else ""
+    return f"{test}-{seed}{neighbour}" + (f"-v{version + 1}" if version else "")
+
+
+def repeat_test(
+    test: PlannedTest, implementation: Implementation, seed: int, limits: Limits, mode: RunMode
+) -> str:
+    """Return the ``raftkit test`` command that repeats a run."""
+    is_bundled = Path(test.suite).is_relative_to(suites_dir())
+    name = test_name(test.suite, test.id) if is_bundled else test.command
+    return repeat_command([name], implementation.named, seed, run_options(limits, mode))
+
+
+def repeat_run(spec: BatchSpec, test: PlannedTest, implementation: Implementation, seed: int) -> str:
+    """Return the command that makes a run again."""
+    if spec.is_gotest:
+        # In real time nothing fixes what happens, so it takes patience.
+        chance = ["--until-fail"] if spec.mode.clock is Clock.REAL else ["--seed", str(seed)]
+        options = gotest_options(one_test_limits(spec.limits), spec.mode)
+        return shlex.join(["raftkit", "gotest", test.id, "--impl", implementation.named, *options, *chance])
+    if test.chaos is None:
+        return repeat_test(test, implementation, seed, spec.limits, spec.mode)
+    drawing = [*test.chaos.of_seed(seed).arguments(), "--impl", implementation.named, "--seeds", str(seed)]
+    return shlex.join(["raftkit", "chaos", *drawing, *run_options(spec.limits, spec.mode)])
+
+
+def write_run_folder(folder: Path, result: Result, recipe: Recipe, repeat: str) -> None:
+    """Write a run's result, its recipe and the command that repeats it beside its trace.
+
+    Raises:
+        OSError: The folder cannot be written.
+    """
+    folder.mkdir(parents=True, exist_ok=True)
+    write_failure_folder(folder, ReportedResult(result=result, repeat=repeat, folder=folder.name), recipe)
+
+
+def write_timeline(folder: Path) -> None:
+    """Draw the timeline beside a run's trace, if the folder can be written."""
+    from raftkit.report.timeline import draw_beside  # slow to import, and only failures are drawn
+
+    with contextlib.suppress(OSError):
+        draw_beside(folder / TRACE_FILE, folder / RESULT_FILE)
+
+
+def remove_run_folder(folder: Path | str) -> None:
+    """Remove a run's folder, if that is possible."""
+    try:  # most folders have only the trace, and this takes half the time of rmtree
+        os.unlink(os.path.join(folder, TRACE_FILE))
+        os.rmdir(folder)
+    except OSError:
+        with contextlib.suppress(OSError):
+            shutil.rmtree(folder)

@@ -1,0 +1,122 @@
+"""What the user asked a stress run to do, as a file beside its journal.
+
+::
+
+    .raftkit/runs/20260301T101500Z-1000-4711/stress.json      the BatchSpec
+    .raftkit/runs/20260301T101500Z-1000-4711/journal.jsonl    one line for each run that has ended
+"""
+
+from contextlib import suppress
+from pathlib import Path
+
+import msgspec
+
+from raftkit.contract import service_title, title_of
+from raftkit.errors import RaftkitError
+from raftkit.model import Clock, Limits, RunMode
+from raftkit.runner.recipe import Implementation
+from raftkit.runs.batch.seeds import Seeds
+from raftkit.runs.past.store import STRESS_FILE
+from raftkit.suite.chaos import ChaosOptions
+from raftkit.support.files import AtomicFile
+
+ASKED_FILE = STRESS_FILE
+
+
+class StressError(RaftkitError):
+    """A stress run cannot begin or continue; the text says what to do."""
+
+
+class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
+    """One test.
+
+    Attributes:
+        name: Its unique name in this stress run.
+        id: Its name in its suite.
+        command: Its name for ``raftkit test``; empty where each seed draws its own suite.
+        suite: Absolute path; empty where each seed draws its own, and for a Go package's own test.
+        part: ``2A`` .. ``2D``, or what the suite says.
+        title: The lab's title.
+        cost: Processor time relative to an ordinary test.
+        chaos: The options for drawing a suite from each seed; None if the test has a suite.
+        has_clerks: Whether it tests a key/value service.
+    """
+
+    name: str
+    id: str
+    command: str
+    suite: str
+    part: str
+    title: str
+    servers: int
+    cost: float
+    chaos: ChaosOptions | None = None
+    has_clerks: bool = False
+
+
+class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
+    """The options of a stress run: all that is needed to resume it.
+
+    Attributes:
+        versions: The implementations; a stress run has one.
+        keep: ``few`` traces of each kind of failure, of all ``failing`` runs, or of ``all`` runs.
+        in_turn: Whether one test runs with all its seeds before the next.
+        is_gotest: Whether the tests are a Go package's own. They have no suites, and the implementation is a folder.
+    """
+
+    versions: tuple[Implementation, ...]
+    tests: tuple[PlannedTest, ...]
+    seeds: Seeds
+    limits: Limits
+    keep: str = "few"
+    in_turn: bool = False
+    mode: RunMode = msgspec.field(default_factory=RunMode)
+    is_gotest: bool = False
+
+    @property
+    def titles(self) -> list[str]:
+        """The implementations as verdicts name them: raftkit's own code must not pass for the user's."""
+        if all(test.has_clerks for test in self.tests):
+            with suppress(RaftkitError):  # the files may be gone
+                return [service_title(version.named) for version in self.versions]
+        return [title_of(version.named) for version in self.versions]
+
+    @property
+    def command(self) -> str:
+        """The command that continues it."""
+        return "gotest" if self.is_gotest else "chaos" if self.is_chaos else "stress"
+
+    @property
+    def seeds_text(self) -> str:
+        """The runs of each test, by their seeds where these mean something."""
+        size = self.seeds.size
+        if self.mode.clock is Clock.REAL:
+            return "once" if size == 1 else f"{size or 'any number of'} times"
+        return f"seed {self.seeds}" if size == 1 and self.is_gotest else f"seeds {self.seeds}"
+
+    @property
+    def is_chaos(self) -> bool:
+        """Whether seeds draw their suites."""
+        return any(test.chaos is not None for test in self.tests)
+
+    def save(self, folder: Path) -> None:
+        """Write the spec into a stress run's folder.
+
+        Raises:
+            OSError: It cannot be written.
+        """
+        AtomicFile(folder / ASKED_FILE).write_value(msgspec.to_builtins(self))
+
+
+def load_spec(folder: Path) -> BatchSpec:
+    """Read the spec from a stress run's folder.
+
+    Raises:
+        StressError: That is no stress run's folder, or it is damaged.
+    """
+    try:
+        return msgspec.json.decode((folder / ASKED_FILE).read_bytes(), type=BatchSpec)
+    except OSError:
+        raise StressError(f"{folder} is not the folder of a stress run") from None
+    except (msgspec.DecodeError, UnicodeDecodeError) as error:
+        raise StressError(f"{folder / ASKED_FILE} is damaged: {error}") from None

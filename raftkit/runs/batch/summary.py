@@ -1,0 +1,195 @@
+"""The summary of a stress run: the tests, the groups of failures, and the failure rate."""
+
+import shlex
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from raftkit.explain.server_names import short_headline
+from raftkit.model import Blame
+from raftkit.report.console import WORDS
+from raftkit.report.failure_layout import relative_path
+from raftkit.report.source_listing import line_style
+from raftkit.report.totals import RunVerdict
+from raftkit.runs.batch.counts import Line, counts_table
+from raftkit.runs.batch.failure_groups import Group
+from raftkit.runs.batch.failure_signature import FailureSignature
+from raftkit.runs.batch.progress import RunProgress
+from raftkit.runs.batch.run_folder import repeat_run
+from raftkit.runs.batch.spec import BatchSpec
+from raftkit.runs.batch.statistics import sentence
+from raftkit.runs.past.text import blame_in, watched_lines
+from raftkit.support.paths import RUNS
+from raftkit.support.text import format_count, format_duration, pluralize, sanitize_line
+
+
+def failure_title(broke: FailureSignature, blame: Blame | None = None) -> str:
+    """What broke, in one line: ``LeaderCompletenessViolated: the leader of term 2 lacks ...``."""
+    place = f" at {broke.place}" if broke.place else ""
+    layer = f" {blame.words}" if blame else ""
+    return sanitize_line(f"{broke.kind}{layer}{place}: {short_headline(broke.summary)}")
+
+
+def first_test(group: Group) -> str:
+    """In which test it broke first, and how many others."""
+    others = len(group.tests) - 1
+    return group.first[0].test + (f" and {others} more" if others else "")
+
+
+def tests_of(group: Group) -> str:
+    """In which tests, and how often: ``TestPersist12C (9), TestFigure82C (3)``."""
+    counts = sorted(group.tests.items(), key=lambda item: -item[1])
+    if len(counts) == 1:
+        return counts[0][0]
+    shown = [f"{test} ({count})" for test, count in counts[:4]]
+    return ", ".join(shown) + (f" and {pluralize(len(counts) - 4, 'other test')}" if len(counts) > 4 else "")
+
+
+def repeat_command(progress: RunProgress, test: str, seed: int, version: int = 0) -> str:
+    """The command that repeats a run."""
+    return repeat_run(progress.spec, progress.test(test), progress.spec.versions[version], seed)
+
+
+def group_report(progress: RunProgress, group: Group) -> dict[str, Any]:
+    """Return a group for a JSON report."""
+    return {
+        "kind": group.broke.kind,
+        "place": group.broke.place,
+        "summary": group.broke.summary,
+        **({"blame": msgspec.to_builtins(blame)} if (blame := _blame(progress, group)) else {}),
+        "verdict": group.verdict.value,
+        "count": group.count,
+        "tests": group.tests,
+        "seeds": [{"test": entry.test, "seed": entry.seed} for entry in group.first],
+        "repeat": repeat_command(progress, group.first[0].test, group.first[0].seed),
+        "folders": [entry.folder for entry in group.kept],
+    }
+
+
+def progress_text(progress: RunProgress) -> str:
+    """How far, how fast, how long: ``1,204 of 28,000 runs, 3 failed, 38 a second, 12 min left``."""
+    done, size = progress.done, progress.planner.size
+    of = f" of {format_count(size)}" if size is not None else ""
+    failed = sum(tally.all.failed for tally in progress.tallies)
+    open_ = sum(tally.all.vacuous + tally.all.errors for tally in progress.tallies)
+    parts = [f"{format_count(done)}{of} runs", f"{format_count(failed)} failed"]
+    parts += [f"{format_count(open_)} inconclusive"] if open_ else []
+    if progress.seconds > 1 and done > progress.before:
+        speed = (done - progress.before) / progress.seconds
+        parts.append(f"{speed:.0f} a second" if speed >= 9.5 else f"{60 * speed:.0f} a minute")
+    if failed:
+        parts.append(f"{progress.failures_a_minute:.1f} failures a minute")
+    return ", ".join(parts)
+
+
+GROUPS_IN_SUMMARY = 20
+_STYLES = {RunVerdict.PASSED: "bold green", RunVerdict.FAILED: "bold red"}
+
+
+def summary_lines(progress: RunProgress, width: int | None = None, next_step: str = "") -> Iterator[Line]:
+    """Yield the lines, for a screen of this width. ``next_step`` is the line that follows a pass."""
+    tally = progress.tally
+    if progress.done:
+        yield from counts_table(((test, count) for test, count in tally.tests.items() if count.done), width)
+        yield "", ""
+    groups = tally.groups
+    for group in groups[:GROUPS_IN_SUMMARY]:
+        yield from _group(progress, group, width)
+    if len(groups) > GROUPS_IN_SUMMARY:
+        yield (
+            f"and {pluralize(len(groups) - GROUPS_IN_SUMMARY, 'other kind')} of failure; --json lists all",
+            "",
+        )
+    if groups:
+        yield "", ""
+    yield sentence(tally.all.rate), "bold"
+    for text in (*_inconclusive(progress), *tally.unjudged.lines(), *tally.remarks.lines()):
+        yield text, "yellow"
+    verdict = progress.verdict
+    names = sanitize_line(progress.spec.titles[0])
+    *lines, last = last_lines(progress, WORDS[verdict], names, _STYLES.get(verdict, "bold yellow"))
+    yield from lines
+    if verdict is RunVerdict.PASSED and next_step:
+        yield next_step, ""
+    yield last
+
+
+def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iterator[Line]:
+    """Yield what ends every run: how to go on if it is not complete, its folder, its size."""
+    yield from left_lines(progress)
+    if progress.is_kept:
+        yield f"results are in {relative_path(str(progress.folder))}", ""
+    cpu = sum(tally.all.cpu_seconds for tally in (*progress.tallies, progress.neighbours))
+    runs, wall = pluralize(progress.done, "run"), format_duration(progress.seconds)
+    yield (
+        f"{word}  {runs}  {names}  {progress.spec.seeds_text}  {wall} real, {format_duration(cpu)} CPU",
+        style,
+    )
+
+
+def left_lines(progress: RunProgress) -> Iterator[Line]:
+    """Yield how to go on, if a run is not complete."""
+    left = 0 if progress.planner.size is None else progress.planner.size - progress.done
+    if left and len(progress.spec.versions) == 1 and progress.is_kept:
+        yield (
+            f"{pluralize(left, 'run')} left; to continue: {resume_command(progress.folder, progress.spec)}",
+            "",
+        )
+
+
+def run_name(progress: RunProgress) -> str:
+    """Return the run's name for other commands: its id, or its path if it is outside the usual folder."""
+    return _name_in_shell(progress.folder)
+
+
+def resume_command(folder: Path, spec: BatchSpec) -> str:
+    """Return the command that continues a run."""
+    return f"raftkit {spec.command} --resume {_name_in_shell(folder)}"
+
+
+def _name_in_shell(folder: Path) -> str:
+    is_usual = folder.parent == RUNS.resolve()
+    return shlex.quote(folder.name if is_usual else relative_path(str(folder)))
+
+
+def _group(progress: RunProgress, group: Group, width: int | None) -> Iterator[Line]:
+    style = "yellow" if group.verdict.is_inconclusive else "red"
+    yield f"{format_count(group.count):>5} ×  {failure_title(group.broke, _blame(progress, group))}", style
+    first, kept = group.first[0], group.kept[0] if group.kept else None
+    for entry in group.kept:
+        if lines := watched_lines(progress.folder / entry.folder, 9, width):
+            yield from ((line, line_style(line)) for line in lines)
+            first = kept = entry
+            break
+    yield f"         in       {tests_of(group)}", ""
+    yield f"         repeat   {repeat_command(progress, first.test, first.seed)}", ""
+    if kept and progress.is_kept:
+        yield f"         look     raftkit logs {run_name(progress)}/{kept.folder}", ""
+        if progress.spec.is_gotest:
+            yield f"         more     raftkit why {run_name(progress)}/{kept.folder}", ""
+        elif not group.verdict.is_inconclusive:
+            yield f"         smaller  raftkit shrink {run_name(progress)}/{kept.folder}", ""
+
+
+def _blame(progress: RunProgress, group: Group) -> Blame | None:
+    """Raft or the service, as found for the first failure that is kept."""
+    return blame_in(progress.folder / group.kept[0].folder) if group.kept else None
+
+
+def _inconclusive(progress: RunProgress) -> Iterator[str]:
+    count = progress.tally.all
+    if progress.spec.is_gotest:
+        if tests := [name for name, each in progress.tally.tests.items() if each.not_applicable]:
+            yield f"not applicable in virtual time; run with --real: {' '.join(tests)}"
+        return
+    if count.vacuous:
+        runs = pluralize(count.vacuous, "run")
+        yield f"{runs} vacuous: no check failed, but the situation that the test is about never happened"
+    if count.not_applicable:
+        runs = pluralize(count.not_applicable, "run")
+        yield f"{runs} not applicable: the implementation's design avoids the situation that the test is about"
+    if count.errors:
+        runs = pluralize(count.errors, "run")
+        yield f"{runs} ended with an error of raftkit or of the machine; such runs are not counted above"

@@ -1,0 +1,72 @@
+"""The options of a run, for raftkit's commands and for pytest: their help texts, and how a command line spells them."""
+
+from dataclasses import replace
+
+from raftkit.model import SCHEDULE, SECOND, Clock, Limits, OracleSet, RunMode
+from raftkit.support.option_values import duration_text, size_text
+
+RUN_OPTIONS = {
+    "--impl": "The Raft to test: a Python file, FILE:CLASS, a Python module, a folder, a Go lab, a program, "
+    "or a name from raftkit's folder impls/. Default: the Raft in the current folder. If that "
+    "folder has no Raft, raftkit tests its reference.",
+    "--seed": "The seed of the run. The same seed repeats a run exactly. Default: random.",
+    "--seeds": "Run every test with each of these seeds, such as 1..50 or 1,2,5.",
+    "--test-limit": "The longest virtual time that one test may take.",
+    "--total-limit": "The longest virtual time that all tests with the same seed may take together.",
+    "--cpu-limit": "The longest processor time that one test may take.",
+    "--memory-limit": "How much memory one test may use.",
+    "--isolate": "Run the implementation in an isolated process, for code that you do not trust.",
+    "--apart": "Do not let servers share memory. With --isolate, each server has its own process.",
+    "--oracles": "Which checks to use: all, or lab (only the checks that the lab's tests make).",
+    "--preempt": "Let raftkit interrupt threads after any line of code.",
+    "--race": "Find data races between threads. This option also turns on --preempt.",
+    "--fail-on-remarks": "Count a test with remarks as failed. A remark is a warning, for example about behaviour that "
+    "passes the lab's tests although the lab's instructions forbid it.",
+    "--clock": "Which clock to use: virtual or real. Use real for a Go lab that has a loop that never waits. "
+    "Runs on the real clock cannot be repeated.",
+    "--clock-factor": "Let the servers' clocks run N times as fast, for a Raft whose election timeouts are longer "
+    "than about a second.",
+    "--schedule": "The version of the rules that turn a seed into a run. Use 1 to repeat runs of an older raftkit.",
+    "--check-determinism": "Run every test twice and compare the traces.",
+}
+
+
+def run_options(limits: Limits, mode: RunMode) -> list[str]:
+    """The options by which a test runs like this, for pytest as for ``raftkit test``; none for the usual ones."""
+    usual = Limits()
+    chosen = {
+        "--test-limit": limits.test_ns != usual.test_ns and duration_text(limits.test_ns / SECOND),
+        "--total-limit": limits.total_ns != usual.total_ns and duration_text(limits.total_ns / SECOND),
+        "--cpu-limit": limits.cpu_seconds != usual.cpu_seconds and duration_text(limits.cpu_seconds),
+        "--memory-limit": limits.memory_bytes != usual.memory_bytes and size_text(limits.memory_bytes),
+    }
+    options = [word for name, text in chosen.items() if text for word in (name, text)]
+    return [*options, *mode_options(mode)]
+
+
+def one_test_limits(limits: Limits) -> Limits:
+    """The limits for a command that repeats one test: without a total limit that this test cannot reach."""
+    usual_ns = Limits().total_ns
+    return replace(limits, total_ns=usual_ns) if limits.test_ns <= min(usual_ns, limits.total_ns) else limits
+
+
+def gotest_options(limits: Limits, mode: RunMode) -> list[str]:
+    """The same for ``raftkit gotest``, which has its own options for real time."""
+    way = [] if mode.clock is Clock.VIRTUAL else ["--race" if mode.race else "--real"]
+    return [*way, *run_options(limits, replace(mode, clock=Clock.VIRTUAL, race=False))]
+
+
+def mode_options(mode: RunMode) -> list[str]:
+    """The options by which tests run in a mode; none for the usual one."""
+    chosen = {
+        "--isolate": mode.isolate,
+        "--apart": mode.apart,
+        f"--oracles={mode.oracles.value}": mode.oracles is not OracleSet.ALL,
+        "--preempt": mode.preempt,
+        "--race": mode.race,
+        f"--clock={mode.clock.value}": mode.clock is not Clock.VIRTUAL,
+        f"--clock-factor={mode.clock_factor}": mode.clock_factor != 1,
+        f"--schedule={mode.schedule}": mode.schedule != SCHEDULE,
+        "--fail-on-remarks": mode.fail_on_remarks,
+    }
+    return [name for name, is_chosen in chosen.items() if is_chosen]

@@ -1,0 +1,220 @@
+"""Reads finished runs from their folders below ``.raftkit/runs``.
+
+A folder may be broken, half removed, or written by another raftkit: then what can be read is shown,
+and the rest is left out.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from raftkit.errors import NoSuchRun
+from raftkit.model import Verdict
+from raftkit.support.paths import RESULT_FILE, RUNS
+
+RUN_FILE, TRACE_FILE = "run.json", "trace.jsonl"
+OUTPUT_FILE = "output.txt"
+"""What a Go package's own test has printed; its folder has this file in the place of a trace."""
+RUN_NAME = re.compile(r"(?P<stamp>\d{8}T\d{6}Z)-(?P<seed>\d+)-(?P<pid>\d+)")
+_FINE = frozenset({"passed", "not_applicable", "not_run"})
+"""Verdicts of tests that have nothing to show."""
+_BLAMES = frozenset(verdict for verdict in Verdict if not verdict.is_inconclusive) - _FINE
+"""Verdicts that say something against the implementation."""
+
+
+class TestReport(msgspec.Struct):
+    """One test in a run's report; a field that is missing has its default."""
+
+    __test__ = False
+    id: str = "?"
+    part: str = ""
+    title: str = ""
+    verdict: str = "?"
+    reason: str = ""
+    seed: int = 0
+    lab_seconds: float = 0.0
+    wall_seconds: float = 0.0
+    cpu_seconds: float = 0.0
+    trace_file: str = ""
+    repeat: str = ""
+    folder: str = ""
+    failure: dict[str, Any] | None = None
+    recipe: dict[str, Any] | None = None
+
+    @property
+    def name(self) -> str:
+        """The name of its folder."""
+        return self.folder or f"{self.id}-{self.seed}"
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether there is something to look at."""
+        return self.verdict not in _FINE
+
+
+class RunReport(msgspec.Struct):
+    """What ``run.json`` says. A stress run counts all of its runs, and lists those that left a folder."""
+
+    implementation: str = "?"
+    verdict: str = "?"
+    passed: int = 0
+    failed: int = 0
+    inconclusive: int = 0
+    lab_seconds: float = 0.0
+    wall_seconds: float = 0.0
+    tests: list[TestReport] = msgspec.field(default_factory=list)
+
+    @property
+    def count(self) -> int:
+        """How many tests were run, listed or not."""
+        return max(self.passed + self.failed + self.inconclusive, len(self.tests))
+
+    @property
+    def failures(self) -> list[TestReport]:
+        """Listed tests that did not pass, in suite order."""
+        return [test for test in self.tests if test.has_failed]
+
+    @property
+    def failure_count(self) -> int:
+        """How many did not pass, listed or not."""
+        not_run = sum(test.verdict == "not_run" for test in self.tests)
+        return max(self.failed + self.inconclusive - not_run, len(self.failures))
+
+
+@dataclass(frozen=True, slots=True)
+class SavedRun:
+    """One run.
+
+    Attributes:
+        path: Its folder, with no ``last`` in it.
+        case: The folder of the test that was named with it, ``TestReElection2A-7``, or empty.
+    """
+
+    path: Path
+    case: str = ""
+    _report: list[RunReport | None] = field(default_factory=list, compare=False, repr=False)
+
+    @property
+    def id(self) -> str:
+        return self.path.name
+
+    @property
+    def report(self) -> RunReport | None:
+        """Its ``run.json``, or None if that cannot be read."""
+        if not self._report:
+            self._report.append(_decoded(self.path / RUN_FILE, RunReport))
+        return self._report[0]
+
+    @property
+    def cases(self) -> list[str]:
+        """The folders of its tests: of those that left something, in suite order where that is known."""
+        known = [test.name for test in self.report.tests] if self.report else []
+        there = _folders(self.path)
+        places = {name: place for place, name in enumerate(known)}
+        return sorted(there, key=lambda name: (places.get(name, len(known)), name))
+
+    @property
+    def trace(self) -> Path:
+        """The trace of the test that is meant.
+
+        Raises:
+            NoSuchRun: No trace was left.
+        """
+        return self.trace_of(self.selected_test)
+
+    @property
+    def selected_test(self) -> str:
+        """The folder of the test that was named, or else of the first that says something against the implementation.
+
+        Where none does it is the first that left something.
+
+        Raises:
+            NoSuchRun: Nothing was left.
+        """
+        return self.case or self._first_failure()
+
+    def trace_of(self, case: str) -> Path:
+        """Return the trace of a test of this run.
+
+        Raises:
+            NoSuchRun: None was left.
+        """
+        path = self.path / case / TRACE_FILE
+        if path.is_file():
+            return path
+        result = _decoded(self.path / case / RESULT_FILE, TestReport)
+        elsewhere = Path(result.trace_file) if result and result.trace_file else None
+        if elsewhere is not None and elsewhere.is_file():
+            return elsewhere
+        if self.is_gotest(case):
+            folder = shlex.quote(os.path.relpath(self.path / case))
+            advice = (
+                f"`raftkit why {folder}` shows the failure, and names its output and the tester's history"
+            )
+            raise NoSuchRun(
+                f"{case} has no trace, because raftkit gotest runs the lab's own tester", advice=advice
+            )
+        raise NoSuchRun(f"there is no trace of {case} in run {self.id}")
+
+    def is_gotest(self, case: str) -> bool:
+        """Whether a test of this run is a Go package's own."""
+        result = _decoded(self.path / case / RESULT_FILE, TestReport)
+        return result is not None and result.recipe is not None and result.recipe.get("suite") == ""
+
+    def load_test(self, test: TestReport) -> TestReport:
+        """Return what is known of a listed test: its own folder may say more than the list does."""
+        found: TestReport | None = _decoded(self.path / test.name / RESULT_FILE, TestReport)
+        return test if found is None else found
+
+    def _first_failure(self) -> str:
+        cases = self.cases
+        listed = {test.name: test for test in self.report.tests} if self.report else {}
+        for case in cases:
+            test = listed.get(case) or _decoded(self.path / case / RESULT_FILE, TestReport)
+            if test is not None and test.verdict in _BLAMES:
+                return case
+        if cases:
+            return cases[0]
+        verdict = self.report.verdict if self.report else ""
+        why = f"it {verdict}" if verdict == "passed" else "no trace of its tests was saved"
+        raise NoSuchRun(
+            f"run {self.id} has no failure to show: {why}",
+            advice="`raftkit runs` lists other runs; `raftkit test --trace DIR` also keeps traces of tests that pass",
+        )
+
+
+def past_runs(runs: Path = RUNS) -> list[SavedRun]:
+    """Return all runs, newest first."""
+    names = [name for name in _folders(runs) if RUN_NAME.fullmatch(name)]
+    return [SavedRun(runs / name) for name in sorted(names, key=lambda n: _age(runs / n), reverse=True)]
+
+
+def _age(path: Path) -> tuple[str, int]:
+    """Runs that began in the same second are ordered by their last write."""
+    try:
+        written = (path / RUN_FILE).stat().st_mtime_ns
+    except OSError:
+        written = 0
+    return path.name.partition("-")[0], written
+
+
+def _folders(path: Path) -> list[str]:
+    try:
+        with os.scandir(path) as entries:
+            return [entry.name for entry in entries if entry.is_dir(follow_symlinks=False)]
+    except OSError:
+        return []
+
+
+def _decoded(path: Path, kind: type[Any]) -> Any:
+    try:
+        return msgspec.json.decode(path.read_bytes(), type=kind)
+    except (OSError, msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+        return None

@@ -1,0 +1,109 @@
+"""Finds the run that a command names: ``last``, a run's id or its beginning, a test in it, or a path."""
+
+from pathlib import Path
+
+from raftkit.course.names import name_among
+from raftkit.errors import NoSuchRun
+from raftkit.runs.past.history import OUTPUT_FILE, RUN_FILE, TRACE_FILE, SavedRun, past_runs
+from raftkit.runs.past.store import LAST
+from raftkit.support.paths import RESULT_FILE, RUNS, advice_on_code, is_code
+
+_FILE_ENDINGS = (".jsonl", ".json", ".log", ".txt", ".out")
+
+
+def find_run(name: str = LAST, runs: Path = RUNS) -> SavedRun:
+    """Return the run that people mean.
+
+    Args:
+        name: ``last``; a run's id, or a beginning that fits one alone; ``<run>/<test>-<seed>``, or
+            ``<run>/<test>`` where that is enough, or ``<test>`` for the last run;
+            the path of a run's or a test's folder.
+
+    Raises:
+        NoSuchRun: There is none, or the beginning fits several.
+    """
+    path = Path(name)
+    if path.is_dir() and (path / RUN_FILE).is_file():
+        return SavedRun(path.resolve())
+    if path.is_dir() and any((path / file).is_file() for file in (RESULT_FILE, TRACE_FILE)):
+        return SavedRun(path.resolve().parent, path.resolve().name)
+    if path.suffix and path.is_file():  # no run's name has a dot
+        advice = f"use its folder: {path.parent}"
+        if path.suffix in (".yaml", ".yml"):
+            advice = f"`raftkit test {name}` makes a run"
+        elif is_code(name):
+            advice = advice_on_code(name)
+        raise NoSuchRun(f"{name} is a file, not a run", advice=advice)
+    is_test = name.startswith("Test") and "/" not in name
+    run_name, _, case = (f"{LAST}/{name}" if is_test else name).strip("/").partition("/")
+    run = _find(run_name, runs)
+    return SavedRun(run.path, _find_case(run, case)) if case else run
+
+
+def find_failure(name: str = LAST) -> SavedRun:
+    """Return the run and the test in it that people mean.
+
+    Raises:
+        NoSuchRun: There is none, or the run has no failure to show.
+    """
+    run = find_run(name)
+    return SavedRun(run.path, run.selected_test)
+
+
+def find_trace(name: str = LAST, *, or_output: bool = False) -> Path:
+    """Return the trace that people mean: a file, or what :func:`find_run` takes.
+
+    With ``or_output``, the output of a Go package's own test will do, too.
+
+    Raises:
+        NoSuchRun: There is none.
+    """
+    path = Path(name)
+    if path.exists() and not path.is_dir():
+        return path
+    if path.suffix in _FILE_ENDINGS:
+        raise NoSuchRun(f"{name}: there is no such file")
+    run = find_run(name)
+    if or_output and (output := run.path / run.selected_test / OUTPUT_FILE).is_file():
+        return output
+    return run.trace
+
+
+def _find(name: str, runs: Path) -> SavedRun:
+    found = past_runs(runs)
+    if not found:
+        raise NoSuchRun(f"there are no runs in {runs}", advice="raftkit test")
+    if name == LAST:
+        target = runs / LAST
+        return SavedRun(target.resolve()) if target.is_dir() else found[0]
+    fitting = [run for run in found if run.id == name] or [run for run in found if run.id.startswith(name)]
+    if not fitting or not name:
+        raise NoSuchRun(f"there is no run and no file {name!r}", advice="`raftkit runs` lists the runs")
+    if len(fitting) > 1:
+        some = ", ".join(run.id for run in fitting[:3]) + (", ..." if len(fitting) > 3 else "")
+        raise NoSuchRun(
+            f"{len(fitting)} runs begin with {name!r}: {some}", advice="write more characters of the run's id"
+        )
+    return fitting[0]
+
+
+def _find_case(run: SavedRun, name: str) -> str:
+    cases = run.cases
+    test, dash, seed = name.partition("-")
+    wanted = name_among(test, {case.rpartition("-")[0] for case in cases}) + dash + seed
+    fitting = [case for case in cases if case == wanted]
+    fitting = fitting or [case for case in cases if case.rpartition("-")[0] == wanted]
+    if len(fitting) == 1:
+        return fitting[0]
+    if fitting:
+        raise NoSuchRun(f"{name} has traces of several seeds; choose one: {', '.join(fitting[:5])}")
+    left = f"it has traces of {', '.join(cases[:5])}" if cases else "it has no traces"
+    raise NoSuchRun(f"run {run.id} has no trace of {name}: {left}")
+
+
+def last_run_id() -> str:
+    """Return the id of the last run, or nothing."""
+    try:
+        return _find(LAST, RUNS).id
+    except NoSuchRun:
+        return ""

@@ -1,0 +1,262 @@
+"""Runs a saved failure again, with the recorded suite, seed, limits and mode, and with today's implementation."""
+
+import shlex
+import tempfile
+from collections.abc import Callable
+from contextlib import closing
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from raftkit.errors import NoSuchRun
+from raftkit.model import TOTAL_LIMIT, Clock, Result, Verdict
+from raftkit.report.failure_layout import relative_path
+from raftkit.report.trace_diff import FirstDifference, compare
+from raftkit.runner.child.abnormal_result import RunInfo
+from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.recipe import (
+    SUITE_COPY,
+    Implementation,
+    Recipe,
+    SavedFailure,
+    implementation,
+    load_failure,
+    text_digest,
+)
+from raftkit.runner.request import RunRequest
+from raftkit.runs.past.history import TRACE_FILE, SavedRun
+from raftkit.trace import TestEnded
+
+if TYPE_CHECKING:
+    from raftkit.runner.debugger import TimeDebugger
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ReplayPlan:
+    """A failure, ready to be run again.
+
+    Attributes:
+        named: The implementation, as the user named it.
+        request: The run, without a trace.
+        changes: What is not as it was, one sentence each.
+    """
+
+    kept: SavedFailure
+    named: str
+    request: RunRequest
+    changes: list[str]
+
+    @property
+    def about(self) -> RunInfo:
+        """What a result says of the test when its child no longer can."""
+        return RunInfo(part=self.kept.part, title=self.kept.title, servers=self.kept.servers)
+
+
+def plan_replay(run: SavedRun, *, named: str = "", spec: str = "") -> ReplayPlan:
+    """Look up a failure.
+
+    Args:
+        run: The failure, or a run whose first failure is meant.
+        named: Another implementation to run it with, as the user named it.
+        spec: The same, absolute.
+
+    Raises:
+        NoSuchRun: There is no failure, or too little is known of it.
+    """
+    folder = run.path / run.selected_test
+    kept = load_failure(folder)
+    if kept.recipe is not None and not kept.recipe.suite:
+        raise NoSuchRun(
+            f"{kept.id} is one of the lab's own tests, and raftkit cannot change or stop their steps",
+            advice=f"`raftkit replay {shlex.quote(relative_path(str(folder)))}` runs it again as it is",
+        )
+    recipe = replayable_recipe(kept, folder)
+    if spec:
+        tested = Implementation(named=named, spec=spec)
+        changes = [f"this is another implementation: {named}"]
+    else:
+        tested = recipe.implementation
+        changes = changes_since(tested)
+    request = RunRequest(
+        suite=str(_suite(recipe, folder, changes)),
+        test=kept.id,
+        implementation=tested.spec,
+        seed=recipe.seed,
+        limits=recipe.limits,
+        mode=recipe.mode,
+    )
+    return ReplayPlan(kept=kept, named=tested.named, request=request, changes=changes)
+
+
+def replayable_recipe(kept: SavedFailure, folder: Path) -> Recipe:
+    """Return what a failure follows from.
+
+    Raises:
+        NoSuchRun: That is not known, or does not repeat the failure.
+    """
+    if kept.recipe is None:
+        raise NoSuchRun(
+            f"{folder.name} was saved by an older raftkit, and some data that a replay needs is missing",
+            advice=kept.repeat,
+        )
+    if kept.failure is not None and kept.failure.get("kind") == TOTAL_LIMIT:
+        raise NoSuchRun(
+            f"{kept.id} itself did not fail: the run reached its total limit",
+            advice=kept.repeat,
+        )
+    if kept.recipe.mode.clock is Clock.REAL:
+        raise NoSuchRun(
+            f"{kept.id} ran in real time, so raftkit cannot repeat this run exactly; you can only run the test again",
+            advice=kept.repeat,
+        )
+    return kept.recipe
+
+
+def changes_since(tested: Implementation) -> list[str]:
+    """Say which files have changed since a failure.
+
+    Raises:
+        NoSuchRun: The implementation is gone.
+    """
+    if not implementation(tested.named, tested.spec).files:
+        raise NoSuchRun(
+            f"the implementation is no longer there: {tested.spec}",
+            advice="add --impl and its new path",
+        )
+    changed = tested.changed_files
+    if not changed:
+        return []
+    others = f" and {len(changed) - 3} more files" if len(changed) > 3 else ""
+    return [
+        f"{', '.join(changed[:3])}{others} {'has' if len(changed) == 1 else 'have'} changed since the failure"
+    ]
+
+
+def _suite(recipe: Recipe, folder: Path, changes: list[str]) -> Path:
+    """The suite as it was: where it still lies, or else the copy."""
+    there, copy = Path(recipe.suite), folder / SUITE_COPY
+    if text_digest(there) == recipe.suite_digest:
+        return there
+    if text_digest(copy) != recipe.suite_digest:
+        raise NoSuchRun(
+            f"{there} has changed or is missing, and its copy beside the trace is missing or damaged"
+        )
+    what = "has changed since the failure" if there.is_file() else "is missing"
+    changes.append(f"{there.name} {what}: raftkit uses the saved copy")
+    return copy
+
+
+REPLAY_FILE = "replay.jsonl"
+"""The trace of the last replay, beside the one that was recorded."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Replay(ReplayPlan):
+    """A failure that was run again. Its ``request`` names the new trace.
+
+    Attributes:
+        result: The new result.
+        trace: The recorded trace.
+        parting: The first difference between the two traces, or None.
+    """
+
+    result: Result
+    trace: Path
+    parting: FirstDifference | None
+
+    @property
+    def is_repeated(self) -> bool:
+        """Whether all events and the verdict are the same."""
+        return self.parting is None and self.result.verdict.value == self.kept.verdict
+
+    @property
+    def passes_now(self) -> bool:
+        """Whether a test that did not pass has passed after a change."""
+        had_passed = self.kept.verdict == Verdict.PASSED.value
+        return bool(self.changes) and self.result.verdict is Verdict.PASSED and not had_passed
+
+    @property
+    def is_judged_earlier(self) -> bool:
+        """Whether the same code did the same, and a check now fails the test before it ended at that time."""
+        next_event = next(iter(self.parting.second), None) if self.parting else None
+        return (
+            not self.changes and isinstance(next_event, TestEnded) and self.result.verdict is Verdict.FAILED
+        )
+
+
+def replay(
+    run: SavedRun,
+    *,
+    implementation_named: str = "",
+    spec: str = "",
+    unlocked: bool = False,
+    debugger_for: Callable[[SavedFailure], "TimeDebugger"] | None = None,
+) -> Replay:
+    """Run a failure again.
+
+    Args:
+        run: The failure, or a run whose first failure is meant.
+        implementation_named: Another implementation to run it with, as the user named it.
+        spec: The same, absolute.
+        unlocked: Whether a run that was isolated may now run without isolation.
+        debugger_for: Makes a debugger from what is known of the failure; the test then runs in this process.
+
+    Raises:
+        NoSuchRun: There is no failure, too little is known of it, or it was isolated and a debugger is asked for.
+        ContractError: The implementation cannot be plugged in any more.
+    """
+    trace = run.trace
+    failure = plan_replay(run, named=implementation_named, spec=spec)
+    request = replace(failure.request, trace_file=str(_trace_file(run.path / run.selected_test)))
+    if unlocked:
+        request = replace(request, mode=replace(request.mode, isolate=False))
+    if request.mode.isolate and debugger_for is not None:
+        raise NoSuchRun(
+            f"{request.test} was isolated, but a debugger must run the implementation without isolation",
+            advice="add --no-isolate, if you trust that code",
+        )
+    result = _run(request, failure.about, debugger_for(failure.kept) if debugger_for else None)
+    return Replay(
+        kept=failure.kept,
+        named=failure.named,
+        request=request,
+        result=result,
+        trace=trace,
+        parting=first_difference(trace, failure.kept.trace_digest, result),
+        changes=failure.changes,
+    )
+
+
+def _run(request: RunRequest, about: RunInfo, debugger: "TimeDebugger | None") -> Result:
+    if debugger is not None:
+        from raftkit.runner.run_test import run_test  # everything: only a debugger needs it in this process
+
+        return run_test(request, debugger=debugger)
+    with closing(RunnerClient()) as child:
+        child.start()
+        spec = child.check(request.implementation, isolate=request.mode.isolate)
+        request = replace(request, implementation=spec)
+        return child.watch(request, child.run(request, about))
+
+
+def _trace_file(folder: Path) -> Path:
+    path = folder / REPLAY_FILE
+    try:
+        path.touch()
+    except OSError:  # another user's folder, or a full disk
+        return Path(tempfile.mkdtemp(prefix="raftkit-replay-")) / TRACE_FILE
+    return path
+
+
+def first_difference(trace: Path, digest: str, now: Result) -> FirstDifference | None:
+    """Return the first difference between a run and a recorded one, or None.
+
+    A test that was ended from outside (it hung, it used too much memory) has no digest. It ended at a
+    moment of real time, so that only what both traces have can be compared.
+    """
+    if digest and digest == now.trace_digest:
+        return None
+    parting = compare(trace, now.trace_file)
+    was_cut = not (digest and now.trace_digest)
+    ends_early = parting is not None and not (parting.first and parting.second)
+    return None if was_cut and ends_early else parting

@@ -1,0 +1,183 @@
+"""``.raftkit/runs``: a folder a run, with its results, and with the traces of what failed.
+
+::
+
+    .raftkit/runs/20260301T101500Z-7-4711/run.json
+    .raftkit/runs/20260301T101500Z-7-4711/TestReElection2A-7/{trace.jsonl,result.json}
+    .raftkit/runs/last -> 20260301T101500Z-7-4711
+
+It is a convenience: when it cannot be written, the run goes on without it.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import shutil
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from raftkit.model import Result
+from raftkit.runs.past.history import RUN_NAME, SavedRun, past_runs
+from raftkit.support.paths import RUNS
+
+# -- Removes old runs
+
+
+_UNDER_WAY = "incomplete"
+"""The verdict that a run has until its end; also one that was killed."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Pruned:
+    """What was done.
+
+    Attributes:
+        removed: How many runs are gone,
+        bytes: and how much they held.
+        kept: How many are left.
+        refused: Why others could not be removed, one sentence each.
+    """
+
+    removed: int
+    bytes: int
+    kept: int
+    refused: list[str]
+
+
+def prune_runs(keep: int, runs: Path = RUNS) -> Pruned:
+    """Remove all runs but the newest, and those that are still under way."""
+    found = past_runs(runs)
+    removed, size, refused = 0, 0, []
+    for run in found[keep:]:
+        if is_under_way(run):
+            continue
+        held = _size(run.path)
+        try:
+            shutil.rmtree(run.path)
+        except OSError as error:
+            refused.append(f"{run.path} could not be removed: {error.strerror}")
+        else:
+            removed, size = removed + 1, size + held
+    _drop_dangling(runs / LAST)
+    return Pruned(removed=removed, bytes=size, kept=len(found) - removed, refused=refused)
+
+
+def is_under_way(run: SavedRun) -> bool:
+    """Whether the process that makes this run is still there."""
+    if run.report is not None and run.report.verdict != _UNDER_WAY:
+        return False
+    name = RUN_NAME.fullmatch(run.id)
+    try:
+        os.kill(int(name["pid"]), 0) if name else None
+    except ProcessLookupError:
+        return False
+    except OSError:  # it belongs to another user
+        return True
+    return name is not None
+
+
+def _size(path: Path) -> int:
+    return sum(
+        os.lstat(os.path.join(folder, file)).st_size for folder, _, files in os.walk(path) for file in files
+    )
+
+
+def _drop_dangling(link: Path) -> None:
+    if link.is_symlink() and not link.exists():
+        link.unlink(missing_ok=True)
+
+
+RUNS_KEPT = 50
+"""Older runs are removed when a new one begins."""
+LAST = "last"
+STRESS_FILE = "stress.json"
+"""What a stress run was asked for; one that is under way may be older than many others, and stays."""
+
+
+class RunWriter:
+    """One run's folder below ``.raftkit/runs``."""
+
+    def __init__(self, path: Path) -> None:
+        self.path = path
+        self.has_last = False
+        """Whether ``last`` leads here."""
+
+    def open(self) -> None:
+        """Make the folder, point ``last`` at it, and remove what is too old.
+
+        Raises:
+            OSError: It cannot be made.
+        """
+        from raftkit.runs.past.history import SavedRun  # they know us
+
+        runs = self.path.parent
+        self.path.mkdir(parents=True, exist_ok=True)
+        with contextlib.suppress(OSError):
+            (runs.parent / ".gitignore").write_text("*\n")
+        self._point_last_here()
+        old = sorted(f for f in runs.iterdir() if RUN_NAME.fullmatch(f.name) and not f.is_symlink())
+        for folder in old[:-RUNS_KEPT]:
+            if not ((folder / STRESS_FILE).exists() and is_under_way(SavedRun(folder))):
+                shutil.rmtree(folder, ignore_errors=True)
+
+    def _point_last_here(self) -> None:
+        """Replace the link in one step, so that there is always one."""
+        runs = self.path.parent
+        temporary = runs / f".{LAST}.{os.getpid()}"
+        try:
+            temporary.symlink_to(self.path.name)
+            os.replace(temporary, runs / LAST)
+        except OSError:  # no links on this file system
+            with contextlib.suppress(OSError):
+                temporary.unlink()
+            return
+        self.has_last = True
+
+    def shown(self, path: str) -> str:
+        """Return a path in this folder as it is shown: by way of ``last``, where that leads here."""
+        if self.has_last and Path(path).is_relative_to(self.path):
+            return str(self.path.parent / LAST / Path(path).relative_to(self.path))
+        return path
+
+
+# -- Trace files
+# The trace of a failure stays; that of a pass is deleted as soon as the test has passed.
+
+
+class Traces:
+    """Gives each test a file for its trace, and decides afterwards whether it stays."""
+
+    def __init__(self, run_folder: str, keep_in: Path | None) -> None:
+        """``keep_in``, when given, gets the trace of every test; else ``run_folder`` those of failures."""
+        self._run_folder = Path(run_folder)
+        self._keep_in = keep_in
+        self.warning = ""
+        """Why traces are not written; empty when they are."""
+
+    def open(self, name: str) -> str:
+        """Return the file for a test's trace, or nothing when the folder cannot be written.
+
+        ``name`` is the test's and its seed, ``TestFigure82C-7``, and no other test of the run has it.
+        """
+        if self._keep_in is not None:
+            path = self._keep_in / f"{name}.jsonl"
+        else:
+            path = self._run_folder / name / "trace.jsonl"
+        try:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.touch()
+        except OSError as error:
+            self.warning = f"traces cannot be saved: {self._keep_in or self._run_folder}: {error.strerror}"
+            return ""
+        return str(path)
+
+    def settle(self, result: Result) -> Result:
+        """Remove the trace of a pass, unless all are kept."""
+        if self._keep_in is not None or not result.verdict.is_fine or not result.trace_file:
+            return result
+        path = Path(result.trace_file)
+        with contextlib.suppress(OSError):
+            path.unlink()
+            path.parent.rmdir()
+        return replace(result, trace_file="")

@@ -1,0 +1,229 @@
+"""Past runs as people read them. A run whose report cannot be read is listed as such."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator, Sequence
+from datetime import UTC, datetime
+from pathlib import Path
+
+import msgspec
+
+from raftkit.errors import NoSuchRun
+from raftkit.explain.server_names import blamed_headline
+from raftkit.model import Blame, Result, Verdict
+from raftkit.report.decided import load_decided
+from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text, relative_path
+from raftkit.report.reported_result import ReportedResult, repeat_stored
+from raftkit.report.server_logs import server_logs
+from raftkit.report.short_failure import cause_and_code, in_short
+from raftkit.runner.recipe import Recipe
+from raftkit.runs.past.history import OUTPUT_FILE, RUN_NAME, RunReport, SavedRun, TestReport
+from raftkit.runs.past.store import is_under_way
+from raftkit.support.stored_texts import read_failure
+from raftkit.support.text import sanitize_line
+
+_HEADINGS = ("run", "when", "verdict", "passed", "virtual s", "seed", "first failure")
+_NUMBERS = frozenset({"passed", "virtual s", "seed"})
+_GAP = "  "
+_SPARE = frozenset({"when", "virtual s", "seed"})
+"""Columns that a narrow terminal does without: a run's id has its time and its seed."""
+_WIDE = 120
+
+
+def runs_table(runs: Sequence[SavedRun], *, last: str = "", width: int | None = None) -> Iterator[str]:
+    """Yield the table, one run a line; ``width`` cuts the lines."""
+    rows = [_HEADINGS, *(_row(run, last) for run in runs)]
+    widths = [max(len(row[column]) for row in rows) for column in range(len(_HEADINGS))]
+    for row in rows:
+        cells = [
+            text.rjust(size) if heading in _NUMBERS else text.ljust(size)
+            for text, size, heading in zip(row, widths, _HEADINGS, strict=True)
+            if width is None or width >= _WIDE or heading not in _SPARE
+        ]
+        line = _GAP.join(cells).rstrip()
+        yield line if width is None or len(line) <= width else line[: width - 1] + "…"
+
+
+def _row(run: SavedRun, last: str) -> tuple[str, ...]:
+    name = f"{run.id} *" if run.id == last else run.id
+    report = run.report
+    if report is None:
+        return (name, _when(run), "?", "", "", _seed(run), "its run.json is missing or damaged")
+    passed = f"{report.passed}/{report.count}"
+    return (
+        name,
+        _when(run),
+        _verdict(run, report),
+        passed,
+        f"{report.lab_seconds:.1f}",
+        _seed(run),
+        _first(run, report),
+    )
+
+
+def _first(run: SavedRun, report: RunReport) -> str:
+    """The first failure, and how many more there are."""
+    failures = report.failures
+    if not failures:
+        return ""
+    more = f" (and {report.failure_count - 1:,} more)" if report.failure_count > 1 else ""
+    first = failures[0]
+    failure = read_failure(run.load_test(first).failure)  # its folder has the latest blame
+    return sanitize_line(f"{first.name}: {blamed_headline(first.reason, failure)}{more}")
+
+
+def _verdict(run: SavedRun, report: RunReport) -> str:
+    if report.verdict == "incomplete":
+        return "RUNNING" if is_under_way(run) else "KILLED"
+    return {"passed": "PASS", "failed": "FAIL"}.get(report.verdict, sanitize_line(report.verdict).upper())
+
+
+def _when(run: SavedRun) -> str:
+    """When it began, by the clock on the wall here."""
+    name = RUN_NAME.fullmatch(run.id)
+    try:
+        began = datetime.strptime(name["stamp"] if name else "", "%Y%m%dT%H%M%SZ")
+    except ValueError:
+        return "?"
+    return began.replace(tzinfo=UTC).astimezone().strftime("%Y-%m-%d %H:%M:%S")
+
+
+def _seed(run: SavedRun) -> str:
+    name = RUN_NAME.fullmatch(run.id)
+    return name["seed"] if name else "?"
+
+
+# --- one run ---
+
+
+def run_text(run: SavedRun) -> Iterator[str]:
+    """Yield what a run came to, and its failures; of a test that was named, it alone.
+
+    Raises:
+        NoSuchRun: Its report cannot be read.
+    """
+    report = run.report
+    if report is None:
+        raise NoSuchRun(
+            f"run {run.id}: its run.json is missing or damaged", advice=f"ls {relative_path(str(run.path))}"
+        )
+    yield f"run      {run.id}  ({_when(run)})"
+    yield f"impl     {sanitize_line(report.implementation)}"
+    yield f"verdict  {_verdict(run, report)}  {report.passed:,} of {report.count:,} passed"
+    yield f"time     {report.lab_seconds:.1f} s virtual, {report.wall_seconds:.1f} s real"
+    yield f"folder   {relative_path(str(run.path))}"
+    if report.count > len(report.tests):
+        yield f"listed   {len(report.tests)} of these runs: those with a folder"
+    yield ""
+    for test in report.tests:
+        if run.case in ("", test.name):
+            yield from _test_text(run, run.load_test(test) if test.has_failed else test)
+
+
+def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
+    """Yield all that is known of a named test that did not pass.
+
+    Raises:
+        NoSuchRun: Its result cannot be read, or it passed.
+    """
+    test = run.load_test(TestReport(folder=run.case))
+    if not test.has_failed or test.id == "?":
+        raise NoSuchRun(f"{run.case} of run {run.id} has no failure to show", advice="raftkit runs show")
+    yield f"{sanitize_line(test.id)}  seed {test.seed}  {sanitize_line(test.title)}"
+    record = _record(run, test)
+    yield from failure_text(record, width).split("\n")
+    if record.result.failure and record.trace:
+        yield from server_logs(run.trace_of(test.name), record.result.failure, width)
+    if decided := load_decided(run.path / run.case):
+        yield from decided_lines(decided, width)
+    elif _is_worth_a_search(test):
+        folder = relative_path(str(run.path / run.case))
+        yield f"  {'more':<{LABEL_WIDTH}} {sanitize_line(shlex.join(['raftkit', 'replay', folder, '--when-decided']))}"
+
+
+def failure_in_short(run: SavedRun, width: int | None = None) -> list[str]:
+    """Return the headline, the cause and the advice of the failure that ``failure_lines`` shows in full."""
+    record = _record(run, run.load_test(TestReport(folder=run.case)))
+    return in_short(record, run.report.implementation if run.report else "", width)
+
+
+def watched_lines(folder: Path, margin: int, width: int | None) -> list[str]:
+    """Return the cause and the code of the failure in a folder; nothing if its line of code is not known."""
+    test = SavedRun(folder.parent).load_test(TestReport(folder=folder.name))
+    recipe = _recipe(test)
+    return cause_and_code(_result(test).failure, recipe.implementation.spec if recipe else "", margin, width)
+
+
+def blame_in(folder: Path) -> Blame | None:
+    """Return whether Raft or the service is blamed for the failure in a folder."""
+    failure = _result(SavedRun(folder.parent).load_test(TestReport(folder=folder.name))).failure
+    return failure.blame if failure else None
+
+
+def _is_worth_a_search(test: TestReport) -> bool:
+    """Whether no cause is known, and ``--when-decided`` can work."""
+    result = _result(test)
+    explanation = result.failure.explanation if result.failure else None
+    if result.verdict.is_inconclusive or explanation is None or explanation.broken_by:
+        return False
+    if (recipe := _recipe(test)) is None:
+        return False
+    return not recipe.mode.isolate and recipe.implementation.spec.partition(":")[0].endswith(".py")
+
+
+def _test_text(run: SavedRun, test: TestReport) -> Iterator[str]:
+    verdict = sanitize_line(test.verdict).replace("_", " ").upper()
+    line = f"{verdict:<10}  {sanitize_line(test.id)}  seed {test.seed}  {test.lab_seconds:.1f} s virtual"
+    yield line if test.has_failed else f"{line}  {sanitize_line(test.title)}"
+    if test.has_failed:
+        for row in failure_text(_record(run, test)).split("\n"):
+            yield f"    {row}".rstrip()
+
+
+def _record(run: SavedRun, test: TestReport) -> ReportedResult:
+    try:
+        path = run.trace_of(test.name)
+    except NoSuchRun:
+        trace = ""
+    else:
+        trace = relative_path(str(path))
+        if not path.with_name("report.html").exists():
+            trace += f"   picture: raftkit timeline {run.id}/{test.name}"
+    recipe = _recipe(test)
+    return ReportedResult(
+        result=_result(test),
+        repeat=repeat_stored(test.repeat, test.recipe),
+        trace=trace,
+        files=saved_files(run.path / test.name),
+        implementation=recipe.implementation.spec if recipe else "",
+    )
+
+
+def _recipe(test: TestReport) -> Recipe | None:
+    try:
+        return msgspec.convert(test.recipe, Recipe)
+    except msgspec.ValidationError:
+        return None
+
+
+def saved_files(folder: Path) -> tuple[tuple[str, str], ...]:
+    """Return the output and the histories in the folder of a Go package's own test, each with its label."""
+    files = [
+        ("output", folder / OUTPUT_FILE),
+        *(("history", page) for page in sorted(folder.glob("history*.html"))),
+    ]
+    return tuple((label, relative_path(str(file))) for label, file in files if file.is_file())
+
+
+def _result(test: TestReport) -> Result:
+    known = {verdict.value for verdict in Verdict}
+    return Result(
+        id=test.id,
+        part=test.part,
+        title=test.title,
+        verdict=Verdict(test.verdict) if test.verdict in known else Verdict.ERROR,
+        seed=test.seed,
+        reason=test.reason,
+        failure=read_failure(test.failure),
+    )

@@ -1,0 +1,37 @@
+"""Scenarios from a seed: a cluster, clients and faults, drawn at random and written as a suite of one test.
+
+A scenario is data, and its text is an ordinary suite. The code that runs, judges, repeats or reports
+suites treats it like any other. The package knows how suites are written, and nothing of how they run.
+The same options and the same seed give the same text, byte for byte.
+"""
+
+from raftkit.suite.chaos._fault_types import NEED_A_PERSISTER, NEMESES
+from raftkit.suite.chaos._generate import draw_scenario, draw_suite
+from raftkit.suite.chaos._scenario import (
+    LEAST_SERVERS,
+    MOST_SERVERS,
+    NO_PARTS,
+    OPTIONAL_PARTS,
+    SERVICES,
+    WORKLOADS,
+    ChaosOptions,
+    HarshSeeds,
+)
+from raftkit.suite.chaos._to_yaml import TEST, suite_text
+
+__all__ = [
+    "LEAST_SERVERS",
+    "MOST_SERVERS",
+    "NEED_A_PERSISTER",
+    "NEMESES",
+    "NO_PARTS",
+    "OPTIONAL_PARTS",
+    "SERVICES",
+    "TEST",
+    "WORKLOADS",
+    "ChaosOptions",
+    "HarshSeeds",
+    "draw_scenario",
+    "draw_suite",
+    "suite_text",
+]

@@ -1,0 +1,82 @@
+"""Where things are: the suites and implementations that come with raftkit, and the results of a run."""
+
+import os
+import re
+import shlex
+import time
+from pathlib import Path
+
+_PACKAGE = Path(__file__).resolve().parents[1]
+_DATA = _PACKAGE / "_data"
+"""Where an installed raftkit has its suites and implementations; a checkout has them beside the package."""
+_OURS = (f"{_PACKAGE}{os.sep}", f"{os.path.dirname(os.path.dirname(__file__))}{os.sep}")
+"""The package's folder, with and without links resolved."""
+_BUNDLED = tuple(f"{folder}{_DATA.name}{os.sep}" for folder in _OURS)
+_PYTHONS = f"{os.path.dirname(shlex.__file__)}{os.sep}"
+_INSTALLED = re.compile(r"/(?:site|dist)-packages/")
+RUNS = Path(".raftkit") / "runs"
+RESULT_FILE = "result.json"
+"""What became of a test, in its folder."""
+
+
+def new_run_folder(seed: int) -> Path:
+    """Return the folder for a run that begins now with this seed."""
+    return RUNS / f"{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}-{seed}-{os.getpid()}"
+
+
+def states_file(trace_file: str | Path) -> Path:
+    """Return where the servers' states of a run are kept. The file exists only if the run was watched."""
+    return Path(trace_file).with_suffix(".states")
+
+
+def is_code(name: str) -> bool:
+    """Whether a name is that of code, or of its folder: people write their Raft where the names of tests belong."""
+    files = [Path(name), *(Path(name).glob("*.*") if name and Path(name).is_dir() else ())]
+    return any(file.suffix in (".py", ".go") for file in files)
+
+
+def advice_on_code(name: str) -> str:
+    """Say how an implementation is named."""
+    return f"to test this code, write --impl {shlex.quote(name)}"
+
+
+def impls_dir() -> Path:
+    """The folder of the implementations that come with raftkit."""
+    return _data_dir() / "impls"
+
+
+def suites_dir() -> Path:
+    """The folder of the suites that come with raftkit."""
+    return _data_dir() / "suites"
+
+
+def _data_dir() -> Path:
+    return _DATA if _DATA.is_dir() else _PACKAGE.parent
+
+
+def is_raftkit_file(filename: str) -> bool:
+    """Whether a file is raftkit's own code. The implementations that come with raftkit are not, wherever they lie."""
+    return filename.startswith(_OURS) and not filename.startswith(_BUNDLED)
+
+
+def is_implementation_file(filename: str, folders: tuple[str, ...]) -> bool:
+    """Whether a file is in one of an implementation's folders, and is not raftkit's: a venv may lie there, too."""
+    is_inside = any(filename.startswith(os.path.join(folder, "")) for folder in folders)
+    return is_inside and not is_raftkit_file(filename)
+
+
+def is_harness_frame(filename: str) -> bool:
+    """Whether a stack leaves out a frame in this file: raftkit's own, or one of the modules frozen into Python."""
+    return is_raftkit_file(filename) or filename.startswith("<frozen")
+
+
+def is_stdlib_file(filename: str) -> bool:
+    """Whether a file is in Python's standard library. Installed packages are not, though they may lie in its folder."""
+    return filename.startswith(_PYTHONS) and not _INSTALLED.search(filename, len(_PYTHONS) - 1)
+
+
+def is_library_file(filename: str) -> bool:
+    """Whether a file belongs to raftkit, to Python or to an installed package, so that the user does not edit it."""
+    if filename.startswith(_BUNDLED):
+        return False
+    return filename.startswith((*_OURS, _PYTHONS)) or bool(_INSTALLED.search(filename))

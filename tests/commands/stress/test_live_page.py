@@ -1,0 +1,121 @@
+"""The page of long work: who may see it, what it shows, and that it ends."""
+
+import json
+import re
+import time
+import urllib.error
+import urllib.request
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from stress_fakes import FAIL, start
+
+from raftkit.runs.batch.live_page import LivePage, Problem, Progress, page
+
+
+def get(address: str) -> tuple[int, str, Any]:
+    """Ask the page's server; status, content and headers."""
+    try:
+        with urllib.request.urlopen(address, timeout=10) as answer:
+            return answer.status, answer.read().decode(), answer.headers
+    except urllib.error.HTTPError as error:
+        return error.code, error.read().decode(), error.headers
+
+
+def progress(*problems: Problem, done: int = 3) -> Progress:
+    return Progress(title="raft.py", done=done, total=9, failed=2, seconds_left=None, problems=problems)
+
+
+@pytest.fixture
+def served() -> Iterator[LivePage]:
+    """A page that is served."""
+    shown = LivePage()
+    yield shown
+    shown.close()
+
+
+def test_who_does_not_know_the_token_sees_nothing(served: LivePage) -> None:
+    """Whatever is asked for: all answers are the same. The next page has another token."""
+    served.show(progress())
+    root, token = re.fullmatch(r"(http://127\.0\.0\.1:\d+/)([\w-]{32})/", served.address).groups()  # type: ignore[union-attr]
+    for path in ("", "state", f"{token[:-1]}/", f"{token[:-1]}/state", "%00/state", "../state"):
+        assert get(root + path)[:2] == (404, "there is nothing here\n")
+    other = LivePage()
+    assert token not in other.address
+    other.close()
+
+
+def test_the_page_may_run_its_own_script_alone(served: LivePage) -> None:
+    """And no browser keeps it or tells others where it was."""
+    status, text, headers = get(served.address)
+    assert (status, text) == (200, page())
+    assert "default-src 'none'" in text
+    assert "{{" not in text
+    assert not re.search(r"innerHTML|outerHTML|insertAdjacentHTML|document\.write", text)
+    assert (headers["Cache-Control"], headers["Referrer-Policy"]) == ("no-store", "no-referrer")
+
+
+def test_texts_of_an_implementation_are_cleaned(served: LivePage) -> None:
+    """As on the terminal; the page puts them in as text."""
+    served.show(progress(Problem(title="<b>\x1b[2J", count=2, where="TestA")))
+    (problem,) = json.loads(get(f"{served.address}state")[1])["progress"]["problems"]
+    assert "\x1b" not in problem["title"]
+    assert problem["title"].startswith("<b>")
+    assert problem["picture"] is None
+
+
+def test_a_failures_picture_is_one_click_away(served: LivePage, tmp_path: Path) -> None:
+    """By its number: a browser names no files. One that was removed meanwhile is told of."""
+    began = {"event": "test_began", "at_ns": 0, "schema_version": 1, "test": "TestA", "part": "2A", "seed": 1}
+    rest = {"servers": 3, "network": "reliable", "service": "plain", "schedule": 2}
+    (tmp_path / "trace.jsonl").write_text(json.dumps(began | rest) + "\n")
+    gone = tmp_path / "gone"
+    served.show(
+        progress(
+            Problem(title="a", count=1, where="", folder=tmp_path),
+            Problem(title="b", count=1, where="", folder=gone),
+        )
+    )
+    (tmp_path / "result.json").write_text('{"id": "TestA", "verdict": "failed"}')
+    status, text, _ = get(f"{served.address}picture/0")
+    assert status == 200
+    assert "<title>TestA failed" in text
+    assert get(f"{served.address}picture/1")[0] == 410
+    for wrong in ("2", "-1", "0/..", "٠", "trace.jsonl"):
+        assert get(served.address + urllib.request.quote(f"picture/{wrong}"))[0] == 404  # type: ignore[attr-defined]
+
+
+def test_it_ends_when_it_is_closed_and_tells_the_end_first(monkeypatch: pytest.MonkeyPatch) -> None:
+    """To a browser that looks on; nobody else is waited for."""
+    monkeypatch.setattr("raftkit.runs.batch.live_page.LOOKS_SECONDS", 60.0)
+    shown = LivePage()
+    began = time.monotonic()
+    shown.close()
+    assert time.monotonic() - began < 60
+    with pytest.raises(urllib.error.URLError):
+        get(shown.address)
+
+
+def test_a_stress_run_shows_itself(lab, tmp_path: Path) -> None:
+    """What broke, while it still runs; and the command ends as always."""
+    lab("time.sleep(0.05)", f"if 'First' in request.test: {FAIL}")
+    running = start("stress", "2A.yaml", "-n", "60", "-j", "1", "-o", "out", "--page")
+    assert running.stdout is not None
+    address = next(found[0] for line in running.stdout if (found := re.search(r"http://\S+", line)))
+    problems: list[Any] = []
+    while not problems:
+        state = json.loads(get(f"{address}state")[1])
+        assert not state["is_over"]
+        problems = state["progress"].get("problems", [])
+        time.sleep(0.1)
+    assert problems[0]["title"].startswith("Broken: it broke")
+    assert "raftkit test" in problems[0]["repeat"]
+    while not state["is_over"]:
+        state = json.loads(get(f"{address}state")[1])
+        time.sleep(0.1)
+    assert state["progress"]["done"] == 120
+    out, _ = running.communicate(timeout=60)
+    assert running.returncode == 1
+    assert "60 ×  Broken" in out

@@ -1,0 +1,125 @@
+"""Advice follows from the cause that was found, and not from the check that noticed it."""
+
+from pathlib import Path
+
+import pytest
+from telling import MUTANTS, told
+
+from raftkit.explain.failure import explain
+from raftkit.model import MS, Failure
+from raftkit.model.evidence import Evidence
+from raftkit.report.reported_result import ReportedResult
+from raftkit.report.short_failure import FailureGroup
+from raftkit.trace import (
+    Applied,
+    Event,
+    Persisted,
+    RpcAnswered,
+    RpcDelivered,
+    RpcReplied,
+    RpcSent,
+    Started,
+    StateRead,
+    TestBegan,
+)
+
+BEGAN = TestBegan(0, 1, "T", "2B", 1, 3, "reliable", "plain")
+
+
+def append(ms: int, call: int, prev: int, *commands: int, commit: int = 0) -> list[Event]:
+    """A leader's message to S2 that is accepted: sent, delivered, answered."""
+    entries = [{"term": 1, "command": command} for command in commands]
+    args = {
+        "term": 1,
+        "prev_log_index": prev,
+        "prev_log_term": 1,
+        "entries": entries,
+        "leader_commit": commit,
+    }
+    return [
+        RpcSent(ms * MS, call, 0, 2, "append_entries", 9, args),
+        RpcDelivered(ms * MS + 1, call, 0, 2, "append_entries"),
+        RpcReplied(ms * MS + 2, call, 0, 2, "append_entries", 9, {"term": 1, "success": True}),
+    ]
+
+
+def explained(
+    kind: str, summary: str, *events: Event, server: int = 0, index: int | None = None
+) -> tuple[str, str]:
+    """The cause, and the advice."""
+    failure = Failure(
+        kind=kind, summary=summary, advice="what the check says", servers=(server,), index=index
+    )
+    failure = explain(failure, [BEGAN, *events])
+    assert failure.explanation is not None
+    return failure.explanation.broken_by, failure.advice
+
+
+def test_a_log_that_was_not_kept_is_no_matter_of_votes(tmp_path: Path) -> None:
+    """The check is about a leader that lacks an entry; it lacks it since a restart."""
+    result = told(tmp_path, MUTANTS / "forgets_its_log.py", "TestPersist12C").result
+    lines = FailureGroup(ReportedResult(result=result, repeat="…")).lines("", None)
+    assert lines[-2:] == [
+        "  try     save the log, current_term and voted_for, and read back all three",
+        "  repeat  …",
+    ]
+
+
+def test_a_heartbeat_vouches_for_what_came_before_it() -> None:
+    """Its sender is the one that is named, and not who acted last."""
+    cause, _ = explained(
+        "AnsweredBeforeSaving",
+        "server 2 acknowledged index 1 without saving its log",
+        Persisted(1 * MS, 2, 9, None),
+        *append(10, 1, 0, 101)[:2],
+        *append(20, 2, 1),
+        StateRead(30 * MS, 1, 1, False),
+        server=2,
+        index=1,
+    )
+    assert cause == "S2 at t=0.020s: it answered AppendEntries from S0 before it had saved index 1"
+
+
+def test_a_vote_that_is_counted_twice_is_no_majority() -> None:
+    ask = {"term": 1, "candidate_id": 0, "last_log_index": 0, "last_log_term": 0}
+    votes = [
+        event
+        for call in (1, 2)
+        for event in (
+            RpcSent(call * MS, call, 0, 1, "request_vote", 9, ask),
+            RpcReplied(call * MS, call, 0, 1, "request_vote", 9, {"term": 1, "vote_granted": True}),
+            RpcAnswered(call * MS, call, 0, 1, "request_vote"),
+        )
+    ]
+    began = TestBegan(0, 1, "T", "2A", 1, 5, "reliable", "plain")
+    failure = Failure(
+        kind="ElectedWithoutMajority", summary="server 0 leads term 1 without the votes of a majority", term=1
+    )
+    explanation = explain(failure, [began, *votes, *append(5, 9, 0)]).explanation
+    assert explanation is not None
+    assert explanation.broken_by.endswith(
+        "with 2 of 5 votes, its own included. The vote of S1 had arrived 2 times"
+    )
+
+
+def test_an_index_that_start_returns_twice_is_named() -> None:
+    starts = [Started(number * MS, 0, command, 4, 1, True) for number, command in ((1, 101), (2, 102))]
+    cause, _ = explained("CommandLost", "command 101 is gone", *starts)
+    assert cause == "S0 at t=0.002s: start() returned index 4 for 102, but had already returned it for 101"
+
+
+@pytest.mark.parametrize("is_applied", [False, True])
+def test_a_command_that_was_never_committed_is_not_called_lost(is_applied: bool) -> None:
+    events: list[Event] = [Started(MS, 1, "x", 4, 2, True)]
+    events += [Applied(2 * MS, 1, 1, 4, "x")] if is_applied else []
+    failure = Failure(
+        kind="CommandLost",
+        summary="1 of 2 commands",
+        evidence=Evidence(missing_commands='"x"'),
+        advice="save",
+    )
+    explained = explain(failure, events)
+    assert explained.explanation is not None
+    told = 'no server ever applied "x"'
+    assert explained.explanation.broken_by == ("" if is_applied else told)
+    assert (explained.advice == "save") is is_applied

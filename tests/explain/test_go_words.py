@@ -1,0 +1,88 @@
+"""What is said of a Go lab has Go's names, and no advice that only Python can follow."""
+
+import ast
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+import raftkit
+from raftkit.explain.failure import go_text, result_in_go
+from raftkit.model import Failure, Remark, Result, Verdict
+
+ROOT = Path(raftkit.__file__).parent
+ONLY_PYTHON = {
+    "runner/debugger.py",
+    "runner/failures.py",
+    "runner/recipe.py",
+}
+"""Files whose sentences are about Python's objects, lists or debugger, or are Go's already."""
+NOT_GO = re.compile(r"\bNone\b|\bTrue\b|notify|\bput\(|\bcall\(|\bnot \w+`|\b[a-z]+_[a-z_]+\b")
+STAYS = (
+    "_thread",
+    "write apply_ch.put(",
+    "write persister.",
+    "write reply = ",
+    "start_workload",
+    "must_happen",
+    "os._exit",
+    "StateRead",
+    "'NoneType'",
+    "| None",
+    "None of",
+)
+
+
+def sentences() -> Iterator[tuple[str, str]]:
+    """All texts in the rooms that say what is wrong, with the file of each."""
+    for files in ("paper_rules", "report/explain/**/*", "oracles/**/*", "cluster/**/*", "runner/**/*"):
+        for path in sorted(ROOT.glob(f"{files}.py")):
+            file = path.relative_to(ROOT).as_posix()
+            nodes = [] if file in ONLY_PYTHON else [*ast.walk(ast.parse(path.read_text()))]
+            notes = {id(node.value) for node in nodes if isinstance(node, ast.Expr)}
+            texts = [node for node in nodes if isinstance(node, ast.Constant) and id(node) not in notes]
+            yield from ((file, each.value) for each in texts if str(each.value).count(" ") > 2)
+
+
+def test_no_sentence_keeps_a_word_of_python() -> None:
+    """A new piece of advice that cannot be put into Go's words fails here."""
+    all_sentences = [*sentences()]
+    assert any("voted_for" in text for _, text in all_sentences)
+    left = [
+        (file, text)
+        for file, text in all_sentences
+        if NOT_GO.search(go_text(text)) and not any(word in text for word in STAYS) and "(?P<" not in text
+    ]
+    assert not left
+
+
+@pytest.mark.parametrize(
+    ("python", "go"),
+    [
+        pytest.param(
+            "test `voted_for is None` before each vote: `not voted_for` is also true for server 0",
+            "test `votedFor == -1` before each vote: 0 is a vote for server 0",
+            id="nobody",
+        ),
+        pytest.param("a thread waits for start()", "a goroutine waits for Start()", id="thread-and-method"),
+        pytest.param("save the log and current_term", "save the log and currentTerm", id="field"),
+        pytest.param(
+            "S1: thread 'goroutine 7' waits", "S1: thread 'goroutine 7' waits", id="name-of-a-thread"
+        ),
+    ],
+)
+def test_a_sentence_in_the_words_of_go(python: str, go: str) -> None:
+    """Names as in the lab's own files."""
+    assert go_text(python) == go
+
+
+def test_what_the_lab_printed_stays_as_it_is() -> None:
+    """Only raftkit's own sentences are changed."""
+    panic = Failure(kind="Panic", summary="panicked: None of my_thread", observed="None of my_thread")
+    remark = Remark(kind="X", summary="s", expected="", observed="o", advice="save current_term", at_ns=0)
+    result = result_in_go(
+        Result(id="X", part="2A", title="", verdict=Verdict.CRASHED, seed=1, failure=panic, remarks=(remark,))
+    )
+    assert result.failure == panic
+    assert result.remarks[0].advice == "save currentTerm"

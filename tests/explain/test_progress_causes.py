@@ -1,0 +1,258 @@
+"""The first missing stage of an election or of an entry, and the exchange that repeats: each where it is proved."""
+
+import pytest
+from stories import Story, replicated
+
+from raftkit.model import SECOND
+from raftkit.model.evidence import EndedThreads, Evidence, IdleServers
+from raftkit.trace import Started
+
+# -- Elections
+
+
+def test_no_candidate_is_claimed_only_if_all_requests_can_be_read() -> None:
+    story = Story().wait(5000).in_term(0, 0)
+    told = story.cause("NoLeader")
+    assert (told.cause, told.servers) == ("no_candidate", ())
+    assert "exception" in story.explained("NoLeader").advice
+    assert (
+        "sleep until t=500"
+        in story.cause("NoLeader", evidence=Evidence(idle_servers=IdleServers(500 * SECOND))).broken_by
+    )
+    story.send(0, 1, "canvass", epoch=1)
+    assert story.wait(10).in_term(0, 0).cause("NoLeader").cause == ""
+
+
+def test_a_candidate_that_has_asked_only_one_server_is_named() -> None:
+    failure = Story().ask(1, 0, 4).wait(6000).in_term(1, 4).explained("NoLeader")
+    assert failure.explanation.broken_by.endswith("In term 4, S1 had asked only S0")
+    assert "in its own thread" in failure.advice
+
+
+@pytest.mark.parametrize(("wait_ms", "name"), [(500, "winner_does_not_lead"), (0, "")])
+def test_a_winner_leads_unless_it_has_left_the_term_at_once(wait_ms: int, name: str) -> None:
+    assert Story().ask(0, 1, 1, vote_granted=True).wait(wait_ms).in_term(0, 2).cause("NoLeader").cause == name
+
+
+def refused_twice(story: Story, last: tuple[int, int]) -> Story:
+    story.wait(2500)
+    for term in (3, 4):
+        story.ask(2, 1, term, last, vote_granted=False).wait(500)
+    return story
+
+
+def test_a_refused_vote_shows_the_last_entries_of_both_logs() -> None:
+    told = refused_twice(replicated(), (1, 2)).cause("NoLeader")
+    assert told.cause == "vote_refused"
+    assert (
+        "S2 has a log that ends at index 1 of term 2, and S1 has a log that ends at index 2 of term 1"
+        in told.broken_by
+    )
+
+
+def test_a_vote_may_be_refused_for_a_better_log_an_unknown_log_or_another_vote() -> None:
+    unknown = Story()
+    call = unknown.send(
+        0, 1, "append_entries", term=1, prev_log_index=0, prev_log_term=0, entries="(80 bytes)"
+    )
+    unknown.reply(unknown.deliver(call), term=1, success=True)
+    voted = refused_twice(replicated(), (1, 2)).ask(1, 0, 3, (2, 1))
+    for story in (refused_twice(replicated(), (1, 1)), refused_twice(unknown, (1, 2)), voted):
+        assert story.cause("NoLeader").cause != "vote_refused"
+
+
+def test_requests_for_votes_that_arrive_must_be_answered() -> None:
+    story = Story()
+    calls = [story.deliver(story.wait(500).stand(0, 1, term)) for term in (1, 2, 3)]
+    assert story.cause("NoLeader").cause == "vote_not_answered"
+    story.reply(calls[0], term=5, vote_granted=False)
+    assert story.cause("NoLeader").cause == ""
+
+
+@pytest.mark.parametrize(("apart_ms", "name"), [(0, "split_votes"), (100, "")])
+def test_candidates_at_the_same_moment_split_the_votes(apart_ms: int, name: str) -> None:
+    story = Story()
+    for term in (1, 2, 3):
+        story.wait(500).ask(0, 1, term).wait(apart_ms).ask(1, 0, term)
+    assert story.cause("NoLeader").cause == name
+
+
+@pytest.mark.parametrize(("ms", "name"), [(100, "leader_refuses"), (0, "")])
+def test_a_leader_accepts_commands(ms: int, name: str) -> None:
+    """A request that leaves just after the refusal may have been made before."""
+    story = Story().append(0, 1, 1)
+    story.add(Started(story.now, 0, 11, -1, 1, False))
+    assert story.wait(ms).append(0, 1, 1).cause("AgreementFailed").cause == name
+
+
+@pytest.mark.parametrize(("servers", "name"), [(5, "leader_kept_without_majority"), (3, "")])
+def test_a_leader_that_voters_still_hear_needs_a_majority(servers: int, name: str) -> None:
+    story = Story(servers)
+    for term in range(2, 12):
+        call = story.wait(300).append(0, 1, 1).deliver(story.stand(2, 1, term))
+        story.reply(call, term=1, vote_granted=False)
+    assert story.cause("MajorityStandsStill").cause == name
+
+
+# -- Timers
+
+
+def heartbeats(story: Story, term: int, every_ms: int = 100) -> Story:
+    for _ in range(4):
+        story.wait(every_ms).append(0, 1, term)
+    return story
+
+
+@pytest.mark.parametrize(("gap_ms", "is_early"), [(40, True), (150, False)])
+def test_a_candidate_just_after_a_heartbeat_is_early(gap_ms: int, is_early: bool) -> None:
+    story = Story()
+    for term in (1, 3, 5):
+        heartbeats(story, term).wait(gap_ms).ask(1, 2, term + 1)
+    for kind in ("NoLeader", "EarlyElection"):
+        assert (story.cause(kind).cause == "early_candidate") is is_early
+
+
+@pytest.mark.parametrize(("gap_ms", "name"), [(250, "early_candidate"), (700, "")])
+def test_a_check_of_terms_is_about_the_first_candidate_after_them(gap_ms: int, name: str) -> None:
+    story = Story().wait(gap_ms).ask(1, 2, 2)
+    assert story.cause("CheckFailed", evidence=Evidence(compared_terms=(2, 1))).cause == name
+
+
+def test_a_leader_is_called_silent_only_if_it_was_running_and_sent_nothing() -> None:
+    def led() -> Story:
+        return heartbeats(Story(), 1).wait(700)
+
+    failure = led().ask(1, 2, 2).explained("NotCommitted")
+    assert (failure.explanation.cause, failure.explanation.servers) == ("silent_leader", (0, 1))
+    assert "heartbeat every 0.1 s" in failure.advice
+    lost = led()
+    lost.send_append(0, 1, 1, (0, 0), ())
+    for story in (lost, led().crash(0), led().in_term(0, 1)):
+        assert story.ask(1, 2, 2).cause("NotCommitted").cause != "silent_leader"
+
+
+@pytest.mark.parametrize(("every_ms", "is_told"), [(100, True), (700, False)])
+def test_an_old_leader_must_not_keep_a_server_from_becoming_a_candidate(every_ms: int, is_told: bool) -> None:
+    story = Story()
+    for _ in range(25):
+        story.reply(
+            story.deliver(story.wait(every_ms).send_append(0, 1, 1, (0, 0), ())), term=2, success=False
+        )
+    told = story.cause("CheckFailed", evidence=Evidence(no_acceptor=True))
+    assert (told.cause == "timer_restarted_by_old_leader") is is_told
+
+
+@pytest.mark.parametrize(("count", "is_told"), [(10, True), (3, False)])
+def test_a_leader_steps_down_after_a_reply_with_a_later_term(count: int, is_told: bool) -> None:
+    story = Story()
+    for _ in range(count):
+        story.answer(
+            story.reply(story.deliver(story.send_append(0, 1, 1, (0, 0), ())), term=2, success=False)
+        )
+    assert (story.cause("NotCommitted").cause == "later_term_ignored") is is_told
+
+
+# -- The way of an entry
+
+
+def idle(story: Story, prev: tuple[int, int], commit: int = 0) -> Story:
+    for _ in range(5):
+        story.wait(300).append(0, 1, 1, prev, commit=commit)
+    return story
+
+
+def test_each_missing_stage_of_an_entry_is_found() -> None:
+    def committed() -> Story:
+        return replicated().apply(0, 1, 11).apply(0, 2, 12)
+
+    def cause(story: Story) -> tuple[str, tuple[int, ...]]:
+        told = story.crash(2).cause("NotCommitted")
+        return told.cause, told.servers
+
+    assert cause(Story().start(0, 11, 0, 1)) == ("index_below_one", (0,))
+    assert cause(idle(Story().start(0, 11, 1, 1), (0, 0))) == ("entry_not_sent", (0,))
+    assert cause(idle(replicated(), (2, 1))) == ("not_committed", (0,))
+    assert cause(idle(replicated(5), (2, 1))) == ("", ())
+    assert cause(idle(committed(), (2, 1))) == ("commit_not_sent", (0, 1))
+    assert cause(idle(committed(), (2, 1), 2)) == ("not_applied", (1,))
+    assert cause(idle(committed().apply(1, 2, 12), (2, 1), 2)) == ("", ())
+    assert cause(idle(Story().start(0, 11, 1, 1).apply(0, 1, 11), (0, 0), 1)) == ("entry_not_sent", (0, 1))
+
+
+@pytest.mark.parametrize(
+    "entries", [[{"term": 1, "command": 11}], "(80 bytes)"], ids=["within-start", "unreadable"]
+)
+def test_an_entry_that_may_have_been_sent_is_not_called_unsent(entries: object) -> None:
+    story = Story()
+    story.send(0, 1, "append_entries", term=1, prev_log_index=0, prev_log_term=0, entries=entries)
+    assert idle(story.start(0, 11, 1, 1), (0, 0)).cause("NotCommitted").cause == ""
+
+
+@pytest.mark.parametrize(("count", "name"), [(3, "request_not_answered"), (2, "")])
+def test_a_handler_returns(count: int, name: str) -> None:
+    story = Story()
+    for _ in range(count):
+        story.deliver(story.send_append(0, 1, 1, (0, 0), ()))
+    assert story.cause("NotCommitted").cause == name
+
+
+@pytest.mark.parametrize(("server", "name"), [(1, "threads_ended"), (0, "")])
+def test_only_a_follower_is_known_to_lack_threads(server: int, name: str) -> None:
+    evidence = Evidence(ended_threads=EndedThreads(server, ("tick",)))
+    assert Story().append(0, 2, 1).cause("NotCaughtUp", evidence=evidence).cause == name
+
+
+# -- Exchanges that repeat
+
+
+def refusing(story: Story, prev: tuple[int, int], count: int = 5) -> Story:
+    for _ in range(count):
+        story.wait(100).refuse(0, 1, 1, prev, conflict_index=9)
+    return story
+
+
+def test_a_repeated_refusal_is_shown_with_both_sides_that_can_end_it() -> None:
+    failure = refusing(Story(), (8, 1)).explained("NotCaughtUp")
+    assert failure.explanation.broken_by.endswith(
+        "S0 has sent S1 the same again: AppendEntries with prev_log_index 8 (refused with conflict_index=9) 5 times"
+    )
+    assert "the leader must change next_index" in failure.advice
+    assert "conflict_index must lead to another request" in failure.advice
+    assert refusing(Story(), (8, 1), 2).cause("NotCaughtUp").cause == ""
+    assert refusing(Story(), (8, 1)).append(0, 1, 1, (0, 0), [(1, 11)]).cause("NotCaughtUp").cause == ""
+
+
+def test_a_refusal_below_the_followers_snapshot_is_not_blamed_on_its_restart() -> None:
+    failure = refusing(replicated().compacts(1, 9).restart(1), (2, 1)).explained("NotCaughtUp")
+    assert failure.explanation.broken_by.endswith("S1 has a snapshot up to index 9")
+    assert "past that snapshot" in failure.advice
+
+
+def test_a_leader_that_repeats_less_than_was_acknowledged_must_go_forward() -> None:
+    story = refusing(Story().append(0, 1, 1, (7, 1)).append(0, 2, 1), (3, 0))
+    story.send(0, 1, "append_entries", term=1)
+    assert "must not fall below match_index + 1" in story.explained("RpcFlood").advice
+
+
+def test_a_repeated_exchange_that_contradicts_a_log_names_that_side() -> None:
+    assert refusing(replicated(), (2, 1)).cause("NotCaughtUp").servers == (1,)
+    assert refusing(replicated(), (2, 7)).cause("NotCaughtUp").servers == (0,)
+
+
+@pytest.mark.parametrize(("installs", "name", "server"), [(False, "snapshot_not_installed", 1), (True, "stuck_after_snapshot", 0)])  # fmt: skip
+def test_a_repeated_snapshot_is_ignored_by_one_side(installs: bool, name: str, server: int) -> None:
+    story = Story().apply(0, 12, 0).apply(2, 12, 0)
+    if installs:
+        story.snapshot_applied(1, 9)
+    for _ in range(4):
+        story.wait(100).install(0, 1, 1, 9, 1)
+    told = story.cause("NotCaughtUp")
+    assert (told.cause, told.servers[0]) == (name, server)
+
+
+@pytest.mark.parametrize(("step", "name"), [(1, "slow_backing_up"), (10, "")])
+def test_a_leader_that_goes_back_one_entry_at_a_time_is_slow(step: int, name: str) -> None:
+    story = Story()
+    for count in range(20):
+        story.refuse(0, 1, 1, (300 - step * count, 1))
+    assert story.cause("NotCaughtUp").cause == name

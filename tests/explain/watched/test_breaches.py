@@ -1,0 +1,251 @@
+"""Every kind of wrong step is found in the reference with one edit, and the failure leads to that edit."""
+
+import ast
+from dataclasses import dataclass
+from itertools import zip_longest
+from pathlib import Path
+
+import pytest
+from watching import REFERENCE, edited, watch
+
+from raftkit.explain.watched.breaches import Breach
+
+
+@dataclass(frozen=True)
+class Bug:
+    """One edit of the reference, and a test that fails with it.
+
+    Attributes:
+        given: Edits that leave the reference correct, and that the bug needs. They keep the numbers of all lines.
+    """
+
+    old: str
+    new: str
+    test: str = "TestAgree"
+    seed: int = 1
+    given: tuple[tuple[str, str], ...] = ()
+
+    def place(self) -> tuple[str, int]:
+        """Return the function and the line of the edit."""
+        source = REFERENCE.read_text()
+        assert source.count(self.old) == 1
+        pairs = zip_longest(source.splitlines(), source.replace(self.old, self.new).splitlines())
+        line = next(number for number, (old, new) in enumerate(pairs, 1) if old != new)
+        functions = (node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.FunctionDef))
+        return next(each.name for each in functions if each.lineno <= line <= each.end_lineno), line
+
+
+BUGS = {
+    Breach.TERM_LOWERED: Bug(
+        "if term > self.current_term:", "if term != self.current_term:", "2A::TestManyElections2A", seed=2
+    ),
+    Breach.TERM_IGNORED: Bug(
+        "self._observe_term(reply.term)", "pass", "chaos/partitions::TestMuteServerChaos"
+    ),
+    Breach.OLD_TERM_ACCEPTED: Bug("if args.term < self.current_term:", "if args.term < 0:", "TestOldLeader"),
+    Breach.WRONG_REPLY_TERM: Bug(
+        "AppendEntriesReply(self.current_term, success=True)",
+        "AppendEntriesReply(self.current_term + 1, success=True)",
+    ),
+    Breach.STAYED_LEADER: Bug(
+        "self.role = FOLLOWER\n            self._save()", "pass\n            self._save()", "TestOldLeader"
+    ),
+    Breach.STAYED_CANDIDATE: Bug(
+        "self._follow(args.term)\n            # Rule 2",
+        "if (self.role, self.current_term) != (CANDIDATE, args.term): self._follow(args.term)\n            # Rule 2",
+        "chaos/partitions::TestLostElectionChaos",
+    ),
+    Breach.ACTED_AS_LEADER: Bug(
+        "self.current_term, self.role == LEADER", "self.current_term, self.role != CANDIDATE"
+    ),
+    Breach.ELECTED_BY_FEW: Bug("2 * len(self._votes) >", "4 * len(self._votes) >", "TestOldLeader"),
+    Breach.WIN_IGNORED: Bug("2 * len(self._votes) >", "len(self._votes) >"),
+    Breach.SECOND_VOTE: Bug(
+        " and self.voted_for in (None, args.candidate_id)", "", "2A::TestManyElections2A"
+    ),
+    Breach.VOTE_CLEARED: Bug(
+        "self.role = FOLLOWER  # a candidate",
+        "self.role, self.voted_for = FOLLOWER, None  # a candidate",
+        "2A::TestManyElections2A",
+    ),
+    Breach.VOTE_NOT_NOTED: Bug("self.voted_for = args.candidate_id", "pass", "TestShortStorm"),
+    Breach.VOTE_NOT_CLEARED: Bug("self.voted_for = None  #", "pass  #", "TestRestart"),
+    Breach.VOTE_FOR_OLD_LOG: Bug("is_free and is_complete", "is_free", "TestShortStorm"),
+    Breach.VOTE_REFUSED: Bug(") >= ours", ") > ours"),
+    Breach.SILENCE: Bug("if peer not in self._votes:", "if peer in self._votes:"),
+    Breach.EARLY_ELECTION: Bug(
+        "stays given\n        self._postpone_election()",
+        "stays given\n        self._election_at = 0",
+        "2B::TestCount2B",
+    ),
+    Breach.NO_ELECTION: Bug("wait(rest if", "wait(None if"),
+    Breach.WRONG_ANSWER: Bug(
+        "return self.log.last_index, self.current_term, True",
+        "return self.log.last_index + 1, self.current_term, True",
+    ),
+    Breach.WRONG_REQUEST: Bug(
+        "prev, prev_term, entries, self.commit_index)", "prev, prev_term, entries, last)"
+    ),
+    Breach.NOT_SENT: Bug("entries, self.commit_index)", "entries, base)"),
+    Breach.MISMATCH_ACCEPTED: Bug("!= args.prev_log_term:", "> args.prev_log_term:", "TestOldLeader"),
+    Breach.ENTRIES_REFUSED: Bug("elif prev > self.log.last_index:", "elif prev >= self.log.last_index:"),
+    Breach.ENTRIES_NOT_STORED: Bug(
+        "self.log.append(entries[index - prev - 1 :])", "self.log.append(entries[index - prev :])"
+    ),
+    Breach.ENTRY_DELETED: Bug(
+        "self._store(prev, entries)",
+        "self._store(prev, entries); self.log.truncate(prev + len(entries) + 1)",
+        "TestShortStorm",
+    ),
+    Breach.WRONG_ENTRY: Bug("Entry(self.current_term, command)", "Entry(self.current_term + 1, command)"),
+    Breach.REFUSALS_REPEAT: Bug(
+        "self._send_from(peer, reply.conflict_index)", "self._send_from(peer, prev + 1)", "TestRepair"
+    ),
+    Breach.USELESS_HINT: Bug("False, self.log.last_index + 1)", "False, prev + 1)", "TestRepair"),
+    Breach.NEXT_NOT_RAISED: Bug(
+        "self._note_match(peer, prev + len(args.entries))",
+        "self.match_index[peer] = prev + len(args.entries); self._advance_commit_index()",
+        "2B::TestRPCBytes2B",
+        given=(("self.next_index[peer] = last + 1", "pass"),),
+    ),
+    Breach.WRONG_MATCH: Bug("self.match_index = [0] * len", "self.match_index = [1] * len"),
+    Breach.MATCH_NOT_RAISED: Bug("max(self.match_index[peer], index)", "min(self.match_index[peer], index)"),
+    Breach.COMMITTED_BY_FEW: Bug("have[(len(have) - 1) // 2]", "have[-1]"),
+    Breach.OLD_TERM_COMMITTED: Bug(
+        " and self.log.term_at(index) == self.current_term:", ":", "chaos/figures::TestFigure8Chaos"
+    ),
+    Breach.MAJORITY_IGNORED: Bug(
+        "self.log.term_at(index) == self.current_term:", "self.log.term_at(index) < self.current_term:"
+    ),
+    Breach.FOLLOWER_COMMITTED: Bug("min(args.leader_commit, prev + len(entries))", "prev + len(entries)"),
+    Breach.COMMIT_IGNORED: Bug(
+        "min(args.leader_commit, prev + len(entries))", "min(args.leader_commit, len(entries))"
+    ),
+    Breach.WRONG_APPLY: Bug("enumerate(entries, first)", "enumerate(entries, first + 1)"),
+    Breach.SNAPSHOT_NOT_COUNTED: Bug(
+        "self.commit_index = self.last_applied = self.log.base_index",
+        "self.commit_index = self.last_applied = 0",
+        "TestSnapshot",
+    ),
+    Breach.OLD_SNAPSHOT_APPLIED: Bug(
+        "args.last_included_index > self.commit_index",
+        "args.last_included_index >= self.log.base_index",
+        "TestShortStorm",
+        seed=2,
+    ),
+    Breach.NOT_APPLIED: Bug("self.last_applied < self.commit_index", "self.last_applied > self.commit_index"),
+    Breach.WRONG_COMPACTION: Bug(
+        "self.log = self.log.compacted(index)\n", "self.log = self.log.compacted(index - 1)\n", "TestSnapshot"
+    ),
+    Breach.WRONG_SNAPSHOT_TERM: Bug(
+        "self.log = Log(index, term)", "self.log = Log(index, 0)", "TestSnapshot"
+    ),
+    Breach.SNAPSHOT_IGNORED: Bug(
+        "if args.term >= self.current_term:", "if args.term > self.current_term + 9:", "TestSnapshot"
+    ),
+    Breach.NOT_SAVED: Bug(
+        "self._save()\n                return", "pass\n                return", "TestRestart"
+    ),
+    Breach.NOT_RESTORED: Bug(
+        "Log(base_index, base_term, entries)", "Log(base_index, base_term, entries[:-1])", "TestRestart"
+    ),
+    Breach.SNAPSHOT_NOT_SAVED: Bug("self._save(snapshot)", "self._save()", "TestShortStorm"),
+    Breach.LOCK_NOT_RELEASED: Bug(
+        'leads."""\n        with self._lock:', 'leads."""\n        if self._lock.acquire():'
+    ),
+    Breach.LOCK_HELD: Bug(
+        "return self.log.last_index, self.current_term, True", "return self.log.last_index, *self.get_state()"
+    ),
+    Breach.SWALLOWED_ERROR: Bug(
+        "self._advance_commit_index()\n        self._send",
+        "try: self.advance_commit_index()\n        except AttributeError: pass\n        self._send",
+    ),
+}
+QUICK = {
+    Breach.STAYED_LEADER,
+    Breach.ELECTED_BY_FEW,
+    Breach.WIN_IGNORED,
+    Breach.VOTE_REFUSED,
+    Breach.SILENCE,
+    Breach.WRONG_REQUEST,
+    Breach.MISMATCH_ACCEPTED,
+    Breach.WRONG_ENTRY,
+    Breach.WRONG_MATCH,
+    Breach.WRONG_APPLY,
+    Breach.NOT_SAVED,
+    Breach.LOCK_NOT_RELEASED,
+}
+"""These run in ``make test``."""
+
+
+def test_every_breach_has_a_bug() -> None:
+    assert set(BUGS) == set(Breach)
+
+
+@pytest.mark.parametrize(
+    "breach",
+    [
+        pytest.param(each, id=each.name.lower(), marks=[] if each in QUICK else [pytest.mark.slow])
+        for each in BUGS
+    ],
+)
+def test_the_cause_is_named_and_the_code_leads_to_the_edit(breach: Breach, tmp_path: Path) -> None:
+    bug = BUGS[breach]
+    failure = watch(edited(tmp_path, *bug.given, (bug.old, bug.new)), bug.test, tmp_path, bug.seed).blamed()
+    assert failure.explanation.cause == breach.name.lower(), failure.explanation.broken_by
+    function, line = bug.place()
+    assert failure.code.function == function or line in [each.line for each in failure.code.lines], (
+        failure.code
+    )
+
+
+OTHER_FORMS = {
+    "a condition before a parameter that is named like a method": (
+        Breach.SNAPSHOT_IGNORED,
+        Bug(
+            "args.last_included_index > self.commit_index",
+            "args.last_included_index > self.log.last_index",
+            "chaos/snapshots::TestDivergentLogAndSnapshotChaos",
+        ),
+    ),
+    "entries behind a snapshot are acknowledged and dropped": (
+        Breach.ENTRIES_NOT_STORED,
+        Bug(
+            "prev, entries = base, entries[base - prev :]",
+            "return AppendEntriesReply(self.current_term, True)",
+            "storm::TestOldSnapshotStorm",
+        ),
+    ),
+    "a term that no message has": (
+        Breach.TERM_IGNORED,
+        Bug("self.current_term = term\n", "self.current_term = term + 1\n"),
+    ),
+    "the service's snapshot is ignored": (
+        Breach.WRONG_COMPACTION,
+        Bug(
+            "if self.log.base_index < index <=",
+            "if index < self.log.base_index <=",
+            "2D::TestSnapshotBasic2D",
+        ),
+    ),
+    "the log is saved without its snapshot": (
+        Breach.SNAPSHOT_NOT_SAVED,
+        Bug("self._save(snapshot)", "self._save()", "2D::TestSnapshotInstall2D"),
+    ),
+    "the constructor sets the log after it has restored it": (
+        Breach.NOT_RESTORED,
+        Bug("self._restore()\n", "self._restore()\n        self.log = Log()\n", "TestRestart"),
+    ),
+    "no statement gives entries to the service": (
+        Breach.NOT_APPLIED,
+        Bug("self._apply_ch.put(message)", "pass"),
+    ),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("form", OTHER_FORMS)
+def test_another_form_of_a_wrong_step_leads_to_its_function(form: str, tmp_path: Path) -> None:
+    breach, bug = OTHER_FORMS[form]
+    failure = watch(edited(tmp_path, (bug.old, bug.new)), bug.test, tmp_path, bug.seed).blamed()
+    assert (failure.explanation.cause, failure.code.function) == (breach.name.lower(), bug.place()[0])

@@ -1,0 +1,78 @@
+"""Makes watched runs of edited Rafts in this process."""
+
+from collections import Counter
+from dataclasses import dataclass
+from pathlib import Path
+
+from raftkit.contract import locate
+from raftkit.explain.watched.blame import blame
+from raftkit.explain.watched.breaches import Breach
+from raftkit.explain.watched.finding import STALL_NS
+from raftkit.explain.watched.history import History
+from raftkit.explain.watched.records import Recording
+from raftkit.explain.watched.rules import RULES
+from raftkit.model import Failure, Limits, Result, RunMode
+from raftkit.runner import RunRequest
+from raftkit.runner.side_runs.watched_run import record
+from raftkit.support.paths import impls_dir, suites_dir
+from raftkit.trace import Event, read_trace
+
+REFERENCE = impls_dir() / "reference" / "raft.py"
+SHORT = Path(__file__).parent / "short.yaml"
+
+
+@dataclass(frozen=True)
+class WatchedRun:
+    result: Result
+    events: list[Event]
+    recording: Recording
+
+    def history(self) -> History:
+        return History(self.recording, self.events)
+
+    def blamed(self) -> Failure:
+        """Return the run's failure as ``blame`` explains it."""
+        assert self.result.failure, f"the run has not failed: {self.result.verdict}"
+        return blame(self.result.failure, self.events, self.recording)[0]
+
+
+def watch(implementation: Path, test: str, folder: Path, seed: int = 1) -> WatchedRun:
+    """Run a test of short.yaml, or one that is named with its suite, as in ``storm::TestCrashStorm``."""
+    suite, _, name = test.rpartition("::")
+    trace_file = folder / "trace.jsonl"
+    request = RunRequest(
+        suite=str(suites_dir() / f"{suite}.yaml" if suite else SHORT),
+        test=name,
+        implementation=locate(str(implementation)).spec,
+        seed=seed,
+        limits=Limits(),
+        mode=RunMode(schedule=3),
+        trace_file=str(trace_file),
+    )
+    result, recording = record(request)
+    return WatchedRun(result, list(read_trace(trace_file)), recording)
+
+
+def edited(folder: Path, *edits: tuple[str, str]) -> Path:
+    """Write the reference into a folder, with every occurrence of some texts replaced."""
+    text = REFERENCE.read_text()
+    for old, new in edits:
+        assert old in text, f"the reference no longer has {old!r}"
+        text = text.replace(old, new)
+    (folder / "raft.py").write_text(text)
+    return folder / "raft.py"
+
+
+def accusations(history: History) -> list[str]:
+    """Return what could be blamed for some failure: forbidden steps, and delays that add up to a standstill."""
+    texts = []
+    for rule in RULES:
+        findings, delays = list(rule(history)), Counter[Breach]()
+        for each in findings:
+            delays[each.breach] += each.delay_ns or 0
+        texts += [
+            f"{each.breach.name}: {each.text}"
+            for each in findings
+            if each.delay_ns is None or delays[each.breach] >= STALL_NS
+        ]
+    return texts

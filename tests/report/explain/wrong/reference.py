@@ -1,1 +1,0 @@
-../../../../impls/reference/raft.py

@@ -1,0 +1,168 @@
+"""The scenarios that ``raftkit test`` runs by default, and the variants of scenarios for other designs."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from raftkit.model import USUAL_MODE, Limits, Result, RunMode, Verdict
+from raftkit.pytest_plugin.default_scenarios import DEFAULT_SCENARIOS
+from raftkit.runner import RunRequest
+from raftkit.runner.run_test import run_test
+from raftkit.suite import find_tests, suites_dir
+
+IMPLS = Path(__file__).parents[3] / "impls"
+TESTS = {test.id: test for test in find_tests(["2B", "2C", "chaos"], suites_dir=suites_dir())}
+DEFAULT = {test.id: test for test in find_tests(DEFAULT_SCENARIOS, suites_dir=suites_dir())}
+PRE_VOTE = IMPLS / "sound/stands_only_if_it_can_win.py"
+
+
+def run(test: str, implementation: Path, folder: Path, seed: int = 1, mode: RunMode = USUAL_MODE) -> Result:
+    return run_test(
+        RunRequest(
+            suite=str(Path(TESTS[test].suite).absolute()),
+            test=test,
+            implementation=str(implementation),
+            seed=seed,
+            limits=Limits(),
+            mode=mode,
+            trace_file=str(folder / "trace.jsonl"),
+        )
+    )
+
+
+def variant(folder: Path, base: Path, code: str) -> Path:
+    """A Raft that derives from another one, which it knows as ``Base``."""
+    (folder / "reference.py").write_text((IMPLS / "reference/raft.py").read_text())
+    (folder / "base.py").write_text(base.read_text())
+    (folder / "mine.py").write_text(f"from base import Raft as Base\n\nclass Raft(Base):{code}")
+    return folder / "mine.py"
+
+
+@pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.parametrize(
+    ("mutant", "test", "kind", "cause"),
+    [
+        (
+            "believes_old_replies",
+            "TestOldRepliesChaos",
+            "CommittedWithoutMajority",
+            "an acknowledgement of term",
+        ),
+        (
+            "saves_its_vote_in_two_steps",
+            "TestCrashWhileVotingChaos",
+            "VotedForOutdatedLog",
+            "It restarted at",
+        ),
+        ("clears_its_vote_for_a_pre_vote", "TestVoteKeptWithPreVoteChaos", "VotedTwice", "began a PreVote"),
+        ("takes_the_term_of_a_snapshot", "TestSnapshotOfOldTermChaos", "TermWentBack", "got a snapshot"),
+        ("counts_old_votes", "TestOldVotesChaos", "ElectedWithoutMajority", "term"),
+    ],
+)
+def test_a_default_scenario_convicts_and_names_the_cause(tmp_path, mutant, test, kind, cause, seed) -> None:
+    assert test in DEFAULT
+    failure = run(test, IMPLS / f"mutants/{mutant}.py", tmp_path, seed).failure
+    assert failure is not None
+    assert failure.kind == kind
+    assert failure.explanation is not None
+    assert cause in failure.explanation.broken_by
+
+
+def test_a_log_that_is_cut_without_a_saved_snapshot_is_convicted(tmp_path: Path) -> None:
+    mutant = IMPLS / "mutants/cuts_its_log_without_a_saved_snapshot.py"
+    failure = run("TestSnapshotNotSavedChaos", mutant, tmp_path).failure
+    assert failure is not None
+    assert failure.explanation is not None
+    assert "which it never saved" in failure.explanation.broken_by
+    assert "a save failed with an OSError" in failure.explanation.broken_by
+
+
+@pytest.mark.parametrize(
+    ("mutant", "test", "cause"),
+    [
+        ("compares_lengths_first", "TestRejoin2B", "which has a log that ends at index 5 of term 1"),
+        ("forgets_its_log", "TestPersist22C", "It restarted at"),
+        (
+            "takes_a_compacted_log_for_an_empty_one",
+            "TestEmptyLogAfterRestartChaos",
+            "which has an empty log",
+        ),
+    ],
+)
+def test_a_vote_for_an_outdated_log_has_its_cause(tmp_path: Path, mutant: str, test: str, cause: str) -> None:
+    failure = run(test, IMPLS / f"mutants/{mutant}.py", tmp_path).failure
+    assert failure is not None
+    assert failure.kind == "VotedForOutdatedLog"
+    assert failure.explanation is not None
+    assert cause in failure.explanation.broken_by
+
+
+def test_a_go_lab_can_run_every_default_scenario() -> None:
+    assert not any({"clock", "freeze", "disk_error"} & test.step_names for test in DEFAULT.values())
+
+
+@pytest.mark.parametrize("test", [*DEFAULT, "TestNewTermInReplyChaos"])
+def test_a_raft_with_pre_vote_passes(tmp_path: Path, test: str) -> None:
+    result = run(test, PRE_VOTE, tmp_path)
+    assert result.verdict is Verdict.PASSED, result.reason
+
+
+def test_a_leader_with_pre_vote_must_keep_its_vote_when_it_steps_down(tmp_path: Path) -> None:
+    """TestLostQuorumChaos is not applicable to it."""
+    code = """
+    def _postpone_election(self):
+        if self.role == "follower" and self.voted_for == self._me and len(self._votes) > 1:
+            self.voted_for = None
+        super()._postpone_election()
+    """
+    failure = run("TestVoteKeptWithPreVoteChaos", variant(tmp_path, PRE_VOTE, code), tmp_path).failure
+    assert failure is not None
+    assert failure.kind == "VotedTwice"
+
+
+def test_a_leader_with_pre_vote_must_read_the_terms_of_replies(tmp_path: Path) -> None:
+    code = """
+    def _run_call(self, peer, method, args, on_reply):
+        reply = self._peers[peer].call(method, args)
+        with self._lock:
+            if self.current_term == args.term and not self._is_dead:
+                on_reply(peer, args, reply)
+    """
+    result = run("TestNewTermInReplyChaos", variant(tmp_path, PRE_VOTE, code), tmp_path)
+    assert "a leader stays in its term" in result.reason
+
+
+@pytest.mark.parametrize(("counts_old_terms", "kind"), [(True, "CommittedOldTerm"), (False, None)])
+def test_a_leader_with_an_entry_of_its_own_must_not_commit_by_counting(
+    tmp_path, counts_old_terms, kind
+) -> None:
+    """TestFigure8Chaos is not applicable to it. It sends at most ten entries in a message."""
+    code = f"""
+    def _call(self, peer, method, args, on_reply):
+        if method == "append_entries":
+            del args.entries[10:]
+            self.next_index[peer] = args.prev_log_index + len(args.entries) + 1
+        super()._call(peer, method, args, on_reply)
+
+    def _advance_commit_index(self):
+        index = max(self.match_index[peer] for peer in self._others)
+        if {counts_old_terms} and index > self.commit_index:
+            self._commit(index)
+        super()._advance_commit_index()
+    """
+    base = IMPLS.parent / "tests/end_to_end/sound/numbers_commands_alone.py"
+    failure = run("TestFigure8WithOwnEntryChaos", variant(tmp_path, base, code), tmp_path).failure
+    assert (failure and failure.kind) == kind
+
+
+def test_a_raft_that_transfers_leadership_is_tested_on_slow_repairs(tmp_path: Path) -> None:
+    result = run("TestSlowRepairAfterTransferChaos", IMPLS / "sound/hands_over_its_office.py", tmp_path)
+    assert result.verdict is Verdict.PASSED, result.reason
+
+
+def test_a_term_from_a_snapshot_passed_under_the_older_schedule(tmp_path: Path) -> None:
+    """A recorded run repeats; under today's schedule, the reply to the snapshot ends it."""
+    mutant, test = IMPLS / "mutants/takes_the_term_of_a_snapshot.py", "TestLateSnapshotsChaos"
+    assert run(test, mutant, tmp_path, mode=replace(USUAL_MODE, schedule=2)).verdict is Verdict.PASSED
+    assert run(test, mutant, tmp_path).verdict is Verdict.FAILED

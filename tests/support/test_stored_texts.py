@@ -1,0 +1,46 @@
+"""Results of older versions get today's fields from their texts; today's results are taken as they are."""
+
+import msgspec
+
+from raftkit.model import BareCause, Explanation, Failure
+from raftkit.model.evidence import RaisedException
+from raftkit.support.stored_texts import lacked_module, read_failure
+
+RAISED = {
+    "kind": "KeyError",
+    "summary": "server 1 raised KeyError: 'a in b' in thread T",
+    "observed": "KeyError in thread T",
+    "details": "raft.py:9 in send\n    self.log[i]\n    where 6 items in self.log, i = 7\n",
+    "explanation": {"source": "", "rule": "", "broken_by": "S1 at t=1.3015s"},
+}
+
+
+def test_an_old_exception_gets_its_message_its_values_and_its_moment() -> None:
+    failure = read_failure(RAISED)
+    assert failure is not None
+    assert failure.findings.exception == RaisedException("'a in b'", "6 items in self.log, i = 7")
+    assert failure.explanation is not None
+    assert failure.explanation.bare_cause == BareCause(1, 1_301_500_000)
+
+
+def test_an_old_deadlock_gets_its_threads() -> None:
+    details = (
+        "server 0, thread 'a' waits for lock 1\n    raft.py:5 in f\nserver 0, thread 'b' waits for lock 2"
+    )
+    failure = read_failure({"kind": "Deadlock", "summary": "", "details": details})
+    assert failure == Failure(kind="Deadlock", summary="", details=details, thread_lines=(0, 2))
+
+
+def test_the_texts_of_a_new_failure_are_not_read() -> None:
+    explanation = Explanation(source="", rule="", broken_by="S1 at t=1.301s")
+    failure = Failure(kind="KeyError", summary="", details="    where i = 7\n", explanation=explanation)
+    assert read_failure(msgspec.to_builtins(failure)) == failure
+
+
+def test_other_json_is_no_failure() -> None:
+    assert [read_failure(each) for each in (None, {}, [1], {"kind": 1})] == [None] * 4
+
+
+def test_an_old_refusal_says_whether_a_module_was_missing() -> None:
+    assert lacked_module("ContractError: raft.py cannot be imported: No module named 'numpy'")
+    assert not lacked_module("ContractError: raft.py does not compile: invalid syntax")
