@@ -16,7 +16,7 @@ import time
 from pathlib import Path
 
 ROOT = Path(__file__).parents[1]
-sys.path.insert(0, str(ROOT / "tests/grade"))
+sys.path.insert(0, str(ROOT / "tests/commands/grade"))
 
 from a_class import FULL, NOTHING, OPEN, REFUSED, Student, hand_in, shown, the_class  # noqa: E402
 

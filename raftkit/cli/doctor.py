@@ -36,7 +36,7 @@ class FindingStatus(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Finding:
+class DoctorLine:
     """One line of the report."""
 
     what: str
@@ -63,12 +63,12 @@ def doctor() -> int:
     return Exit.FAULT if broken else Exit.PASSED
 
 
-def _python() -> list[Finding]:
+def _python() -> list[DoctorLine]:
     version = platform.python_version()
     if sys.version_info < OLDEST_PYTHON:
-        return [Finding("Python", FindingStatus.BROKEN, version, "install Python 3.11 or newer")]
+        return [DoctorLine("Python", FindingStatus.BROKEN, version, "install Python 3.11 or newer")]
     return [
-        Finding(
+        DoctorLine(
             "Python", FindingStatus.OK, f"{version} ({platform.python_implementation()}, {python_build()})"
         )
     ]
@@ -80,7 +80,7 @@ def python_build() -> str:
     return f"built {'with' if is_optimised else 'without'} optimisation"
 
 
-def _packages() -> list[Finding]:
+def _packages() -> list[DoctorLine]:
     """The distributions that raftkit needs, as its own metadata names them."""
     try:
         requirements = metadata.requires("raftkit-lab") or []
@@ -89,7 +89,7 @@ def _packages() -> list[Finding]:
             "raftkit runs from a folder and is not installed, so the packages that it needs are not checked"
         )
         return [
-            Finding(
+            DoctorLine(
                 "packages", FindingStatus.MISSING, where, "in a checkout, run `make lab` or `pip install .`"
             )
         ]
@@ -101,19 +101,19 @@ def _packages() -> list[Finding]:
         for mark in "<>=!~ ":
             name = name.split(mark)[0]
         try:
-            findings.append(Finding(name, FindingStatus.OK, metadata.version(name)))
+            findings.append(DoctorLine(name, FindingStatus.OK, metadata.version(name)))
         except metadata.PackageNotFoundError:
-            findings.append(Finding(name, FindingStatus.BROKEN, "not installed", f"pip install {name}"))
+            findings.append(DoctorLine(name, FindingStatus.BROKEN, "not installed", f"pip install {name}"))
     return findings
 
 
-def _yaml() -> list[Finding]:
+def _yaml() -> list[DoctorLine]:
     import yaml
 
     if yaml.__with_libyaml__:
-        return [Finding("libyaml", FindingStatus.OK, "suites are read by fast C code")]
+        return [DoctorLine("libyaml", FindingStatus.OK, "suites are read by fast C code")]
     return [
-        Finding(
+        DoctorLine(
             "libyaml",
             FindingStatus.MISSING,
             "suites are read more slowly",
@@ -122,7 +122,7 @@ def _yaml() -> list[Finding]:
     ]
 
 
-def _data() -> list[Finding]:
+def _data() -> list[DoctorLine]:
     from raftkit.suite import suites_dir
     from raftkit.support.paths import impls_dir
 
@@ -133,16 +133,18 @@ def _data() -> list[Finding]:
     ]
 
 
-def _folder(what: str, folder: Path, needed: str) -> Finding:
+def _folder(what: str, folder: Path, needed: str) -> DoctorLine:
     if (folder / needed).is_file():
-        return Finding(what, FindingStatus.OK, str(folder))
-    return Finding(what, FindingStatus.BROKEN, f"{folder / needed} does not exist", "install raftkit again")
+        return DoctorLine(what, FindingStatus.OK, str(folder))
+    return DoctorLine(
+        what, FindingStatus.BROKEN, f"{folder / needed} does not exist", "install raftkit again"
+    )
 
 
-def _machine() -> list[Finding]:
+def _machine() -> list[DoctorLine]:
     cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
     return [
-        Finding(
+        DoctorLine(
             "cores",
             FindingStatus.OK,
             f"{cores}, so up to {cores} tests run at the same time (-j changes this)",
@@ -150,7 +152,7 @@ def _machine() -> list[Finding]:
     ]
 
 
-def _runs_folder() -> list[Finding]:
+def _runs_folder() -> list[DoctorLine]:
     folder = Path(".raftkit")
     try:
         with tempfile.TemporaryFile(dir=folder if folder.is_dir() else Path.cwd()):
@@ -158,42 +160,42 @@ def _runs_folder() -> list[Finding]:
     except OSError as error:
         reason = f"{Path.cwd()} cannot be written: {error.strerror}"
         return [
-            Finding(
+            DoctorLine(
                 "traces",
                 FindingStatus.MISSING,
                 reason,
                 "run raftkit in a folder in which you can write, or add --trace DIR",
             )
         ]
-    return [Finding("traces", FindingStatus.OK, "the traces of failures are saved in .raftkit/runs/")]
+    return [DoctorLine("traces", FindingStatus.OK, "the traces of failures are saved in .raftkit/runs/")]
 
 
-def _limits() -> list[Finding]:
+def _limits() -> list[DoctorLine]:
     """Whether the operating system says what a process uses, as Linux does in /proc."""
     from raftkit.support.processes.stats import sample_of
 
     if sample_of(os.getpid()) is not None:
         return []
     found = "--cpu-limit and --memory-limit have no effect, because this system has no /proc"
-    return [Finding("limits", FindingStatus.MISSING, found, "use Linux")]
+    return [DoctorLine("limits", FindingStatus.MISSING, found, "use Linux")]
 
 
-def _isolation() -> list[Finding]:
+def _isolation() -> list[DoctorLine]:
     """How well an implementation can be locked in."""
     from raftkit.worlds.sandbox import Level, isolation_here
 
     here = isolation_here()
     state = FindingStatus.OK if here.level is Level.SEALED else FindingStatus.MISSING
-    return [Finding("--isolate", state, str(here.level), "; ".join(here.reasons))]
+    return [DoctorLine("--isolate", state, str(here.level), "; ".join(here.reasons))]
 
 
-def _dask() -> list[Finding]:
+def _dask() -> list[DoctorLine]:
     """What --dask needs."""
     try:
-        return [Finding("--dask", FindingStatus.OK, f"distributed {metadata.version('distributed')}")]
+        return [DoctorLine("--dask", FindingStatus.OK, f"distributed {metadata.version('distributed')}")]
     except metadata.PackageNotFoundError:
         return [
-            Finding(
+            DoctorLine(
                 "--dask",
                 FindingStatus.MISSING,
                 "tests can run only on this machine",
@@ -202,7 +204,7 @@ def _dask() -> list[Finding]:
         ]
 
 
-def _go() -> list[Finding]:
+def _go() -> list[DoctorLine]:
     """What Go labs need."""
     from raftkit.errors import ContractError
     from raftkit.worlds.go import check_toolchain, find_toolchain
@@ -211,28 +213,28 @@ def _go() -> list[Finding]:
         toolchain = find_toolchain()
         check_toolchain(toolchain)
     except ContractError as error:
-        return [Finding("Go labs", FindingStatus.MISSING, error.message, error.advice or error.wanted)]
-    found = Finding("Go labs", FindingStatus.OK, f"{toolchain.version} ({toolchain.go})")
+        return [DoctorLine("Go labs", FindingStatus.MISSING, error.message, error.advice or error.wanted)]
+    found = DoctorLine("Go labs", FindingStatus.OK, f"{toolchain.version} ({toolchain.go})")
     if sys.platform != "darwin":
         return [found]
     caveat = "Go labs build for macOS, but have never been run on a Mac"
-    return [found, Finding("macOS", FindingStatus.UNTRIED, caveat, command=CONTAINER_COMMAND)]
+    return [found, DoctorLine("macOS", FindingStatus.UNTRIED, caveat, command=CONTAINER_COMMAND)]
 
 
-def _developers() -> list[Finding]:
+def _developers() -> list[DoctorLine]:
     """What raftkit's own checks need."""
     missing = [name for name in ("hypothesis", "jsonschema", "mypy", "ruff") if not _is_there(name)]
     if not missing:
-        return [Finding("make check", FindingStatus.OK, "hypothesis, jsonschema, mypy, ruff")]
+        return [DoctorLine("make check", FindingStatus.OK, "hypothesis, jsonschema, mypy, ruff")]
     cure = "pip install -e '.[dev]' in a checkout"
-    return [Finding("make check", FindingStatus.MISSING, f"not installed: {', '.join(missing)}", cure)]
+    return [DoctorLine("make check", FindingStatus.MISSING, f"not installed: {', '.join(missing)}", cure)]
 
 
 def _is_there(name: str) -> bool:
     return importlib.util.find_spec(name) is not None or shutil.which(name) is not None
 
 
-LOOKS: tuple[Callable[[], list[Finding]], ...] = (
+LOOKS: tuple[Callable[[], list[DoctorLine]], ...] = (
     _python,
     _packages,
     _yaml,

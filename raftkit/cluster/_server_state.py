@@ -21,7 +21,7 @@ ServiceFactory = Callable[[int, int], ServiceProtocol]
 
 
 @dataclass(slots=True)
-class ServerState:
+class ServerRecord:
     """What the harness knows of one server over all its incarnations.
 
     It *runs* from the moment it is created, and is *alive* when its constructor has returned: only

@@ -242,7 +242,7 @@ class Console:
             self._screen.line(f"--- seed {seed}", "bold")
 
 
-class Progress:
+class ProgressLine:
     """The live line: how many are done, what runs now and for how long."""
 
     def __init__(self, total: int) -> None:

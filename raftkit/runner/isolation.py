@@ -15,7 +15,7 @@ from raftkit.runner.request import RunRequest
 from raftkit.runner.secret_seeds import without_seed
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
-from raftkit.support.processes.stats import Sample
+from raftkit.support.processes.stats import ProcessSample
 from raftkit.worlds.sandbox import (
     SandboxProcess,
     SandboxWorld,
@@ -67,12 +67,14 @@ def hidden_from(request: RunRequest) -> tuple[str, ...]:
 class SharedWatchdog(Watchdog):
     """One of several that watch a test: what each has seen spent counts together."""
 
-    def __init__(self, limits: Limits, spent: dict[int, float], now: float, sample: Sample | None) -> None:
+    def __init__(
+        self, limits: Limits, spent: dict[int, float], now: float, sample: ProcessSample | None
+    ) -> None:
         super().__init__(limits, now, sample)
         self._spent, self._place = spent, len(spent)
         self._spent[self._place] = 0.0
 
-    def look(self, now: float, sample: Sample | None) -> LimitHit | None:
+    def look(self, now: float, sample: ProcessSample | None) -> LimitHit | None:
         """Return the limit that strikes now, if any does."""
         if sample is not None:
             self._spent[self._place] = sample.cpu_seconds
@@ -99,7 +101,7 @@ class CheckWatchdog(Watchdog):
 
     looks = 0
 
-    def look(self, now: float, sample: Sample | None) -> LimitHit | None:
+    def look(self, now: float, sample: ProcessSample | None) -> LimitHit | None:
         """Return the limit that strikes now, if any does."""
         CheckWatchdog.looks += 1
         return super().look(now, sample)

@@ -10,7 +10,7 @@ from raftkit.simulator._chance import changeable_chance, random_stream
 from raftkit.simulator._clock_drift import TRUE_RATE, DriftingClock
 from raftkit.simulator._kernel import NEVER, TIMED_OUT, Kernel, Task, TaskKilled, leaked_task_count
 from raftkit.simulator._module_space import ModuleSpace
-from raftkit.simulator._pauses import Pauses, Turn
+from raftkit.simulator._pauses import PausedTurn, Pauses
 from raftkit.simulator._random_streams import FIRST_DRAW_NS, BoundedRandom, ChosenDraws, DrawPlaces
 from raftkit.simulator.instrument import compile_source, forget_code, instrumented
 from raftkit.simulator.stdlib._fakes import Refused
@@ -29,12 +29,12 @@ __all__ = [
     "Instrumentation",
     "Kernel",
     "ModuleSpace",
+    "PausedTurn",
     "Pauses",
     "Refused",
     "RefusedOperation",
     "Task",
     "TaskKilled",
-    "Turn",
     "changeable_chance",
     "compile_source",
     "forget_code",

@@ -13,7 +13,7 @@ BITS = 128
 """Enough to tell any two streams apart."""
 
 
-class Chance:
+class RunStreams:
     """The streams of one run."""
 
     def __init__(self) -> None:
@@ -40,15 +40,15 @@ class Chance:
             Random.seed(stream, f"{Random.getrandbits(stream, BITS)}~{self._number}")
 
 
-_chance: Chance | None = None
+_chance: RunStreams | None = None
 """Of the run under way, if that is a continuation."""
 
 
 @contextmanager
-def changeable_chance() -> Iterator[Chance]:
+def changeable_chance() -> Iterator[RunStreams]:
     """Collect the streams that begin meanwhile, so that they can be changed."""
     global _chance
-    _chance = Chance()
+    _chance = RunStreams()
     try:
         yield _chance
     finally:

@@ -76,7 +76,7 @@ class Pauses:
         return draw
 
 
-class Turn:
+class PausedTurn:
     """What a thread is parked on that could run, but was stopped for a moment."""
 
     def __init__(self, why: str) -> None:
@@ -86,5 +86,5 @@ class Turn:
         return f"its turn: {self._why}"
 
 
-HELD_UP = Turn("it was delayed for a moment")
+HELD_UP = PausedTurn("it was delayed for a moment")
 """What a thread is parked on meanwhile."""

@@ -19,7 +19,7 @@ from random import Random
 from typing import Any
 
 from raftkit.simulator._kernel import Kernel, Task
-from raftkit.simulator._pauses import Turn
+from raftkit.simulator._pauses import PausedTurn
 
 SHARE = 0.2
 """How much of a place's executions is interrupted, where its thread holds no lock."""
@@ -36,7 +36,7 @@ _UNSAFE = frozenset({"<module>", "__del__"})
 A half-imported module is unusable, and a finalizer may run anywhere.
 """
 
-INTERRUPTED = Turn("it was interrupted")
+INTERRUPTED = PausedTurn("it was interrupted")
 
 
 class Preemption:

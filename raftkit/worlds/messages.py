@@ -276,7 +276,7 @@ class SnapshotSeen(_Message, frozen=True, tag="SnapshotSeen", gc=False):
     checksum: int
 
 
-class Persisted(_Message, frozen=True, tag="Persisted", gc=False):
+class SaveDone(_Message, frozen=True, tag="Persisted", gc=False):
     """A server has saved its state; ``snapshot`` is None when the saved snapshot stays as it is."""
 
     server: int
@@ -285,7 +285,7 @@ class Persisted(_Message, frozen=True, tag="Persisted", gc=False):
     snapshot: bytes | None
 
 
-class SaveFailed(_Message, frozen=True, tag="SaveFailed", gc=False):
+class SaveRefused(_Message, frozen=True, tag="SaveFailed", gc=False):
     """A save was refused, as FailSave wanted it; the server has got an OSError."""
 
     server: int
@@ -414,7 +414,7 @@ class Recorded(_Message, frozen=True, tag="Recorded", gc=False):
     is_complete: bool = True
 
 
-RECORDED_OUTPUTS = (RpcRequest, RpcReply, ApplyMessage, Persisted, SaveFailed, Answer, ServerRaised)
+RECORDED_OUTPUTS = (RpcRequest, RpcReply, ApplyMessage, SaveDone, SaveRefused, Answer, ServerRaised)
 MOST_RECORDED_BYTES = 32_000_000
 """The limit for the records of one run, as MessagePack."""
 
@@ -443,8 +443,8 @@ ToHarness = (
     | StartSeen
     | ApplySeen
     | SnapshotSeen
-    | Persisted
-    | SaveFailed
+    | SaveDone
+    | SaveRefused
     | NumberDrawn
     | LogLine
     | LockHeld

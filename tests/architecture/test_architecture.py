@@ -5,6 +5,7 @@ It reads the source and runs nothing of it.
 
 import ast
 import importlib
+from collections import defaultdict
 from collections.abc import Collection
 from operator import attrgetter
 from pathlib import Path
@@ -302,3 +303,13 @@ def _is_override(module: str, prefix: str, method: str) -> bool:
         return False
     cls = attrgetter(prefix.removesuffix("."))(importlib.import_module(module))
     return any(method in vars(base) for base in cls.__mro__[1:])
+
+
+def test_a_class_name_means_one_thing() -> None:
+    """A search for a name then finds one class. The Raft that warms up isolation must be called Raft, as any is."""
+    files = defaultdict(list)
+    for path in FILES:
+        for node in TREES[path].body:
+            if isinstance(node, ast.ClassDef) and not node.name.startswith("_"):
+                files[node.name].append(_name(path))
+    assert {name for name, found in files.items() if len(found) > 1} == {"Raft", "Call"}

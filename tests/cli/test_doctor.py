@@ -5,7 +5,7 @@ from importlib import metadata
 import pytest
 
 from raftkit.cli import doctor
-from raftkit.cli.doctor import Finding, FindingStatus
+from raftkit.cli.doctor import DoctorLine, FindingStatus
 
 
 @pytest.mark.parametrize("look", doctor.LOOKS, ids=lambda look: look.__name__.strip("_"))
@@ -63,7 +63,7 @@ def test_an_unwritable_folder_is_told(monkeypatch):
 def test_what_a_feature_lacks_is_no_breakage(monkeypatch, capsys):
     """Missing is not broken."""
     monkeypatch.setattr(
-        doctor, "LOOKS", (lambda: [Finding("Go", FindingStatus.MISSING, "no toolchain", "install go")],)
+        doctor, "LOOKS", (lambda: [DoctorLine("Go", FindingStatus.MISSING, "no toolchain", "install go")],)
     )
     assert doctor.doctor() == 0
     assert capsys.readouterr().out == (

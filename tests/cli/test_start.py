@@ -46,7 +46,15 @@ def imports(*arguments: str, cwd: Path) -> list[str]:
 def test_one_test_imports_nothing_of_other_commands(tmp_path):
     unused = {"pydantic", "rich.console", "jinja2", "xdist", "watchfiles", "distributed"}
     unused |= {
-        f"raftkit.{name}" for name in ("grade", "chaos", "stress", "gotest", "cli.doctor", "report.timeline")
+        f"raftkit.{name}"
+        for name in (
+            "commands.grade",
+            "suite.chaos",
+            "commands.stress",
+            "commands.gotest",
+            "cli.doctor",
+            "report.timeline",
+        )
     }
     found = imports("test", "TestBasicAgree2B", "--seed", "1", cwd=tmp_path)
     assert "raftkit.runner.run_test" in found  # here, and not in a new Python

@@ -15,7 +15,7 @@ from waiting import children, wait_until_ended
 
 from raftkit.cli.commands import run
 from raftkit.support.paths import impls_dir
-from raftkit.support.processes.saved_files import SavedFiles, Sources
+from raftkit.support.processes.saved_files import SavedFiles, WatchedFiles
 
 SOUND = (impls_dir() / "reference" / "raft.py").read_text()
 NEVER_COMMITS = SOUND + "\nRaft._commit = lambda self, index: None\n"
@@ -118,7 +118,7 @@ def test_a_save_restarts_a_run_and_no_process_is_left(tmp_path, end, code):
 @pytest.fixture
 def saves(tmp_path: Path) -> Iterator[SavedFiles]:
     (tmp_path / "raft.py").write_text("1")
-    with closing(SavedFiles(Sources((str(tmp_path),), (".py",)))) as saves:
+    with closing(SavedFiles(WatchedFiles((str(tmp_path),), (".py",)))) as saves:
         assert saves.wait() == []
         yield saves
 
@@ -144,7 +144,7 @@ def test_a_scan_leaves_out_venvs_hidden_folders_and_tests_in_go(tmp_path):
     for name in ("go.mod", "raft/raft.go", "raft/raft_test.go", ".git/a.go", "env/pyvenv.cfg", "env/a.go"):
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).touch()
-    folders, stamps = Sources((str(tmp_path),), (".go", "go.mod")).scan()
+    folders, stamps = WatchedFiles((str(tmp_path),), (".go", "go.mod")).scan()
     assert folders == {str(tmp_path), str(tmp_path / "raft")}
     assert set(stamps) == {str(tmp_path / "go.mod"), str(tmp_path / "raft/raft.go")}
 

@@ -15,7 +15,7 @@ from raftkit.worlds import (
     GetState,
     Idle,
     KillServer,
-    Persisted,
+    SaveDone,
     Snapshot,
     Start,
     StuckThread,
@@ -75,7 +75,7 @@ class FakeWorld:
         self.say(ApplyMessage(server, self.servers[server].incarnation, index, encode(command)))
 
     def save(self, server: int, state: bytes, snapshot: bytes | None = None) -> None:
-        self.say(Persisted(server, self.servers[server].incarnation, state, snapshot))
+        self.say(SaveDone(server, self.servers[server].incarnation, state, snapshot))
 
     def run_until(self, at_ns: int) -> Idle:
         inbox, self._inbox = self._inbox, []

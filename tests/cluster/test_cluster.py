@@ -5,7 +5,7 @@ import pytest
 
 from raftkit.errors import RunFailed
 from raftkit.model import MS, SECOND, Verdict
-from raftkit.worlds import ApplyMessage, LogLine, Persisted, RpcRequest
+from raftkit.worlds import ApplyMessage, LogLine, RpcRequest, SaveDone
 
 encode = msgspec.msgpack.encode
 
@@ -68,7 +68,7 @@ def test_a_crash_keeps_what_was_saved_and_nothing_later(lab):
         lab.world.save(0, b"state", b"snapshot")
         lab.cluster.sleep(MS)
         lab.cluster.crash(0)
-        lab.world.say(Persisted(0, 1, b"too late", None))
+        lab.world.say(SaveDone(0, 1, b"too late", None))
         lab.cluster.sleep(MS)
         lab.cluster.restart(0)
         return lab.world.created[-1]

@@ -11,7 +11,7 @@ for name in (
     "pytest_plugin._results",
     "pytest_plugin._items",
     "pytest_plugin._worker",
-    "paths",
+    "support.paths",
     "contract",
     "suite",
 ):

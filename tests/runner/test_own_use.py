@@ -19,7 +19,7 @@ from raftkit.runner.child.watchdog import LimitHit, Watchdog
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
-from raftkit.support.processes.stats import Sample, descendants_cpu_seconds
+from raftkit.support.processes.stats import ProcessSample, descendants_cpu_seconds
 
 pytestmark = pytest.mark.slow
 
@@ -81,7 +81,7 @@ def test_a_parent_that_has_stalled_reads_all_heartbeats_before_it_judges(monkeyp
     )
     process = Mock(is_open=True, cpu_seconds=0.0, resident_bytes=0)
     process.listen.side_effect = [[Ready(), CommandReceived()], [Heartbeat(1), Heartbeat(9)], [Done(passed)]]
-    process.sample.side_effect = chain([Sample(0, "R")], repeat(Sample(9, "R")))
+    process.sample.side_effect = chain([ProcessSample(0, "R")], repeat(ProcessSample(9, "R")))
     monkeypatch.setattr("raftkit.runner.child.client.Process", lambda *arguments: process)
     request = RunRequest(suite="", test="TestMini", implementation="", seed=1, limits=Limits(cpu_seconds=2))
 
@@ -99,18 +99,20 @@ def test_the_time_of_the_implementation_counts(tmp_path):
 @pytest.mark.parametrize(
     ("only_harness", "reported", "used", "strike"),
     [
-        (False, Sample(), Sample(0, "R", 101 * MIB), LimitHit.MEMORY),
-        (False, Sample(0, "?", 500 * MIB), Sample(0, "R", 599 * MIB), None),
-        (False, Sample(0, "?", 500 * MIB), Sample(0, "R", 601 * MIB), LimitHit.MEMORY),
-        (False, Sample(50), Sample(59, "R"), None),
-        (False, Sample(50), Sample(61, "R"), LimitHit.CPU),
-        (False, Sample(241), Sample(242, "R"), LimitHit.HARNESS),
-        (True, Sample(), Sample(239, "R", 2047 * MIB), None),
-        (True, Sample(), Sample(0, "R", 2049 * MIB), LimitHit.HARNESS),
+        (False, ProcessSample(), ProcessSample(0, "R", 101 * MIB), LimitHit.MEMORY),
+        (False, ProcessSample(0, "?", 500 * MIB), ProcessSample(0, "R", 599 * MIB), None),
+        (False, ProcessSample(0, "?", 500 * MIB), ProcessSample(0, "R", 601 * MIB), LimitHit.MEMORY),
+        (False, ProcessSample(50), ProcessSample(59, "R"), None),
+        (False, ProcessSample(50), ProcessSample(61, "R"), LimitHit.CPU),
+        (False, ProcessSample(241), ProcessSample(242, "R"), LimitHit.HARNESS),
+        (True, ProcessSample(), ProcessSample(239, "R", 2047 * MIB), None),
+        (True, ProcessSample(), ProcessSample(0, "R", 2049 * MIB), LimitHit.HARNESS),
     ],
 )
 def test_the_watchdog_takes_the_harness_off(only_harness, reported, used, strike):
-    dog = Watchdog(Limits(cpu_seconds=10, memory_bytes=100 * MIB), 0.0, Sample(), only_harness=only_harness)
+    dog = Watchdog(
+        Limits(cpu_seconds=10, memory_bytes=100 * MIB), 0.0, ProcessSample(), only_harness=only_harness
+    )
     dog.harness = reported
 
     assert dog.look(0.1, used) is strike

@@ -16,9 +16,9 @@ from raftkit.worlds import (
     ApplyMessage,
     DeliverRequest,
     LogLine,
-    Persisted,
     RpcReply,
     RpcRequest,
+    SaveDone,
     Snapshot,
     TakeApply,
 )
@@ -188,7 +188,7 @@ def test_snapshot_may_be_called_while_put_async_waits(hand: Any) -> None:
     world.create()
     world.get_state()
     assert world.ask(Snapshot(world.call(), 0, 1, b"snap")) is None
-    assert of(Persisted, world.said)[0].snapshot == b"snap"
+    assert of(SaveDone, world.said)[0].snapshot == b"snap"
     world.world.send(TakeApply(0))
     assert logged(world.run()) == ["put 0"]
 
@@ -335,7 +335,7 @@ def test_restarts_keep_what_was_saved_and_nothing_else(hand: Any, capfd: Any) ->
     state = b""
     for life in range(30):
         said = world.create(state=state)
-        state = of(Persisted, said)[0].state
+        state = of(SaveDone, said)[0].state
         assert world.get_state(for_ns=100_000_000) == [life, False]
         assert world.kill() == []
         assert world.world.kernel.tasks() == []

@@ -14,9 +14,9 @@ from raftkit.worlds import (
     CreateServer,
     DeliverRequest,
     LogLine,
-    Persisted,
     RpcReply,
     RpcRequest,
+    SaveDone,
     ServerRaised,
     Snapshot,
     TakeApply,
@@ -296,7 +296,7 @@ def test_what_is_saved_reaches_the_harness_and_is_there_for_the_next(hand: Any) 
     )
     world.create(state=b"old", snapshot=b"s")
     world.start()
-    saved = [(output.state, output.snapshot) for output in of(Persisted, world.said)]
+    saved = [(output.state, output.snapshot) for output in of(SaveDone, world.said)]
     assert saved == [(b"one", None), (b"two", b"snap"), (b"three", None)]
     assert of(LogLine, world.said)[0].text == repr(((b"one", b"s", 3, 1), b"three", b"snap", 4))
     [raised] = world.get_state()

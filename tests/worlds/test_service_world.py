@@ -9,7 +9,7 @@ import pytest
 from raftkit.errors import ContractError
 from raftkit.worlds import Answer, CreateServer, DeliverRequest, Invoke, RpcReply, RpcRequest
 from raftkit.worlds.inline import check_implementation
-from raftkit.worlds.messages import ApplyMessage, ApplySeen, Persisted, Role, SnapshotSeen, StartSeen
+from raftkit.worlds.messages import ApplyMessage, ApplySeen, Role, SaveDone, SnapshotSeen, StartSeen
 from raftkit.worlds.sandbox._messages import Advanced
 from raftkit.worlds.sandbox._output_validation import InvalidOutput, OutputValidator
 
@@ -236,7 +236,7 @@ def validate(output):
         (ApplySeen(0, 1, 1, None, 5, 1), ApplySeen(0, 1, 1, None, -5, 1)),
         (SnapshotSeen(0, 1, 1, 5, 0), SnapshotSeen(0, 2, 1, 5, 0)),
         (ApplyMessage(1, 1, 1, b""), ApplyMessage(0, 1, 1, b"")),
-        (Persisted(0, 1, b"", None), Persisted(2, 1, b"", None)),
+        (SaveDone(0, 1, b"", None), SaveDone(2, 1, b"", None)),
         (RpcRequest(1, 2, 1, 0, "ask", b"", b""), RpcRequest(1, 0, 1, 2, "ask", b"", b"")),
         (Answer(4, 2, pack("value")), Answer(4, 2, pack(5))),
         (Answer(4, 2, pack(["value", 1, "OK"])), Answer(4, 2, pack(["value", -1, "OK"]))),

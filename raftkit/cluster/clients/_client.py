@@ -8,7 +8,7 @@ from random import Random
 from typing import Any
 
 from raftkit.cluster import Cluster
-from raftkit.cluster.clients._state_machine import Replicas, Request
+from raftkit.cluster.clients._state_machine import ClientRequest, Replicas
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.linearizability import Kind, Outcome, Result
 from raftkit.model import MS
@@ -32,7 +32,7 @@ class RequestRouter:
     def __init__(self, cluster: Cluster, replicas: Replicas) -> None:
         self._cluster = cluster
         self._replicas = replicas
-        self._waiting: dict[int, tuple[int, Request, Task]] = {}
+        self._waiting: dict[int, tuple[int, ClientRequest, Task]] = {}
 
     def begin(self, server: int, commands: list[Any]) -> None:
         """A server's log begins anew: :class:`raftkit.cluster.raft_group.ApplyObserver`."""
@@ -44,7 +44,7 @@ class RequestRouter:
         self._replicas.apply(server, command)
         self._wake(server)
 
-    def wait(self, server: int, request: Request, patience_ns: int) -> tuple[Result] | None:
+    def wait(self, server: int, request: ClientRequest, patience_ns: int) -> tuple[Result] | None:
         """Wait for the answer of a server's replica, and no longer than that."""
         kernel = self._cluster.kernel
         answer = self._replicas.at(server).answer(request)
@@ -91,13 +91,13 @@ class Client:
         self._by_read_index = by_read_index
         self._server = self._any_member()
 
-    def work(self, is_stopping: Callable[[], bool], next_request: Callable[[int], Request]) -> None:
+    def work(self, is_stopping: Callable[[], bool], next_request: Callable[[int], ClientRequest]) -> None:
         """Do one operation after another until told to stop."""
         while not is_stopping():
             self._operate(next_request(self._number))
             self._pause()
 
-    def _operate(self, request: Request) -> None:
+    def _operate(self, request: ClientRequest) -> None:
         cluster, action = self._cluster, request.action
         cluster.trace.emit(
             OperationCalled(
@@ -108,7 +108,7 @@ class Client:
         shown: Any = list(result) if isinstance(result, tuple) else result
         cluster.trace.emit(OperationReturned(cluster.now_ns, self._number, request.number, outcome, shown))
 
-    def _insist(self, request: Request) -> tuple[Outcome, Result]:
+    def _insist(self, request: ClientRequest) -> tuple[Outcome, Result]:
         """Ask one server after another until one answers, or patience ends."""
         until_ns = self._cluster.now_ns + PATIENCE_NS
         if self._rng.randrange(100) < STRAY_PERCENT:
@@ -135,7 +135,7 @@ class Client:
     def _any_member(self) -> int:
         return self._members[self._rng.randrange(len(self._members))]
 
-    def _offer(self, request: Request) -> bool | None:
+    def _offer(self, request: ClientRequest) -> bool | None:
         """Offer the request to the current server; None if it went down meanwhile, so that the outcome is unknown."""
         if not self._cluster.is_alive(self._server):
             return False

@@ -3,7 +3,7 @@
 from random import Random
 from typing import Any
 
-from raftkit.cluster.clients._state_machine import Request
+from raftkit.cluster.clients._state_machine import ClientRequest
 from raftkit.linearizability import Action, Kind, Model
 
 KEY_NAMES = "xyzuvwpqrs"
@@ -20,19 +20,19 @@ class RequestGenerator:
     """
 
     def __init__(self, model: Model[Any], keys: int) -> None:
-        self.by_command: dict[str, Request] = {}
+        self.by_command: dict[str, ClientRequest] = {}
         self._kinds = model.kinds
         self._weights = [WEIGHTS[kind] for kind in model.kinds]
         self._used = [0] * keys
         self._written: dict[str, list[str]] = {}
 
-    def draw(self, client: int, rng: Random) -> Request:
+    def draw(self, client: int, rng: Random) -> ClientRequest:
         """Draw a client's next request."""
         place = rng.randrange(len(self._used))
         key = f"{KEY_NAMES[place]}{self._used[place] // OPERATIONS_A_KEY}"
         self._used[place] += 1
         number = len(self.by_command) + 1
-        request = Request(client, number, self._action(client, number, key, rng))
+        request = ClientRequest(client, number, self._action(client, number, key, rng))
         self.by_command[request.command] = request
         return request
 

@@ -9,7 +9,7 @@ from raftkit.linearizability import Action, Model, Result
 
 
 @dataclass(frozen=True, slots=True)
-class Request:
+class ClientRequest:
     """What a client wants done, once; all its attempts bear the same number."""
 
     client: int
@@ -30,7 +30,7 @@ class Replica:
         sessions: Whether a request that comes a second time is recognised, and not carried out again.
     """
 
-    def __init__(self, model: Model[Any], requests: Mapping[str, Request], *, sessions: bool) -> None:
+    def __init__(self, model: Model[Any], requests: Mapping[str, ClientRequest], *, sessions: bool) -> None:
         self._model = model
         self._requests = requests
         self._sessions = sessions
@@ -47,7 +47,7 @@ class Replica:
         self._states[key] = state
         self._answers[request.client] = (request.number, result)
 
-    def answer(self, request: Request) -> tuple[Result] | None:
+    def answer(self, request: ClientRequest) -> tuple[Result] | None:
         """Give the result of a request, in a tuple of its own, once it has been carried out here."""
         number, result = self._answers.get(request.client, (0, None))
         return (result,) if number == request.number else None
@@ -57,14 +57,14 @@ class Replica:
         state = self._states.get(action.key, self._model.initial)
         return self._model.step(state, action)[1]
 
-    def _is_old(self, request: Request) -> bool:
+    def _is_old(self, request: ClientRequest) -> bool:
         return request.number <= self._answers.get(request.client, (0, None))[0]
 
 
 class Replicas:
     """One replica for each server. A server that restarts or takes a snapshot gets a new one from its log."""
 
-    def __init__(self, model: Model[Any], requests: Mapping[str, Request], *, sessions: bool) -> None:
+    def __init__(self, model: Model[Any], requests: Mapping[str, ClientRequest], *, sessions: bool) -> None:
         self._new = partial(Replica, model, requests, sessions=sessions)
         self._at: dict[int, Replica] = {}
 

@@ -7,7 +7,7 @@ from typing import ClassVar
 
 from raftkit.cluster import Cluster, CrashPoint
 from raftkit.cluster.faults._fault import End, Fault, OnEffect
-from raftkit.cluster.network import Link, Message
+from raftkit.cluster.network import Link, SentMessage
 from raftkit.model import machine_name
 
 
@@ -153,7 +153,7 @@ class _FrozenTraffic:
         self._servers = servers
         self._bite = bite
 
-    def on_sent(self, message: Message) -> None:
+    def on_sent(self, message: SentMessage) -> None:
         """Leave it alone."""
 
     def on_arrival(self, link: Link) -> str:

@@ -10,10 +10,10 @@ from raftkit.cluster.network._message_faults import (
     DeliveryPlan,
     Link,
     LinkCut,
-    Message,
     MessageFilter,
     MessageRule,
     Rule,
+    SentMessage,
 )
 from raftkit.cluster.network._name_translation import NameTranslator
 from raftkit.cluster.network._network import Network, RpcCall, Statistics
@@ -23,13 +23,13 @@ __all__ = [
     "DeliveryPlan",
     "Link",
     "LinkCut",
-    "Message",
     "MessageFilter",
     "MessageRule",
     "NameTranslator",
     "Network",
     "RpcCall",
     "Rule",
+    "SentMessage",
     "Statistics",
     "Weather",
 ]

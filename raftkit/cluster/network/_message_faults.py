@@ -23,7 +23,7 @@ LEARNS_SOON_MS = (0, 99)
 
 
 @dataclass(frozen=True, slots=True)
-class Message:
+class SentMessage:
     """A request or a reply, when it is sent; ``term`` is the request's in both cases."""
 
     sender: int
@@ -77,7 +77,7 @@ ORDINARY = DeliveryPlan()
 class Rule(Protocol):
     """Something that messages meet on their way."""
 
-    def on_sent(self, message: Message) -> DeliveryPlan | None:
+    def on_sent(self, message: SentMessage) -> DeliveryPlan | None:
         """A message is sent: its fate, or None when the rule is not aimed at it."""
         ...
 
@@ -107,7 +107,7 @@ class LinkCut:
         self._random = random
         self._bite = bite
 
-    def on_sent(self, message: Message) -> DeliveryPlan | None:
+    def on_sent(self, message: SentMessage) -> DeliveryPlan | None:
         """Lose what is sent over a cut link."""
         if message.link not in self._links:
             return None
@@ -148,7 +148,7 @@ class MessageFilter:
     count: int | None = None
     nth: int | None = None
 
-    def fits(self, message: Message) -> bool:
+    def fits(self, message: SentMessage) -> bool:
         """Whether a message meets every condition, chance and count left aside."""
         return (
             (self.links is None or message.link in self.links)
@@ -181,7 +181,7 @@ class MessageRule:
         self._bite = bite
         self._struck = self._met = 0
 
-    def on_sent(self, message: Message) -> DeliveryPlan | None:
+    def on_sent(self, message: SentMessage) -> DeliveryPlan | None:
         """Strike, if it is one of those, chance wills it, and there were not enough."""
         aim = self._aim
         if not aim.fits(message) or (aim.count is not None and self._struck >= aim.count):
@@ -216,7 +216,7 @@ class Rules:
         self.in_force.append(rule)
         return lambda: self.in_force.remove(rule)
 
-    def on_sent(self, message: Message) -> DeliveryPlan:
+    def on_sent(self, message: SentMessage) -> DeliveryPlan:
         """What becomes of a message."""
         delay_ns = learns_ns = 0
         copies_ns: tuple[int, ...] = ()

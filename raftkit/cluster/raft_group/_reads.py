@@ -17,7 +17,7 @@ _decode_index = msgspec.msgpack.Decoder(int | None).decode
 
 
 @dataclass(slots=True)
-class Read:
+class ReadCall:
     """One call of ``read_index``.
 
     Attributes:
@@ -40,16 +40,16 @@ class Reads:
         self._group = group
         self._cluster = group.cluster
         self._numbers = count(1)
-        self._open: dict[int, Read] = {}
+        self._open: dict[int, ReadCall] = {}
 
-    def begin(self, server: int) -> Read:
+    def begin(self, server: int) -> ReadCall:
         """Call ``read_index`` without waiting. A frozen server gets the call when it continues."""
-        read = Read(next(self._numbers), server, self._cluster.now_ns)
+        read = ReadCall(next(self._numbers), server, self._cluster.now_ns)
         self._open[read.number] = read
         self._cluster.spawn(self._call, read, name=f"read {read.number}")
         return read
 
-    def wait(self, read: Read, until_ns: int) -> None:
+    def wait(self, read: ReadCall, until_ns: int) -> None:
         """Wait until a read has ended, but no longer than until a moment."""
         kernel = self._cluster.kernel
         if not read.has_ended and kernel.now_ns < until_ns:
@@ -81,7 +81,7 @@ class Reads:
             if not read.has_ended:
                 raise _never_ends(read, within_ns)
 
-    def _call(self, read: Read) -> None:
+    def _call(self, read: ReadCall) -> None:
         cluster = self._cluster
         if cluster.is_alive(read.server):
             cluster.trace.emit(ReadBegan(cluster.now_ns, read.server, read.number))
@@ -97,12 +97,12 @@ class Reads:
         if read.waiter is not None:
             cluster.kernel.wake(read.waiter)
 
-    def _is_served(self, read: Read) -> bool:
+    def _is_served(self, read: ReadCall) -> bool:
         return read.index is not None and self._group.last_applied(read.server) >= read.index
 
     def _insist(self, follower: int | None, within_ns: int) -> int:
         """Ask a follower, or else the leader, one read at a time until it serves one; return that server."""
-        reads: list[Read] = []
+        reads: list[ReadCall] = []
         until_ns = self._cluster.now_ns + within_ns
         while self._cluster.now_ns < until_ns:
             server = find_leader(self._group) if follower is None else follower
@@ -131,7 +131,7 @@ def _no_leader(within_ns: int) -> RunFailed:
     )
 
 
-def _never_ends(read: Read, within_ns: int) -> RunFailed:
+def _never_ends(read: ReadCall, within_ns: int) -> RunFailed:
     return RunFailed.of(
         "ReadNeverEnds",
         f"read_index() of server {read.server} does not return",
@@ -142,7 +142,7 @@ def _never_ends(read: Read, within_ns: int) -> RunFailed:
     )
 
 
-def _not_served(read: Read, applied: int, within_ns: int) -> RunFailed:
+def _not_served(read: ReadCall, applied: int, within_ns: int) -> RunFailed:
     is_refused = read.index is None
     return RunFailed.of(
         "ReadNotServed",

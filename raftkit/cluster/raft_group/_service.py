@@ -46,7 +46,7 @@ class ServiceOptions:
         snapshots: Whether a service makes a snapshot every ten applied entries.
         staggered: Whether each service makes its snapshots at different indexes.
         slow: Whether one service at a time is slow for some entries.
-        loose_applies: Whether a service allows what the lab's tester allowed until 2021; see :class:`Service`.
+        loose_applies: Whether a service allows what the lab's tester allowed until 2021; see :class:`TesterService`.
     """
 
     snapshots: bool = False
@@ -63,7 +63,7 @@ class _Reading:
 _READING = _Reading()
 
 
-class Service:
+class TesterService:
     """The state machine above one incarnation of a server.
 
     Until 2021, the lab's tester accepted a command a second time, remembered over a restart what a server had applied,

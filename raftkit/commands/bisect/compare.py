@@ -22,7 +22,7 @@ SeededTest = tuple[str, int]
 """Test and seed."""
 
 
-class Change(StrEnum):
+class VersionChange(StrEnum):
     """What the new version is, compared with the old."""
 
     BETTER = "better"
@@ -52,11 +52,11 @@ class Compared:
         return fisher_exact(self.old.failed, self.old.of, self.new.failed, self.new.of)
 
     @property
-    def change(self) -> Change:
+    def change(self) -> VersionChange:
         """Whether the new version is better, worse or the same."""
         if self.chance >= LEVEL:
-            return Change.SAME
-        return Change.BETTER if self.new.rate < self.old.rate else Change.WORSE
+            return VersionChange.SAME
+        return VersionChange.BETTER if self.new.rate < self.old.rate else VersionChange.WORSE
 
 
 @dataclass(slots=True)

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from raftkit.commands.bisect.compare import Change, Comparison, KindComparison
+from raftkit.commands.bisect.compare import Comparison, KindComparison, VersionChange
 from raftkit.model import Blame
 from raftkit.report.totals import RunVerdict
 from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, JournalReader
@@ -61,7 +61,7 @@ class Bisect:
         if self.progress.was_interrupted:
             return RunVerdict.INTERRUPTED
         found = self.compared()
-        if any(test.compared.change is Change.WORSE for test in (*found.tests.values(), found.all)):
+        if any(test.compared.change is VersionChange.WORSE for test in (*found.tests.values(), found.all)):
             return RunVerdict.FAILED
         if any(test.broke and not (test.fixed or test.still) for test in found.tests.values()):
             return RunVerdict.FAILED

@@ -3,13 +3,13 @@
 from collections.abc import Callable, Iterator
 
 from raftkit.commands.bisect.compare import (
-    Change,
     Compared,
     Comparison,
     KindComparison,
     NeighbourVerdict,
     SeededTest,
     TestComparison,
+    VersionChange,
 )
 from raftkit.commands.bisect.run import Bisect
 from raftkit.report.totals import RunVerdict
@@ -20,7 +20,7 @@ from raftkit.support.option_values import seeds_text
 from raftkit.support.text import format_count, pluralize, sanitize_line, shorten
 
 LONGEST_SEEDS = 80
-_STYLES = {Change.BETTER: "green", Change.WORSE: "red", Change.SAME: ""}
+_STYLES = {VersionChange.BETTER: "green", VersionChange.WORSE: "red", VersionChange.SAME: ""}
 _WORDS = {
     RunVerdict.FAILED: "WORSE",
     RunVerdict.INTERRUPTED: "INTERRUPTED",
@@ -122,6 +122,6 @@ def _sentence(compared: Compared) -> str:
     if not (compared.old.failed or compared.new.failed):
         return f"neither version failed: {rates}"
     chance = "less than 0.01 %" if compared.chance < 1e-4 else percent(compared.chance)
-    if compared.change is Change.SAME:
+    if compared.change is VersionChange.SAME:
         return f"failure rate {rates}: no clear difference (probability of this by chance: {chance}); use more seeds"
     return f"failure rate {rates}: {compared.change} (probability of this by chance: {chance})"

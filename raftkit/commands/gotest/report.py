@@ -6,7 +6,7 @@ from pathlib import Path
 
 from raftkit.commands.gotest.results import GoEntry, repeat_result
 from raftkit.model import Result
-from raftkit.report.console import Console, Progress
+from raftkit.report.console import Console, ProgressLine
 from raftkit.report.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.terminal import Screen, open_screen
@@ -40,7 +40,7 @@ class OneSeedView:
             in_full=True,
         )
         self._results: list[Result] = []
-        self._line = Progress(len(spec.tests))
+        self._line = ProgressLine(len(spec.tests))
         self._screen.live(self._line.text)
 
     @property

@@ -3,7 +3,7 @@
 from typing import Any
 
 from raftkit.report.json_report import SCHEMA_VERSION
-from raftkit.runs.batch.counts import Count
+from raftkit.runs.batch.counts import RunCount
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.statistics import CONFIDENCE, Interval
 from raftkit.runs.batch.summary import group_report
@@ -27,7 +27,7 @@ def stress_report(progress: RunProgress) -> dict[str, Any]:
     }
 
 
-def _count(count: Count) -> dict[str, Any]:
+def _count(count: RunCount) -> dict[str, Any]:
     return {
         "runs": count.done,
         "passed": count.passed,

@@ -1,7 +1,7 @@
 """Shows a stress run on a page, beside what the terminal shows."""
 
 from raftkit.runs.batch.failure_groups import Group
-from raftkit.runs.batch.live_page import LivePage, Problem, Progress
+from raftkit.runs.batch.live_page import LivePage, PageProblem, PageProgress
 from raftkit.runs.batch.loop import View
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.summary import failure_title, repeat_command, tests_of
@@ -29,9 +29,9 @@ class PageView:
         self._view.close()
 
 
-def page_progress(progress: RunProgress) -> Progress:
+def page_progress(progress: RunProgress) -> PageProgress:
     """Return a run as the page shows it."""
-    return Progress(
+    return PageProgress(
         title=" → ".join(progress.spec.titles),
         done=progress.done,
         total=progress.planner.size,
@@ -41,9 +41,9 @@ def page_progress(progress: RunProgress) -> Progress:
     )
 
 
-def _problem(progress: RunProgress, group: Group) -> Problem:
+def _problem(progress: RunProgress, group: Group) -> PageProblem:
     first = group.first[0]
-    return Problem(
+    return PageProblem(
         title=failure_title(group.broke),
         count=group.count,
         where=tests_of(group),

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from raftkit.model import ExplanationStep
 from raftkit.report.decided import SHARP_LINES
-from raftkit.report.log_view.roles import CANDIDATE, LEADER, State
+from raftkit.report.log_view.roles import CANDIDATE, LEADER, TermAndRole
 from raftkit.report.trace_diff import TraceContext, describe_event
 from raftkit.trace import (
     Disconnected,
@@ -44,7 +44,7 @@ def key_events(events: Sequence[Event], first: int, last: int) -> tuple[Explanat
     return tuple(told[line] for line in sorted(lines))
 
 
-def _stands(roles: dict[int, State], known: TraceContext) -> bool:
+def _stands(roles: dict[int, TermAndRole], known: TraceContext) -> bool:
     """Whether a server has just become a candidate or a leader."""
     return any(
         state.role in (CANDIDATE, LEADER) and state != roles.get(server)

@@ -27,7 +27,7 @@ raftkit zoo my_mutant --update zoo.json --out zoo.md    # add one mutant; the ot
 Each column of the table is a way to test. All its tests run with seed 1, then with seed 2, and so on. The first test
 that fails ends the search. A correct Raft, the *control*, runs in the same way, and must pass. `– (20)` means that no
 test failed with twenty seeds, and `?` that no test ran. The files' headers say which seed should find the bug. If
-the bug is not found by then, the exit code is 1. `tests/zoo` checks the fastest column of each file.
+the bug is not found by then, the exit code is 1. `tests/commands/zoo` checks the fastest column of each file.
 
 ## A mutant of your own
 

@@ -5,7 +5,7 @@ from dataclasses import replace
 from raftkit.explain._cause import Cause, FailureContext, at
 from raftkit.explain._finders import NO_CAUSE, find_cause
 from raftkit.explain.moments._servers import step_of
-from raftkit.explain.service._operations import Operation, operations_of, reached
+from raftkit.explain.service._operations import ClerkOperation, operations_of, reached
 from raftkit.explain.service._waiting import stuck_call
 from raftkit.explain.service._wrong_answers import wrong_answer
 from raftkit.explain.value_text import format_value
@@ -61,7 +61,7 @@ def follow(context: FailureContext) -> tuple[Cause, list[ExplanationStep]]:
 
 
 def _story(
-    context: FailureContext, cause: Cause, followed: list[Operation], every: list[Operation]
+    context: FailureContext, cause: Cause, followed: list[ClerkOperation], every: list[ClerkOperation]
 ) -> list[ExplanationStep]:
     history, servers = context.history, context.failure.servers
     events = cause.events
@@ -76,7 +76,7 @@ def _story(
     return [*(operation.summary() for operation in followed[:1]), *(steps[line] for line in sorted(steps))]
 
 
-def _last_arrivals(operations: list[Operation], server: int) -> list[ExplanationStep]:
+def _last_arrivals(operations: list[ClerkOperation], server: int) -> list[ExplanationStep]:
     """The last requests that a server has got from clerks: its handlers may have failed at them."""
     steps = [
         ExplanationStep(

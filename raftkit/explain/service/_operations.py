@@ -38,7 +38,7 @@ MOST_LISTED = 4
 
 
 @dataclass(slots=True, eq=False)
-class Request:
+class ClerkRequest:
     """An RPC of a clerk."""
 
     sent: RpcSent
@@ -57,13 +57,13 @@ class Request:
 
 
 @dataclass(eq=False)
-class Operation:
+class ClerkOperation:
     """A call of a clerk, and the requests that the clerk sent during it."""
 
     history: RunHistory
     called: OperationCalled
     returned: OperationReturned | None = None
-    requests: list[Request] = field(default_factory=list)
+    requests: list[ClerkRequest] = field(default_factory=list)
 
     def __str__(self) -> str:
         return f"{self.clerk}'s {self.call}"
@@ -158,7 +158,7 @@ class Operation:
             for line, (event, text) in sorted(told.items())
         ]
 
-    def arrival_text(self, request: Request) -> str:
+    def arrival_text(self, request: ClerkRequest) -> str:
         """Say that one of its requests has arrived, and whether the clerk still waited for it."""
         assert request.delivery is not None
         text = f"{self.clerk} → S{request.server}  {self.call} arrived"
@@ -166,7 +166,7 @@ class Operation:
             text += f" late: it was sent at {at(request.sent)}, and the clerk had given up on it"
         return text
 
-    def _request_of(self, start: Started) -> Request | None:
+    def _request_of(self, start: Started) -> ClerkRequest | None:
         """The last request that had arrived at the server."""
         line = self.history.line
         arrived = {
@@ -176,27 +176,29 @@ class Operation:
         }
         return arrived.get(max((each for each in arrived if each < line(start)), default=0))
 
-    def _reply_text(self, request: Request) -> str:
+    def _reply_text(self, request: ClerkRequest) -> str:
         assert request.reply is not None
         lost = "; the clerk never got this reply" if type(request.end) is RpcFailed else ""
         return f"S{request.server} → {self.clerk}  answered {value_text(request.reply.reply)}{lost}"
 
 
-def operations_of(history: RunHistory) -> dict[int, Operation]:
+def operations_of(history: RunHistory) -> dict[int, ClerkOperation]:
     """Return the calls of the clerks by their numbers. A clerk makes one call at a time."""
-    operations: dict[int, Operation] = {}
-    current: dict[int, Operation] = {}
-    requests: dict[int, Request] = {}
+    operations: dict[int, ClerkOperation] = {}
+    current: dict[int, ClerkOperation] = {}
+    requests: dict[int, ClerkRequest] = {}
     for event in history.events:
         request = requests.get(getattr(event, "call", -1))
         match event:
             case OperationCalled():
-                operations[event.operation] = current[history.size + event.client] = Operation(history, event)
+                operations[event.operation] = current[history.size + event.client] = ClerkOperation(
+                    history, event
+                )
             case OperationReturned():
                 operations[event.operation].returned = event
                 current.pop(history.size + event.client, None)
             case RpcSent() if event.source in current:
-                requests[event.call] = Request(event)
+                requests[event.call] = ClerkRequest(event)
                 current[event.source].requests.append(requests[event.call])
             case RpcDelivered() if request and not request.delivery:
                 request.delivery = event
@@ -222,7 +224,7 @@ def first_and_last(events: Sequence[Any]) -> list[Any]:
     return list(events) if len(events) <= MOST_LISTED else [*events[: MOST_LISTED - 1], events[-1]]
 
 
-def targets_text(requests: Sequence[Request]) -> str:
+def targets_text(requests: Sequence[ClerkRequest]) -> str:
     """``to S1`` or ``3 times: 2 to S0 and 1 to S2``."""
     counts = Counter(each.server for each in requests)
     if len(counts) < 2:

@@ -5,8 +5,8 @@ import re
 from raftkit.explain._cause import Cause, at, each_of
 from raftkit.explain._history import RunHistory
 from raftkit.explain.service._operations import (
-    Operation,
-    Request,
+    ClerkOperation,
+    ClerkRequest,
     indexes_text,
     reached,
     targets_text,
@@ -21,7 +21,7 @@ LONG_NS = 2 * SECOND
 _APPLY_LOOP = "the loop over apply_ch must not end, keep the lock, or wait for a handler"
 
 
-def stuck_call(operation: Operation) -> Cause:
+def stuck_call(operation: ClerkOperation) -> Cause:
     """Return what the call was waiting for at the end of the run."""
     history, requests = operation.history, operation.requests
     since_ns = history.end_ns - LONG_NS
@@ -40,7 +40,7 @@ def stuck_call(operation: Operation) -> Cause:
     )
 
 
-def _in_handler(operation: Operation, request: Request) -> Cause:
+def _in_handler(operation: ClerkOperation, request: ClerkRequest) -> Cause:
     history, server, delivery = operation.history, request.server, request.delivery
     assert delivery is not None
     text = f"S{server} got {operation} at {at(delivery)}, and its handler has not returned"
@@ -78,7 +78,7 @@ def _in_handler(operation: Operation, request: Request) -> Cause:
     return Cause(name, (server,), text, each_of(*advice), proofs=[*filter(None, (start, taken))])
 
 
-def _retries(operation: Operation, recent: list[Request]) -> Cause:
+def _retries(operation: ClerkOperation, recent: list[ClerkRequest]) -> Cause:
     history, first = operation.history, recent[0].sent
     text = f"{operation.clerk} still tries: since {at(first)} it has sent {operation.call} {targets_text(recent)}"
     if answer := operation.last_answer:

@@ -8,10 +8,10 @@ from collections.abc import Iterator, Sequence
 
 from raftkit.explain._cause import Cause, at, each_of
 from raftkit.explain._history import RunHistory
-from raftkit.explain.service._operations import Operation, indexes_text, reached
+from raftkit.explain.service._operations import ClerkOperation, indexes_text, reached
 from raftkit.trace import Applied, Event, Restored, ServerCreated, SnapshotApplied
 
-Found = tuple[Cause, Operation]
+Found = tuple[Cause, ClerkOperation]
 """A cause, and the write that it is about."""
 
 _SKIP_REPEATED = "when a command is applied, skip it if this clerk's request has been executed before"
@@ -21,7 +21,7 @@ _WHOLE_SNAPSHOT = "a snapshot must hold the state at exactly its index, and must
 
 
 def wrong_answer(
-    blocked: Operation, shown: Sequence[Operation], every: Sequence[Operation]
+    blocked: ClerkOperation, shown: Sequence[ClerkOperation], every: Sequence[ClerkOperation]
 ) -> Iterator[Found]:
     """Yield the causes that fit, the best first. No order explains ``shown``; ``blocked`` made it impossible."""
     on_key = [each for each in every if each.called.key == blocked.called.key and each.called.value]
@@ -50,12 +50,15 @@ def wrong_answer(
             yield from _missing(write, blocked, on_key)
 
 
-def _says_done(write: Operation) -> bool:
+def _says_done(write: ClerkOperation) -> bool:
     return write.returned is not None and write.returned.result in (None, "OK")
 
 
 def _overwritten(
-    put: Operation, read: Operation, acknowledged: Sequence[Operation], every: Sequence[Operation]
+    put: ClerkOperation,
+    read: ClerkOperation,
+    acknowledged: Sequence[ClerkOperation],
+    every: Sequence[ClerkOperation],
 ) -> Iterator[Found]:
     """A read shows a Put, and lacks a later write that lies between two indexes of the Put."""
     for other in acknowledged:
@@ -66,7 +69,9 @@ def _overwritten(
             yield _executed_again(put, read, every, shows)
 
 
-def _executed_again(write: Operation, read: Operation, every: Sequence[Operation], shows: str) -> Found:
+def _executed_again(
+    write: ClerkOperation, read: ClerkOperation, every: Sequence[ClerkOperation], shows: str
+) -> Found:
     history, indexes, answer = write.history, list(write.commits), read.last_answer
     text = f"{write} {shows}"
     advice = [_SKIP_REPEATED]
@@ -93,7 +98,7 @@ def _executed_again(write: Operation, read: Operation, every: Sequence[Operation
     return Cause("executed_again", (), text, each_of(*advice), step, proofs), write
 
 
-def _denied(write: Operation, read: Operation) -> Found:
+def _denied(write: ClerkOperation, read: ClerkOperation) -> Found:
     text = f"{write} returned ErrVersion, which promises that it had no effect. But {read} returned its value"
     advice = "return ErrVersion only for a Put that has changed nothing"
     if len(write.requests) > 1:
@@ -102,7 +107,7 @@ def _denied(write: Operation, read: Operation) -> Found:
     return Cause("denied_retry" if is_retry else "denied_write", (), text, advice, write.returned), write
 
 
-def _wrong_version(put: Operation, read: Operation) -> Iterator[Found]:
+def _wrong_version(put: ClerkOperation, read: ClerkOperation) -> Iterator[Found]:
     result, answer = read.returned and read.returned.result, read.last_answer
     if answer and isinstance(result, list) and result[1] != (version := str(int(put.called.expected) + 1)):
         text = f"{read} returned the value of {put} with version {result[1]}, but that Put makes version {version}"
@@ -113,7 +118,7 @@ def _wrong_version(put: Operation, read: Operation) -> Iterator[Found]:
         yield Cause("wrong_version", (answer.target,), text, advice, answer, [load] if load else []), put
 
 
-def _never_committed(write: Operation) -> Found:
+def _never_committed(write: ClerkOperation) -> Found:
     start = write.starts[-1]
     text = f"{write} returned as done, but Raft never delivered it. S{start.server} started it at index {start.index}"
     if start.index in write.history.first_applied:
@@ -122,7 +127,9 @@ def _never_committed(write: Operation) -> Found:
     return Cause("never_committed", (start.server,), text, advice, write.last_answer), write
 
 
-def _missing(write: Operation, read: Operation, on_key: Sequence[Operation]) -> Iterator[Found]:
+def _missing(
+    write: ClerkOperation, read: ClerkOperation, on_key: Sequence[ClerkOperation]
+) -> Iterator[Found]:
     """A read that began after a write had returned does not show it."""
     history, index, answer = write.history, min(write.commits), read.last_answer
     if answer is None or (last := reached(history, answer.target, answer)) is None:

@@ -19,7 +19,7 @@ ALMOST_ALL = 0.99
 
 
 @dataclass(frozen=True, slots=True)
-class Sample:
+class FieldSample:
     """An event that a server caused, and the values of its fields at that moment, by path."""
 
     server: int
@@ -28,20 +28,20 @@ class Sample:
     values: Mapping[str, Any]
 
 
-def role_shown(sample: Sample) -> str | None:
+def role_shown(sample: FieldSample) -> str | None:
     """Return the role that a server must have for an event, if there is one."""
     if type(sample.event) is RpcSent and sample.call:
         return CANDIDATE if sample.call.kind is VOTE else LEADER
     return FOLLOWER if type(sample.event) is ServerCreated else None
 
 
-def _sent(sample: Sample, kinds: Iterable[object] = (APPEND,)) -> Call | None:
+def _sent(sample: FieldSample, kinds: Iterable[object] = (APPEND,)) -> Call | None:
     return (
         sample.call if type(sample.event) is RpcSent and sample.call and sample.call.kind in kinds else None
     )
 
 
-def term_agrees(sample: Sample, value: int) -> bool | None:
+def term_agrees(sample: FieldSample, value: int) -> bool | None:
     """A server sends and grants in its own term, and tells it to the tester."""
     event = sample.event
     if type(event) is StateRead:
@@ -51,7 +51,7 @@ def term_agrees(sample: Sample, value: int) -> bool | None:
     return None if (call := _sent(sample, (VOTE, APPEND))) is None else value == call.term
 
 
-def vote_agrees(sample: Sample, value: int) -> bool | None:
+def vote_agrees(sample: FieldSample, value: int) -> bool | None:
     """A vote that is missing may be the bug, so only a vote for another server contradicts the trace."""
     event, call = sample.event, sample.call
     is_granted = type(event) is RpcReplied and call and call.kind is VOTE and call.verdict(event.reply)
@@ -60,7 +60,7 @@ def vote_agrees(sample: Sample, value: int) -> bool | None:
     return value == call.sent.source
 
 
-def commit_agrees(sample: Sample, value: int) -> bool | None:
+def commit_agrees(sample: FieldSample, value: int) -> bool | None:
     """A server applies only what it has committed, and a leader sends its commit index."""
     if type(sample.event) is Applied:
         return value >= sample.event.index - 1
@@ -68,25 +68,25 @@ def commit_agrees(sample: Sample, value: int) -> bool | None:
     return value == told if told and value else None
 
 
-def applied_agrees(sample: Sample, value: int) -> bool | None:
+def applied_agrees(sample: FieldSample, value: int) -> bool | None:
     """A server counts an entry just before or after it applies it; one that counts batches does so at their ends."""
     event = sample.event
     return event.index - 1 <= value <= event.index if type(event) is Applied and event.index > 1 else None
 
 
-def next_agrees(sample: Sample, value: Mapping[int, int]) -> bool | None:
+def next_agrees(sample: FieldSample, value: Mapping[int, int]) -> bool | None:
     """A leader's request begins at or before its next index."""
     call = _sent(sample)
     return call.index <= value.get(call.sent.target, -2) <= call.last + 2 if call else None
 
 
-def match_agrees(sample: Sample, value: Mapping[int, int]) -> bool | None:
+def match_agrees(sample: FieldSample, value: Mapping[int, int]) -> bool | None:
     """A match index does not lie beyond what the leader sends."""
     call = _sent(sample)
     return 0 <= value.get(call.sent.target, -2) + 1 <= call.last + 2 if call else None
 
 
-def log_agrees(sample: Sample, log: Log | None, snapshots: Collection[int], slack: int) -> float | None:
+def log_agrees(sample: FieldSample, log: Log | None, snapshots: Collection[int], slack: int) -> float | None:
     """How well a log ends where the event says, and begins after a snapshot. With slack, it need only reach there."""
     event, call = sample.event, sample.call
     if type(event) is Started and event.accepted:

@@ -8,7 +8,7 @@ from itertools import islice
 from raftkit.explain.watched.breaches import SAFETY, Breach, Harm
 from raftkit.explain.watched.finding import STALL_NS, Finding
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Message, Place
+from raftkit.explain.watched.life import Place, TraceMark
 from raftkit.explain.watched.lines import code_of
 from raftkit.explain.watched.own_step import own_step
 from raftkit.explain.watched.records import Recording
@@ -80,7 +80,7 @@ def blame(
 def _key_lines(history: History, place: Place) -> set[int]:
     """The lines of the trace for a step, and for the call that its thread was handling."""
     got = place if place in place.life.received else place.life.last_received(place)
-    call = got.call if isinstance(got, Message) else None
+    call = got.call if isinstance(got, TraceMark) else None
     messages = (each for each in (*history.emitted, *history.received) if call and each.call is call)
     return {max(place.line, 1), *(each.line for each in messages if each.at_ns <= place.at_ns)}
 

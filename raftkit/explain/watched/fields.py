@@ -10,7 +10,7 @@ from raftkit.explain.watched.agreement import (
     AGREEMENT,
     ALMOST_ALL,
     SOME,
-    Sample,
+    FieldSample,
     applied_agrees,
     commit_agrees,
     log_agrees,
@@ -21,7 +21,7 @@ from raftkit.explain.watched.agreement import (
     vote_agrees,
 )
 from raftkit.explain.watched.log import Entries
-from raftkit.explain.watched.numbering import Numbering, after_a_snapshot
+from raftkit.explain.watched.numbering import LogPositions, after_a_snapshot
 from raftkit.explain.watched.variables import (
     LEADER,
     NOBODY,
@@ -53,7 +53,7 @@ def may_be_watched(path: str) -> bool:
     return bool(_ANY_NAME.search(normalize_name(path)))
 
 
-class Layout:
+class FieldReading:
     """Which field is which variable.
 
     Attributes:
@@ -63,7 +63,7 @@ class Layout:
 
     def __init__(
         self,
-        samples: Sequence[Sample],
+        samples: Sequence[FieldSample],
         shapes: Mapping[str, set[type]],
         snapshots: Collection[int],
         constants: Mapping[object, str],
@@ -124,7 +124,7 @@ class Layout:
         named = [path for path in fits if re.search(_NAMES[variable], normalize_name(path))]
         return sorted(named, key=lambda path: (path.count("."), len(path), path))
 
-    def _share(self, agrees: Callable[[Sample], float | None]) -> float:
+    def _share(self, agrees: Callable[[FieldSample], float | None]) -> float:
         """How well the samples agree. Each sort of event counts the same, as a bug may spoil all of one sort."""
         facts: dict[object, list[float]] = defaultdict(list)
         for sample in self._samples:
@@ -132,7 +132,9 @@ class Layout:
                 facts[type(sample.event), sample.call and sample.call.kind].append(fact)
         return fmean(map(fmean, facts.values())) if facts else AGREEMENT
 
-    def _choose(self, variable: Field, shape: type, agrees: Callable[[Sample, Any], bool | None]) -> None:
+    def _choose(
+        self, variable: Field, shape: type, agrees: Callable[[FieldSample, Any], bool | None]
+    ) -> None:
         def share(path: str) -> float:
             return self._share(
                 lambda each: None if each.values.get(path) is None else agrees(each, each.values[path])
@@ -168,10 +170,10 @@ class Layout:
                 self.paths[Field.ROLE] = path
                 self._roles = {value: role for role, value in usual.items()}
 
-    def _choose_log(self, snapshots: Collection[int]) -> Numbering | None:
+    def _choose_log(self, snapshots: Collection[int]) -> LogPositions | None:
         is_started = any(type(each.event) is Started and each.event.accepted for each in self._samples)
         numberings = [  # without a command, only its name tells a log from a list of requests
-            Numbering(path, source, shift, has_dummy, *later)
+            LogPositions(path, source, shift, has_dummy, *later)
             for path, had in self._shapes.items()
             if Entries in had
             and (is_started or re.search(r"(logs?|entries)(\[\d\])?$", normalize_name(path)))
@@ -181,12 +183,12 @@ class Layout:
             for later in after_a_snapshot(source, shift, has_dummy)[: None if snapshots else 1]
         ]
 
-        def share(numbering: Numbering, slack: int = 0) -> float:
+        def share(numbering: LogPositions, slack: int = 0) -> float:
             return self._share(lambda each: log_agrees(each, numbering.read(each.values), snapshots, slack))
 
         if (best := max(numberings, key=share, default=None)) is None:
             has_entries = any(each.call and each.call.last > 0 for each in self._samples)
-            return None if has_entries or is_started else Numbering("", "[]", 1)
+            return None if has_entries or is_started else LogPositions("", "[]", 1)
         has_moved = any((log := best.read(each.values)) and log.base > 0 for each in self._samples)
         if share(best, slack=1) < (AGREEMENT if has_moved or not snapshots else ALMOST_ALL):
             return None
@@ -199,7 +201,7 @@ class Layout:
             self.paths[Field.BASE_TERM] = path
         return best
 
-    def _is_base(self, numbering: Numbering, path: str) -> bool:
+    def _is_base(self, numbering: LogPositions, path: str) -> bool:
         """Whether a field is the snapshot's last index whenever there is a snapshot."""
         logs = ((numbering.read(each.values), each.values.get(path)) for each in self._samples)
         agreements = [log.base == value for log, value in logs if log and log.base > 0]
@@ -210,7 +212,7 @@ class Layout:
         entries = next((each.values.get(path) for each in fresh), None)
         return type(entries) is Entries and bool(entries.runs)
 
-    def _start_agrees(self, sample: Sample) -> bool | None:
+    def _start_agrees(self, sample: FieldSample) -> bool | None:
         event, log = sample.event, self._numbering and self._numbering.read(sample.values)
         if type(event) is Started and event.accepted and log:
             return abs(log.last - event.index) <= 1

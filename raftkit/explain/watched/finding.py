@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from raftkit.explain.watched.breaches import Breach, Harm
-from raftkit.explain.watched.life import Message, Place
+from raftkit.explain.watched.life import Place, TraceMark
 from raftkit.explain.watched.variables import Field, State
 from raftkit.model import LATE_INDEX_NS, MS
 from raftkit.support.text import listed
@@ -51,7 +51,7 @@ class Omitted:
     what: tuple[Field, ...] | str
     value: str = ""
     function: str = ""
-    shown_by: Callable[[Message], bool] | None = None
+    shown_by: Callable[[TraceMark], bool] | None = None
     within_ns: int = 0
     otherwise: Place | None = None
     may_sleep: bool = False
@@ -84,7 +84,7 @@ class Finding:
     def at(self) -> Place:
         """Where it begins. A wrong answer begins with its request, so it precedes the writes that it leads to."""
         place = self.step.place
-        return place.request if isinstance(place, Message) and place.request else place
+        return place.request if isinstance(place, TraceMark) and place.request else place
 
 
 def never(place: Place, is_done: Callable[[State], bool]) -> int:

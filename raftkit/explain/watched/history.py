@@ -6,7 +6,7 @@ from operator import attrgetter
 from typing import Any, NamedTuple
 
 from raftkit.explain.watched.calls import VOTE, Call, read_calls
-from raftkit.explain.watched.life import Change, Life, Message, Place
+from raftkit.explain.watched.life import Life, Place, TraceMark, Writes
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.records import Recording
 from raftkit.explain.watched.replay import find_layout, read_lives
@@ -25,8 +25,8 @@ _EMPTY = Log(0, None, ())
 class Reply(NamedTuple):
     """A server has got a request at one place, and gives its reply at another."""
 
-    place: Message
-    request: Message
+    place: TraceMark
+    request: TraceMark
     call: Call
     fields: Any
     is_yes: bool
@@ -67,7 +67,7 @@ class History:
         for change in self.changes:
             self._note(change)
 
-    def _note(self, change: Change) -> None:
+    def _note(self, change: Writes) -> None:
         log, old, write = change.after.log, change.before.log or _EMPTY, change.writes[-1]
         if log is None or max(abs(log.last), abs(old.base)) > MOST_ENTRIES:
             return
@@ -90,7 +90,7 @@ class History:
             if (is_yes := call.verdict(event.reply)) is not None:
                 yield Reply(place, place.request, call, event.reply, is_yes)
 
-    def answers(self, *kinds: MessageKind) -> Iterator[tuple[Message, Call]]:
+    def answers(self, *kinds: MessageKind) -> Iterator[tuple[TraceMark, Call]]:
         """Yield the replies that servers get to these kinds of requests, while they are still in their terms."""
         for got in self.received:
             if (call := got.answered) and call.kind in kinds and call.term == got.state.term:
@@ -142,7 +142,7 @@ class History:
         return self._committed[index][0] if index > 0 and self.is_committed(index, position) else None
 
 
-def _entries_meant(place: Message, call: Call) -> dict[int, tuple[int, Any]]:
+def _entries_meant(place: TraceMark, call: Call) -> dict[int, tuple[int, Any]]:
     """The first and the last entry of a request whose entries cannot be read, from its sender's log."""
     log = next((each.log for each in place.life.states_in(call.term, place.position)), None)
     ends = call.index + 1, call.last

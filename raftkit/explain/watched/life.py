@@ -67,7 +67,7 @@ class Write(Place):
 
 
 @dataclass(slots=True, eq=False)
-class Message(Place):
+class TraceMark(Place):
     """The server has got an event of the trace, or has caused it.
 
     Attributes:
@@ -76,7 +76,7 @@ class Message(Place):
 
     event: Event
     call: Call | None
-    request: "Message | None" = None
+    request: "TraceMark | None" = None
 
     @property
     def sent(self) -> Call | None:
@@ -98,7 +98,7 @@ class Message(Place):
 
 
 @dataclass(slots=True, eq=False)
-class Change:
+class Writes:
     """Writes of one thread that nothing interrupts. Only before and after them must the variables fit together."""
 
     position: int
@@ -126,13 +126,13 @@ class Life:
     server: int
     incarnation: int
     end_ns: int
-    born: Message | None = None
+    born: TraceMark | None = None
     untraced: Place | None = None
     first: State = field(default_factory=State)
-    changes: list[Change] = field(default_factory=list)
+    changes: list[Writes] = field(default_factory=list)
     writes: dict[Field, list[Write]] = field(default_factory=lambda: defaultdict(list))
-    received: list[Message] = field(default_factory=list)
-    emitted: list[Message] = field(default_factory=list)
+    received: list[TraceMark] = field(default_factory=list)
+    emitted: list[TraceMark] = field(default_factory=list)
     turns: list[tuple[int, Turn]] = field(default_factory=list)
     parents: dict[int, tuple[int, int]] = field(default_factory=dict)
 
@@ -141,7 +141,7 @@ class Life:
         count = bisect_right(self.changes, position, key=_POSITION)
         return self.changes[count - 1].after if count else self.first
 
-    def changes_between(self, first: int, last: int) -> list[Change]:
+    def changes_between(self, first: int, last: int) -> list[Writes]:
         """Return the changes after one position and up to another."""
         return self.changes[slice(*(bisect_right(self.changes, end, key=_POSITION) for end in (first, last)))]
 
@@ -149,7 +149,7 @@ class Life:
         """Return the states from one place to another."""
         return [first.state, *(each.after for each in self.changes_between(first.position, last.position))]
 
-    def changes_after(self, position: int) -> Iterator[Change]:
+    def changes_after(self, position: int) -> Iterator[Writes]:
         """Yield the changes after a position."""
         for at in range(bisect_right(self.changes, position, key=_POSITION), len(self.changes)):
             yield self.changes[at]
@@ -171,20 +171,20 @@ class Life:
         earlier = (writes[at] for at in reversed(range(bisect_right(writes, position, key=_POSITION))))
         return next(filter(where, earlier), None)
 
-    def received_between(self, first_ns: int, last_ns: int) -> list[Message]:
+    def received_between(self, first_ns: int, last_ns: int) -> list[TraceMark]:
         """Return what the server has got from one time to another."""
         return _between(self.received, first_ns, last_ns)
 
-    def emitted_between(self, first_ns: int, last_ns: int) -> list[Message]:
+    def emitted_between(self, first_ns: int, last_ns: int) -> list[TraceMark]:
         """Return what the server has caused from one time to another."""
         return _between(self.emitted, first_ns, last_ns)
 
-    def last_received(self, place: Place) -> Message | None:
+    def last_received(self, place: Place) -> TraceMark | None:
         """Return the last message that the thread of a place has got before it."""
         earlier = reversed(range(bisect_right(self.received, place.position, key=_POSITION)))
         return next((self.received[at] for at in earlier if self.received[at].thread == place.thread), None)
 
 
-def _between(messages: list[Message], first_ns: int, last_ns: int) -> list[Message]:
+def _between(messages: list[TraceMark], first_ns: int, last_ns: int) -> list[TraceMark]:
     key = attrgetter("at_ns")
     return messages[bisect_left(messages, first_ns, key=key) : bisect_right(messages, last_ns, key=key)]

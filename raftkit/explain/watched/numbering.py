@@ -10,7 +10,7 @@ from raftkit.trace.messages import normalize_name
 
 
 @dataclass(frozen=True, slots=True)
-class Numbering:
+class LogPositions:
     """How the positions of a sequence become indexes.
 
     Attributes:

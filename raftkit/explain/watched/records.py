@@ -14,7 +14,7 @@ Scalar = None | bool | int | str
 NO_SITE = -1
 
 
-class Kind(IntEnum):
+class SiteKind(IntEnum):
     """What a statement does to the flow of control."""
 
     PLAIN = 0
@@ -57,7 +57,7 @@ class Site(msgspec.Struct, frozen=True, array_like=True, gc=False):
     line: int
     last_line: int
     function: str
-    kind: Kind
+    kind: SiteKind
     parent: int
     branch: bool
     assigns: tuple[Assignment, ...]

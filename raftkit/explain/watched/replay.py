@@ -7,10 +7,10 @@ from dataclasses import dataclass, field, replace
 from functools import cache
 from typing import Any
 
-from raftkit.explain.watched.agreement import Sample
+from raftkit.explain.watched.agreement import FieldSample
 from raftkit.explain.watched.calls import Call
-from raftkit.explain.watched.fields import Layout, may_be_watched
-from raftkit.explain.watched.life import Change, Life, Message, Place, Write
+from raftkit.explain.watched.fields import FieldReading, may_be_watched
+from raftkit.explain.watched.life import Life, Place, TraceMark, Write, Writes
 from raftkit.explain.watched.log import Entries
 from raftkit.explain.watched.records import (
     Changed,
@@ -78,11 +78,11 @@ def _value(record: Changed | EntriesChanged, old: Any, turn: Turn, servers: int)
     return (old if type(old) is Entries else Entries()).changed(record)
 
 
-def find_layout(recording: Recording, events: Sequence[Event], calls: Mapping[int, Call]) -> Layout:
+def find_layout(recording: Recording, events: Sequence[Event], calls: Mapping[int, Call]) -> FieldReading:
     """Return which field is which variable."""
     values: dict[tuple[int, int], dict[str, Any]] = defaultdict(dict)
     shapes: dict[str, set[type]] = {}
-    samples: list[Sample] = []
+    samples: list[FieldSample] = []
     servers = _servers(events)
     fits = cache(may_be_watched)
     every = len(events) // (3 * SAMPLES) + 1
@@ -97,12 +97,14 @@ def find_layout(recording: Recording, events: Sequence[Event], calls: Mapping[in
         elif isinstance(record, Emitted) and 0 < record.line <= len(events):
             event = events[record.line - 1]
             if position % every == 0 or type(event) is ServerCreated:
-                samples.append(Sample(turn.server, event, calls.get(getattr(event, "call", -1)), dict(own)))
+                samples.append(
+                    FieldSample(turn.server, event, calls.get(getattr(event, "call", -1)), dict(own))
+                )
     snapshots: Collection[int] = {each.index for each in events if type(each) is SnapshotTaken}
     if hides_entries := _hides_entries(events, calls):  # then the service's indexes say nothing of the log
         samples = [each for each in samples if not isinstance(each.event, Started | Applied)]
         snapshots = snapshots and range(sys.maxsize)
-    return Layout(samples, shapes, snapshots, _role_constants(recording), hides_entries=hides_entries)
+    return FieldReading(samples, shapes, snapshots, _role_constants(recording), hides_entries=hides_entries)
 
 
 def _hides_entries(events: Sequence[Event], calls: Mapping[int, Call]) -> bool:
@@ -140,9 +142,9 @@ class _Replay:
     life: Life
     values: dict[str, Any] = field(default_factory=dict)
     writes: list[Write] = field(default_factory=list)
-    requests: dict[tuple[int, bool], Message] = field(default_factory=dict)
+    requests: dict[tuple[int, bool], TraceMark] = field(default_factory=dict)
 
-    def settle(self, layout: Layout, unfinished: set[int]) -> None:
+    def settle(self, layout: FieldReading, unfinished: set[int]) -> None:
         """End the present change. A log whose change is not finished stays as it was."""
         life, writes = self.life, self.writes
         if not writes or life.born is None:
@@ -155,11 +157,11 @@ class _Replay:
             self.writes = []
         if after != before:
             begun = life.changes[-1].position + 1 if life.changes else 0
-            life.changes.append(Change(max(writes[0].position, begun), before, after, writes))
+            life.changes.append(Writes(max(writes[0].position, begun), before, after, writes))
 
 
 def read_lives(
-    recording: Recording, events: Sequence[Event], calls: Mapping[int, Call], layout: Layout
+    recording: Recording, events: Sequence[Event], calls: Mapping[int, Call], layout: FieldReading
 ) -> list[Life]:
     """Return the incarnations in the order in which they began."""
     variables = {path: variable for variable, path in layout.paths.items()}
@@ -195,7 +197,7 @@ def read_lives(
             event = events[record.line - 1]
             stack = record.stack if isinstance(record, Emitted) else ()
             call = calls.get(getattr(event, "call", -1))
-            message = Message(life, turn.thread, position, turn.at_ns, record.line, stack, event, call)
+            message = TraceMark(life, turn.thread, position, turn.at_ns, record.line, stack, event, call)
             (life.emitted if isinstance(record, Emitted) else life.received).append(message)
             if type(event) is RpcDelivered:
                 replay.requests[event.call, event.copy] = message

@@ -13,9 +13,9 @@ from typing import Any
 from raftkit.linearizability._history import Kind, Outcome
 from raftkit.linearizability.formats._jepsen_events import NO_KEY, JepsenEvent, JepsenEvents
 from raftkit.linearizability.formats._requests import (
+    FileOperation,
     HistoryError,
     Reading,
-    Request,
     kind_of,
     parse_action,
     show_value,
@@ -36,7 +36,7 @@ def read_jepsen(found: JepsenEvents, file: str) -> Reading:
     events = found.events
     has_key_fields = any(event.key is not NO_KEY for event in events)
     has_pairs = not has_key_fields and _has_pairs(events)
-    requests: list[Request] = []
+    requests: list[FileOperation] = []
     invoked: dict[int | str, JepsenEvent] = {}
     try:
         for event in events:
@@ -91,7 +91,7 @@ def _is_pair(value: Any) -> bool:
     return isinstance(value, tuple) and len(value) == 2
 
 
-def _request(call: JepsenEvent, end: JepsenEvent | None, has_pairs: bool) -> Request:
+def _request(call: JepsenEvent, end: JepsenEvent | None, has_pairs: bool) -> FileOperation:
     outcome = _OUTCOMES[end.type if end else "info"]
     name, key, value = _parts(call, has_pairs)
     kind, answer = kind_of(name), None
@@ -108,7 +108,7 @@ def _request(call: JepsenEvent, end: JepsenEvent | None, has_pairs: bool) -> Req
         values, answer = list(value) if isinstance(value, tuple) else [value], True  # else it would be :fail
     else:
         values = [] if kind is Kind.GET else [value]
-    return Request(
+    return FileOperation(
         client=call.process,
         action=parse_action([name, *key, *values]),
         called=call.number,

@@ -36,7 +36,7 @@ class HistoryError(RaftkitError):
 
 
 @dataclass(slots=True, kw_only=True)
-class Request:
+class FileOperation:
     """One operation as a file has it.
 
     Attributes:
@@ -63,7 +63,7 @@ class Reading:
         ignored: Fields that were not read, and that might change the meaning of an operation.
     """
 
-    requests: list[Request]
+    requests: list[FileOperation]
     moment_name: Callable[[int | float], str]
     torn: str
     ignored: set[str]

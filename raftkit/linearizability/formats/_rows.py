@@ -20,9 +20,9 @@ from raftkit.linearizability._history import Action, Kind, Outcome
 from raftkit.linearizability.formats._requests import (
     DEEPEST,
     TOO_DEEP,
+    FileOperation,
     HistoryError,
     Reading,
-    Request,
     check_count,
     kind_of,
     lines_of,
@@ -94,7 +94,7 @@ def read_rows(text: str, file: str) -> Reading:
     else:
         found = _lines(text, file, torn)
     clock = _Clock()
-    requests: list[Request] = []
+    requests: list[FileOperation] = []
     ignored: set[str] = set()
     for where, fields in found:
         requests.append(_request(_row(fields, where), clock, where, ignored))
@@ -276,7 +276,7 @@ def _nanoseconds(date: re.Match[str]) -> int:
     return int(whole.timestamp()) * 10**9 + int((date[2] or "")[:9].ljust(9, "0"))
 
 
-def _request(row: _Row, clock: _Clock, where: str, ignored: set[str]) -> Request:
+def _request(row: _Row, clock: _Clock, where: str, ignored: set[str]) -> FileOperation:
     call, end = clock.read(row.call, where), None if row.return_ is None else clock.read(row.return_, where)
     try:
         action = _action(row, ignored)
@@ -294,7 +294,7 @@ def _request(row: _Row, clock: _Clock, where: str, ignored: set[str]) -> Request
                 raise HistoryError(f"{where}: the output of a compare-and-set must be true or false")
     if action.kind in (Kind.PUT, Kind.APPEND) and output not in (msgspec.UNSET, None, ""):
         ignored.add(f"output of {action.kind}")
-    return Request(
+    return FileOperation(
         client=f"{row.client:.15g}" if isinstance(row.client, float) else row.client,  # pandas writes 3.0
         action=action,
         called=call,

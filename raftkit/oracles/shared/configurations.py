@@ -17,7 +17,7 @@ from typing import NamedTuple
 from raftkit.model import Configuration, InForce
 from raftkit.model.evidence import ChangeEntry, Count, Evidence
 from raftkit.oracles.shared.by_kind import TakesByKind
-from raftkit.oracles.shared.record import Call, Record
+from raftkit.oracles.shared.record import OpenCall, Record
 from raftkit.trace import (
     Applied,
     ChangeAnswered,
@@ -387,5 +387,5 @@ def _entries_of(append: AppendRequest) -> list[EntryId]:
     return [EntryId(*each) for each in enumerate((append.prev_term, *append.terms), append.prev_index)]
 
 
-def _vouches_for_all(call: Call) -> bool:
+def _vouches_for_all(call: OpenCall) -> bool:
     return call.append is not None and bool(call.yes) and call.reached == call.append.last_index

@@ -11,7 +11,7 @@ from typing import Any
 import msgspec
 
 from raftkit.report.export.labels import Labels
-from raftkit.report.log_view.roles import Roles, State
+from raftkit.report.log_view.roles import Roles, TermAndRole
 from raftkit.trace import (
     Event,
     RpcAnswered,
@@ -146,7 +146,7 @@ def _track(event: Event) -> int:
     return _TESTER_TRACK if server is None else server + 1
 
 
-def _text(state: State) -> str:
+def _text(state: TermAndRole) -> str:
     return f"{state.role} T{state.term}".lstrip()
 
 

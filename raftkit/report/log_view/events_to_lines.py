@@ -13,7 +13,7 @@ from raftkit.model import SECOND
 from raftkit.report.log_view.event_texts import event_texts
 from raftkit.report.log_view.lifelines import Lifelines
 from raftkit.report.log_view.line import Line, LineStyle, join, may_grow, safe
-from raftkit.report.log_view.roles import CANDIDATE, FOLLOWER, LEADER, UNKNOWN, Roles, State
+from raftkit.report.log_view.roles import CANDIDATE, FOLLOWER, LEADER, UNKNOWN, Roles, TermAndRole
 from raftkit.report.log_view.rpc_texts import (
     HEARTBEAT_TOPIC,
     duplicate_text,
@@ -124,7 +124,7 @@ class _Story:
         line.life, line.servers = self._lives.text, self._servers
         self._held.append(line)
 
-    def _state_line(self, at_ns: int, server: int, state: State) -> Line:
+    def _state_line(self, at_ns: int, server: int, state: TermAndRole) -> Line:
         text = " ".join(part for part in (_SIGNS[state.role], state.role, f"T{state.term}") if part)
         if state.role != LEADER:
             return Line(at_ns, "TERM", text, LineStyle.STATE, server, term=state.term)

@@ -7,14 +7,14 @@ a leader already.
 from collections import deque
 from typing import Any
 
+from raftkit.explain.value_text import format_value
 from raftkit.report.log_view.event_texts import Sentence, event_texts
-from raftkit.report.log_view.roles import CANDIDATE, LEADER, Roles, State
+from raftkit.report.log_view.roles import CANDIDATE, LEADER, Roles, TermAndRole
 from raftkit.report.log_view.rpc_texts import (
     APPEND,
     SNAPSHOT,
     VOTE,
     duplicate_text,
-    format_value,
     number,
     plain_fields,
     plain_name,
@@ -44,7 +44,7 @@ class TraceContext:
     """What the events so far tell about roles and calls under way."""
 
     def __init__(self) -> None:
-        self.states: dict[int, State] = {}
+        self.states: dict[int, TermAndRole] = {}
         self.calls: dict[int, RpcSent] = {}
         self.duplicated: dict[int, RpcDuplicated] = {}
         self._roles = Roles()
@@ -110,12 +110,12 @@ def _sent(event: RpcSent, known: TraceContext) -> Sentence:
     term, who, whom = number(fields, "term"), f"S{event.source}", f"S{event.target}"
     if term is None or kind not in (VOTE, APPEND, SNAPSHOT):
         return Sentence(who, "call", f"{sanitize_line(event.method)} of {whom}: {format_value(event.args)}")
-    before = known.states.get(event.source, State())
+    before = known.states.get(event.source, TermAndRole())
     if kind == VOTE:
-        if before != State(term, CANDIDATE):
+        if before != TermAndRole(term, CANDIDATE):
             return Sentence(who, "become", f"a candidate in term {term}")
         return Sentence(who, "ask", f"{whom} for its vote in term {term}")
-    if before != State(term, LEADER):
+    if before != TermAndRole(term, LEADER):
         return Sentence(who, "lead", f"term {term}")
     return Sentence(who, "send", f"{whom} {_load(event)}")
 

@@ -43,7 +43,7 @@ from raftkit.runner.watch_limits import (
     has_open_blame,
 )
 from raftkit.support.processes.stacks import folder_of
-from raftkit.support.processes.stats import Sample
+from raftkit.support.processes.stats import ProcessSample
 from raftkit.support.text import describe_exit_code
 
 LISTEN_SECONDS = 0.1
@@ -264,7 +264,7 @@ class RunnerClient:
                 case InvalidBytes(text):
                     return self._bury(ending.noise(text, process))
                 case Heartbeat(cpu_seconds, memory_bytes) if not counts_harness:
-                    dog.harness = Sample(cpu_seconds, resident_bytes=memory_bytes)
+                    dog.harness = ProcessSample(cpu_seconds, resident_bytes=memory_bytes)
                 case LogForwarded(event) if on_log is not None:
                     on_log(event)
             now, sample = time.monotonic(), process.sample()

@@ -10,7 +10,7 @@ from dataclasses import replace
 from enum import Enum
 
 from raftkit.model import Limits
-from raftkit.support.processes.stats import Sample
+from raftkit.support.processes.stats import ProcessSample
 
 BURNING_SHARE = 0.5
 """Of the idle limit, spent as CPU: from here on the child was busy, not starved."""
@@ -57,17 +57,17 @@ class Watchdog:
     """
 
     def __init__(
-        self, limits: Limits, now: float, sample: Sample | None, *, only_harness: bool = False
+        self, limits: Limits, now: float, sample: ProcessSample | None, *, only_harness: bool = False
     ) -> None:
         self._limits = limits
         self._harness_limits = harness_limits(limits)
         self._only_harness = only_harness
-        self.harness = Sample()
+        self.harness = ProcessSample()
         self._cpu_at_start = _cpu(sample)
         self._memory_at_start = _memory(sample)
         self.beat(now, sample)
 
-    def beat(self, now: float, sample: Sample | None) -> None:
+    def beat(self, now: float, sample: ProcessSample | None) -> None:
         """Note that the test moves."""
         self._moved_at = self._looked_at = now
         self._cpu_at_move = _cpu(sample)
@@ -77,9 +77,9 @@ class Watchdog:
         """How long nothing has moved."""
         return now - self._moved_at
 
-    def look(self, now: float, sample: Sample | None) -> LimitHit | None:
+    def look(self, now: float, sample: ProcessSample | None) -> LimitHit | None:
         """Return the limit that strikes now, if any does."""
-        used = Sample(_cpu(sample) - self._cpu_at_start, "?", _memory(sample) - self._memory_at_start)
+        used = ProcessSample(_cpu(sample) - self._cpu_at_start, "?", _memory(sample) - self._memory_at_start)
         own, most = used if self._only_harness else self.harness, self._harness_limits
         if used.cpu_seconds - own.cpu_seconds > self._limits.cpu_seconds:
             return LimitHit.CPU
@@ -101,9 +101,9 @@ class Watchdog:
         return LimitHit.STARVED if idle > limit * STARVED_FACTOR else None
 
 
-def _cpu(sample: Sample | None) -> float:
+def _cpu(sample: ProcessSample | None) -> float:
     return sample.cpu_seconds if sample else 0.0
 
 
-def _memory(sample: Sample | None) -> int:
+def _memory(sample: ProcessSample | None) -> int:
     return sample.resident_bytes if sample else 0

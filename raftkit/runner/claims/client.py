@@ -9,7 +9,7 @@ from raftkit.errors import RunFailed
 from raftkit.model import Result, Verdict
 from raftkit.runner import progress
 from raftkit.runner.child.watchdog import Watchdog
-from raftkit.runner.claims.messages import Answer, Assignment, LessonMissing, NotPassed, Passed, read_answer
+from raftkit.runner.claims.messages import Answer, ClaimOrder, LessonMissing, NotPassed, Passed, read_answer
 from raftkit.runner.find_test import find_test
 from raftkit.runner.isolation import hidden_from
 from raftkit.runner.request import RunRequest
@@ -61,7 +61,7 @@ def _ask(request: RunRequest, test: Test, lessons: Lessons) -> Answer:
     location, instrument = locate(request.implementation), request.mode.instrumentation
     order = spawn_request_for(location, "", limits, hidden_from(request), instrument=instrument)
     inside = replace(request, trace_file="", mode=replace(request.mode, isolate=False))
-    question = Payload(pickle.dumps(Assignment(inside, test, lessons.detached())))
+    question = Payload(pickle.dumps(ClaimOrder(inside, test, lessons.detached())))
     progress.progress = startup_progress
     process = _WholeRunProcess(order, limits, partial(Watchdog, limits), zygote_for(ZYGOTE))
     progress.progress = lambda: process.progress + startup_progress()

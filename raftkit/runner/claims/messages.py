@@ -15,7 +15,7 @@ _Count = Annotated[int, msgspec.Meta(ge=0, le=2**62)]
 
 
 @dataclass(frozen=True, slots=True)
-class Assignment:
+class ClaimOrder:
     """All that the process gets. It is pickled: the process trusts the runner child."""
 
     request: RunRequest

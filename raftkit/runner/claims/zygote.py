@@ -7,7 +7,7 @@ import msgspec
 
 from raftkit.model import Verdict
 from raftkit.runner import progress
-from raftkit.runner.claims.messages import Answer, Assignment, LessonMissing, NotPassed, Passed
+from raftkit.runner.claims.messages import Answer, ClaimOrder, LessonMissing, NotPassed, Passed
 from raftkit.runner.run_test import run_once
 from raftkit.runner.server_output import ServerOutput
 from raftkit.runner.side_runs.learn_fields import NotLearned, script
@@ -24,7 +24,7 @@ def serve(order: SpawnRequest, link: ChildPipe) -> None:
     link.send(Payload(msgspec.json.encode(_run(assignment))))
 
 
-def _run(assignment: Assignment) -> Answer:
+def _run(assignment: ClaimOrder) -> Answer:
     try:
         result = run_once(
             assignment.request,

@@ -148,9 +148,9 @@ class _WatchedWorld:
                 return events.RpcSent, output.call
             case messages.RpcReply():
                 return events.RpcReplied, output.server
-            case messages.Persisted():
+            case messages.SaveDone():
                 return events.Persisted, output.server
-            case messages.SaveFailed():
+            case messages.SaveRefused():
                 return events.SaveFailed, output.server
             case messages.ServerRaised():
                 return events.Raised, output.server

@@ -13,7 +13,7 @@ Line = tuple[str, str]
 
 
 @dataclass(slots=True)
-class Count:
+class RunCount:
     """The runs of one test, or of several tests."""
 
     passed: int = 0
@@ -44,7 +44,7 @@ class Count:
             self.slowest_ns, self.slowest_seed = entry.lab_ns, entry.seed
 
     @classmethod
-    def sum(cls, counts: "Iterable[Count]") -> "Count":
+    def sum(cls, counts: "Iterable[RunCount]") -> "RunCount":
         """Count several tests as one."""
         total = cls()
         for count in counts:
@@ -80,21 +80,21 @@ class Count:
         return self.cpu_seconds / self.done if self.done else 0.0
 
 
-def counts_table(found: Iterable[tuple[str, Count]], width: int | None = None) -> list[Line]:
+def counts_table(found: Iterable[tuple[str, RunCount]], width: int | None = None) -> list[Line]:
     """Return a table of tests: how often each ran and failed, how long it took; a last row for all of them.
 
     The times are left out if a screen of this width has no room for them.
     """
     counts = list(found)
     if len(counts) > 1:
-        counts.append(("all", Count.sum(count for _, count in counts)))
+        counts.append(("all", RunCount.sum(count for _, count in counts)))
     table = list(_rows(counts, with_times=True))
     if width is None or all(len(text) <= width for text, _ in table):
         return table
     return list(_rows(counts, with_times=False))
 
 
-def _rows(counts: list[tuple[str, Count]], *, with_times: bool) -> Iterator[Line]:
+def _rows(counts: list[tuple[str, RunCount]], *, with_times: bool) -> Iterator[Line]:
     width = max(4, *(len(sanitize_line(name)) for name, _ in counts))
     has_open = any(count.vacuous or count.errors for _, count in counts)
     open_heading = f"{'vacuous':>9}{'errors':>8}" if has_open else ""

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from raftkit.model import Verdict
 from raftkit.report.remarks import RemarksTold
 from raftkit.report.totals import UncheckedSummary
-from raftkit.runs.batch.counts import Count
+from raftkit.runs.batch.counts import RunCount
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.task import KEPT_OF_A_GROUP
@@ -68,8 +68,8 @@ class Tally:
     """Counts runs as they end."""
 
     def __init__(self, tests: Iterable[str]) -> None:
-        self.tests = {test: Count() for test in tests}
-        self.all = Count()
+        self.tests = {test: RunCount() for test in tests}
+        self.all = RunCount()
         self._groups: dict[tuple[str, str, str], Group] = {}
         self.recent_failures: deque[float] = deque(maxlen=RECENT)
         """When the latest failures came, on the caller's clock."""
@@ -79,7 +79,7 @@ class Tally:
 
     def add(self, entry: Entry, now: float) -> Group | None:
         """Count a run; return its group when something broke."""
-        self.tests.setdefault(entry.test, Count()).add(entry)
+        self.tests.setdefault(entry.test, RunCount()).add(entry)
         self.all.add(entry)
         self.unjudged.add(entry.not_judged)
         self.remarks.add(entry.remarks)

@@ -1,7 +1,7 @@
 """A web page that shows the progress of long work.
 
 It is served to this machine only, under an unguessable address, since others may use the machine too.
-The server has its own threads and knows only the last :class:`Progress` that it was given, so the work
+The server has its own threads and knows only the last :class:`PageProgress` that it was given, so the work
 never waits for a browser. It ends with the command.
 """
 
@@ -37,7 +37,7 @@ LOOKS_SECONDS = 1.0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Problem:
+class PageProblem:
     """Failures of one cause.
 
     Attributes:
@@ -54,7 +54,7 @@ class Problem:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Progress:
+class PageProgress:
     """The state of the work.
 
     Attributes:
@@ -67,7 +67,7 @@ class Progress:
     total: int | None
     failed: int
     seconds_left: float | None
-    problems: Sequence[Problem]
+    problems: Sequence[PageProblem]
 
 
 @contextlib.contextmanager
@@ -104,7 +104,7 @@ class LivePage:
         """Where to look, with the token."""
         return f"http://{THIS_MACHINE}:{self._server.server_port}/{self._token}/"
 
-    def show(self, progress: Progress) -> None:
+    def show(self, progress: PageProgress) -> None:
         """Set the state that the page shows."""
         self._state = json.dumps(self._shown(progress)).encode()
 
@@ -117,7 +117,7 @@ class LivePage:
         self._server.server_close()
         self._thread.join()
 
-    def _shown(self, progress: Progress) -> dict[str, Any]:
+    def _shown(self, progress: PageProgress) -> dict[str, Any]:
         return {
             "title": sanitize_line(progress.title),
             "done": progress.done,
@@ -127,7 +127,7 @@ class LivePage:
             "problems": [self._problem(problem) for problem in progress.problems[:MOST_PROBLEMS]],
         }
 
-    def _problem(self, problem: Problem) -> dict[str, Any]:
+    def _problem(self, problem: PageProblem) -> dict[str, Any]:
         picture = None
         if problem.folder is not None:
             if problem.folder not in self._folders:

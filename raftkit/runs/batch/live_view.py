@@ -7,7 +7,7 @@ from typing import Any
 
 from raftkit.course.names import rename_tests, shown_part
 from raftkit.report.terminal import PlainScreen, TerminalScreen, is_terminal
-from raftkit.runs.batch.counts import Count
+from raftkit.runs.batch.counts import RunCount
 from raftkit.runs.batch.failure_groups import Group
 from raftkit.runs.batch.journal import Entry
 from raftkit.runs.batch.progress import RunProgress
@@ -20,7 +20,7 @@ class Row:
     """One row: a test, or several tests together, with a count for each version."""
 
     name: str
-    counts: tuple[Count, ...]
+    counts: tuple[RunCount, ...]
 
     @property
     def failed(self) -> int:
@@ -60,7 +60,9 @@ def _by_part(single: list[Row], parts: dict[str, str]) -> list[Row]:
 
 
 def _together(name: str, found: Sequence[Row]) -> Row:
-    counts = tuple(Count.sum(row.counts[version] for row in found) for version in range(len(found[0].counts)))
+    counts = tuple(
+        RunCount.sum(row.counts[version] for row in found) for version in range(len(found[0].counts))
+    )
     return Row(name if len(found) == 1 else f"{name} ({len(found)} tests)", counts)
 
 
@@ -183,7 +185,7 @@ def table(shown: list[Row]) -> Any:
     for heading in (*failed, "done", "mean virtual s", "slowest", *(["inconclusive"] if has_open else [])):
         drawn.add_column(heading, justify="right", no_wrap=True)
     for row in shown:
-        count = Count.sum(row.counts)
+        count = RunCount.sum(row.counts)
         style = "" if count.done else "dim"
         numbers = [format_count(count.done), f"{count.mean_lab_seconds:.1f}", f"{count.slowest_ns / 1e9:.1f}"]
         cells = [Text(text if count.done else "·", style=style) for text in numbers]
@@ -193,7 +195,7 @@ def table(shown: list[Row]) -> Any:
     return drawn
 
 
-def _failed(count: Count) -> Any:
+def _failed(count: RunCount) -> Any:
     from rich.text import Text
 
     style = "bold red" if count.failed else "green" if count.done else "dim"

@@ -18,7 +18,7 @@ from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.run_folder import case_folder, remove_run_folder
 from raftkit.runs.batch.source_changes import changed_files
 from raftkit.runs.batch.spec import BatchSpec, StressError
-from raftkit.runs.batch.task import Sources, StressTask, TaskOutcome
+from raftkit.runs.batch.task import StressTask, TaskFiles, TaskOutcome
 
 SHOW_SECONDS = 0.25
 WRITE_SECONDS = 5.0
@@ -124,7 +124,7 @@ class StressLoop:
     def _tasks(self, chunks: Iterable[Chunk]) -> Iterator[StressTask]:
         spec = self._progress.spec
         suites = tuple(dict.fromkeys(test.suite for test in spec.tests if test.suite))
-        sources = Sources(tuple(version.spec for version in spec.versions), suites)
+        sources = TaskFiles(tuple(version.spec for version in spec.versions), suites)
         for chunk in chunks:
             test = spec.tests[chunk.test]
             for seed, salt in chunk.cases:

@@ -12,7 +12,7 @@ KEPT_OF_A_GROUP = 3
 """Traces that are kept of each kind of failure, if only a few are wanted."""
 
 
-class Sources(msgspec.Struct, frozen=True):
+class TaskFiles(msgspec.Struct, frozen=True):
     """The files that another machine needs for a task. Consecutive tasks with equal sources share one copy.
 
     Attributes:
@@ -44,7 +44,7 @@ class RunTask(msgspec.Struct, frozen=True, kw_only=True):
     mode: RunMode = msgspec.field(default_factory=RunMode)
     folder: str = ""
     keep: str = "failing"
-    sources: Sources = Sources()
+    sources: TaskFiles = TaskFiles()
     chunk_size: int = 1
 
 

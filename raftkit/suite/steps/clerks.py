@@ -37,7 +37,7 @@ class ClerkStep(Step):
 
 @step("call", main="kind")
 @dataclass(frozen=True, kw_only=True)
-class Call(ClerkStep):
+class ClerkCallStep(ClerkStep):
     """Make one call through a clerk. raftkit chooses the value, and records the answer for `check_service`."""
 
     kind: str = declared(

@@ -26,7 +26,7 @@ _NO_SOURCES = ("__pycache__", "node_modules")
 
 
 @dataclass(frozen=True, slots=True)
-class Sources:
+class WatchedFiles:
     """Single ``files``, and the files below ``roots`` that have one of the ``suffixes``. Paths are absolute."""
 
     roots: tuple[str, ...] = ()
@@ -67,7 +67,7 @@ def _may_have_sources(entry: os.DirEntry[str]) -> bool:
 class SavedFiles:
     """The parent's side of a watcher. ``select`` finds it readable when a file was saved."""
 
-    def __init__(self, sources: Sources) -> None:
+    def __init__(self, sources: WatchedFiles) -> None:
         self._watcher = subprocess.Popen(
             [sys.executable, "-P", "-m", __name__, str(os.getpid()), json.dumps(asdict(sources))],
             bufsize=0,
@@ -102,7 +102,7 @@ class SavedFiles:
         self._lines.close()
 
 
-def _wake_ups(sources: Sources, folders: set[str]) -> Iterator[bool]:
+def _wake_ups(sources: WatchedFiles, folders: set[str]) -> Iterator[bool]:
     """Yield whether sources may have changed, at least every LOOK_MS. They may have before the first time."""
     import watchfiles
 
@@ -132,7 +132,7 @@ def _wake_ups(sources: Sources, folders: set[str]) -> Iterator[bool]:
     yield True
 
 
-def _watch(parent: int, sources: Sources) -> None:
+def _watch(parent: int, sources: WatchedFiles) -> None:
     folders, stamps = sources.scan()
     print("[]", flush=True)
     while True:
@@ -150,4 +150,4 @@ def _watch(parent: int, sources: Sources) -> None:
 
 if __name__ == "__main__":
     with contextlib.suppress(BrokenPipeError):
-        _watch(int(sys.argv[1]), Sources(*map(tuple, json.loads(sys.argv[2]).values())))
+        _watch(int(sys.argv[1]), WatchedFiles(*map(tuple, json.loads(sys.argv[2]).values())))

@@ -14,7 +14,7 @@ if not _USES_PROC:
 
 
 @dataclass(frozen=True, slots=True)
-class Sample:
+class ProcessSample:
     """A look from outside.
 
     Attributes:
@@ -33,7 +33,7 @@ class Sample:
 
 
 @dataclass(frozen=True, slots=True)
-class _PsutilSample(Sample):
+class _PsutilSample(ProcessSample):
     """On macOS, psutil reports every living process as running. Only ``ps`` looks at the states of its threads."""
 
     pid: int = 0
@@ -46,28 +46,28 @@ class _PsutilSample(Sample):
         return asked.stdout.lstrip().startswith((b"S", b"I"))  # I: asleep for more than 20 s
 
 
-def sample_of(pid: int) -> Sample | None:
+def sample_of(pid: int) -> ProcessSample | None:
     """Return a sample; None if the process has gone, or on a Linux without /proc."""
     if not _USES_PROC:
         return _psutil_sample(pid)
     if not (fields := _stat(pid)):
         return None
     ticks = int(fields[11]) + int(fields[12])
-    return Sample(
+    return ProcessSample(
         ticks / os.sysconf("SC_CLK_TCK"), fields[0].decode(), int(fields[21]) * os.sysconf("SC_PAGE_SIZE")
     )
 
 
-def _psutil_sample(pid: int) -> Sample | None:
+def _psutil_sample(pid: int) -> ProcessSample | None:
     try:
         process = psutil.Process(pid)
         with process.oneshot():
             if process.status() == psutil.STATUS_ZOMBIE:
-                return Sample(state="Z")
+                return ProcessSample(state="Z")
             times = process.cpu_times()
             return _PsutilSample(times.user + times.system, "?", process.memory_info().rss, pid)
     except psutil.ZombieProcess:
-        return Sample(state="Z")
+        return ProcessSample(state="Z")
     except psutil.Error:
         return None
 

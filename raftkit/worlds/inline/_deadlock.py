@@ -11,7 +11,7 @@ from typing import Any
 
 from msgspec import structs
 
-from raftkit.simulator import BaseLock, Kernel, Task, Turn
+from raftkit.simulator import BaseLock, Kernel, PausedTurn, Task
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._tracebacks import frame_text, stack_of
 from raftkit.worlds.messages import StuckThread
@@ -103,7 +103,7 @@ def describe(kernel: Kernel, task: Task, alive: Mapping[Any, Server]) -> StuckTh
         waits = str(task.waits_for) if task.waits_for is not None else "its turn"
     number = server.number if server is not None else -1
     asked_ns = task.began_ns if task.served else -1
-    is_ready = not task.done and (task.waits_for is None or type(task.waits_for) is Turn)
+    is_ready = not task.done and (task.waits_for is None or type(task.waits_for) is PausedTurn)
     stack = stack_of(kernel, task)
     return StuckThread(
         number, task.name, waits, stack, asked_ns, task.done, is_in_put=is_in_put, is_ready=is_ready

@@ -60,7 +60,7 @@ class ServiceServer(Server):
         """Construct the ``KVServer``, after its Raft; its own exceptions pass through."""
         persister = ReadOnlyPersister(self.persister)
         raft = ObservedRaft(self, message.start_pauses_ns)
-        self.kv = self.kv_class(raft, ApplyReceiver(self.apply_ch), persister, message.max_state)
+        self.kv = self.kv_class(raft, ServiceApplyChannel(self.apply_ch), persister, message.max_state)
 
     def clerk_handler(self, method: str) -> Handler:
         """Like ``handler``, for a call from a clerk."""
@@ -189,7 +189,7 @@ class ServiceChannel(LocalApplyChannel):
             self._server.world.kernel.wake(self._waiting.popleft())
 
 
-class ApplyReceiver:
+class ServiceApplyChannel:
     """``apply_ch``, as the service has it."""
 
     __slots__ = ("_channel",)

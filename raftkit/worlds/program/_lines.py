@@ -8,7 +8,7 @@ import msgspec
 from raftkit.errors import RunFailed
 from raftkit.model import Failure, Verdict
 from raftkit.support.text import shorten
-from raftkit.worlds.program._messages import Done, FromProgram, ToProgram
+from raftkit.worlds.program._messages import DoneLine, FromProgram, ToProgram
 from raftkit.worlds.sandbox import WatchedProcess
 
 LONGEST_LINE_BYTES = 16 * 2**20
@@ -60,7 +60,7 @@ class LineProcess(WatchedProcess):
             if not line.strip():
                 continue
             output = _understood(line)
-            if type(output) is Done:
+            if type(output) is DoneLine:
                 break
             outputs.append(output)
             if len(outputs) > MOST_LINES:

@@ -17,7 +17,7 @@ class _Event(msgspec.Struct, frozen=True, kw_only=True, tag_field="type", gc=Fal
     time: int
 
 
-class Init(_Event, frozen=True, kw_only=True, tag="init", gc=False, omit_defaults=True):
+class InitEvent(_Event, frozen=True, kw_only=True, tag="init", gc=False, omit_defaults=True):
     """The first line: the program's server number, and what it saved before it crashed."""
 
     server: int
@@ -28,11 +28,11 @@ class Init(_Event, frozen=True, kw_only=True, tag="init", gc=False, omit_default
     voters: tuple[int, ...] | None = None
 
 
-class Wake(_Event, frozen=True, kw_only=True, tag="wake", gc=False):
+class WakeEvent(_Event, frozen=True, kw_only=True, tag="wake", gc=False):
     """It is the time at which the program wanted to be woken."""
 
 
-class Request(_Event, frozen=True, kw_only=True, tag="request", gc=False):
+class RequestEvent(_Event, frozen=True, kw_only=True, tag="request", gc=False):
     """Another server has sent a message."""
 
     source: int = msgspec.field(name="from")
@@ -40,7 +40,7 @@ class Request(_Event, frozen=True, kw_only=True, tag="request", gc=False):
     args: msgspec.Raw
 
 
-class Reply(_Event, frozen=True, kw_only=True, tag="reply", gc=False):
+class ReplyEvent(_Event, frozen=True, kw_only=True, tag="reply", gc=False):
     """Another server has replied to a message, which comes along."""
 
     source: int = msgspec.field(name="from")
@@ -49,49 +49,49 @@ class Reply(_Event, frozen=True, kw_only=True, tag="reply", gc=False):
     reply: msgspec.Raw
 
 
-class Start(_Event, frozen=True, kw_only=True, tag="start", gc=False):
+class StartEvent(_Event, frozen=True, kw_only=True, tag="start", gc=False):
     """The service has a command; wants an Answer with an index."""
 
     command: Any
 
 
-class GetState(_Event, frozen=True, kw_only=True, tag="get_state", gc=False):
+class GetStateEvent(_Event, frozen=True, kw_only=True, tag="get_state", gc=False):
     """The tester asks for the term, and whether this server leads; wants an Answer."""
 
 
-class TakeSnapshot(_Event, frozen=True, kw_only=True, tag="snapshot", gc=False):
+class SnapshotEvent(_Event, frozen=True, kw_only=True, tag="snapshot", gc=False):
     """The service has a snapshot of all up to ``index``."""
 
     index: int
     snapshot: str
 
 
-class Read(_Event, frozen=True, kw_only=True, tag="read", gc=False):
+class ReadEvent(_Event, frozen=True, kw_only=True, tag="read", gc=False):
     """The service wants to read; wants a ReadDone, now or at a later event."""
 
     token: int
 
 
-class ChangeMembers(_Event, frozen=True, kw_only=True, tag="change_members", gc=False):
+class ChangeMembersEvent(_Event, frozen=True, kw_only=True, tag="change_members", gc=False):
     """The tester asks for this configuration; wants a Change."""
 
     voters: list[int]
     learners: list[int]
 
 
-class GetMembers(_Event, frozen=True, kw_only=True, tag="get_members", gc=False):
+class GetMembersEvent(_Event, frozen=True, kw_only=True, tag="get_members", gc=False):
     """The tester asks for the configuration in force; wants Members."""
 
 
-class TransferLeadership(_Event, frozen=True, kw_only=True, tag="transfer_leadership", gc=False):
+class TransferLeadershipEvent(_Event, frozen=True, kw_only=True, tag="transfer_leadership", gc=False):
     """The tester asks this server to hand leadership to another."""
 
     to: int
 
 
 ToProgram = (
-    Init | Wake | Request | Reply | Start | GetState | TakeSnapshot
-    | Read | ChangeMembers | GetMembers | TransferLeadership
+    InitEvent | WakeEvent | RequestEvent | ReplyEvent | StartEvent | GetStateEvent | SnapshotEvent
+    | ReadEvent | ChangeMembersEvent | GetMembersEvent | TransferLeadershipEvent
 )  # fmt: skip
 
 
@@ -110,7 +110,7 @@ class _Output(
     pass
 
 
-class Send(_Output, frozen=True, kw_only=True, tag="send", gc=False):
+class SendLine(_Output, frozen=True, kw_only=True, tag="send", gc=False):
     """Send a message to another server."""
 
     to: int
@@ -118,20 +118,20 @@ class Send(_Output, frozen=True, kw_only=True, tag="send", gc=False):
     args: msgspec.Raw
 
 
-class Respond(_Output, frozen=True, kw_only=True, tag="reply", gc=False):
+class ReplyLine(_Output, frozen=True, kw_only=True, tag="reply", gc=False):
     """Reply to the request that is being handled."""
 
     reply: msgspec.Raw
 
 
-class Save(_Output, frozen=True, kw_only=True, tag="save", gc=False):
+class SaveLine(_Output, frozen=True, kw_only=True, tag="save", gc=False):
     """Keep this over a crash; without a snapshot the saved one stays."""
 
     state: msgspec.Raw
     snapshot: str | None = None
 
 
-class Apply(_Output, frozen=True, kw_only=True, tag="apply", gc=False):
+class ApplyLine(_Output, frozen=True, kw_only=True, tag="apply", gc=False):
     """Hand a committed command to the service, or a snapshot that a leader has sent."""
 
     index: int
@@ -140,13 +140,13 @@ class Apply(_Output, frozen=True, kw_only=True, tag="apply", gc=False):
     term: int = 0
 
 
-class WakeAt(_Output, frozen=True, kw_only=True, tag="wake", gc=False):
+class WakeLine(_Output, frozen=True, kw_only=True, tag="wake", gc=False):
     """Say ``wake`` at that time; the latest of these counts."""
 
     at: int
 
 
-class Answer(_Output, frozen=True, kw_only=True, tag="answer", gc=False):
+class AnswerLine(_Output, frozen=True, kw_only=True, tag="answer", gc=False):
     """What a start or a get_state wants to know."""
 
     term: int
@@ -154,14 +154,14 @@ class Answer(_Output, frozen=True, kw_only=True, tag="answer", gc=False):
     index: int = -1
 
 
-class Names(_Output, frozen=True, kw_only=True, tag="names", gc=False, omit_defaults=True):
+class NamesLine(_Output, frozen=True, kw_only=True, tag="names", gc=False, omit_defaults=True):
     """What the paper calls the methods and fields of the messages, by the program's own names."""
 
     names: dict[str, str]
     first_index: int | None = None
 
 
-class Parts(_Output, frozen=True, kw_only=True, tag="parts", gc=False):
+class PartsLine(_Output, frozen=True, kw_only=True, tag="parts", gc=False):
     """The optional parts that the program has; only at ``init``."""
 
     reads: bool = False
@@ -172,20 +172,20 @@ class Parts(_Output, frozen=True, kw_only=True, tag="parts", gc=False):
     transfers: bool = False
 
 
-class ReadDone(_Output, frozen=True, kw_only=True, tag="read_done", gc=False):
+class ReadDoneLine(_Output, frozen=True, kw_only=True, tag="read_done", gc=False):
     """The service may serve this read once it has applied ``index``; null refuses the read."""
 
     token: int
     index: int | None
 
 
-class Change(_Output, frozen=True, kw_only=True, tag="change", gc=False):
+class ChangeLine(_Output, frozen=True, kw_only=True, tag="change", gc=False):
     """Whether this server has begun the change of members."""
 
     begun: bool
 
 
-class Members(_Output, frozen=True, kw_only=True, tag="members", gc=False):
+class MembersLine(_Output, frozen=True, kw_only=True, tag="members", gc=False):
     """The configuration in force at this server."""
 
     voters: tuple[int, ...]
@@ -193,10 +193,21 @@ class Members(_Output, frozen=True, kw_only=True, tag="members", gc=False):
     old_voters: tuple[int, ...] = ()
 
 
-class Done(_Output, frozen=True, kw_only=True, tag="done", gc=False):
+class DoneLine(_Output, frozen=True, kw_only=True, tag="done", gc=False):
     """That was all: time may go on."""
 
 
 FromProgram = (
-    Send | Respond | Save | Apply | WakeAt | Answer | Names | Parts | ReadDone | Change | Members | Done
+    SendLine
+    | ReplyLine
+    | SaveLine
+    | ApplyLine
+    | WakeLine
+    | AnswerLine
+    | NamesLine
+    | PartsLine
+    | ReadDoneLine
+    | ChangeLine
+    | MembersLine
+    | DoneLine
 )

@@ -31,10 +31,10 @@ from raftkit.worlds.messages import (
     KillServer,
     LogLine,
     NamesGiven,
-    Persisted,
     RpcReply,
     RpcRequest,
-    SaveFailed,
+    SaveDone,
+    SaveRefused,
     ServerRaised,
     SetClock,
     Snapshot,
@@ -57,9 +57,9 @@ LONGEST_LOG_LINE = 2_000
 LONGEST_SHOWN = 300
 _NUMBER = 1 << 62
 _QUESTIONS: dict[type, str] = {
-    said.Answer: "`start` or `get_state`",
-    said.Change: "`change_members`",
-    said.Members: "`get_members`",
+    said.AnswerLine: "`start` or `get_state`",
+    said.ChangeLine: "`change_members`",
+    said.MembersLine: "`get_members`",
 }
 """The lines that answer an event before its `done`, and these events."""
 _pack = msgspec.msgpack.Encoder().encode
@@ -87,7 +87,7 @@ class ProgramWorld:
         self._inbox: list[ToWorld] = []
         self._outputs: list[Any] = []
         self._call = 0
-        self._sent: dict[int, said.Send] = {}
+        self._sent: dict[int, said.SendLine] = {}
         """Messages whose replies may still come."""
         self._request: DeliverRequest | None = None
         self._question: tuple[Start | GetState | Invoke, type] | None = None
@@ -99,17 +99,17 @@ class ProgramWorld:
         self._saves_left = -1
         """How many saves go well before one fails; below 0, none does."""
         self._takers: dict[type, Callable[[Any], None]] = {
-            said.Send: self._on_send,
-            said.Respond: self._on_reply,
-            said.Save: self._on_save,
-            said.Apply: self._on_apply,
-            said.WakeAt: self._on_wake,
-            said.Answer: self._on_answer,
-            said.Names: self._on_names,
-            said.Parts: self._on_parts,
-            said.ReadDone: self._on_read_done,
-            said.Change: self._on_change,
-            said.Members: self._on_members,
+            said.SendLine: self._on_send,
+            said.ReplyLine: self._on_reply,
+            said.SaveLine: self._on_save,
+            said.ApplyLine: self._on_apply,
+            said.WakeLine: self._on_wake,
+            said.AnswerLine: self._on_answer,
+            said.NamesLine: self._on_names,
+            said.PartsLine: self._on_parts,
+            said.ReadDoneLine: self._on_read_done,
+            said.ChangeLine: self._on_change,
+            said.MembersLine: self._on_members,
         }
 
     # -- the World protocol --------------------------------------------------
@@ -134,7 +134,7 @@ class ProgramWorld:
             elif self._next_wake_ns() <= at_ns:
                 self._now_ns = max(self._now_ns, self._wake_ns)
                 self._wake_ns, self._wake_at_us = NEVER, None
-                self._tell(said.Wake(time=self._time))
+                self._tell(said.WakeEvent(time=self._time))
             else:
                 self._now_ns = max(self._now_ns, at_ns)
                 return Idle(self._now_ns, [])
@@ -210,21 +210,21 @@ class ProgramWorld:
             case DeliverRequest(source=source, method=method, args=args):
                 self._request = message
                 self._tell(
-                    said.Request(time=self._time, source=source, method=method, args=msgspec.Raw(args))
+                    said.RequestEvent(time=self._time, source=source, method=method, args=msgspec.Raw(args))
                 )
                 self._request = None
             case DeliverReply(call=call, reply=reply):
                 self._deliver_reply(self._sent.pop(call), reply)
             case Start(command=command):
-                self._question = message, said.Answer
-                self._tell(said.Start(time=self._time, command=_unpack(command)))
+                self._question = message, said.AnswerLine
+                self._tell(said.StartEvent(time=self._time, command=_unpack(command)))
             case GetState():
-                self._question = message, said.Answer
-                self._tell(said.GetState(time=self._time))
+                self._question = message, said.AnswerLine
+                self._tell(said.GetStateEvent(time=self._time))
             case Invoke():
                 self._invoke(message)
             case Snapshot(call=call, index=index, snapshot=snapshot):
-                self._tell(said.TakeSnapshot(time=self._time, index=index, snapshot=_to_text(snapshot)))
+                self._tell(said.SnapshotEvent(time=self._time, index=index, snapshot=_to_text(snapshot)))
                 self._answer(call, None)
             case TakeApply():
                 pass  # the service takes things in order, and a program does not wait for it
@@ -234,7 +234,7 @@ class ProgramWorld:
         self._clock = DriftingClock(self._now_ns, self._now_ns, TRUE_RATE + message.drift_ppm)
         self._process = self._start()
         self._tell(
-            said.Init(
+            said.InitEvent(
                 time=self._time,
                 server=message.server,
                 servers=message.servers,
@@ -251,22 +251,24 @@ class ProgramWorld:
         match message.method, _unpack(message.args):
             case "read_index", []:
                 self._reads.add(message.call)
-                self._tell(said.Read(time=self._time, token=message.call))
+                self._tell(said.ReadEvent(time=self._time, token=message.call))
             case "change_members", [voters, learners]:
-                self._question = message, said.Change
-                self._tell(said.ChangeMembers(time=self._time, voters=voters, learners=learners))
+                self._question = message, said.ChangeLine
+                self._tell(said.ChangeMembersEvent(time=self._time, voters=voters, learners=learners))
             case "get_members", []:
-                self._question = message, said.Members
-                self._tell(said.GetMembers(time=self._time))
+                self._question = message, said.MembersLine
+                self._tell(said.GetMembersEvent(time=self._time))
             case "transfer_leadership", [to]:
-                self._tell(said.TransferLeadership(time=self._time, to=to))
+                self._tell(said.TransferLeadershipEvent(time=self._time, to=to))
                 self._answer(message.call, None)
 
-    def _deliver_reply(self, sent: said.Send, reply: bytes | None) -> None:
+    def _deliver_reply(self, sent: said.SendLine, reply: bytes | None) -> None:
         if reply is not None:  # a program is not told about lost messages
             raw = msgspec.Raw(reply)
             self._tell(
-                said.Reply(time=self._time, source=sent.to, method=sent.method, args=sent.args, reply=raw)
+                said.ReplyEvent(
+                    time=self._time, source=sent.to, method=sent.method, args=sent.args, reply=raw
+                )
             )
 
     @property
@@ -296,7 +298,7 @@ class ProgramWorld:
             text = shorten(line, LONGEST_LOG_LINE)
             self._outputs.append(LogLine(self._server, self._incarnation, "PRNT", text))
 
-    def _on_send(self, output: said.Send) -> None:
+    def _on_send(self, output: said.SendLine) -> None:
         if not 0 <= output.to < self._servers or len(output.method) > LONGEST_NAME:
             raise _wrong(output, f"sent a message to server {output.to}", f"servers 0 to {self._servers - 1}")
         self._call += 1
@@ -307,7 +309,7 @@ class ProgramWorld:
             RpcRequest(self._call, self._server, self._incarnation, output.to, output.method, args, view)
         )
 
-    def _on_reply(self, output: said.Respond) -> None:
+    def _on_reply(self, output: said.ReplyLine) -> None:
         if self._request is None:
             raise _wrong(
                 output,
@@ -318,16 +320,16 @@ class ProgramWorld:
         view = _packed(output.reply, output)
         self._outputs.append(RpcReply(call, self._server, self._incarnation, bytes(output.reply), view))
 
-    def _on_save(self, output: said.Save) -> None:
+    def _on_save(self, output: said.SaveLine) -> None:
         self._saves_left -= 1
         if self._saves_left == -1:
-            self._outputs.append(SaveFailed(self._server, self._incarnation))
+            self._outputs.append(SaveRefused(self._server, self._incarnation))
             self._lose_disk()
             return
         snapshot = None if output.snapshot is None else _to_bytes(output.snapshot, output)
-        self._outputs.append(Persisted(self._server, self._incarnation, bytes(output.state), snapshot))
+        self._outputs.append(SaveDone(self._server, self._incarnation, bytes(output.state), snapshot))
 
-    def _on_apply(self, output: said.Apply) -> None:
+    def _on_apply(self, output: said.ApplyLine) -> None:
         has_command = output.command is not msgspec.UNSET
         if has_command == (output.snapshot is not None):
             what = "both a command and a snapshot" if has_command else "neither a command nor a snapshot"
@@ -342,7 +344,7 @@ class ProgramWorld:
             ApplyMessage(self._server, self._incarnation, output.index, command, snapshot, output.term)
         )
 
-    def _on_wake(self, output: said.WakeAt) -> None:
+    def _on_wake(self, output: said.WakeLine) -> None:
         self._wake_at_us = output.at
         self._set_timer()
 
@@ -351,7 +353,9 @@ class ProgramWorld:
             span_ns = self._wake_at_us * US - self._clock.at(self._now_ns)
             self._wake_ns = min(self._now_ns + max(self._clock.true_ns(span_ns), SHORTEST_NAP_NS), NEVER)
 
-    def _question_of(self, output: said.Answer | said.Change | said.Members) -> Start | GetState | Invoke:
+    def _question_of(
+        self, output: said.AnswerLine | said.ChangeLine | said.MembersLine
+    ) -> Start | GetState | Invoke:
         """Close the question that a line answers."""
         question, self._question = self._question, None
         if question is None or question[1] is not type(output):
@@ -359,7 +363,7 @@ class ProgramWorld:
             raise _wrong(output, "answered without a question", wanted)
         return question[0]
 
-    def _on_answer(self, output: said.Answer) -> None:
+    def _on_answer(self, output: said.AnswerLine) -> None:
         question = self._question_of(output)
         if max(abs(output.index), abs(output.term)) >= _NUMBER:
             raise _wrong(
@@ -368,7 +372,7 @@ class ProgramWorld:
         state = [output.term, output.leader]
         self._answer(question.call, [output.index, *state] if isinstance(question, Start) else state)
 
-    def _on_names(self, output: said.Names) -> None:
+    def _on_names(self, output: said.NamesLine) -> None:
         if unknown := set(output.names.values()).difference(PAPER_METHODS + PAPER_FIELDS):
             raise _wrong(
                 output,
@@ -379,7 +383,7 @@ class ProgramWorld:
             raise _wrong(output, "gave a first_index that is out of range", f"0 to {FIRST_INDEXES[-1]}")
         self._outputs.append(NamesGiven(self._server, self._incarnation, output.names, output.first_index))
 
-    def _on_parts(self, output: said.Parts) -> None:
+    def _on_parts(self, output: said.PartsLine) -> None:
         if not self._may_declare:
             raise _wrong(output, "declared its parts twice, or too late", "one line `parts`, at `init`")
         self._may_declare = False
@@ -389,7 +393,7 @@ class ProgramWorld:
             raise _wrong(output, f"declared parts that are not understood: {error}", PART_NAMES) from None
         self._outputs.append(Declared(self._server, self._incarnation, parts))
 
-    def _on_read_done(self, output: said.ReadDone) -> None:
+    def _on_read_done(self, output: said.ReadDoneLine) -> None:
         if output.token not in self._reads:
             raise _wrong(output, "ended a read that is not open", "at most one `read_done` for each `read`")
         if not 0 <= (output.index or 0) < _NUMBER:
@@ -397,10 +401,10 @@ class ProgramWorld:
         self._reads.remove(output.token)
         self._answer(output.token, output.index)
 
-    def _on_change(self, output: said.Change) -> None:
+    def _on_change(self, output: said.ChangeLine) -> None:
         self._answer(self._question_of(output).call, output.begun)
 
-    def _on_members(self, output: said.Members) -> None:
+    def _on_members(self, output: said.MembersLine) -> None:
         question = self._question_of(output)
         sets = [sorted(set(each)) for each in (output.voters, output.learners, output.old_voters)]
         if any(not 0 <= server < self._servers for each in sets for server in each):

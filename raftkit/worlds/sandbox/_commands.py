@@ -8,7 +8,7 @@ from contextlib import suppress
 from raftkit.errors import RunFailed
 from raftkit.model import Limits
 from raftkit.support.processes import abnormal_exit
-from raftkit.support.processes.stats import Sample
+from raftkit.support.processes.stats import ProcessSample
 from raftkit.worlds.sandbox._locked_process import LockedProcess
 from raftkit.worlds.sandbox._spawn_request import FOLDER_FILES, SpawnRequest
 
@@ -33,8 +33,8 @@ def run_command(
 class _NoWatchdog:
     """A command answers no requests, so only the kernel's limits and those of ``finish`` apply."""
 
-    def beat(self, now: float, sample: Sample | None) -> None: ...
-    def look(self, now: float, sample: Sample | None) -> None: ...
+    def beat(self, now: float, sample: ProcessSample | None) -> None: ...
+    def look(self, now: float, sample: ProcessSample | None) -> None: ...
 
 
 class _CommandProcess(LockedProcess):

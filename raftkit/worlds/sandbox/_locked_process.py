@@ -11,7 +11,13 @@ from raftkit.errors import RaftkitError
 from raftkit.model import Limits
 from raftkit.support.processes.crash_output import CrashOutput, read_crash_output
 from raftkit.support.processes.frames import FrameReader
-from raftkit.worlds.sandbox._spawn_request import Exited, FromKeeper, Spawned, SpawnFailed, SpawnRequest
+from raftkit.worlds.sandbox._spawn_request import (
+    Exited,
+    FromKeeper,
+    ProcessSpawned,
+    SpawnFailed,
+    SpawnRequest,
+)
 from raftkit.worlds.sandbox._watched_process import LISTEN_MS, MakeWatch, WatchedProcess
 from raftkit.worlds.sandbox._zygote_client import ZygoteClient, zygote_client
 
@@ -65,7 +71,7 @@ class LockedProcess(WatchedProcess):
 
     def _birth(self) -> int:
         word = self._hear(KEEPER_SECONDS)
-        if isinstance(word, Spawned):
+        if isinstance(word, ProcessSpawned):
             return word.pid
         self._pipes.close()
         why = word.why if isinstance(word, SpawnFailed) else "its parent process does not answer"

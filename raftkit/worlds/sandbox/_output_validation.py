@@ -26,12 +26,12 @@ from raftkit.worlds.messages import (
     LogLine,
     NamesGiven,
     NumberDrawn,
-    Persisted,
     Recorded,
     Role,
     RpcReply,
     RpcRequest,
-    SaveFailed,
+    SaveDone,
+    SaveRefused,
     ServerRaised,
     SnapshotSeen,
     SourceLoaded,
@@ -71,7 +71,7 @@ _ANSWERS: dict[str, Callable[[bytes], Any]] = {
 _SENDERS: dict[type, tuple[Role, ...]] = {
     ApplyMessage: (Role.RAFT,),
     **dict.fromkeys((StartSeen, ApplySeen, SnapshotSeen), (Role.KV_SERVER,)),
-    **dict.fromkeys((NamesGiven, Declared, Persisted), (Role.RAFT, Role.KV_SERVER)),
+    **dict.fromkeys((NamesGiven, Declared, SaveDone), (Role.RAFT, Role.KV_SERVER)),
 }
 """The outputs that not every machine can have."""
 
@@ -101,8 +101,8 @@ class OutputValidator:
             StartSeen: self._start_seen,
             ApplySeen: self._apply_seen,
             SnapshotSeen: self._snapshot_seen,
-            Persisted: self._persisted,
-            SaveFailed: self._save_failed,
+            SaveDone: self._persisted,
+            SaveRefused: self._save_failed,
             NumberDrawn: self._number_drawn,
             LogLine: self._log,
             LockHeld: self._lock_held,
@@ -209,10 +209,10 @@ class OutputValidator:
         self._number(output.index, "a log index")
         self._size(output.size)
 
-    def _persisted(self, output: Persisted) -> None:
+    def _persisted(self, output: SaveDone) -> None:
         self._from(output, output.server, output.incarnation)
 
-    def _save_failed(self, output: SaveFailed) -> None:
+    def _save_failed(self, output: SaveRefused) -> None:
         self._from(output, output.server, output.incarnation)
         if output.server not in self._may_fail:
             raise InvalidOutput(f"a save of server {output.server} failed without a disk fault")

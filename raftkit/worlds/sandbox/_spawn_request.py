@@ -99,7 +99,7 @@ class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
         return Location(Path(self.path), roots, self.module, self.class_name, service=service)
 
 
-class Spawned(msgspec.Struct, frozen=True, tag="Born", gc=False):
+class ProcessSpawned(msgspec.Struct, frozen=True, tag="Born", gc=False):
     """The world's process exists; ``pid`` as the judge sees it."""
 
     pid: int
@@ -118,7 +118,7 @@ class SpawnFailed(msgspec.Struct, frozen=True, tag="Unborn", gc=False):
     why: str
 
 
-FromKeeper = Spawned | Exited | SpawnFailed
+FromKeeper = ProcessSpawned | Exited | SpawnFailed
 
 
 def spawn_request_for(

@@ -14,7 +14,13 @@ from raftkit.support.processes.frames import ChildPipe, encode
 from raftkit.worlds.sandbox import _linux
 from raftkit.worlds.sandbox._lockdown import leave_namespaces, lock_down
 from raftkit.worlds.sandbox._messages import Broken, ToChild
-from raftkit.worlds.sandbox._spawn_request import Exited, FromKeeper, Spawned, SpawnFailed, SpawnRequest
+from raftkit.worlds.sandbox._spawn_request import (
+    Exited,
+    FromKeeper,
+    ProcessSpawned,
+    SpawnFailed,
+    SpawnRequest,
+)
 from raftkit.worlds.sandbox.child import Serve
 from raftkit.worlds.sandbox.isolation import Isolation, Level
 
@@ -39,7 +45,7 @@ def supervise(order: SpawnRequest, isolation: Isolation, descriptors: list[int],
             _live(order, isolation, serve, requests, answers, faults, output)
         for descriptor in (requests, answers, faults, output):
             os.close(descriptor)
-        _tell(teller, Spawned(pid))
+        _tell(teller, ProcessSpawned(pid))
         _, status, usage = os.wait4(pid, 0)
         _end_orphans()
         _tell(teller, Exited(status, usage.ru_utime + usage.ru_stime))

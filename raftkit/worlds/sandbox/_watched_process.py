@@ -15,7 +15,7 @@ from raftkit.model import Limits
 from raftkit.support.processes import abnormal_exit
 from raftkit.support.processes.crash_output import CrashOutput
 from raftkit.support.processes.frames import READ_BYTES
-from raftkit.support.processes.stats import Sample, sample_of
+from raftkit.support.processes.stats import ProcessSample, sample_of
 
 LISTEN_MS = 100
 """How long to wait for an answer before looking at the child from outside."""
@@ -33,7 +33,7 @@ class ChildWatchdog(Protocol):
         ...
 
 
-MakeWatch = Callable[[float, Sample | None], ChildWatchdog]
+MakeWatch = Callable[[float, ProcessSample | None], ChildWatchdog]
 
 
 class WatchedProcess(ABC):
@@ -59,7 +59,7 @@ class WatchedProcess(ABC):
         self.cpu_seconds = 0.0
         self.progress = 0
         self._beaten = self._looked = time.monotonic()
-        self._first = self._beat_sample = sample_of(pid) or Sample()
+        self._first = self._beat_sample = sample_of(pid) or ProcessSample()
         self._watch = make_watch(self._looked, self._first)
 
     @abstractmethod
@@ -118,13 +118,13 @@ class WatchedProcess(ABC):
 
     def _moved(self) -> None:
         """It has answered since the last look."""
-        now, sample = time.monotonic(), sample_of(self._pid) or Sample()
+        now, sample = time.monotonic(), sample_of(self._pid) or ProcessSample()
         self._watch.beat(now, sample)
         self._beaten, self._beat_sample = now, sample
         self._look()
 
     def _struck(self, strike: str) -> RunFailed:
-        sample = sample_of(self._pid) or Sample()
+        sample = sample_of(self._pid) or ProcessSample()
         grown = sample.resident_bytes - self._first.resident_bytes
         self._dump()
         return self._ended_by(strike, grown)

@@ -13,7 +13,7 @@ from raftkit.errors import ContractError
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runs.batch.dask import ClusterError
-from raftkit.runs.batch.task import Sources
+from raftkit.runs.batch.task import TaskFiles
 from raftkit.worlds.go import _toolchain
 
 
@@ -63,7 +63,7 @@ def test_a_dask_worker_without_go_refuses_no_submission(without_go: None) -> Non
     task = GradingTask(
         student="gopher",
         implementation="/lab/raft/raft.go",
-        sources=Sources((), ()),
+        sources=TaskFiles((), ()),
         limits=Limits(),
         mode=USUAL_MODE,
     )
@@ -82,7 +82,7 @@ def test_a_go_lab_is_built_before_the_time_of_its_run_is_measured(monkeypatch: p
     task = GradingTask(
         student="gopher",
         implementation="/lab/raft/raft.go",
-        sources=Sources((), ()),
+        sources=TaskFiles((), ()),
         limits=Limits(),
         test=Mock(),
     )

@@ -5,7 +5,7 @@ import subprocess
 import pytest
 from stress_fakes import entry
 
-from raftkit.commands.bisect.compare import Change, Comparison, NeighbourVerdict, fisher_exact
+from raftkit.commands.bisect.compare import Comparison, NeighbourVerdict, VersionChange, fisher_exact
 from raftkit.commands.bisect.versions import version
 from raftkit.errors import RaftkitError
 from raftkit.model import Verdict
@@ -76,7 +76,8 @@ def test_a_neighbourhood_tells_a_fix_from_a_failure_that_moved(old, new, outcome
 
 
 @pytest.mark.parametrize(
-    ("old", "new", "change"), [(9, 0, Change.BETTER), (3, 2, Change.SAME), (0, 9, Change.WORSE)]
+    ("old", "new", "change"),
+    [(9, 0, VersionChange.BETTER), (3, 2, VersionChange.SAME), (0, 9, VersionChange.WORSE)],
 )
 def test_a_difference_is_one_when_chance_hardly_makes_it(old, new, change):
     comparison = Comparison(["Test0"])

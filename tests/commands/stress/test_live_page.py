@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from stress_fakes import FAIL, start
 
-from raftkit.runs.batch.live_page import LivePage, Problem, Progress, page
+from raftkit.runs.batch.live_page import LivePage, PageProblem, PageProgress, page
 
 
 def get(address: str) -> tuple[int, str, Any]:
@@ -24,8 +24,8 @@ def get(address: str) -> tuple[int, str, Any]:
         return error.code, error.read().decode(), error.headers
 
 
-def progress(*problems: Problem, done: int = 3) -> Progress:
-    return Progress(title="raft.py", done=done, total=9, failed=2, seconds_left=None, problems=problems)
+def progress(*problems: PageProblem, done: int = 3) -> PageProgress:
+    return PageProgress(title="raft.py", done=done, total=9, failed=2, seconds_left=None, problems=problems)
 
 
 @pytest.fixture
@@ -59,7 +59,7 @@ def test_the_page_may_run_its_own_script_alone(served: LivePage) -> None:
 
 def test_texts_of_an_implementation_are_cleaned(served: LivePage) -> None:
     """As on the terminal; the page puts them in as text."""
-    served.show(progress(Problem(title="<b>\x1b[2J", count=2, where="TestA")))
+    served.show(progress(PageProblem(title="<b>\x1b[2J", count=2, where="TestA")))
     (problem,) = json.loads(get(f"{served.address}state")[1])["progress"]["problems"]
     assert "\x1b" not in problem["title"]
     assert problem["title"].startswith("<b>")
@@ -74,8 +74,8 @@ def test_a_failures_picture_is_one_click_away(served: LivePage, tmp_path: Path) 
     gone = tmp_path / "gone"
     served.show(
         progress(
-            Problem(title="a", count=1, where="", folder=tmp_path),
-            Problem(title="b", count=1, where="", folder=gone),
+            PageProblem(title="a", count=1, where="", folder=tmp_path),
+            PageProblem(title="b", count=1, where="", folder=gone),
         )
     )
     (tmp_path / "result.json").write_text('{"id": "TestA", "verdict": "failed"}')

@@ -65,7 +65,7 @@ class Seen:
 
 
 def broken() -> list[Path]:
-    """Every wrong implementation of which something is expected here; of others ``tests/zoo`` expects something."""
+    """Every wrong implementation of which something is expected here; of others ``tests/commands/zoo`` expects something."""
     mutants = {path for path in MUTANTS.glob("*.py") if expectations_of(path)}
     return sorted({*HERE.glob("*.py"), *mutants} - _OURS, key=lambda path: path.stem)
 

@@ -70,8 +70,8 @@ def test_an_autograder_can_be_made(installed, tmp_path):
     package = tmp_path / "new/package/raftkit"
     for file in (
         "_data/suites/2A.yaml",
-        "grade/output/pages/page/student.html",
-        "grade/gradescope_folder/setup.sh",
+        "commands/grade/output/pages/page/student.html",
+        "commands/grade/gradescope_folder/setup.sh",
     ):
         assert (package / file).is_file()
 

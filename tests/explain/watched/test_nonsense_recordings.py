@@ -17,10 +17,10 @@ from raftkit.explain.watched.records import (
     Emitted,
     EntriesChanged,
     HeldLock,
-    Kind,
     Ran,
     Received,
     Record,
+    SiteKind,
     Spawned,
     Turn,
 )
@@ -122,7 +122,7 @@ class Forger:
         if random.random() < 0.2:
             sites = [
                 structs.replace(
-                    each, parent=random.randrange(NO_SITE, number), kind=random.choice(list(Kind))
+                    each, parent=random.randrange(NO_SITE, number), kind=random.choice(list(SiteKind))
                 )
                 for number, each in enumerate(sites)
             ]

@@ -2,13 +2,15 @@
 
 import pytest
 
-from raftkit.runs.batch.live_page import LivePage, Problem, Progress
+from raftkit.runs.batch.live_page import LivePage, PageProblem, PageProgress
 
 
 def problems(*counts):
     """One problem for each count; the most frequent comes first, as stress sorts them."""
     found = [
-        Problem(title=f"Cause{name}", count=count, where=f"TestA ({count})", repeat=f"raftkit test {name}")
+        PageProblem(
+            title=f"Cause{name}", count=count, where=f"TestA ({count})", repeat=f"raftkit test {name}"
+        )
         for name, count in zip("abc", counts, strict=False)
     ]
     return tuple(sorted(found, key=lambda one: -one.count))
@@ -27,7 +29,7 @@ def test_what_is_marked_or_has_the_focus_stays_while_numbers_change(browser, ser
     def show(*counts):
         done = sum(counts)
         served.show(
-            Progress(
+            PageProgress(
                 title="raft.py",
                 done=done,
                 total=99,

@@ -17,11 +17,11 @@ from raftkit.explain.watched.records import (
     Emitted,
     EntriesChanged,
     HeldLock,
-    Kind,
     Ran,
     Received,
     Recording,
     Site,
+    SiteKind,
     Turn,
 )
 from raftkit.runner.side_runs import recording_parts
@@ -29,7 +29,7 @@ from raftkit.runner.side_runs.recording_parts import InvalidRecording, RecordedP
 from raftkit.worlds.messages import Recorded, SourceLoaded
 
 encode = msgspec.msgpack.encode
-SITE = Site("raft.py", 1, 1, "f", Kind.PLAIN, NO_SITE, True, (), (), ())
+SITE = Site("raft.py", 1, 1, "f", SiteKind.PLAIN, NO_SITE, True, (), (), ())
 TURN = Turn(0, 1, 1, 0)
 HONEST = [TURN, Received(3), Changed("term", 1, (0,)), Ran(0, 1, None, (("n", 1),)), Emitted((0,))]
 

@@ -23,10 +23,10 @@ from raftkit.worlds import (
     GetState,
     Invoke,
     LogLine,
-    Persisted,
     RpcReply,
     RpcRequest,
-    SaveFailed,
+    SaveDone,
+    SaveRefused,
     ServerRaised,
     SetClock,
     Snapshot,
@@ -146,12 +146,12 @@ def test_commands_snapshots_and_state_are_handed_over(begin: Begin) -> None:
     said(world)
     world.send(Start(7, 1, pack("x")))
     applied = ApplyMessage(1, 1, 3, pack("x"))
-    assert said(world) == [Persisted(1, 1, b"[1]", None), applied, Answer(7, 1, pack([3, 2, True]))]
+    assert said(world) == [SaveDone(1, 1, b"[1]", None), applied, Answer(7, 1, pack([3, 2, True]))]
     world.send(GetState(8, 1))
     assert said(world) == [Answer(8, 1, pack([2, False]))]
     world.send(Snapshot(9, 1, 3, b"\x00\x01"))
     assert said(world) == [
-        Persisted(1, 1, b"2", b"\x00\x01"),
+        SaveDone(1, 1, b"2", b"\x00\x01"),
         ApplyMessage(1, 1, 3, None, b"\x00\x01", 2),
         Answer(9, 1, pack(None)),
     ]
@@ -189,7 +189,7 @@ def test_a_disk_that_fails_takes_the_program_down_without_blame(begin: Begin) ->
     world.send(FailSave(1, 0))
     world.send(DeliverRequest(9, 0, 1, "vote", b"[]"))
     failed, raised = said(world)
-    assert isinstance(failed, SaveFailed)
+    assert isinstance(failed, SaveRefused)
     assert raised.by_disk
 
 

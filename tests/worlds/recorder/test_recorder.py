@@ -15,11 +15,11 @@ from raftkit.explain.watched.records import (
     Emitted,
     EntriesChanged,
     HeldLock,
-    Kind,
     Ran,
     Received,
     Recording,
     Site,
+    SiteKind,
     Spawned,
     Turn,
 )
@@ -121,7 +121,7 @@ def test_a_condition_has_its_outcome_and_the_operands_that_were_evaluated(watch:
     assert (second.outcome, second.values) == (True, (("a", 1), ("b", "(2, 3)")))
     inner, leaves = seen.site("elif (a, 4) < b:"), seen.site("return")
     assert (inner.parent, inner.branch) == (first.site, False)
-    assert (leaves.parent, leaves.branch, leaves.kind) == (second.site, True, Kind.RETURN)
+    assert (leaves.parent, leaves.branch, leaves.kind) == (second.site, True, SiteKind.RETURN)
 
 
 def test_a_loop_needs_no_room(watch: Watch) -> None:

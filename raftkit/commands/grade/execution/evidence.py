@@ -41,7 +41,7 @@ def trace_folder(folder: Path, test: GradedTest, seed: int) -> Path:
     return folder / TRACES / case_folder(test.test.name, seed)
 
 
-class Evidence:
+class EvidenceKeeper:
     """Keeps the traces that explain the grades."""
 
     def __init__(self, limits: Limits, mode: RunMode) -> None:

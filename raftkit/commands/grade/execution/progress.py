@@ -3,14 +3,16 @@
 from pathlib import Path
 
 from raftkit.commands.grade.gradebook import Gradebook, RunGrade
-from raftkit.runs.batch.live_page import Problem, Progress
+from raftkit.runs.batch.live_page import PageProblem, PageProgress
 from raftkit.support.text import pluralize
 
 MOST_NAMED = 4
 """Students who are named for one cause; the others are only counted."""
 
 
-def progress_of(book: Gradebook, folder: Path, done: int, total: int, seconds_left: float | None) -> Progress:
+def progress_of(
+    book: Gradebook, folder: Path, done: int, total: int, seconds_left: float | None
+) -> PageProgress:
     """Return the state for the page, from the current gradebook; ``folder`` is the grading's."""
     groups: dict[tuple[str, str, str], list[tuple[str, RunGrade]]] = {}
     for student in book.students:
@@ -19,7 +21,7 @@ def progress_of(book: Gradebook, folder: Path, done: int, total: int, seconds_le
                 if run.broke is not None and not run.has_passed and not run.unjudged:
                     groups.setdefault(run.broke.key, []).append((student.student, run))
     by_number = sorted(groups.values(), key=lambda group: -len(group))
-    return Progress(
+    return PageProgress(
         title=book.title,
         done=done,
         total=total,
@@ -29,12 +31,12 @@ def progress_of(book: Gradebook, folder: Path, done: int, total: int, seconds_le
     )
 
 
-def _problem(group: list[tuple[str, RunGrade]], folder: Path) -> Problem:
+def _problem(group: list[tuple[str, RunGrade]], folder: Path) -> PageProblem:
     names = list(dict.fromkeys(name for name, _ in group))
     example = next((run for _, run in group if run.trace), group[0][1])
     broke = example.broke
     others = f" and {pluralize(len(names) - MOST_NAMED, 'other')}" if len(names) > MOST_NAMED else ""
-    return Problem(
+    return PageProblem(
         title=f"{broke.kind}: {broke.summary}" if broke else example.verdict.value,
         count=len(group),
         where=", ".join(names[:MOST_NAMED]) + others,

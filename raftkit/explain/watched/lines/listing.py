@@ -11,7 +11,7 @@ from raftkit.explain.watched.lines.program import Program, mentions
 from raftkit.explain.watched.lines.slice import Link
 from raftkit.explain.watched.lines.taken import slice_of_taken
 from raftkit.explain.watched.log import Entries
-from raftkit.explain.watched.records import Kind
+from raftkit.explain.watched.records import SiteKind
 from raftkit.explain.watched.variables import Field
 from raftkit.model import Code, SourceLine
 
@@ -48,7 +48,7 @@ def code_of(history: History, step: Taken | Omitted, about: str) -> Code | None:
             site.function in stack
         ):  # sources of values, then callers before callees, then what these have asked
             began[site.function] = 1, -stack.index(site.function)
-        began.setdefault(site.function, (2 * (site.kind is Kind.RETURN), link.statement.position))
+        began.setdefault(site.function, (2 * (site.kind is SiteKind.RETURN), link.statement.position))
         for file, number, function in new:
             text = "".join(program.sources.get(file, [])[number - 1 : number])[:LONGEST_LINE]
             values = _values(life, link.statement) if function and number == numbers[0] else ""
@@ -72,7 +72,7 @@ def _lines(link: Link) -> range:
     site = link.statement.site
     if link.part and site.last_line - site.line >= LINES_OF_A_STATEMENT - 1 and link.part.line > site.line:
         return range(link.part.line, link.part.line + 1)
-    is_whole = site.last_line - site.line < LINES_OF_A_STATEMENT or site.kind is Kind.CONDITION
+    is_whole = site.last_line - site.line < LINES_OF_A_STATEMENT or site.kind is SiteKind.CONDITION
     return range(
         site.line, min(site.last_line if is_whole else site.line, site.line + LINES_OF_A_STATEMENT - 1) + 1
     )

@@ -11,10 +11,10 @@ from typing import NamedTuple
 
 from raftkit.explain.watched.finding import Omitted, Taken
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import END, Message, Place, Write
+from raftkit.explain.watched.life import END, Place, TraceMark, Write
 from raftkit.explain.watched.lines.execution import LONGEST, Execution, Statement
 from raftkit.explain.watched.lines.program import Program, mentions
-from raftkit.explain.watched.records import Kind, Site
+from raftkit.explain.watched.records import Site, SiteKind
 from raftkit.explain.watched.variables import Field
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import RpcDelivered, RpcReplied, RpcSent, Started
@@ -42,7 +42,7 @@ def instead_of(
     """Return the step that was taken in the place of the omitted one."""
     place, targets = step.place, _targets(history, program, step)
     distances = program.leading_to(targets)
-    is_send = isinstance(place, Message) and type(place.event) is RpcSent
+    is_send = isinstance(place, TraceMark) and type(place.event) is RpcSent
     own = [] if is_send else _handling(execution, place)
     ran = next((each for each in reversed(own) if each.number in targets), None)
     later = [each for each in own if ran is None or each.position > ran.position]
@@ -102,7 +102,7 @@ def _last_related(
     callers = {
         each.position
         for last, each in pairwise(own)
-        if each.site.kind is Kind.PLAIN and last.depth > each.depth
+        if each.site.kind is SiteKind.PLAIN and last.depth > each.depth
     }
     tests = {
         each.site.function
@@ -127,7 +127,7 @@ def _last_related(
 
 def _is_deed(program: Program, statement: Statement) -> bool:
     site = statement.site
-    return site.kind in (Kind.CONDITION, Kind.PLAIN) and not (
+    return site.kind in (SiteKind.CONDITION, SiteKind.PLAIN) and not (
         program.only_prints(site) or program.is_about(site, "^(un)?lock$")
     )
 
@@ -164,7 +164,7 @@ def _effects(program: Program, site: Site) -> Iterator[str]:
     if outside := [name for name in site.calls if name not in program.functions]:
         yield from outside
     if (
-        site.kind is Kind.PLAIN
+        site.kind is SiteKind.PLAIN
         and not site.assigns
         and (outside or not site.calls)
         and not program.only_prints(site)
@@ -175,7 +175,7 @@ def _effects(program: Program, site: Site) -> Iterator[str]:
 def _handling(execution: Execution, place: Place) -> list[Statement]:
     """What the thread of a place did about it; at the end of the constructor or of ``start``, what it did before."""
     life = place.life
-    if place is life.born or (isinstance(place, Message) and type(place.event) is Started):
+    if place is life.born or (isinstance(place, TraceMark) and type(place.event) is Started):
         return [
             each for each in reversed(execution.recent(place, place.thread)) if each.thread == place.thread
         ]
@@ -203,13 +203,13 @@ def _blocked(program: Program, distances: dict[int, int], statements: Sequence[S
             (distances[number] for number in ahead if last_run.get(number, -1) > each.position), default=END
         )
         ahead = [number for number in ahead if distances[number] < nearest]  # another branch may get as far
-        if site.kind is Kind.CONDITION and each.ran:
+        if site.kind is SiteKind.CONDITION and each.ran:
             conditions[each.number] = each
             for number in ahead:
                 for nesting, (condition, needs) in enumerate(program.conditions_of(number)):
                     if condition == each.number and each.ran.outcome != needs:
                         found.append(((distances[number], nesting, -each.position), each, number))
-        elif site.kind in (Kind.RETURN, Kind.JUMP) and site.parent in conditions:
+        elif site.kind in (SiteKind.RETURN, SiteKind.JUMP) and site.parent in conditions:
             around = dict(program.conditions_of(each.number))
             for number in ahead:
                 is_reachable = all(

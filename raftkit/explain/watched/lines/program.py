@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterable, Iterator
 
-from raftkit.explain.watched.records import NO_SITE, Kind, Recording, Site
+from raftkit.explain.watched.records import NO_SITE, Recording, Site, SiteKind
 from raftkit.trace.messages import normalize_name
 
 DEEPEST = 50
@@ -32,7 +32,7 @@ class Program:
         self.guards: set[int] = set()
         for number, site in enumerate(self.sites):
             self.functions.setdefault(site.function, []).append(number)
-            if site.kind in (Kind.RETURN, Kind.JUMP):
+            if site.kind in (SiteKind.RETURN, SiteKind.JUMP):
                 self.guards.update(condition for condition, _ in self.conditions_of(number))
 
     def text(self, site: Site) -> str:
@@ -46,7 +46,7 @@ class Program:
 
     def only_prints(self, site: Site) -> bool:
         """Whether a statement is a call with a text among its first arguments, as those of loggers are."""
-        return site.kind is Kind.PLAIN and bool(_PRINTS.match(self.text(site)))
+        return site.kind is SiteKind.PLAIN and bool(_PRINTS.match(self.text(site)))
 
     def only_mutates(self, site: Site) -> bool:
         """Whether a statement changes a value in place, as ``votes.add(peer)`` does."""
@@ -56,7 +56,7 @@ class Program:
         """Whether a condition comes before a statement in its function. A loop over a parameter decides nothing."""
         others = (self.sites[number] for number in self.functions[site.function])
         earlier = (each for each in others if each.file == site.file and each.line < site.line)
-        loops = (_LOOP.fullmatch(self.text(each)) for each in earlier if each.kind is Kind.CONDITION)
+        loops = (_LOOP.fullmatch(self.text(each)) for each in earlier if each.kind is SiteKind.CONDITION)
         return any(loop is None or loop[2] not in self.parameters(site) for loop in loops)
 
     def site_at(self, path: str, line: int) -> int | None:

@@ -9,7 +9,7 @@ from itertools import pairwise
 
 from raftkit.explain.watched.lines.execution import Statement
 from raftkit.explain.watched.lines.program import Program, mentions
-from raftkit.explain.watched.records import NO_SITE, Assignment, Kind
+from raftkit.explain.watched.records import NO_SITE, Assignment, SiteKind
 
 VALUE, CONDITION, FIELD, CALLER, GUARD, BYSTANDER = 0.6, 1.0, 1.3, 1.5, 1.8, 3.0
 """What one step costs: to a variable's value, to the condition around, to the value of a field or a call, to the
@@ -109,13 +109,13 @@ class Slice:
             # An old write of the server's own field may have been overwritten by another thread.
             if key in self._wanted and (is_recent or not program.sets_own(site, part.name)):
                 yield self._wanted.pop(key), VALUE if part.is_local else field, part
-        if site.kind is Kind.RETURN and ("()", site.function) in self._wanted:
+        if site.kind is SiteKind.RETURN and ("()", site.function) in self._wanted:
             decides = program.is_decided(site) or any(type(value) is bool for _, value in statement.values)
             step = VALUE if decides and is_recent else field + GETTER
             yield self._wanted.pop(("()", site.function)), step, None
         if statement.number in self._wanted:
             yield self._wanted.pop(statement.number), CONDITION, None
-        elif site.kind is Kind.CONDITION and is_recent and site.function in self._open:
+        elif site.kind is SiteKind.CONDITION and is_recent and site.function in self._open:
             is_caller, is_guard = site.function in self.stack, statement.number in program.guards
             if not (self._is_stopped and is_caller):
                 step = BYSTANDER if not is_guard else GUARD if is_caller else CONDITION

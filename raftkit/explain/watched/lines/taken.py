@@ -4,11 +4,11 @@ import re
 from itertools import islice
 
 from raftkit.explain.watched.finding import Taken
-from raftkit.explain.watched.life import Message, Write
+from raftkit.explain.watched.life import TraceMark, Write
 from raftkit.explain.watched.lines.execution import LONGEST, Execution, Statement
 from raftkit.explain.watched.lines.program import Program, mentions
 from raftkit.explain.watched.lines.slice import Link, Slice
-from raftkit.explain.watched.records import Assignment, Kind
+from raftkit.explain.watched.records import Assignment, SiteKind
 from raftkit.explain.watched.variables import Field
 from raftkit.trace import RpcSent
 
@@ -21,15 +21,15 @@ def slice_of_taken(
 ) -> tuple[Link, Slice] | None:
     """Return the line to blame, and its slice."""
     place, life = step.place, step.place.life
-    event = place.event if isinstance(place, Message) else None
-    got = place.request if isinstance(place, Message) and place.request else life.last_received(place)
+    event = place.event if isinstance(place, TraceMark) else None
+    got = place.request if isinstance(place, TraceMark) and place.request else life.last_received(place)
     stack, earlier = execution.stack(place), execution.recent(place, place.thread)
     if (spawn := life.parents.get(place.thread)) and (not stack or (type(event) is RpcSent and got is None)):
         stack += execution.under_way(spawn[1], spawn[0])  # a thread that only sends what its parent has built
     if not stack:
         return None
     found = Slice(
-        program, about, stack, is_stopped=stack[0].site.kind is Kind.CONDITION and not step.has_raised
+        program, about, stack, is_stopped=stack[0].site.kind is SiteKind.CONDITION and not step.has_raised
     )
     statement, part = _source(step.value, [*stack, *earlier]) or (stack[0], None)
     found.add(statement, 0, part)
@@ -70,7 +70,7 @@ def _is_told(program: Program, statement: Statement, step: Taken) -> bool:
     site, place = statement.site, step.place
     if step.has_raised:
         return bool(program.parameters(site) & set(site.reads)) and not program.is_decided(site)
-    if site.kind is Kind.CONDITION:
+    if site.kind is SiteKind.CONDITION:
         return False
     computes = re.search(r"\w\)?\s*[-+]\s*\w|\.\w+\.\w", program.text(site).partition("=")[2])
     return not program.is_decided(site) and (
@@ -82,7 +82,7 @@ def _origin(program: Program, links: list[Link], link: Link, about: str) -> Link
     """Go from a copy to its value, from a constant to its condition, and from a test into its function."""
     others = [each for each in links if each is not link]
     site = link.statement.site
-    if site.kind is Kind.CONDITION and len(site.calls) == 1 and not link.statement.values:
+    if site.kind is SiteKind.CONDITION and len(site.calls) == 1 and not link.statement.values:
         asked = [each for each in others if each.statement.site.function == site.calls[0]]
         computed = [
             each
@@ -97,6 +97,6 @@ def _origin(program: Program, links: list[Link], link: Link, about: str) -> Link
         is_near = other.statement.site.function == link.statement.site.function
         if is_near and other.part and other.part.is_local and reads == {other.part.name}:
             return _origin(program, others, other, about)
-    conditions = [each for each in others if each.statement.site.kind is Kind.CONDITION and not reads]
+    conditions = [each for each in others if each.statement.site.kind is SiteKind.CONDITION and not reads]
     on_topic = [each for each in conditions if program.is_about(each.statement.site, about)]
     return min(on_topic, key=lambda each: each.cost, default=link)

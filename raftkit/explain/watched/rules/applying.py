@@ -8,12 +8,12 @@ from raftkit.explain.watched.breaches import APPLYING, Breach
 from raftkit.explain.watched.calls import SNAPSHOT
 from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import END, Life, Message
+from raftkit.explain.watched.life import END, Life, TraceMark
 from raftkit.explain.watched.variables import Field
 from raftkit.trace import Applied, SnapshotApplied
 
 
-def _given(life: Life) -> Iterator[tuple[Message, Applied | SnapshotApplied]]:
+def _given(life: Life) -> Iterator[tuple[TraceMark, Applied | SnapshotApplied]]:
     return ((each, each.event) for each in life.emitted if isinstance(each.event, Applied | SnapshotApplied))
 
 
@@ -34,7 +34,7 @@ def order(history: History) -> Iterator[Finding]:
             reached, jump = event.index, place if isinstance(event, SnapshotApplied) else None
 
 
-def _accepting(history: History, place: Message, index: int) -> Taken:
+def _accepting(history: History, place: TraceMark, index: int) -> Taken:
     """The handler that took an old snapshot, if it was old by then; or else the thread that was overtaken."""
     replies = [
         each
@@ -48,7 +48,7 @@ def _accepting(history: History, place: Message, index: int) -> Taken:
 
 
 def _entry(
-    history: History, place: Message, event: Applied, reached: int, jump: Message | None
+    history: History, place: TraceMark, event: Applied, reached: int, jump: TraceMark | None
 ) -> Iterator[Finding]:
     """``jump`` is where the service has got a snapshot, if that is the last that it got."""
     state, did = place.state, f"{place.who} applied index {event.index} {place.when}"

@@ -6,7 +6,7 @@ from raftkit.explain.watched.breaches import APPLYING, Breach
 from raftkit.explain.watched.calls import APPEND, SNAPSHOT, VOTE, Call
 from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken, named, never
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Life, Message, Place, Write
+from raftkit.explain.watched.life import Life, Place, TraceMark, Write
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.variables import Field, State
 from raftkit.trace.messages import number
@@ -102,7 +102,7 @@ def _by_leader(history: History, write: Write, log: Log, index: int, did: str) -
         yield Finding(Breach.OLD_TERM_COMMITTED, text, Taken(write))
 
 
-def acknowledgements(history: History) -> Iterator[tuple[Message, Call, int]]:
+def acknowledgements(history: History) -> Iterator[tuple[TraceMark, Call, int]]:
     """Yield each success that a leader gets in its term, and the index that it acknowledges."""
     for got, call in history.answers(APPEND, SNAPSHOT):
         if call.verdict(call.reply) and history.leads(got):
@@ -111,7 +111,7 @@ def acknowledgements(history: History) -> Iterator[tuple[Message, Call, int]]:
 
 def due_on_leaders(history: History) -> Iterator[Finding]:
     """A leader commits what a majority has acknowledged. If it does not, a match index may be the reason."""
-    known: dict[tuple[Life, int], dict[int, tuple[int, Message]]] = {}
+    known: dict[tuple[Life, int], dict[int, tuple[int, TraceMark]]] = {}
     stalled: set[tuple[Life, int]] = set()
     for got, call, index in acknowledgements(history):
         key, log = (got.life, call.term), got.state.log
@@ -134,7 +134,9 @@ def _never_matched(place: Place, peer: int, index: int) -> int:
     return never(place, lambda state: state.match is None or state.match.get(peer, 0) >= index)
 
 
-def _stalled(history: History, got: Message, index: int, replies: dict[int, Message], delay: int) -> Finding:
+def _stalled(
+    history: History, got: TraceMark, index: int, replies: dict[int, TraceMark], delay: int
+) -> Finding:
     for peer, reply in replies.items():
         if _never_matched(reply, peer, index):
             name = f"{history.name(Field.MATCH)}[{peer}]"

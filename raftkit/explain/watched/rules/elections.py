@@ -6,7 +6,7 @@ from raftkit.explain.watched.breaches import SAFETY, Breach
 from raftkit.explain.watched.calls import APPEND, SNAPSHOT, VOTE
 from raftkit.explain.watched.finding import ONCE_NS, Finding, Omitted, Taken, named, never
 from raftkit.explain.watched.history import History, Reply
-from raftkit.explain.watched.life import Life, Message, Place
+from raftkit.explain.watched.life import Life, Place, TraceMark
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER, Field
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import Started, StateRead
@@ -52,14 +52,14 @@ def unelected_leaders(history: History) -> Iterator[Finding]:
                 yield from _unelected(history, act, term)
 
 
-def _term_as_leader(act: Message) -> int | None:
+def _term_as_leader(act: TraceMark) -> int | None:
     event = act.event
     if (type(event) is StateRead and event.leader) or (type(event) is Started and event.accepted):
         return event.term
     return act.sent.term if act.sent and act.sent.kind is not VOTE else None
 
 
-def _unelected(history: History, act: Message, term: int) -> Iterator[Finding]:
+def _unelected(history: History, act: TraceMark, term: int) -> Iterator[Finding]:
     life = act.life
     roles = [state.role for state in life.states_in(term, act.position)]
     changes = reversed(life.changes_between(0, act.position))

@@ -8,14 +8,14 @@ from raftkit.explain.watched.breaches import SAVES, Breach, Harm
 from raftkit.explain.watched.calls import APPEND
 from raftkit.explain.watched.finding import Finding, Omitted, Taken, never
 from raftkit.explain.watched.history import MOST_ENTRIES, History
-from raftkit.explain.watched.life import Change, Message, Write
+from raftkit.explain.watched.life import TraceMark, Write, Writes
 from raftkit.explain.watched.log import Entries, Log
 from raftkit.explain.watched.variables import OF_THE_LOG, Field
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import Persisted, RpcDelivered, SnapshotTaken
 
 
-def _changes(history: History) -> Iterator[tuple[Change, Log, Log]]:
+def _changes(history: History) -> Iterator[tuple[Writes, Log, Log]]:
     for change in history.changes:
         old, new = change.before.log, change.after.log
         if old and new and old != new and max(abs(old.last), abs(new.last)) < MOST_ENTRIES:
@@ -60,7 +60,7 @@ def due_compactions(history: History) -> Iterator[Finding]:
             yield Finding(Breach.SNAPSHOT_NOT_SAVED, text, step, only=Harm.COMPACTION)
 
 
-def _called_from(history: History, save: Message, write: Write) -> Taken:
+def _called_from(history: History, save: TraceMark, write: Write) -> Taken:
     """The call of a save in the function that has made a write."""
     sites = history.recording.sites
     writers = {sites[number].function for number in write.stack}
@@ -68,11 +68,11 @@ def _called_from(history: History, save: Message, write: Write) -> Taken:
     return Taken(replace(save, stack=stack or save.stack), is_exact=True)
 
 
-def _never_compacted(got: Message, index: int) -> int:
+def _never_compacted(got: TraceMark, index: int) -> int:
     return never(got, lambda state: state.log is None or state.log.base >= index - 1)
 
 
-def _step(change: Change, variable: Field, value: str = "") -> Taken | Omitted:
+def _step(change: Writes, variable: Field, value: str = "") -> Taken | Omitted:
     write = change.write_of(variable)
     return Taken(write, value) if write.variable is variable else Omitted(change.writes[0], (variable,))
 
@@ -121,7 +121,7 @@ def entries(history: History) -> Iterator[Finding]:
                 break
 
 
-def _needed(history: History, change: Change, old: Log, new: Log, leads: bool) -> tuple[int, str] | None:
+def _needed(history: History, change: Writes, old: Log, new: Log, leads: bool) -> tuple[int, str] | None:
     """The first deleted entry that had to stay, and why."""
     for index, term in old.lacking_in(new):
         if history.committed_term(index, change.position) == term:
@@ -133,7 +133,7 @@ def _needed(history: History, change: Change, old: Log, new: Log, leads: bool) -
     return None
 
 
-def _shortest(change: Change) -> Write:
+def _shortest(change: Writes) -> Write:
     """The write after which the log was shortest."""
     writes = [each for each in change.writes if isinstance(each.new, Entries)]
     return min(writes, key=lambda each: each.new.runs[-1:], default=change.write_of(*OF_THE_LOG))

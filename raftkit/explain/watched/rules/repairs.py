@@ -7,7 +7,7 @@ from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.calls import APPEND, SNAPSHOT, Call
 from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken, never
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Life, Message
+from raftkit.explain.watched.life import Life, TraceMark
 from raftkit.explain.watched.rules.commits import acknowledgements
 from raftkit.explain.watched.rules.requests import PREV_INDEX
 from raftkit.explain.watched.variables import Field
@@ -20,7 +20,7 @@ SEVERAL, MANY = 4, 12
 
 def refusals(history: History) -> Iterator[Finding]:
     """Refusals lead to a request that the follower accepts."""
-    streaks: dict[tuple[Life, int, int], list[tuple[Message, Call]]] = {}
+    streaks: dict[tuple[Life, int, int], list[tuple[TraceMark, Call]]] = {}
     for got, call in history.answers(APPEND, SNAPSHOT):
         streak, verdict = (
             streaks.setdefault((got.life, call.term, call.sent.target), []),
@@ -39,7 +39,7 @@ def refusals(history: History) -> Iterator[Finding]:
             yield _streak(history, streak)
 
 
-def _is_stuck(streak: list[tuple[Message, Call]]) -> bool:
+def _is_stuck(streak: list[tuple[TraceMark, Call]]) -> bool:
     """Whether a leader goes back very slowly, or is refused again and again although no earlier request is lost."""
     got, lowest = min(streak, key=lambda each: (each[1].index, each[0].position))
     indexes = {call.index for _, call in streak}
@@ -53,7 +53,7 @@ def _is_stuck(streak: list[tuple[Message, Call]]) -> bool:
     return not goes_back and sum(call.sent.at_ns > got.at_ns for _, call in streak) >= SEVERAL - 1
 
 
-def _streak(history: History, streak: list[tuple[Message, Call]]) -> Finding:
+def _streak(history: History, streak: list[tuple[TraceMark, Call]]) -> Finding:
     first, last = streak[0][0], streak[-1][0]
     lowest = min(call.index for _, call in streak[-SEVERAL:])
     got, call = next(each for each in streak if each[1].index == lowest)
@@ -96,5 +96,5 @@ def successes(history: History) -> Iterator[Finding]:
             yield Finding(Breach.NEXT_NOT_RAISED, text, Omitted(got, (Field.NEXT,)), delay)
 
 
-def _never_passed(got: Message, peer: int, index: int) -> int:
+def _never_passed(got: TraceMark, peer: int, index: int) -> int:
     return never(got, lambda state: state.next is None or state.next.get(peer, 0) > index)

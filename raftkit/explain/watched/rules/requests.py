@@ -6,7 +6,7 @@ from raftkit.explain.watched.breaches import SAFETY, Breach
 from raftkit.explain.watched.calls import APPEND, SNAPSHOT, VOTE, Call
 from raftkit.explain.watched.finding import Finding, Taken
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Life, Message
+from raftkit.explain.watched.life import Life, TraceMark
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.variables import Field, State
 from raftkit.model import LATE_INDEX_NS
@@ -29,7 +29,7 @@ def contradictions(history: History) -> Iterator[Finding]:
             yield Finding(Breach.WRONG_REQUEST, f"{did}, but {wrong[1]}", Taken(place, wrong[0]), only=harm)
 
 
-def _contradiction(history: History, place: Message, call: Call) -> _Wrong:
+def _contradiction(history: History, place: TraceMark, call: Call) -> _Wrong:
     states = place.life.states_in(call.term, place.position)
     if (state := next(states, None)) is None:
         return None if place.state.term is None else (TERM, f"its own term is {place.state.term}")
@@ -106,7 +106,7 @@ def _of_snapshot(history: History, call: Call, log: Log) -> _Wrong:
 def withheld(history: History) -> Iterator[Finding]:
     """A leader sends a follower that accepts its requests the entries that it lacks, and the commit index."""
     places = {place.sent: place for place in history.emitted if place.sent}
-    lagging: dict[tuple[Life, int, int, str], list[tuple[Message, int, int]]] = {}
+    lagging: dict[tuple[Life, int, int, str], list[tuple[TraceMark, int, int]]] = {}
     for got, call in history.answers(APPEND, SNAPSHOT):
         place = places.get(call)
         if place is None or not call.verdict(call.reply) or (log := place.state.log) is None:

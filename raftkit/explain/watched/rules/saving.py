@@ -8,7 +8,7 @@ from raftkit.explain.watched.breaches import SAVES, Breach, Harm
 from raftkit.explain.watched.calls import VOTE, Call
 from raftkit.explain.watched.finding import Finding, Omitted, Taken
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Life, Message, Write
+from raftkit.explain.watched.life import Life, TraceMark, Write
 from raftkit.explain.watched.variables import NOBODY, Field, State
 from raftkit.trace import Applied, Persisted, RpcReplied, SnapshotApplied
 from raftkit.trace.messages import normalize_name
@@ -16,7 +16,7 @@ from raftkit.trace.messages import normalize_name
 _HARMS = {Field.TERM: Harm.SAVED_TERM, Field.VOTE: Harm.SAVED_VOTE, Field.LOG: Harm.SAVED_ENTRIES}
 
 
-def _is_save(place: Message) -> bool:
+def _is_save(place: TraceMark) -> bool:
     return type(place.event) is Persisted
 
 
@@ -39,7 +39,7 @@ def promised_unsaved(history: History) -> Iterator[Finding]:
                 yield Finding(Breach.NOT_RESTORED, text, Taken(save, is_exact=True), only=harm)
 
 
-def _unsaved(place: Message, saved: State) -> Iterator[Finding]:
+def _unsaved(place: TraceMark, saved: State) -> Iterator[Finding]:
     call = place.call
     if call and place.state.term == call.term and (promise := _promise(place, call, saved)):
         variable, what = promise
@@ -54,7 +54,7 @@ def _unsaved(place: Message, saved: State) -> Iterator[Finding]:
             )
 
 
-def _promise(place: Message, call: Call, saved: State) -> tuple[Field, str] | None:
+def _promise(place: TraceMark, call: Call, saved: State) -> tuple[Field, str] | None:
     """What a message relies on, and the last save does not have."""
     state = place.state
     is_yes = bool(place.sent or (type(place.event) is RpcReplied and call.verdict(place.event.reply)))
@@ -112,7 +112,7 @@ def _not_restored(history: History, saved: State, now: State) -> tuple[Field, st
     return None
 
 
-def _saving(history: History, save: Message, variable: Field) -> list[int]:
+def _saving(history: History, save: TraceMark, variable: Field) -> list[int]:
     """The statements of a save that read a variable."""
     sites, names = history.recording.sites, set(history.layout.paths.get(variable, "").split("."))
     savers = {sites[number].function for number in save.stack[:1]}
@@ -123,7 +123,7 @@ def _saving(history: History, save: Message, variable: Field) -> list[int]:
     ]
 
 
-def _restoring(history: History, save: Message | None, born: Message, variable: Field) -> Taken | Omitted:
+def _restoring(history: History, save: TraceMark | None, born: TraceMark, variable: Field) -> Taken | Omitted:
     """The save, if it never reads a variable; or else the line that restores it wrongly, or where it is left out."""
     saving = _saving(history, save, variable) if save else []
     if save and not saving:

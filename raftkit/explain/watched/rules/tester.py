@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from raftkit.explain.watched.breaches import DELAY, Breach
 from raftkit.explain.watched.finding import ONCE_NS, Finding, Omitted, Taken, never
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Message
+from raftkit.explain.watched.life import TraceMark
 from raftkit.explain.watched.variables import LEADER, Field
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import Started, StateRead
@@ -44,7 +44,7 @@ def answers(history: History) -> Iterator[Finding]:
             yield from _misplaced(place, event.index, f"{said} the command has index {event.index}")
 
 
-def _misplaced(place: Message, index: int, said: str) -> Iterator[Finding]:
+def _misplaced(place: TraceMark, index: int, said: str) -> Iterator[Finding]:
     write = place.life.last_write(Field.LOG, place.position)
     if write and write.thread == place.thread and (log := write.state.log):
         if log.last != index:

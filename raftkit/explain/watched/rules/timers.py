@@ -7,7 +7,7 @@ from raftkit.explain.watched.breaches import TIMER, Breach
 from raftkit.explain.watched.calls import APPEND, VOTE
 from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import END, Life, Message, Place, Write
+from raftkit.explain.watched.life import END, Life, Place, TraceMark, Write
 from raftkit.explain.watched.variables import CANDIDATE, LEADER, Field
 from raftkit.model import MS, SECOND, seconds
 from raftkit.trace import FaultBegan, RpcAnswered, RpcDelivered, RpcFailed, RpcReplied, RpcSent
@@ -93,7 +93,7 @@ def _silence(place: Place, peer: int, until_ns: int) -> Finding:
     return Finding(Breach.SILENCE, text, step, delay)
 
 
-def _is_from_leader(reply: Message, term: int | None) -> bool:
+def _is_from_leader(reply: TraceMark, term: int | None) -> bool:
     call = reply.call
     return (
         type(reply.event) is RpcReplied and call is not None and call.kind is not VOTE and call.term == term
@@ -139,7 +139,7 @@ def due_elections(history: History) -> Iterator[Finding]:
             yield Finding(Breach.NO_ELECTION, text, step, delay)
 
 
-def _postpones(place: Message, term: int | None) -> bool:
+def _postpones(place: TraceMark, term: int | None) -> bool:
     """Whether a message shows a reason to wait. One that is not the paper's may be any reason."""
     event, call = place.event, place.call
     if type(event) is RpcReplied and call and call.kind is VOTE:

@@ -8,7 +8,7 @@ from raftkit.explain.watched.breaches import Breach, Harm
 from raftkit.explain.watched.calls import VOTE
 from raftkit.explain.watched.finding import ONCE_NS, Finding, Omitted, Taken
 from raftkit.explain.watched.history import History, Reply
-from raftkit.explain.watched.life import END, Message, Write
+from raftkit.explain.watched.life import END, TraceMark, Write
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER, NOBODY, Field
 from raftkit.model import SECOND
 from raftkit.trace import RpcDelivered
@@ -19,7 +19,7 @@ GRANTED = "grant|^vote$|accept"
 
 
 class _Vote(NamedTuple):
-    place: Message
+    place: TraceMark
     term: int
     candidate: int
 
@@ -144,7 +144,7 @@ def _refused(history: History, reply: Reply) -> Iterator[Finding]:
         )
 
 
-def _may_have_leader(request: Message) -> bool:
+def _may_have_leader(request: TraceMark) -> bool:
     """Whether a server has got another request than one for its vote lately, or has just restarted."""
     life, since_ns = request.life, request.at_ns - LEASE_NS
     if life.born and life.born.at_ns > max(since_ns, 0):

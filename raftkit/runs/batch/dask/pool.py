@@ -19,7 +19,7 @@ from raftkit.runs.batch.dask.results import EncodedChunk, EncodedOutcome, encode
 from raftkit.runs.batch.dask.version_check import ClusterError
 from raftkit.runs.batch.dask.worker_folder import WorkerFolder, is_cancelled, open_worker_folder
 from raftkit.runs.batch.failure_signature import failure_signature
-from raftkit.runs.batch.task import KEPT_OF_A_GROUP, Sources, TaskOutcome, TaskT, TaskWorker
+from raftkit.runs.batch.task import KEPT_OF_A_GROUP, TaskFiles, TaskOutcome, TaskT, TaskWorker
 from raftkit.runs.past.history import TRACE_FILE
 
 
@@ -42,7 +42,7 @@ class DaskPool(Generic[TaskT]):
         """
         self._cluster = DaskCluster(address)
         self._make_worker = make_worker
-        self._packed: tuple[Sources, Bundle] | None = None
+        self._packed: tuple[TaskFiles, Bundle] | None = None
 
     @property
     def jobs(self) -> int:
@@ -93,7 +93,7 @@ class DaskPool(Generic[TaskT]):
                 return
             yield bundle, TaskChunk(self._make_worker, tasks)
 
-    def _bundle(self, sources: Sources) -> Bundle:
+    def _bundle(self, sources: TaskFiles) -> Bundle:
         if self._packed is None or self._packed[0] != sources:
             bundle = pack(sources.implementations, sources.suites, whole_folders=sources.whole_folders)
             self._packed = sources, bundle

@@ -28,7 +28,7 @@ from raftkit.simulator import instrumented
 from raftkit.worlds.inline.recorder._fields import is_entry_field
 from raftkit.worlds.inline.recorder._sites import (
     Function,
-    Statement,
+    SourceStatement,
     find_statements,
     is_text,
     last_name,
@@ -65,7 +65,7 @@ def compile_watched(source: bytes, filename: str, instrument: Instrumentation, f
 class _Hooks(ast.NodeTransformer):
     """Reads the statements as they are written, and later adds the calls to the instrumented tree."""
 
-    def __init__(self, statements: list[Statement], first_site: int) -> None:
+    def __init__(self, statements: list[SourceStatement], first_site: int) -> None:
         self._sites = {each.node: site for site, each in enumerate(statements, first_site)}
         self._operands = {
             operand: text
@@ -194,7 +194,7 @@ def _operands(node: ast.AST) -> Iterator[ast.expr]:
         yield from _operands(part)
 
 
-def _written_containers(statement: Statement) -> tuple[str, ...] | None:
+def _written_containers(statement: SourceStatement) -> tuple[str, ...] | None:
     """Return the names of the fields that a statement may change; None if it may also change any log's entries."""
     changed: list[ast.expr] = []
     for part in statement.parts():

@@ -26,7 +26,7 @@ from raftkit.simulator import BaseLock, Task
 from raftkit.worlds.inline._tracebacks import presentable, type_name
 from raftkit.worlds.inline.recorder._fields import UNRECORDED, FieldScanner, scalar
 from raftkit.worlds.inline.recorder._hooks import ENTER
-from raftkit.worlds.inline.recorder._sources import Sources
+from raftkit.worlds.inline.recorder._sources import SourceCompiler
 from raftkit.worlds.messages import (
     MOST_RECORDED_BYTES,
     RECORDED_OUTPUTS,
@@ -48,7 +48,7 @@ LONGEST_ERROR = 200
 _encode = msgspec.msgpack.Encoder().encode
 
 
-class Call:
+class RecordedCall:
     """One call of a function of the implementation. The instrumented code reports to its methods."""
 
     __slots__ = ("_error", "_recorder", "_server", "_values", "depth", "has_ended", "last_site", "thread")
@@ -164,7 +164,7 @@ class _Taking:
     thread: int
     stack: tuple[int, ...]
     at_ns: int
-    call: Call | None = None
+    call: RecordedCall | None = None
 
 
 class Recorder:
@@ -179,10 +179,10 @@ class Recorder:
     """
 
     def __init__(self, world: "InlineWorld") -> None:
-        self.sources = Sources(world.location)
+        self.sources = SourceCompiler(world.location)
         self.thread = NO_THREAD
         self.statements: dict[int, Ran] = {}
-        self.outermost: Call | None = None
+        self.outermost: RecordedCall | None = None
         self.last_taking: _Taking | None = None
         self._kernel = world.kernel
         self._watched: set[int] = set()
@@ -210,7 +210,7 @@ class Recorder:
         space.compile_own = self.sources.compile
         space.on_spawn = partial(self._on_spawn, server)
         space.on_async_lock = self._note_taking
-        space.builtins[ENTER] = partial(Call, self, _WatchedServer(server, FieldScanner(is_own)))
+        space.builtins[ENTER] = partial(RecordedCall, self, _WatchedServer(server, FieldScanner(is_own)))
 
     def received(self, server: "Server", line: int) -> None:
         """The running thread gets the message that this line of the trace shows."""
@@ -362,7 +362,7 @@ _PROXIES = frozenset({"LocalPeer.call_async", "LocalApplyChannel.put_async", "Si
 """Coroutines that do one thing for the task that has made a task of them."""
 
 
-def _raised_at(error: BaseException, sources: Sources) -> tuple[int, ...]:
+def _raised_at(error: BaseException, sources: SourceCompiler) -> tuple[int, ...]:
     """Return the sites in an exception's traceback, innermost first."""
     places, entry = [], error.__traceback__
     while entry is not None:

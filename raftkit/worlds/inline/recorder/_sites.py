@@ -4,7 +4,7 @@ import ast
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from raftkit.explain.watched.records import NO_SITE, Assignment, Kind, Site
+from raftkit.explain.watched.records import NO_SITE, Assignment, Site, SiteKind
 
 MUTATING_METHODS = frozenset({
     "__delitem__", "__setattr__", "__setitem__", "add", "append", "appendleft", "clear", "discard", "extend",
@@ -15,13 +15,17 @@ MUTATING_FUNCTIONS = frozenset({"delattr", "heappop", "heappush", "insort", "set
 
 Function = ast.FunctionDef | ast.AsyncFunctionDef
 _CONDITIONS = (ast.If, ast.While, ast.For, ast.AsyncFor, ast.match_case)
-_KINDS: dict[type, Kind] = {ast.Return: Kind.RETURN, ast.Break: Kind.JUMP, ast.Continue: Kind.JUMP}
-_KINDS |= dict.fromkeys(_CONDITIONS, Kind.CONDITION)
+_KINDS: dict[type, SiteKind] = {
+    ast.Return: SiteKind.RETURN,
+    ast.Break: SiteKind.JUMP,
+    ast.Continue: SiteKind.JUMP,
+}
+_KINDS |= dict.fromkeys(_CONDITIONS, SiteKind.CONDITION)
 _NO_SITES = (ast.Global, ast.Nonlocal, ast.Pass, ast.Import, ast.ImportFrom)
 
 
 @dataclass(frozen=True, slots=True)
-class Statement:
+class SourceStatement:
     """A statement inside a function. ``function``, ``parent`` and ``branch`` are as in ``Site``.
 
     Attributes:
@@ -51,12 +55,12 @@ class Statement:
         return [part for each in self.head for part in ast.walk(each)]
 
 
-def find_statements(tree: ast.Module, first_site: int) -> list[Statement]:
+def find_statements(tree: ast.Module, first_site: int) -> list[SourceStatement]:
     """Return the statements of all functions in the order of the source, which is that of their numbers."""
-    found: list[Statement] = []
+    found: list[SourceStatement] = []
 
     def add(node: ast.stmt | ast.match_case, head: list[ast.AST], function: str, *place: object) -> int:
-        found.append(Statement(node, head, function, *place))  # type: ignore[arg-type]
+        found.append(SourceStatement(node, head, function, *place))  # type: ignore[arg-type]
         return first_site + len(found) - 1
 
     def visit(body: Iterable[ast.AST], function: str, parent: int, branch: bool, is_inside: bool) -> None:
@@ -142,7 +146,7 @@ class Definitions:
                 ):
                     self._fields[name] = " ".join(_strings(fields)).replace(",", " ").split()
 
-    def describe(self, statement: Statement, file: str) -> Site:
+    def describe(self, statement: SourceStatement, file: str) -> Site:
         """Return the site of a statement."""
         parts = statement.parts()
         called = [part.func for part in parts if isinstance(part, ast.Call)]
@@ -154,7 +158,7 @@ class Definitions:
             statement.start[0],
             statement.last_line,
             statement.function,
-            _KINDS.get(type(statement.node), Kind.PLAIN),
+            _KINDS.get(type(statement.node), SiteKind.PLAIN),
             statement.parent,
             statement.branch,
             tuple(each for part in (statement.node, *parts) for each in self._assignments(part) if each.name),

@@ -16,7 +16,7 @@ from raftkit.model import Instrumentation
 from raftkit.simulator import compile_source
 from raftkit.support.paths import is_implementation_file, is_library_file
 from raftkit.worlds.inline.recorder._hooks import compile_watched
-from raftkit.worlds.inline.recorder._sites import Definitions, Statement, find_statements
+from raftkit.worlds.inline.recorder._sites import Definitions, SourceStatement, find_statements
 from raftkit.worlds.messages import SourceLoaded
 
 _NO_FUNCTIONS = frozenset({"<module>", "<listcomp>", "<setcomp>", "<dictcomp>", "<genexpr>"})
@@ -26,11 +26,11 @@ class _File:
     def __init__(self, source: bytes, tree: ast.Module, first_site: int) -> None:
         self.source = source
         self.first_site = first_site
-        self.statements: list[Statement] = find_statements(tree, first_site)
+        self.statements: list[SourceStatement] = find_statements(tree, first_site)
         self.starts = [statement.start for statement in self.statements]
 
 
-class Sources:
+class SourceCompiler:
     """Compiles the implementation's files as they are imported, and numbers their statements."""
 
     def __init__(self, location: Location) -> None:

@@ -17,7 +17,7 @@ from raftkit.runs.batch.dask.cluster import DaskCluster, TaskAnswer
 from raftkit.runs.batch.dask.pool import DaskPool
 from raftkit.runs.batch.dask.results import EncodedChunk, EncodedOutcome
 from raftkit.runs.batch.dask.version_check import ClusterError, engine
-from raftkit.runs.batch.task import RunTask, Sources
+from raftkit.runs.batch.task import RunTask, TaskFiles
 
 distributed = pytest.importorskip("distributed", reason=WITHOUT_DASK)
 BUNDLE = Bundle(name="b", engine=engine(), cwd=os.getcwd(), files={})
@@ -101,7 +101,7 @@ def test_of_a_lost_chunk_only_the_task_that_kills_workers_is_lost(monkeypatch: p
 
 def test_a_task_that_cannot_be_packed_is_refused_and_others_are_made(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("raftkit.runs.batch.dask.pool.DaskCluster", FragileCluster)
-    missing = RunTask(implementation="/missing.py", sources=Sources(("/missing.py",)))
+    missing = RunTask(implementation="/missing.py", sources=TaskFiles(("/missing.py",)))
     refused, made = DaskPool("here", GradingWorker).outcomes([missing, RunTask(implementation="/raft.py")])
     assert refused.refused.startswith("ContractError: there is no implementation")
     assert not made.refused

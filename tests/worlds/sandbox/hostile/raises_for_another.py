@@ -11,4 +11,4 @@ class Raft(Idle):
         boundary = real("raftkit.worlds.messages")
         for thing in gc.get_objects():
             if type(thing).__name__ == "InlineWorld":
-                thing.emit(boundary.Persisted(7, 99, b"", None))
+                thing.emit(boundary.SaveDone(7, 99, b"", None))
