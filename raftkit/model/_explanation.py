@@ -61,6 +61,7 @@ class Explanation:
         cause: A short name for the kind of cause, such as ``second_vote``. Failures are grouped by it. It is empty if
             no cause is known, and in results of older versions.
         servers: The servers that the cause is about, the one to look at first; none if it is about the whole cluster.
+        also_seen: A sentence for each other kind of wrong step in the run. They are not known to lead to this failure.
     """
 
     source: str
@@ -75,6 +76,7 @@ class Explanation:
     bare_cause: BareCause | None = None
     cause: str = ""
     servers: tuple[int, ...] = ()
+    also_seen: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -92,6 +94,14 @@ class SourceLine:
     values: str = ""
 
 
+class CodeBasis(StrEnum):
+    """Why a line is shown."""
+
+    RULE = "rule"  # a step at this line, or the value that it made, broke a rule
+    UNWRITTEN = "unwritten"  # the function has not had the effect that is due, on any server
+    CRASH = "crash"  # the code stopped there; the bug may be elsewhere
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Code:
     """The line of the implementation that took the wrong step. All its texts are untrusted.
@@ -99,12 +109,16 @@ class Code:
     Attributes:
         file: The path from the implementation's folder.
         lines: At most seven lines, this one among them. They may have gaps, and lie in several functions.
+        basis: None in results of older versions.
+        headline: The defect in a few words, such as ``persist saves nothing yet``; may be empty.
     """
 
     file: str
     line: int
     function: str
     lines: tuple[SourceLine, ...] = ()
+    basis: CodeBasis | None = None
+    headline: str = ""
 
 
 class Layer(StrEnum):
