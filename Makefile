@@ -12,8 +12,8 @@ SEEDS  ?= 1..50
 
 help:
 	@sed -n 's/^# \{0,1\}//p' Makefile | head -4
-	@echo "make test-slow  the slow tests that CI runs after these"
-	@echo "make test-all   all tests, before a release"
+	@echo "make test-slow  the other tests, which are marked slow"
+	@echo "make test-all   both: all tests, as CI runs them"
 	@echo "make check   style, types and architecture"
 	@echo "make bench   the CPU time of whole commands; writes the tables of docs/bench.md"
 	@echo "make bench-go  only the table for Go labs"
@@ -34,13 +34,12 @@ lab: $(VENV)/.ready
 	$(BIN)/raftkit test 2A 2B 2C 2D --impl $(IMPL)
 
 test: $(VENV)/.ready
-	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m "not slow and not release"
+	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m "not slow"
 
 test-slow: $(VENV)/.ready
-	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m "slow and not release"
+	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1 -m slow
 
-test-all: $(VENV)/.ready
-	$(BIN)/python -m pytest -n 2 --dist loadfile --seed 1
+test-all: test test-slow
 
 check: $(VENV)/.ready
 	$(BIN)/ruff check .

@@ -14,7 +14,7 @@ from raftkit_command import run_raftkit
 
 from raftkit.suite import load_suite
 
-pytestmark = pytest.mark.release
+pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[3]
 MUTANTS = ROOT / "impls" / "mutants"

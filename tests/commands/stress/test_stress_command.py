@@ -13,7 +13,7 @@ from waiting import wait_for
 
 from raftkit.runs.batch.journal import Entry, JournalReader
 
-pytestmark = pytest.mark.release
+pytestmark = pytest.mark.slow
 
 
 def lines(folder: Path) -> list[Entry]:

@@ -16,7 +16,7 @@ from raftkit.commands.zoo import COLUMNS, Column
 from raftkit.model import RunMode
 from raftkit.support.paths import impls_dir
 
-pytestmark = pytest.mark.release
+pytestmark = pytest.mark.slow
 
 RECORD = Path(".raftkit/zoo/zoo.jsonl")
 HEAD = '"""Nothing, really.\n\nWritten by me.\n"""\n# breaks: liveness | Raft §5.2\n'

@@ -98,7 +98,7 @@ def run(folder: Path, command: str) -> "subprocess.CompletedProcess[str]":
     return run_raftkit(*shlex.split(command)[1:], cwd=folder, input="c\n" * 9)
 
 
-@pytest.mark.release
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("page", "command"),
     [(page, command) for page in RUN_HERE for command in commands(page) if "raftkit logs" not in command],
@@ -111,7 +111,7 @@ def test_the_command_runs(folder: Path, page: str, command: str) -> None:
     assert done.returncode == 0, f"{command}\n{done.stdout}{done.stderr}"
 
 
-@pytest.mark.release
+@pytest.mark.slow
 def test_the_race_on_the_page_is_told_so(folder: Path) -> None:
     """Every line of the example, in its order."""
     (folder / "race").mkdir()

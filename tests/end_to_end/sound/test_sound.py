@@ -13,7 +13,7 @@ from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import load_suite, suites_dir
 
-pytestmark = pytest.mark.release
+pytestmark = pytest.mark.slow
 
 HERE = Path(__file__).parent
 VARIANTS = sorted({*HERE.glob("*.py")} - {*HERE.glob("test_*.py"), HERE / "reference.py"})

@@ -9,7 +9,7 @@ from raftkit_command import run_raftkit
 
 from raftkit.cli.commands import run
 
-collect_ignore = ["v1", "v2"]  # their suites are data
+collect_ignore = ["v1", "v2", "v3"]  # their suites are data
 PLACE = b"@LAB@"
 """Stands in the data for the folder's path."""
 

@@ -96,7 +96,7 @@ def test_two_traces_are_compared(said: Command) -> None:
     assert said("diff", "last", "hunt/TestCalm-1", code=1).startswith("setting: seed 13, now 1\n")
 
 
-@pytest.mark.release
+@pytest.mark.slow
 def test_a_failure_is_made_smaller(lab: Path, raftkit: Command) -> None:
     """What is left fails in the same way: with the step at which it broke, and nothing else."""
     told = raftkit(

@@ -112,7 +112,6 @@ def test_the_wheel_names_its_dependencies(installed):
     assert "raftkit = raftkit.pytest_plugin" in entry_points
 
 
-@pytest.mark.release
 @pytest.mark.parametrize("versions", ["lowest", "newest"])
 def test_the_main_job_runs_with_the_lowest_and_the_newest_dependencies(
     wheel: Path, tmp_path: Path, versions: str

@@ -15,7 +15,7 @@ from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.spec import load_spec
 from raftkit.suite.chaos import ChaosOptions, HarshSeeds, draw_suite
 
-pytestmark = pytest.mark.release
+pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[3]
 MUTANTS = ROOT / "impls" / "mutants"
@@ -93,6 +93,7 @@ def test_a_run_goes_on_with_the_options_that_it_began_with(tmp_path: Path) -> No
     asked = json.loads((tmp_path / "hunt" / "stress.json").read_text())
     assert asked["tests"][0]["chaos"] == {
         "servers": 2, "workload": "append", "service": "", "nemeses": ["lossy"], "without": [], "harsh": "odd",
+        "parts": [],  # the reference has no optional part
     }  # fmt: skip
     for suite in (tmp_path / "hunt").glob("*/suite.yaml"):
         seed = int(suite.parent.name.rpartition("-")[2])

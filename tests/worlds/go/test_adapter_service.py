@@ -9,7 +9,7 @@ from variants import needs_go
 from raftkit.worlds.go import find_toolchain
 from raftkit.worlds.go._patched_stdlib import SOURCE
 
-pytestmark = pytest.mark.release
+pytestmark = pytest.mark.slow
 
 TESTS = Path(__file__).parent / "adapter/service_test.go"
 

@@ -16,7 +16,7 @@ from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.suite.chaos import ChaosOptions, draw_suite
 
-pytestmark = [pytest.mark.release, needs_go]
+pytestmark = [pytest.mark.slow, needs_go]
 
 SEED_WITH_FREEZE = 157
 SUITE = """

@@ -8,7 +8,7 @@ import pytest
 from raftkit_command import run_raftkit
 from variants import LAB, ROOT, VARIANTS, make_variant, needs_go
 
-pytestmark = pytest.mark.release
+pytestmark = pytest.mark.slow
 
 PYTHON_LAB = str(ROOT / "impls" / "reference")
 

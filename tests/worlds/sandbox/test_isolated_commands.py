@@ -37,7 +37,7 @@ CHANCE = ORDERS.replace("""list({f"{n}" for n in range(20)})""", "open('/dev/ura
 Raftkit = Callable[..., "subprocess.CompletedProcess[str]"]
 
 pytestmark = [
-    pytest.mark.release,
+    pytest.mark.slow,
     pytest.mark.skipif(isolation_here().level is not Level.SEALED, reason="this machine seals nothing"),
 ]
 

@@ -27,7 +27,7 @@ CLASS = {
 }
 
 pytestmark = [
-    pytest.mark.release,
+    pytest.mark.slow,
     pytest.mark.skipif(
         isolation_here().level not in (Level.SEALED, Level.FILTERED), reason="this machine locks nothing in"
     ),

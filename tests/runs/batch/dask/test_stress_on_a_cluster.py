@@ -22,7 +22,7 @@ from raftkit.runs.batch.dask.version_check import engine
 from raftkit.runs.batch.journal import Entry, JournalReader
 from raftkit.runs.batch.task import StressTask
 
-pytestmark = pytest.mark.release
+pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[4]
 UNSOUND = """\
