@@ -61,7 +61,7 @@ def _choose_for_service(implementation: str | None, words: str) -> None:
             named = implementation or default_implementation(service=True)
             if (service := locate(named, impls=impls_dir(), service=True).service) is not None:
                 naming = service_naming(service)
-                if not service.code.is_go and re.search(r"4[AB]\b", words, re.IGNORECASE):
+                if not service.code.language.is_package and re.search(r"4[AB]\b", words, re.IGNORECASE):
                     naming = SERVICE_NAMINGS[2024]  # a service in Python belongs to no edition
     choose_service_naming(naming, is_in_service=is_in_service)
 

@@ -22,7 +22,7 @@ def missing_parts(location: Location) -> frozenset[str]:
         ContractError: A declaration has another word.
     """
     parts: set[str] = set()
-    for file in built_files(location.path.parent) if location.is_go else [location.path]:
+    for file in built_files(location.path.parent) if location.language.is_package else [location.path]:
         text = read_text(file)
         for line in _DECLARATION.finditer(text):
             parts.update(line[1].replace(",", " ").split())

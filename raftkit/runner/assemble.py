@@ -1,11 +1,14 @@
 """Builds what a run needs: a world, a simulation, a cluster, and one Raft group of all its servers."""
 
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from raftkit.cluster import Cluster, ClusterOptions, Simulation
 from raftkit.cluster.raft_group import ObservedGroup, RaftGroup, ServiceOptions
 from raftkit.contract import DataModel, edition_of
+from raftkit.errors import RunFailed
 from raftkit.runner import progress
 from raftkit.runner.make_world import make_world
 from raftkit.runner.request import RunRequest
@@ -15,7 +18,7 @@ from raftkit.worlds.sandbox import startup_progress
 
 if TYPE_CHECKING:
     from raftkit.runner.debugger import TimeDebugger
-    from raftkit.runner.side_runs.watched_run import Watcher
+    from raftkit.runner.side_runs.watcher import Watcher
 
 
 def assemble_test(
@@ -27,9 +30,7 @@ def assemble_test(
     watcher: "Watcher | None" = None,
 ) -> RaftGroup:
     """Return the group for a test, with the network and the services that the test asks for."""
-    simulation = _watched(
-        Simulation(make_world(request, test, seed, debugger), seed, deviations=test.deviations)
-    )
+    simulation = Simulation(make_world(request, test, seed, debugger), seed, deviations=test.deviations)
     if watcher is not None:
         watcher.attach(simulation, trace)
     cluster_options = ClusterOptions(
@@ -57,7 +58,7 @@ def assemble_test(
 
 def assemble_side_run(request: RunRequest, test: Test, seed: str, trace: Trace) -> RaftGroup:
     """Return the group for a side run: the test's servers on a reliable network, with ordinary services."""
-    simulation = _watched(Simulation(make_world(request, test, seed, None), seed))
+    simulation = Simulation(make_world(request, test, seed, None), seed)
     options = ClusterOptions(servers=test.servers, voters=test.voters)
     return _group(simulation, seed, trace, test, options, ServiceOptions(snapshots=test.takes_snapshots))
 
@@ -80,7 +81,18 @@ def _group(
     return group(Cluster(simulation, seed, trace, options), range(test.servers), services)
 
 
-def _watched(simulation: Simulation) -> Simulation:
-    """Let the child's heartbeat report the progress of this simulation."""
-    progress.progress = lambda: simulation.world.progress() + simulation.kernel.steps + startup_progress()
-    return simulation
+@contextmanager
+def running(simulation: Simulation) -> Iterator[None]:
+    """Let the child's heartbeat report the progress of this simulation, and close it at the end."""
+    world, kernel = simulation.world, simulation.kernel
+    with (
+        progress.reported_by(lambda: world.progress() + kernel.steps + startup_progress()),
+        closing(simulation),
+    ):
+        yield
+
+
+def run_unjudged(simulation: Simulation, main: Callable[[], None], limit_ns: int) -> None:
+    """Run a side run to its end. If it fails, the run that is judged will tell."""
+    with running(simulation), suppress(RunFailed, MemoryError):
+        simulation.run(main, limit_ns=limit_ns)

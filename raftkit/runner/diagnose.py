@@ -219,9 +219,9 @@ def explained(
         return result
     if result.failure.kind in (*MISSING_PARTS, NOT_OFFERED):  # no rule was broken
         return result
-    progress.progress = time.monotonic_ns  # a slow explanation must not look like a hang
-    events = list(read_trace(result.trace_file))
-    failure = explain(result.failure, events)
-    if not is_debugged and lacks_candidates(failure, events):
-        failure = with_slow_timers(failure, request, test, run)
+    with progress.reported_by(time.monotonic_ns):  # a slow explanation must not look like a hang
+        events = list(read_trace(result.trace_file))
+        failure = explain(result.failure, events)
+        if not is_debugged and lacks_candidates(failure, events):
+            failure = with_slow_timers(failure, request, test, run)
     return replace(result, failure=failure)

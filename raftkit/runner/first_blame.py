@@ -75,5 +75,5 @@ def _layers(failure: Failure, service: Service) -> set[Layer]:
 
 
 def _holds(location: Location, file: Path) -> bool:
-    is_package = location.is_go or location.path.name == "__init__.py"
+    is_package = location.language.is_package or location.path.name == "__init__.py"
     return file.resolve().is_relative_to(location.path.parent if is_package else location.path)

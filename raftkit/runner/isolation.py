@@ -1,59 +1,36 @@
-"""What ``--isolate`` asks of the runner: a world in a locked process, watched by the runner's own rules."""
+"""What ``--isolate`` asks of the runner: what to hide from a locked process, and how to watch it."""
 
+import os
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from raftkit.contract import Location
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import Limits, Verdict
 from raftkit.runner import progress
-from raftkit.runner.child.abnormal_result import CHECK_LIMITS
-from raftkit.runner.child.watchdog import LimitHit, Watchdog
+from raftkit.runner.child.watchdog import CHECK_LIMITS, LimitHit, Watchdog
 from raftkit.runner.request import RunRequest
 from raftkit.runner.secret_seeds import without_seed
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.support.processes.stats import ProcessSample
 from raftkit.worlds.sandbox import (
-    SandboxProcess,
-    SandboxWorld,
     check_in_process,
     isolation_here,
-    spawn_request_for,
     startup_progress,
 )
 
 _told: set[str] = set()
 
 
-def isolated_worlds(
-    request: RunRequest, location: Location, *, servers: int, deviations: int | None, schedule: int
-) -> Callable[[str], SandboxWorld]:
-    """What makes a world in a process of its own, from which suites, traces and other implementations are hidden.
+def shared_limits(limits: Limits, processes: int) -> tuple[Limits, Callable[..., Watchdog]]:
+    """Return the limits of each of a test's processes, and what makes its watchdog.
 
-    Where there will be several at a time, as many as ``servers``, the test's processor time is that of all, and
-    each has its share of the memory.
+    The test's processor time is that of all, and each has its share of the memory.
     """
-    progress.progress = startup_progress  # until there is a world that moves
-    hidden = hidden_from(request)
-    limits = replace(request.limits, memory_bytes=request.limits.memory_bytes // servers)
-    spent: dict[int, float] = {}
-
-    def make(seed: str) -> SandboxWorld:
-        order = spawn_request_for(
-            location,
-            seed,
-            limits,
-            hidden,
-            instrument=request.mode.instrumentation,
-            deviations=deviations,
-            schedule=schedule,
-        )
-        return SandboxWorld(SandboxProcess(order, limits, partial(SharedWatchdog, limits, spent)))
-
-    return make
+    limits = replace(limits, memory_bytes=limits.memory_bytes // processes)
+    return limits, partial(SharedWatchdog, limits, {})
 
 
 def hidden_from(request: RunRequest) -> tuple[str, ...]:
@@ -62,6 +39,11 @@ def hidden_from(request: RunRequest) -> tuple[str, ...]:
     traces = str(Path(trace_file).resolve().parent) if trace_file else ""
     paths = request.suite, traces, str(suites_dir()), str(impls_dir())
     return tuple(without_seed(path, request.seed) for path in paths)  # the isolated process reads this list
+
+
+def hidden_with_runs(request: RunRequest) -> tuple[str, ...]:
+    """The same and all past runs, for a process that may read the whole folder in which it lies."""
+    return (*hidden_from(request), f"{os.getcwd()}/.raftkit")
 
 
 class SharedWatchdog(Watchdog):
@@ -115,9 +97,9 @@ def check_isolated(implementation: str) -> str:
     Raises:
         ContractError: It cannot be plugged in.
     """
-    progress.progress = lambda: startup_progress() + CheckWatchdog.looks
     try:
-        return check_in_process(implementation, CHECK_LIMITS, partial(CheckWatchdog, CHECK_LIMITS))
+        with progress.reported_by(lambda: startup_progress() + CheckWatchdog.looks):
+            return check_in_process(implementation, CHECK_LIMITS, partial(CheckWatchdog, CHECK_LIMITS))
     except RunFailed as error:
         if error.verdict is Verdict.ERROR:
             return implementation

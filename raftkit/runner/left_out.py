@@ -1,11 +1,12 @@
-"""Leaves out the tests that need a part which the lab's edition lacks, or which the implementation declares missing."""
+"""Refuses what an implementation cannot have: by its edition, by what it declares, or by its language."""
 
 from collections import Counter
 from collections.abc import Sequence
 
-from raftkit.contract import SAVING, SNAPSHOTS, Edition
-from raftkit.errors import RunFailed
-from raftkit.model import NO_SAVING, NO_SNAPSHOTS, NOT_OFFERED, OptionalParts, Verdict
+from raftkit.contract import SAVING, SNAPSHOTS, Edition, Location
+from raftkit.contract.languages import Ability
+from raftkit.errors import ContractError, RunFailed
+from raftkit.model import NO_SAVING, NO_SNAPSHOTS, NOT_OFFERED, Clock, OptionalParts, RunMode, Verdict
 from raftkit.suite import Test
 
 
@@ -84,3 +85,74 @@ def refuse_unless_offered(parts: OptionalParts, test: Test) -> None:
             advice="docs/contract.md describes the optional parts of the contract",
             verdict=Verdict.NOT_APPLICABLE,
         )
+
+
+def refuse_mode(location: Location, mode: RunMode, *, debugged: bool = False) -> None:
+    """Refuse ways to run that an implementation's language does not allow.
+
+    Raises:
+        ContractError: It is one of them.
+    """
+    language = location.language
+
+    def refusal(how: str, wanted: str, advice: str) -> ContractError:
+        where = str(location.path.parent if language.is_package else location.path)
+        summary = f"{language.title} cannot be run with {how}"
+        return ContractError(summary, where=where, found=how, wanted=wanted, advice=advice)
+
+    in_gotest = "use `raftkit gotest --race` to find data races in a Go lab" if language.is_package else ""
+    for how, is_asked, ability, advice in (
+        ("--race", mode.race, Ability.RACES, in_gotest),
+        ("--preempt", mode.preempt, Ability.INLINE, ""),
+        ("a debugger", debugged, Ability.INLINE, ""),
+    ):
+        if is_asked and ability not in language.can:
+            raise refusal(how, f"an implementation in Python, or a run without {how}", advice)
+    if mode.clock is not Clock.REAL:
+        return
+    if Ability.REAL_CLOCK not in language.can:
+        advice = "do not use --clock real: only Go labs can run in real time"
+        raise refusal("--clock real", "a Go lab, or a run without --clock real", advice)
+    if mode.clock_factor != 1:
+        raise refusal("--clock real and --clock-factor", "one of them", "only virtual time can run faster")
+    if mode.apart:
+        advice = "with --apart, servers run one after another, which is not possible in real time"
+        raise refusal("--clock real and --apart", "one of them", advice)
+
+
+def impossible_faults(location: Location, mode: RunMode) -> frozenset[str]:
+    """Steps of suites that an implementation cannot have: those that strike goroutines of one process alone."""
+    if not location.language.is_package:
+        return frozenset()
+    return frozenset({"clock"} if mode.apart else {"clock", "freeze"})
+
+
+def refuse_faults(location: Location, mode: RunMode, test: Test) -> None:
+    """End a test, before it begins, that asks for what the implementation cannot have.
+
+    Raises:
+        RunFailed: It has one; this does not count against the implementation.
+    """
+    if test.timeouts is not None and Ability.INLINE not in location.language.can:
+        raise RunFailed.of(
+            "OnlyForPython",
+            "this test sets which server times out first, but this works only for Python",
+            expected="a test without `timeouts`",
+            observed="nothing has run; this says nothing about the implementation",
+            advice="use raftkit chaos: its tests work for every language",
+            verdict=Verdict.ERROR,
+        )
+    if not (found := sorted(impossible_faults(location, mode) & test.step_names)):
+        return
+    raise RunFailed.of(
+        "NotForGo",
+        "this test pauses a server; for a Go lab, that needs --apart"
+        if found == ["freeze"]
+        else f"raftkit cannot cause a fault of this test in a Go lab: {', '.join(found)}",
+        expected="a test without that fault",
+        observed="nothing has run; this says nothing about the implementation",
+        advice="add --apart: then each server has its own process, and raftkit can pause it"
+        if found == ["freeze"]
+        else "docs/go.md lists the faults that work for Go",
+        verdict=Verdict.NOT_APPLICABLE,
+    )

@@ -1,70 +1,70 @@
 """Where the servers of a test live: in this process, in locked ones or in Go's, together or apart."""
 
-import os
 from collections.abc import Callable
-from dataclasses import replace
 from functools import partial
 from random import Random
 from typing import TYPE_CHECKING, cast
 
-from raftkit.contract import Location
+from raftkit.contract import locate, missing_parts
+from raftkit.contract.languages import GO, PYTHON, Ability
 from raftkit.runner import progress
-from raftkit.runner.go_lab import go_worlds, refuse_mode
-from raftkit.runner.isolation import SharedWatchdog, hidden_from, isolated_worlds
+from raftkit.runner.go_lab import check_go, go_worlds
+from raftkit.runner.isolation import check_isolated, hidden_from, hidden_with_runs, shared_limits
+from raftkit.runner.left_out import refuse_mode
 from raftkit.runner.request import RunRequest
 from raftkit.runner.secret_seeds import seed_for_servers
 from raftkit.suite import Test
 from raftkit.worlds import PerServerWorld, SingleServerWorld, World
 from raftkit.worlds.faster_clocks import FasterClocks
-from raftkit.worlds.inline import InlineWorld
+from raftkit.worlds.go import build_progress
+from raftkit.worlds.inline import InlineWorld, check_implementation
 from raftkit.worlds.program import LockedProgram, ProgramProcess, ProgramWorld
-from raftkit.worlds.sandbox import startup_progress
+from raftkit.worlds.sandbox import SandboxProcess, SandboxWorld, spawn_request_for
 
 if TYPE_CHECKING:
     from raftkit.runner.debugger import DebuggedServers, TimeDebugger
 
 SEED_BITS = 32
 """So many fit into a number of any language."""
+_MakeWorld = Callable[[str], SingleServerWorld]
+"""Takes a seed."""
 
 
 def make_world(request: RunRequest, test: Test, seed: str, debugger: "TimeDebugger | None") -> World:
     """Where the servers live: here, in locked processes, in Go's or in programs; in one world or each in its own."""
-    location = request.location
-    schedule = test.schedule_in(request.mode.schedule)
-    make: Callable[[str], SingleServerWorld]
-    refuse_mode(location, request.mode, debugged=debugger is not None)
-    if location.is_go:
-        make = go_worlds(
-            request, location, servers=test.servers if request.mode.apart else 1, schedule=schedule
-        )
-    elif location.is_program:
-        make = program_worlds(request, location, servers=test.servers)
-    elif request.mode.isolate and debugger is None:
-        make = isolated_worlds(
-            request,
-            location,
-            servers=test.servers if request.mode.apart else 1,
-            deviations=test.deviations,
-            schedule=schedule,
-        )
-    else:
-        instrument = request.mode.instrumentation
-        make = partial(
-            InlineWorld,
-            location,
-            instrument=instrument,
-            debugger=debugger,
-            deviations=test.deviations,
-            schedule=schedule,
-        )
+    mode, language = request.mode, request.location.language
+    refuse_mode(request.location, mode, debugged=debugger is not None)
+    schedule = test.schedule_in(mode.schedule)
+    is_apart = mode.apart or Ability.SHARED_PROCESS not in language.can
+    processes = test.servers if is_apart else 1
     world: World
-    if request.mode.apart or location.is_program:
-        world = PerServerWorld(
-            lambda server, life: make(seed_for_servers(f"{seed}/server/{server}/{life}", schedule))
-        )
-    else:
-        world = make(seed_for_servers(seed, schedule))
-    return world if request.mode.clock_factor == 1 else FasterClocks(world, request.mode.clock_factor)
+    with progress.reported_by(build_progress):  # until there is a world that moves
+        if language is PYTHON:
+            make = _python_worlds(request, processes, schedule, test.deviations, debugger)
+        else:
+            make = (go_worlds if language is GO else _program_worlds)(request, processes, schedule)
+        if is_apart:
+            world = PerServerWorld(
+                lambda server, life: make(seed_for_servers(f"{seed}/server/{server}/{life}", schedule))
+            )
+        else:
+            world = make(seed_for_servers(seed, schedule))
+    return world if mode.clock_factor == 1 else FasterClocks(world, mode.clock_factor)
+
+
+def check(implementation: str, isolate: bool) -> str:
+    """Look at an implementation's shape, and return its absolute spec.
+
+    Raises:
+        ContractError: It cannot be plugged in.
+    """
+    location = locate(implementation)
+    missing_parts(location)
+    if location.language is PYTHON:
+        return check_isolated(implementation) if isolate else check_implementation(implementation)
+    return (
+        check_go(location, isolate) if location.language is GO else location.spec
+    )  # a program must run to show it
 
 
 def debugged_servers(world: World) -> "DebuggedServers":
@@ -78,16 +78,35 @@ def debugged_servers(world: World) -> "DebuggedServers":
     )
 
 
-def program_worlds(request: RunRequest, location: Location, *, servers: int) -> Callable[[str], ProgramWorld]:
-    """What makes the world of one server; those of a test share its limits."""
-    limits = replace(request.limits, memory_bytes=request.limits.memory_bytes // servers)
-    spent: dict[int, float] = {}
-    watch = partial(SharedWatchdog, limits, spent)
+def _python_worlds(
+    request: RunRequest,
+    processes: int,
+    schedule: int,
+    deviations: int | None,
+    debugger: "TimeDebugger | None",
+) -> _MakeWorld:
+    location, instrument = request.location, request.mode.instrumentation
+    if debugger is not None or not request.mode.isolate:
+        return partial(
+            InlineWorld,
+            location,
+            instrument=instrument,
+            debugger=debugger,
+            deviations=deviations,
+            schedule=schedule,
+        )
+    limits, watch = shared_limits(request.limits, processes)
+    order = partial(
+        spawn_request_for, location, instrument=instrument, deviations=deviations, schedule=schedule
+    )
+    return lambda seed: SandboxWorld(SandboxProcess(order(seed, limits, hidden_from(request)), limits, watch))
+
+
+def _program_worlds(request: RunRequest, processes: int, schedule: int) -> _MakeWorld:
+    limits, watch = shared_limits(request.limits, processes)
     start: Callable[[], ProgramProcess | LockedProgram]
     if request.mode.isolate:
-        progress.progress = startup_progress  # until there is a world that moves
-        hidden = (*hidden_from(request), f"{os.getcwd()}/.raftkit")
-        start = partial(LockedProgram, location.path, hidden, limits, watch)
+        start = partial(LockedProgram, request.location.path, hidden_with_runs(request), limits, watch)
     else:
-        start = partial(ProgramProcess, location.path, limits, watch)
+        start = partial(ProgramProcess, request.location.path, limits, watch)
     return lambda seed: ProgramWorld(start, Random(f"{seed}/program").getrandbits(SEED_BITS))

@@ -1,18 +1,24 @@
-"""What the runner child's heartbeat thread reads of the running test.
+"""What the runner child's heartbeat thread reads of the running test."""
 
-The code that builds a test's kernel sets these functions. The child resets them when the test has ended.
-"""
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 
-from collections.abc import Callable
-
-
-def standstill() -> int:
-    """Say that nothing moves, as is true while no kernel runs."""
-    return 0
-
-
-progress: Callable[[], int] = standstill
-"""A number that grows with each scheduling step; cheap, and safe at any moment."""
+_sources: list[Callable[[], int]] = [lambda: 0]  # nothing moves until a block says how to tell
 
 harness: Callable[[], list[object]] = list
-"""The objects from which all memory of the harness can be reached."""
+"""The objects from which all memory of the harness can be reached. The child resets it when a test has ended."""
+
+
+def progress() -> int:
+    """Return a number that changes while the test moves; cheap, and safe at any moment."""
+    return _sources[-1]()
+
+
+@contextmanager
+def reported_by(source: Callable[[], int]) -> Iterator[None]:
+    """Take the progress from ``source`` while the block runs."""
+    _sources.append(source)
+    try:
+        yield
+    finally:
+        _sources.pop()

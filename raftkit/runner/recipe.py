@@ -2,7 +2,6 @@
 
 import hashlib
 import platform
-from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -10,15 +9,13 @@ from typing import Any
 import msgspec
 
 import raftkit
-from raftkit.contract import Location, go_files, go_module, locate, program_files
+from raftkit.contract import Location, go_module, locate
 from raftkit.errors import ContractError, NoSuchRun
 from raftkit.model import Limits, RunMode
 from raftkit.support.paths import RESULT_FILE
 
 SUITE_COPY = "suite.yaml"
 """The suite's text as it was, in the failure's folder."""
-MOST_FILES = 500
-"""Python files beside an implementation that are looked at."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -98,8 +95,8 @@ def implementation(named: str, spec: str) -> Implementation:
     except ContractError:
         return Implementation(named=named, spec=spec)
     files = {}
-    folder = location.roots[0] if location.is_go else location.path.parent
-    for file in [*_files(location), *tests]:
+    folder = location.roots[0]
+    for file in [*location.language.sources(location.path, folder), *tests]:
         try:
             files[str(file.relative_to(folder))] = hashlib.sha256(file.read_bytes()).hexdigest()
         except OSError:
@@ -145,26 +142,3 @@ def text_digest(path: Path) -> str:
         return hashlib.sha256(path.read_bytes()).hexdigest()
     except OSError:
         return ""
-
-
-def _files(location: Location) -> list[Path]:
-    """The implementation's file, its neighbours, and the packages among them; of a Go lab its module's."""
-    if location.is_go:
-        return go_files(location.path, location.roots[0])
-    if location.is_program:
-        return program_files(location.path)[:MOST_FILES]
-    found = dict.fromkeys([location.path, *python_files(location.path.parent)])
-    return list(found)[:MOST_FILES]
-
-
-def python_files(folder: Path) -> Iterator[Path]:
-    """Yield what an import statement may mean there: Python files, and those of packages.
-
-    Raises:
-        OSError: A folder cannot be read.
-    """
-    for entry in sorted(folder.iterdir()):
-        if entry.suffix == ".py" and entry.is_file():
-            yield entry
-        elif entry.is_dir() and (entry / "__init__.py").is_file():
-            yield from python_files(entry)

@@ -6,7 +6,7 @@ It reads the source and runs nothing of it.
 import ast
 import importlib
 from collections import defaultdict
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from operator import attrgetter
 from pathlib import Path
 
@@ -168,21 +168,40 @@ def test_an_oracle_is_in_the_file_of_its_name() -> None:
 def test_no_files_import_each_other() -> None:
     """Neither directly nor by way of others: then each can be read, and loaded, alone."""
     names = {_module(path): path for path in FILES}
-    wanted = {name: _imported_at_once(TREES[path], name, names) for name, path in names.items()}
+    assert _rings({name: _imported(TREES[path].body, name, names) for name, path in names.items()}) == {}
+
+
+def test_the_runner_has_no_ring_even_by_type_hints_or_inside_functions() -> None:
+    names = {_module(path): path for path in FILES if _room(path) == "runner"}
+    assert _rings({name: _imported(ast.walk(TREES[path]), name, names) for name, path in names.items()}) == {}
+
+
+def _rings(wanted: dict[str, set[str]]) -> dict[str, list[str]]:
     while ready := {name for name, needs in wanted.items() if not needs & wanted.keys()}:
         wanted = {name: needs for name, needs in wanted.items() if name not in ready}
-    assert {name: sorted(needs & wanted.keys()) for name, needs in wanted.items()} == {}
+    return {name: sorted(needs & wanted.keys()) for name, needs in wanted.items()}
 
 
-def _imported_at_once(tree: ast.Module, name: str, names: Collection[str]) -> set[str]:
-    """What a file imports when it is loaded: not inside functions, nor for type hints alone."""
+def _imported(nodes: Iterable[ast.AST], name: str, names: Collection[str]) -> set[str]:
     found = set()
-    for node in tree.body:
+    for node in nodes:
         if isinstance(node, ast.ImportFrom) and (node.module or "").startswith("raftkit"):
             for alias in node.names:
                 whole = f"{node.module}.{alias.name}"
                 found.add(whole if whole in names else str(node.module))
     return found - {name}
+
+
+def test_at_most_six_files_ask_for_a_particular_language() -> None:
+    """The others ask a ``Language`` what it can do, so that a new language changes few files."""
+    languages = {f"raftkit.contract.languages.{name}" for name in ("PYTHON", "GO", "PROGRAM")}
+    asking = [
+        _name(path)
+        for path, tree in TREES.items()
+        if languages & {name for name, _ in _imports(tree)}
+        or any(getattr(node, "attr", "") in ("is_go", "is_program", "is_python") for node in ast.walk(tree))
+    ]
+    assert len(asking) <= 6, asking
 
 
 def test_files_with_an_underscore_are_imported_by_their_own_room_only() -> None:

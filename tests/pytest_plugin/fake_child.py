@@ -8,7 +8,7 @@ import runpy
 
 from raftkit.errors import ContractError
 from raftkit.model import SECOND, Result, Verdict
-from raftkit.runner.child.main import main
+from raftkit.runner.child.main import load_harness, main
 
 
 def run_case(request, *, on_log):
@@ -36,7 +36,9 @@ def run_case(request, *, on_log):
     return Result(**{**base, **fields})
 
 
-def check(implementation):
+def check(implementation, isolate):
+    if isolate:
+        return load_harness()[1](implementation, isolate)
     module = runpy.run_path(implementation)
     if "behave" not in module:
         raise ContractError(

@@ -98,7 +98,7 @@ def test_the_python_stack_shows_the_line_where_it_hung_or_died(
 
 
 def test_a_test_that_moves_but_burns_too_much_cpu_times_out(child: RunnerClient, tmp_path: Path) -> None:
-    moving = "from raftkit.runner import progress; progress.progress = time.perf_counter_ns\n"
+    moving = "from raftkit.runner import progress; moves = progress.reported_by(time.perf_counter_ns); moves.__enter__()\n"
     limits = Limits(idle_seconds=60.0, cpu_seconds=0.6)
     result = child.run(request(tmp_path, moving + "    while True: pass", limits=limits), ABOUT)
 
@@ -108,7 +108,7 @@ def test_a_test_that_moves_but_burns_too_much_cpu_times_out(child: RunnerClient,
 
 
 def test_a_test_that_moves_may_take_longer_than_the_idle_limit(child: RunnerClient, tmp_path: Path) -> None:
-    moving = "from raftkit.runner import progress; progress.progress = time.perf_counter_ns\n"
+    moving = "from raftkit.runner import progress; moves = progress.reported_by(time.perf_counter_ns); moves.__enter__()\n"
     limits = Limits(idle_seconds=2.0)
     result = child.run(request(tmp_path, moving + "    time.sleep(3)", limits=limits), ABOUT)
 
@@ -131,7 +131,7 @@ def test_an_implementation_of_the_wrong_shape_is_refused_and_the_child_lives_on(
 def test_a_module_that_never_finishes_loading_is_a_contract_error(
     child: RunnerClient, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("raftkit.runner.child.abnormal_result.CHECK_LIMITS", LIMITS)
+    monkeypatch.setattr("raftkit.runner.child.client.CHECK_LIMITS", LIMITS)
     path = tmp_path / "endless.py"
     path.write_text("while True: pass\n")
 

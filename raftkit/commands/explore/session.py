@@ -12,6 +12,7 @@ from raftkit.commands.explore.bounds import Bounds
 from raftkit.commands.explore.search import BrokenRun, Exploration
 from raftkit.commands.shrink.suite_tree import suite_text
 from raftkit.contract import locate, title_of
+from raftkit.contract.languages import Ability
 from raftkit.errors import ContractError, RaftkitError
 from raftkit.explain.server_names import short_headline
 from raftkit.model import Limits, Result, RunMode
@@ -60,7 +61,7 @@ def run_explore(options: ExploreOptions) -> int:
     """
     named = name_of_raft(options.implementation, "explore")
     location = locate(named, impls=impls_dir())
-    if location.is_go or location.is_program:
+    if Ability.INLINE not in location.language.can:
         raise RaftkitError(
             "raftkit explore works only for Python, because it must choose which server times out first. "
             "For a Go lab or another language, use raftkit chaos."

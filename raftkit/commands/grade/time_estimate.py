@@ -51,7 +51,7 @@ def estimate_lines(
     whole = sum(cost * len(test.seeds) for cost, test in zip(costs, rubric.tests, strict=True))
     claimable = sum(cost * len(seeds) for cost, seeds in zip(costs, claimable_seeds(rubric), strict=True))
     seconds = len(runnable) * whole * usual
-    saved = sum(one.is_python for one in runnable) * claimable * (usual - claim - share * usual)
+    saved = sum(one.can_claim for one in runnable) * claimable * (usual - claim - share * usual)
     yield (
         f"estimated time for {pluralize(len(runnable), 'submission')} on this machine, {jobs} at a time, "
         "from runs of the reference Raft:"

@@ -5,6 +5,7 @@ from contextlib import suppress
 from dataclasses import replace
 
 from raftkit.contract import edition_of, locate
+from raftkit.contract.languages import Ability
 from raftkit.errors import RaftkitError
 from raftkit.report.reported_result import A_WHILE, next_line
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
@@ -13,6 +14,7 @@ from raftkit.runs.past.test_names import run_names
 from raftkit.suite import find_tests, suites_dir
 
 LEAST_SEEDS = 100
+"""After 3 seeds, "ten times as many" would still miss most bugs that show in one run of 50."""
 
 
 def next_step(spec: BatchSpec, runs: int) -> str:
@@ -26,19 +28,19 @@ def next_step(spec: BatchSpec, runs: int) -> str:
         last_part = "2D" if edition_of(location).has_snapshots else "2C"
     except RaftkitError:
         return ""
-    is_python = not (location.is_go or location.is_program)
+    can = location.language.can
     impl = ["--impl", version.named]
     same = [*impl, *run_options(spec.limits, mode)]
     more_seeds = ["-n", str(max(LEAST_SEEDS, 10 * runs // len(spec.tests)))]
     if chaos is not None:
         is_restricted = chaos.service or chaos.nemeses or chaos.without
-        if is_python and not is_restricted and not mode.isolate and mode.clock_factor == 1:
+        if Ability.INLINE in can and not is_restricted and not mode.isolate and mode.clock_factor == 1:
             return next_line("a fault at each message", ["explore", *impl])
         return next_line("more scenarios", ["chaos", *chaos.arguments(), *same, *more_seeds])
     if any(test.part == last_part for test in spec.tests):
         return next_line("random faults", ["chaos", *same, *A_WHILE])
     names = _names(spec.tests)
-    if is_python and not mode.race:
+    if Ability.RACES in can and not mode.race:
         with_races = run_options(spec.limits, replace(mode, race=True))
         return next_line("data races", ["stress", *names, *impl, *with_races, *A_WHILE])
     return next_line("more seeds", ["stress", *names, *same, *more_seeds])

@@ -154,7 +154,7 @@ def _planned_tests(tests: list[Test], version: Implementation) -> tuple[PlannedT
 
 def _possible(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> ChaosOptions:
     """Leave out the faults and services that the implementation does not support, and add its optional parts."""
-    from raftkit.runner.go_lab import impossible_faults
+    from raftkit.runner.left_out import impossible_faults
 
     location = locate(version.spec)
     edition = edition_of(location)

@@ -10,6 +10,7 @@ from raftkit.commands.when_decided.continuations import Continuations, TooExpens
 from raftkit.commands.when_decided.key_events import key_events
 from raftkit.commands.when_decided.search import SAMPLE, search
 from raftkit.contract import locate
+from raftkit.contract.languages import Ability
 from raftkit.errors import NoSuchRun, RaftkitError
 from raftkit.model import Verdict
 from raftkit.report.decided import DECIDED_FILE, Decided
@@ -42,10 +43,10 @@ def plan_search(run: SavedRun, *, named: str = "", spec: str = "", unlocked: boo
         raise NoSuchRun(
             f"--when-decided needs a test that failed, but {request.test} has the verdict {plan.kept.verdict}"
         )
-    if location.is_go or location.is_program:
+    if Ability.INLINE not in location.language.can:
         raise NoSuchRun(
             "--when-decided works only for a Raft in Python: raftkit cannot change the random numbers of "
-            f"{'a Go lab' if location.is_go else 'a program'} during a run",
+            f"{location.language.title} during a run",
             advice="`raftkit shrink` shows which parts of the test the failure needs",
         )
     if request.mode.isolate and not unlocked:

@@ -3,7 +3,7 @@
 import time
 from dataclasses import dataclass, replace
 
-from raftkit.model import Failure, FailureLocation, Limits, Result, Verdict
+from raftkit.model import Failure, FailureLocation, Result, Verdict
 from raftkit.runner.child.last_events import LastEvents
 from raftkit.runner.child.process import Process
 from raftkit.runner.child.watchdog import LimitHit, harness_limits
@@ -13,9 +13,6 @@ from raftkit.support.processes.abnormal_exit import advice_for_death, killed, li
 from raftkit.support.processes.crash_output import titled_sections
 from raftkit.support.processes.stacks import python_stacks
 from raftkit.support.text import describe_exit_code
-
-CHECK_LIMITS = Limits(cpu_seconds=20.0, idle_seconds=10.0)
-"""For loading an implementation, which runs its module's own statements."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

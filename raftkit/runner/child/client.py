@@ -32,7 +32,7 @@ from raftkit.runner.child.messages import (
     WatchCommand,
 )
 from raftkit.runner.child.process import GOODBYE_SECONDS, Process, can_copy
-from raftkit.runner.child.watchdog import LimitHit, Watchdog, harness_limits
+from raftkit.runner.child.watchdog import CHECK_LIMITS, LimitHit, Watchdog, harness_limits
 from raftkit.runner.first_blame import with_first_blame
 from raftkit.runner.request import LogEvent, RunRequest
 from raftkit.runner.watch_limits import (
@@ -128,9 +128,7 @@ class RunnerClient:
             ContractError: It cannot be plugged in.
         """
         about = abnormal_result.RunInfo(part="", title="", servers=0)
-        request = RunRequest(
-            suite="", test="", implementation=implementation, seed=0, limits=abnormal_result.CHECK_LIMITS
-        )
+        request = RunRequest(suite="", test="", implementation=implementation, seed=0, limits=CHECK_LIMITS)
         answer = self._ask(CheckCommand(implementation, isolate), request, about, None)
         if isinstance(answer, CheckPassed):
             return answer.implementation

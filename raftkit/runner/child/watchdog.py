@@ -12,6 +12,8 @@ from enum import Enum
 from raftkit.model import Limits
 from raftkit.support.processes.stats import ProcessSample
 
+CHECK_LIMITS = Limits(cpu_seconds=20.0, idle_seconds=10.0)
+"""For loading an implementation, which runs its module's own statements."""
 BURNING_SHARE = 0.5
 """Of the idle limit, spent as CPU: from here on the child was busy, not starved."""
 ASLEEP_LOOKS = 5

@@ -2,16 +2,14 @@
 
 import pickle
 from dataclasses import replace
-from functools import partial
 
 from raftkit.contract import locate
 from raftkit.errors import RunFailed
 from raftkit.model import Result, Verdict
 from raftkit.runner import progress
-from raftkit.runner.child.watchdog import Watchdog
 from raftkit.runner.claims.messages import Answer, ClaimOrder, LessonMissing, NotPassed, Passed, read_answer
 from raftkit.runner.find_test import find_test
-from raftkit.runner.isolation import hidden_from
+from raftkit.runner.isolation import hidden_from, shared_limits
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import Test
@@ -53,21 +51,19 @@ def claim_run(request: RunRequest) -> Result:
 
 def _ask(request: RunRequest, test: Test, lessons: Lessons) -> Answer:
     shares = test.servers if request.mode.apart else 1  # no more than one server may use in the usual way
-    limits = replace(
-        request.limits,
-        cpu_seconds=CPU_SHARE * request.limits.cpu_seconds,
-        memory_bytes=request.limits.memory_bytes // shares,
+    limits, watch = shared_limits(
+        replace(request.limits, cpu_seconds=CPU_SHARE * request.limits.cpu_seconds), shares
     )
     location, instrument = locate(request.implementation), request.mode.instrumentation
     order = spawn_request_for(location, "", limits, hidden_from(request), instrument=instrument)
     inside = replace(request, trace_file="", mode=replace(request.mode, isolate=False))
     question = Payload(pickle.dumps(ClaimOrder(inside, test, lessons.detached())))
-    progress.progress = startup_progress
-    process = _WholeRunProcess(order, limits, partial(Watchdog, limits), zygote_for(ZYGOTE))
-    progress.progress = lambda: process.progress + startup_progress()
-    try:
-        return read_answer(process.ask(question, (Payload,)).data)
-    except RunFailed:
-        return NotPassed()
-    finally:
-        process.end()
+    with progress.reported_by(startup_progress):
+        process = _WholeRunProcess(order, limits, watch, zygote_for(ZYGOTE))
+    with progress.reported_by(lambda: process.progress + startup_progress()):
+        try:
+            return read_answer(process.ask(question, (Payload,)).data)
+        except RunFailed:
+            return NotPassed()
+        finally:
+            process.end()

@@ -18,7 +18,7 @@ from raftkit.worlds.sandbox import Payload, SpawnRequest, child, forbid_processe
 def serve(order: SpawnRequest, link: ChildPipe) -> None:
     """Make one run, and answer."""
     gc.disable()
-    child.start_pulse(lambda: progress.progress(), link)
+    child.start_pulse(progress.progress, link)
     forbid_processes()
     assignment = pickle.loads(link.receive().data)
     link.send(Payload(msgspec.json.encode(_run(assignment))))

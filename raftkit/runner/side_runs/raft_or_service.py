@@ -11,10 +11,11 @@ from dataclasses import replace
 from math import comb
 
 from raftkit.errors import ContractError
-from raftkit.explain.failure import explain, follows_service, result_in_go
+from raftkit.explain.failure import explain, follows_service
 from raftkit.explain.service import BEYOND_RAFT
 from raftkit.model import Basis, Blame, Failure, Layer, Result, Verdict
 from raftkit.runner.first_blame import breaks_raft
+from raftkit.runner.go_lab import in_own_words
 from raftkit.runner.request import RunRequest
 from raftkit.support.text import pluralize
 from raftkit.trace import TraceError, read_trace
@@ -54,8 +55,7 @@ def with_final_blame(
         with suppress(TraceError):
             advice = "" if first.layer is Layer.RAFT else blamed.advice  # it was about Raft
             blamed = explain(replace(blamed, advice=advice), list(read_trace(result.trace_file)))
-    result = replace(result, failure=blamed)
-    return result_in_go(result) if request.location.is_go else result
+    return in_own_words(replace(result, failure=blamed), request.location)
 
 
 class _BudgetSpent(Exception):

@@ -131,8 +131,7 @@ class RecordingParts:
 
 def _is_own_file(name: str, location: Location) -> bool:
     """Whether a name leads to a source file in the implementation's folders. The file is not opened."""
-    folder = location.roots[0] if location.is_go else location.path.parent
-    path = os.path.normpath(os.path.join(folder, name))
+    path = os.path.normpath(os.path.join(location.roots[0], name))
     is_source = name.endswith(location.path.suffix) and name.isprintable() and not os.path.isabs(name)
     return (
         is_source and is_implementation_file(path, tuple(map(str, location.roots))) and os.path.isfile(path)

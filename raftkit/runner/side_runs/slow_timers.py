@@ -5,12 +5,10 @@ apart. The first measures the timeouts, and the second repeats the test with clo
 """
 
 from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import replace
 
-from raftkit.errors import RunFailed
 from raftkit.model import LARGEST_CLOCK_FACTOR, MS, SECOND, Clock, Failure, Result, RunMode
-from raftkit.runner.assemble import assemble_side_run
+from raftkit.runner.assemble import assemble_side_run, run_unjudged
 from raftkit.runner.recipe import implementation
 from raftkit.runner.request import RunRequest
 from raftkit.suite import Test
@@ -86,9 +84,5 @@ def _first_requests(request: RunRequest, test: Test) -> list[int]:
     trace.subscribe(note, RpcSent)
     test = replace(test, servers=SERVERS, deviations=None, service="plain")
     cluster = assemble_side_run(request, test, SEED, trace).cluster
-    try:
-        with suppress(RunFailed, MemoryError):  # this run is not judged
-            cluster.simulation.run(main, limit_ns=LONGEST_NS)
-    finally:
-        cluster.simulation.close()
+    run_unjudged(cluster.simulation, main, LONGEST_NS)
     return list(first.values())

@@ -4,11 +4,11 @@ import time
 from contextlib import suppress
 from dataclasses import replace
 
-from raftkit.explain.failure import result_in_go
 from raftkit.explain.watched.blame import blame
 from raftkit.explain.watched.states import write_states
 from raftkit.model import Result
 from raftkit.runner import progress
+from raftkit.runner.go_lab import in_own_words
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
 from raftkit.runner.side_runs.watched_run import record
@@ -30,9 +30,8 @@ def watch_failure(request: RunRequest, result: Result) -> Result:
         return result
     if again.trace_digest != result.trace_digest:
         return again
-    progress.progress = time.monotonic_ns  # a slow explanation must not look like a hang
-    failure, states = blame(result.failure, list(read_trace(result.trace_file)), recording)
-    with suppress(OSError):
-        write_states(result.trace_file, states)
-    watched = replace(result, failure=failure)
-    return result_in_go(watched) if request.location.is_go else watched
+    with progress.reported_by(time.monotonic_ns):  # a slow explanation must not look like a hang
+        failure, states = blame(result.failure, list(read_trace(result.trace_file)), recording)
+        with suppress(OSError):
+            write_states(result.trace_file, states)
+    return in_own_words(replace(result, failure=failure), request.location)

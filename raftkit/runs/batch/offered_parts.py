@@ -5,19 +5,23 @@ from contextlib import closing, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from raftkit.contract import go_parts, locate
+from raftkit.contract import locate
+from raftkit.contract.languages import Ability
 from raftkit.errors import ContractError
 from raftkit.model import MEMBERS, READS, OptionalParts, RunMode
-from raftkit.runner.child.abnormal_result import CHECK_LIMITS, RunInfo
+from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.child.watchdog import CHECK_LIMITS
 from raftkit.runner.request import RunRequest
 from raftkit.runs.batch.source_changes import used_files
 from raftkit.runs.batch.subjects import load_implementation
 from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.trace import PartsDeclared, read_trace
 
-_IN_PYTHON = re.compile(rb"\b(?:read_index|change_members|begin_read|begin_change)\b")
-_IN_PROGRAM = re.compile(rb"parts")
+_METHODS = re.compile(rb"\b(?:read_index|change_members|begin_read|begin_change)\b")
+"""``def read_index(self)``: a class or an adapter cannot have an optional part without one of these names."""
+_DECLARATION = re.compile(rb"parts")
+"""``parts: ["reads"]``: a program must write this key of the protocol to declare any."""
 _ONLY_START = "{part: parts, tests: {TestParts: {servers: 1, needs: [reads], steps: [sleep: 1ms]}}}"
 
 
@@ -29,10 +33,10 @@ def offered_parts(implementation: str, mode: RunMode) -> OptionalParts:
     with suppress(ContractError, OSError):
         version = load_implementation(implementation)
         location = locate(version.spec)
-        if location.is_go:
-            return go_parts(location.path)
-        words = _IN_PROGRAM if location.is_program else _IN_PYTHON
-        names = version.files if location.is_program else used_files(version)
+        if (read_parts := location.language.read_parts) is not None:
+            return read_parts(location.path)
+        is_inline = Ability.INLINE in location.language.can
+        words, names = (_METHODS, used_files(version)) if is_inline else (_DECLARATION, set(version.files))
         if any(words.search((location.path.parent / name).read_bytes()) for name in names):
             return _ask_a_server(version.spec, mode)
     return OptionalParts()

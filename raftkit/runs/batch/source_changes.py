@@ -8,6 +8,7 @@ from raftkit.errors import ContractError
 from raftkit.runner.recipe import Implementation
 
 _IMPORT = re.compile(r"^\s*(?:from\s+([\w.]+)\s+import\b(.*)|import\s+(.*))$", re.MULTILINE)
+"""``from raft.log import Entry``, or ``import log``. Not parsed: a file that has a syntax error still imports."""
 
 
 def changed_files(version: Implementation) -> list[str]:
@@ -36,7 +37,7 @@ def used_files(version: Implementation) -> set[str]:
     except ContractError:  # it has been removed or broken since
         return set(names)
     own = {location.path, location.raft.path, (location.service.code if location.service else location).path}
-    if location.is_go:
+    if location.language.is_package:
         root = location.roots[0]
         return {name for name in names if any((root / name).is_relative_to(file.parent) for file in own)}
     waiting = [name for name in names if folder / name in own]

@@ -11,6 +11,7 @@ from pathlib import Path
 from types import ModuleType
 
 from raftkit.contract import ADAPTER, Location, check_interface, check_service, find_class, locate
+from raftkit.contract.languages import Ability
 from raftkit.errors import ContractError, Refusal
 from raftkit.model import SECOND, Verdict, seconds
 from raftkit.simulator import Refused, Task
@@ -189,11 +190,11 @@ def _no_packages_below(path: Path, name: str) -> list[Path]:
 
 
 def _check_text(location: Location) -> None:
-    if location.is_go or location.is_program:
+    if Ability.INLINE not in location.language.can:
         raise ContractError(
             "only an implementation in Python can be run in this process",
             where=str(location.path),
-            found="a Go lab" if location.is_go else "a program",
+            found=location.language.title,
             wanted="raftkit test, stress or replay, without a debugger",
         )
     try:

@@ -17,7 +17,7 @@ from raftkit.contract import locate
 from raftkit.errors import RunFailed
 from raftkit.model import MS, Limits, RunMode
 from raftkit.model.exit_codes import Exit
-from raftkit.runner.go_lab import impossible_faults, refuse_faults
+from raftkit.runner.left_out import impossible_faults, refuse_faults
 from raftkit.runner.request import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import load_suite

@@ -89,24 +89,28 @@ def test_an_implementation_may_load_slowly(tmp_path, monkeypatch):
     """The process that waits for it makes progress, so that its own watchdog does not end it as hung."""
     from raftkit.runner import isolation, progress
 
-    monkeypatch.setattr(progress, "progress", progress.standstill)
+    seen, look = [], isolation.CheckWatchdog.look
+    monkeypatch.setattr(
+        isolation.CheckWatchdog, "look", lambda *args: seen.append(progress.progress()) or look(*args)
+    )
     before = isolation.CheckWatchdog.looks
     path = tmp_path / "raft.py"
     path.write_text("sum(range(20_000_000))\n" + REFERENCE.read_text())
     assert isolation.check_isolated(str(path)) == str(path)
     assert isolation.CheckWatchdog.looks > before
-    assert progress.progress() >= isolation.CheckWatchdog.looks
+    assert len(set(seen)) == len(seen)
+    assert seen[-1] >= isolation.CheckWatchdog.looks - 1
+    assert progress.progress() == 0
 
 
 @pytest.mark.parametrize("verdict", [Verdict.ERROR, Verdict.BUSY])
 def test_only_a_fault_of_the_implementation_refuses_it(monkeypatch, verdict):
     """A machine without time for it says nothing about it."""
-    from raftkit.runner import isolation, progress
+    from raftkit.runner import isolation
 
     def fail(*_):
         raise RunFailed.of("Starved", "no processor time", verdict=verdict)
 
-    monkeypatch.setattr(progress, "progress", progress.standstill)
     monkeypatch.setattr(isolation, "check_in_process", fail)
     if verdict is Verdict.ERROR:
         assert isolation.check_isolated("raft.py") == "raft.py"

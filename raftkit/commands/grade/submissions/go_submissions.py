@@ -17,7 +17,7 @@ def with_go_checked(prepared: UnpackedSubmission, *, trust_go: bool) -> Unpacked
     Raises:
         ContractError: Go labs are trusted, and there is no Go to build them.
     """
-    if not prepared.is_go:
+    if not prepared.implementation.endswith(".go"):
         return prepared
     try:
         find_toolchain()

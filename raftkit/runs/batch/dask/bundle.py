@@ -7,9 +7,9 @@ from pathlib import Path, PurePosixPath
 
 import msgspec
 
-from raftkit.contract import go_files, locate
+from raftkit.contract import locate
+from raftkit.contract.languages import python_files
 from raftkit.report.failure_layout import relative_path
-from raftkit.runner.recipe import python_files
 from raftkit.runs.batch.dask.version_check import ClusterError, EngineVersion, engine
 
 MOST_FILES = 4000
@@ -101,8 +101,8 @@ def all_files(folder: Path) -> Iterator[Path]:
 def _own_files(specs: Iterable[str], files_of: Callable[[Path], Iterator[Path]]) -> Iterator[str]:
     for spec in specs:
         location = locate(spec)
-        if location.is_go and files_of is not all_files:
-            yield from map(str, go_files(location.path, location.roots[0]))
+        if location.language.is_package and files_of is not all_files:
+            yield from map(str, location.language.sources(location.path, location.roots[0]))
             continue
         yield str(location.path)
         for root in location.roots:
