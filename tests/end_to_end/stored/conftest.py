@@ -8,10 +8,9 @@ import pytest
 from raftkit_command import run_raftkit
 
 from raftkit.cli.commands import run
+from raftkit.suite import suites_dir
 
 collect_ignore = ["v1", "v2", "v3"]  # their suites are data
-PLACE = b"@LAB@"
-"""Stands in the data for the folder's path."""
 
 Command = Callable[..., str]
 
@@ -28,8 +27,9 @@ def lab(release: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     folder = tmp_path / "lab"
     shutil.copytree(Path(__file__).parent / release / "lab", folder, symlinks=True)
     for file in folder.rglob("*"):
-        if file.is_file() and PLACE in (data := file.read_bytes()):
-            file.write_bytes(data.replace(PLACE, bytes(folder)))
+        for name, path in ((b"@LAB@", folder), (b"@SUITES@", suites_dir())):  # these stand for paths
+            if file.is_file() and name in (data := file.read_bytes()):
+                file.write_bytes(data.replace(name, bytes(path)))
     (folder / ".raftkit").mkdir()
     for name in ("runs", "explore"):  # git ignores .raftkit
         if (folder / name).exists():

@@ -1,0 +1,3 @@
+title: A small class
+seeds: 1..6
+parts: {TestBasicAgree2B: 20}
