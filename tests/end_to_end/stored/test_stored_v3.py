@@ -51,8 +51,8 @@ def words(text: str) -> str:
 
 def test_all_runs_are_listed(said: Command) -> None:
     listed = said("runs", "list").splitlines()[1:]
-    assert [line.split()[4:6] for line in listed] == [["FAIL", "0/1"]] * 3
-    assert all(name in line for name, line in zip((SERVICE, GO, PYTHON), listed, strict=True))
+    for name, line in zip((SERVICE, GO, PYTHON), listed, strict=True):
+        assert {"FAIL", "0/1", f"{name}:"} <= set(line.split())
 
 
 @pytest.mark.parametrize(
