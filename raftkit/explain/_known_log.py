@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from raftkit.explain._history import Call, Handling, RunHistory
+from raftkit.explain.history import Call, Handling, RunHistory
 from raftkit.trace import Event, RpcDelivered, RpcSent, ServerCrashed, SnapshotApplied, SnapshotTaken, Started
 from raftkit.trace.messages import conflict_hints, field, is_pre_vote, number
 

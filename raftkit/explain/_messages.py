@@ -1,7 +1,7 @@
 """Events in a few words. Each text is made from the event itself."""
 
-from raftkit.explain._cause import at
-from raftkit.explain._history import Call, Handling, RunHistory
+from raftkit.explain.cause import at
+from raftkit.explain.history import Call, Handling, RunHistory
 from raftkit.support.text import listed, short_repr
 from raftkit.trace import (
     Applied,

@@ -1,8 +1,8 @@
 """What a failure is about: an index, a term, and the events by which it shows."""
 
-from raftkit.explain._cause import FailureContext
-from raftkit.explain._history import RunHistory
-from raftkit.explain.from_trace._votes import first_claims
+from raftkit.explain.cause import FailureContext
+from raftkit.explain.from_trace.votes import first_claims
+from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._standstill import DEEDS
 from raftkit.model import US, Failure
 from raftkit.model.failure_kinds import Trait, has_trait

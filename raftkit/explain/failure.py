@@ -1,22 +1,21 @@
-"""Explains a failure from its trace: the rule, the cause, how it came about, and what to look at first.
+"""The two ways to explain a failure.
 
-``_history`` pairs the events. The finders in ``causes/`` propose causes, ``_finders`` says which are asked for a
-kind of failure, and ``_cause`` checks each proposal against the trace. ``moments/`` tells what led to the failure.
-``service/`` does both for a key/value service.
+``from_trace`` runs for every failure. ``from_watched_run`` follows if the run can be watched, and a wrong step that it
+finds replaces the cause from the trace.
 """
 
 from collections.abc import Sequence
 from dataclasses import replace
 from heapq import merge
 
-from raftkit.explain._cause import Cause, FailureContext, at
-from raftkit.explain._finders import find_cause
-from raftkit.explain._go_words import go_text, result_in_go
-from raftkit.explain._history import RunHistory
 from raftkit.explain._messages import duplicate_text
 from raftkit.explain._subject import context_of
-from raftkit.explain.from_trace._elections import has_long_pause, is_refused_everywhere
-from raftkit.explain.from_trace._votes import vote_of_copy
+from raftkit.explain.by_kind import find_cause
+from raftkit.explain.cause import Cause, FailureContext, at
+from raftkit.explain.from_trace.elections import has_long_pause, is_refused_everywhere
+from raftkit.explain.from_trace.votes import vote_of_copy
+from raftkit.explain.go_words import go_text, result_in_go
+from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._causal_chain import causal_chain
 from raftkit.explain.moments._elections import last_elections
 from raftkit.explain.moments._key_events import key_lines, with_requests
@@ -31,14 +30,23 @@ from raftkit.explain.moments._standstill import standstill
 from raftkit.explain.moments._traffic import busiest, followers
 from raftkit.explain.server_names import with_clerks
 from raftkit.explain.service import follow
+from raftkit.explain.watched.blame import first_finding
+from raftkit.explain.watched.breaches import Breach
+from raftkit.explain.watched.history import History
+from raftkit.explain.watched.life import Place, TraceMark
+from raftkit.explain.watched.lines import code_of
+from raftkit.explain.watched.own_step import own_step
+from raftkit.explain.watched.records import Recording
+from raftkit.explain.watched.server_states import states_of
+from raftkit.explain.watched.states import ServerState
 from raftkit.model import BareCause, Explanation, ExplanationStep, Failure, Layer
 from raftkit.model.failure_kinds import Trait, has_trait, is_overdue, rule_of
 from raftkit.trace import Event
 
-__all__ = ["explain", "follows_service", "go_text", "lacks_candidates", "result_in_go"]
+__all__ = ["follows_service", "from_trace", "from_watched_run", "go_text", "lacks_candidates", "result_in_go"]
 
 
-def explain(failure: Failure, events: Sequence[Event]) -> Failure:
+def from_trace(failure: Failure, events: Sequence[Event]) -> Failure:
     """Return a failure with its explanation, from the events of its run, and with the advice that fits its cause.
 
     Its kind stays. Its summary begins with what went wrong, where the check has seen only that nothing happens.
@@ -78,6 +86,44 @@ def explain(failure: Failure, events: Sequence[Event]) -> Failure:
         details="\n".join(filter(None, (cause.thread, failure.details))),
         explanation=explanation,
     )
+
+
+def from_watched_run(
+    failure: Failure, events: Sequence[Event], recording: Recording
+) -> tuple[Failure, list[ServerState]]:
+    """Return the failure with the cause and the line that a watched run shows, and the servers' states."""
+    history = History(recording, events)
+    states = states_of(history)
+    if finding := first_finding(history, failure):
+        breach, known = finding.breach, failure.explanation or Explanation(source="", rule="")
+        explanation = replace(
+            known,
+            source=breach.rule.source,
+            rule=breach.rule.text,
+            broken_by=finding.text,
+            cause=breach.name.lower(),
+            servers=(finding.at.server,),
+            look="",
+            cause_line=max(finding.step.place.line, 1),
+            key_lines=tuple(sorted({*_key_lines(history, finding.step.place), *known.evidence[-1:]})),
+            bare_cause=None,
+        )
+        code = code_of(history, finding.step, breach.about or finding.step.value)
+        is_known = (
+            breach is Breach.LOCK_HELD and failure.kind == "Deadlock"
+        )  # the world knows what it waits for
+        advice = (is_known and failure.advice) or breach.advice
+        return replace(failure, explanation=explanation, advice=advice, code=code), states
+    own = own_step(history, failure)
+    return replace(failure, code=code_of(history, own.step, own.about) if own else None), states
+
+
+def _key_lines(history: History, place: Place) -> set[int]:
+    """The lines of the trace for a step, and for the call that its thread was handling."""
+    got = place if place in place.life.received else place.life.last_received(place)
+    call = got.call if isinstance(got, TraceMark) else None
+    messages = (each for each in (*history.emitted, *history.received) if call and each.call is call)
+    return {max(place.line, 1), *(each.line for each in messages if each.at_ns <= place.at_ns)}
 
 
 def follows_service(failure: Failure) -> bool:

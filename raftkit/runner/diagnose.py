@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.errors import RunFailed
-from raftkit.explain.failure import explain, lacks_candidates
+from raftkit.explain.failure import from_trace, lacks_candidates
 from raftkit.model import (
     CHAOS,
     MISSING_PARTS,
@@ -221,7 +221,7 @@ def explained(
         return result
     with progress.reported_by(time.monotonic_ns):  # a slow explanation must not look like a hang
         events = list(read_trace(result.trace_file))
-        failure = explain(result.failure, events)
+        failure = from_trace(result.failure, events)
         if not is_debugged and lacks_candidates(failure, events):
             failure = with_slow_timers(failure, request, test, run)
     return replace(result, failure=failure)

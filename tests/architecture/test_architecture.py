@@ -331,4 +331,4 @@ def test_a_class_name_means_one_thing() -> None:
         for node in TREES[path].body:
             if isinstance(node, ast.ClassDef) and not node.name.startswith("_"):
                 files[node.name].append(_name(path))
-    assert {name for name, found in files.items() if len(found) > 1} == {"Raft", "Call"}
+    assert {name for name, found in files.items() if len(found) > 1} == {"Raft"}

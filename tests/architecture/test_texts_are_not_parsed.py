@@ -31,7 +31,7 @@ ALLOWED = {
     ("support/stored_texts.py", "details"): "the same",
     ("support/stored_texts.py", "broken_by"): "the same",
     ("trace/_events.py", "reason"): "`Kind: summary` is part of the trace's format",
-    ("explain/from_trace/_code.py", "summary"): "it looks for Python's or Go's own message",
+    ("explain/from_trace/threads.py", "summary"): "it looks for Python's or Go's own message",
 }
 
 

@@ -4,7 +4,7 @@ from typing import Any
 
 from oracles.history import History
 
-from raftkit.explain.failure import explain
+from raftkit.explain.failure import from_trace
 from raftkit.model import MS, Explanation, Failure
 from raftkit.trace import Persisted, ServerCreated, SnapshotTaken, StateRead
 
@@ -54,7 +54,7 @@ class Story(History):
         return self
 
     def explained(self, kind: str, **fields: Any) -> Failure:
-        return explain(Failure(kind=kind, summary="", **fields), self.events)
+        return from_trace(Failure(kind=kind, summary="", **fields), self.events)
 
     def cause(self, kind: str, **fields: Any) -> Explanation:
         explanation = self.explained(kind, **fields).explanation

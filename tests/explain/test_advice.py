@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from telling import MUTANTS, told
 
-from raftkit.explain.failure import explain
+from raftkit.explain.failure import from_trace
 from raftkit.model import MS, Failure
 from raftkit.model.evidence import Evidence
 from raftkit.report.reported_result import ReportedResult
@@ -50,7 +50,7 @@ def explained(
     failure = Failure(
         kind=kind, summary=summary, advice="what the check says", servers=(server,), index=index
     )
-    failure = explain(failure, [BEGAN, *events])
+    failure = from_trace(failure, [BEGAN, *events])
     assert failure.explanation is not None
     return failure.explanation.broken_by, failure.advice
 
@@ -95,7 +95,7 @@ def test_a_vote_that_is_counted_twice_is_no_majority() -> None:
     failure = Failure(
         kind="ElectedWithoutMajority", summary="server 0 leads term 1 without the votes of a majority", term=1
     )
-    explanation = explain(failure, [began, *votes, *append(5, 9, 0)]).explanation
+    explanation = from_trace(failure, [began, *votes, *append(5, 9, 0)]).explanation
     assert explanation is not None
     assert explanation.broken_by.endswith(
         "with 2 of 5 votes, its own included. The vote of S1 had arrived 2 times"
@@ -118,7 +118,7 @@ def test_a_command_that_was_never_committed_is_not_called_lost(is_applied: bool)
         evidence=Evidence(missing_commands='"x"'),
         advice="save",
     )
-    explained = explain(failure, events)
+    explained = from_trace(failure, events)
     assert explained.explanation is not None
     told = 'no server ever applied "x"'
     assert explained.explanation.broken_by == ("" if is_applied else told)

@@ -2,9 +2,9 @@
 
 import pytest
 
-from raftkit.explain._history import RunHistory
 from raftkit.explain._messages import entry_text
-from raftkit.explain.failure import explain
+from raftkit.explain.failure import from_trace
+from raftkit.explain.history import RunHistory
 from raftkit.model import MS, SECOND, Failure
 from raftkit.model.failure_kinds import KINDS
 from raftkit.model.paper_rules import CODE
@@ -20,7 +20,7 @@ def vote(call, at_ns, source, target, term):
 
 
 def told_of(failure, *events):
-    explanation = explain(failure, [BEGAN, *events]).explanation
+    explanation = from_trace(failure, [BEGAN, *events]).explanation
     assert explanation is not None
     return explanation
 
@@ -85,7 +85,7 @@ def test_an_entry_is_named_where_the_trace_shows_it(index, expected):
 )
 def test_every_kind_has_a_rule(kind):
     """Where it stands, what it says, where to look; an unknown kind is an exception of the implementation's own."""
-    failure = explain(Failure(kind=kind, summary="", servers=(1,), term=2, index=3), [BEGAN])
+    failure = from_trace(Failure(kind=kind, summary="", servers=(1,), term=2, index=3), [BEGAN])
     explanation = failure.explanation
     assert explanation.source
     assert explanation.rule.endswith(".")

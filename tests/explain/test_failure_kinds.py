@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 import raftkit
+from raftkit.explain.by_kind import BY_KIND, HARMS, WHEN_MEMBERS_CHANGE
 from raftkit.model.failure_kinds import KINDS, Trait, has_trait, rule_of
 from raftkit.model.paper_rules import CODE
 from raftkit.oracles import ORACLES
@@ -63,3 +64,8 @@ def test_an_unknown_kind_is_an_exception() -> None:
     assert rule_of("ZeroDivisionError") is CODE
     assert has_trait("ZeroDivisionError", Trait.RAISED)
     assert not has_trait("ZeroDivisionError", ~Trait.RAISED)
+
+
+def test_the_explainers_name_only_kinds_that_exist() -> None:
+    """A misspelt kind would silently lose its cause."""
+    assert {*BY_KIND, *WHEN_MEMBERS_CHANGE, *HARMS} - KINDS.keys() == set()

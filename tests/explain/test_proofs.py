@@ -5,10 +5,10 @@ import random
 import pytest
 from stories import Story, replicated
 
-from raftkit.explain._cause import Cause, no_event, no_request
-from raftkit.explain._history import RunHistory
 from raftkit.explain._known_log import log_before
-from raftkit.explain.failure import explain
+from raftkit.explain.cause import Cause, no_event, no_request
+from raftkit.explain.failure import from_trace
+from raftkit.explain.history import RunHistory
 from raftkit.model import Explanation, Failure, Result, Verdict
 from raftkit.model.failure_kinds import KINDS
 from raftkit.report.reported_result import ReportedResult
@@ -106,7 +106,7 @@ def test_any_events_with_any_kind_of_failure_are_explained(seed: int) -> None:
     for kind in KINDS:
         events = [event for event in story.events[: rng.randrange(1, 200)] if rng.random() < 0.97]
         failure = Failure(kind=kind, summary="", servers=(rng.randrange(3),), term=small(), index=small())
-        told = explain(failure, events).explanation
+        told = from_trace(failure, events).explanation
         assert told is not None
         assert all(0 < line <= len(events) for line in told.key_lines)
         assert told.cause_line in (0, *told.key_lines)

@@ -4,9 +4,9 @@ These are the fate of one index (who accepted a command there, who acknowledged 
 one term (who stood with which log, who voted and who led), and the crashes of servers that had a part in either.
 """
 
-from raftkit.explain._cause import FailureContext, at
-from raftkit.explain._history import Call, Handling
 from raftkit.explain._messages import duplicate_text, entry_text, own_log
+from raftkit.explain.cause import FailureContext, at
+from raftkit.explain.history import Call, Handling
 from raftkit.explain.moments._servers import step_of
 from raftkit.model import ExplanationStep
 from raftkit.model.failure_kinds import Trait, has_trait

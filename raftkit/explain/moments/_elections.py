@@ -1,7 +1,7 @@
 """The last elections before a leader was missed: the candidates, and their votes."""
 
-from raftkit.explain._history import RunHistory
-from raftkit.explain.from_trace._elections import candidacies, recent_since
+from raftkit.explain.from_trace.elections import candidacies, recent_since
+from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import step_of
 from raftkit.model import ExplanationStep, seconds
 

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from raftkit.explain._cause import Cause, FailureContext
-from raftkit.explain._history import RunHistory
+from raftkit.explain.cause import Cause, FailureContext
+from raftkit.explain.history import RunHistory
 from raftkit.model import MS, ExplanationStep
 from raftkit.trace import Event, RpcDelivered, TestEnded
 from raftkit.trace.causality import server_of

@@ -2,9 +2,9 @@
 
 from collections.abc import Iterable
 
-from raftkit.explain._cause import at
-from raftkit.explain._history import RunHistory
 from raftkit.explain._messages import event_text
+from raftkit.explain.cause import at
+from raftkit.explain.history import RunHistory
 from raftkit.explain.server_names import short_server_names
 from raftkit.model import Configuration, ExplanationStep
 from raftkit.support.text import listed

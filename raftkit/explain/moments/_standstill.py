@@ -1,7 +1,7 @@
 """The story of a server that stands still or broke: what it did last, and which messages it left unanswered."""
 
-from raftkit.explain._history import RunHistory
 from raftkit.explain._messages import duplicate_text, request_text
+from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import step_of
 from raftkit.model import SECOND, ExplanationStep
 from raftkit.trace import (

@@ -4,8 +4,8 @@ from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 
-from raftkit.explain._history import Call, RunHistory
 from raftkit.explain._messages import name_of
+from raftkit.explain.history import Call, RunHistory
 from raftkit.explain.moments._servers import step_of
 from raftkit.model import MS, SECOND, ExplanationStep
 from raftkit.trace import RpcFailed

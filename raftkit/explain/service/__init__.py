@@ -2,8 +2,8 @@
 
 from dataclasses import replace
 
-from raftkit.explain._cause import Cause, FailureContext, at
-from raftkit.explain._finders import NO_CAUSE, find_cause
+from raftkit.explain.by_kind import NO_CAUSE, find_cause
+from raftkit.explain.cause import Cause, FailureContext, at
 from raftkit.explain.moments._servers import step_of
 from raftkit.explain.service._operations import ClerkOperation, operations_of, reached
 from raftkit.explain.service._waiting import stuck_call

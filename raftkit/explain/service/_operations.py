@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-from raftkit.explain._cause import at
-from raftkit.explain._history import RunHistory
+from raftkit.explain.cause import at
+from raftkit.explain.history import RunHistory
 from raftkit.explain.value_text import format_value
 from raftkit.linearizability import without_padding
 from raftkit.model import ExplanationStep

@@ -2,8 +2,8 @@
 
 import re
 
-from raftkit.explain._cause import Cause, at, each_of
-from raftkit.explain._history import RunHistory
+from raftkit.explain.cause import Cause, at, each_of
+from raftkit.explain.history import RunHistory
 from raftkit.explain.service._operations import (
     ClerkOperation,
     ClerkRequest,

@@ -6,8 +6,8 @@ value that a clerk has read proves that it was executed twice.
 
 from collections.abc import Iterator, Sequence
 
-from raftkit.explain._cause import Cause, at, each_of
-from raftkit.explain._history import RunHistory
+from raftkit.explain.cause import Cause, at, each_of
+from raftkit.explain.history import RunHistory
 from raftkit.explain.service._operations import ClerkOperation, indexes_text, reached
 from raftkit.trace import Applied, Event, Restored, ServerCreated, SnapshotApplied
 

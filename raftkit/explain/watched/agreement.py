@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from raftkit.explain.watched.calls import APPEND, VOTE, Call
+from raftkit.explain.history import APPEND, VOTE, PaperCall
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER
 from raftkit.trace import Applied, Event, RpcReplied, RpcSent, ServerCreated, Started, StateRead
@@ -24,7 +24,7 @@ class FieldSample:
 
     server: int
     event: Event
-    call: Call | None
+    call: PaperCall | None
     values: Mapping[str, Any]
 
 
@@ -35,7 +35,7 @@ def role_shown(sample: FieldSample) -> str | None:
     return FOLLOWER if type(sample.event) is ServerCreated else None
 
 
-def _sent(sample: FieldSample, kinds: Iterable[object] = (APPEND,)) -> Call | None:
+def _sent(sample: FieldSample, kinds: Iterable[object] = (APPEND,)) -> PaperCall | None:
     return (
         sample.call if type(sample.event) is RpcSent and sample.call and sample.call.kind in kinds else None
     )
@@ -57,14 +57,14 @@ def vote_agrees(sample: FieldSample, value: int) -> bool | None:
     is_granted = type(event) is RpcReplied and call and call.kind is VOTE and call.verdict(event.reply)
     if call is None or not (is_granted or _sent(sample, (VOTE,))) or value < 0:
         return None
-    return value == call.sent.source
+    return value == call.source
 
 
 def commit_agrees(sample: FieldSample, value: int) -> bool | None:
     """A server applies only what it has committed, and a leader sends its commit index."""
     if type(sample.event) is Applied:
         return value >= sample.event.index - 1
-    told = (call := _sent(sample)) and number(call.sent.args, "commit")
+    told = (call := _sent(sample)) and number(call.request.args, "commit")
     return value == told if told and value else None
 
 
@@ -77,13 +77,13 @@ def applied_agrees(sample: FieldSample, value: int) -> bool | None:
 def next_agrees(sample: FieldSample, value: Mapping[int, int]) -> bool | None:
     """A leader's request begins at or before its next index."""
     call = _sent(sample)
-    return call.index <= value.get(call.sent.target, -2) <= call.last + 2 if call else None
+    return call.index <= value.get(call.target, -2) <= call.reach + 2 if call else None
 
 
 def match_agrees(sample: FieldSample, value: Mapping[int, int]) -> bool | None:
     """A match index does not lie beyond what the leader sends."""
     call = _sent(sample)
-    return 0 <= value.get(call.sent.target, -2) + 1 <= call.last + 2 if call else None
+    return 0 <= value.get(call.target, -2) + 1 <= call.reach + 2 if call else None
 
 
 def log_agrees(sample: FieldSample, log: Log | None, snapshots: Collection[int], slack: int) -> float | None:
@@ -92,7 +92,7 @@ def log_agrees(sample: FieldSample, log: Log | None, snapshots: Collection[int],
     if type(event) is Started and event.accepted:
         last = event.index
     elif call and (_sent(sample, (VOTE, APPEND)) or (call.kind is APPEND and _is_success(event, call))):
-        last = call.last
+        last = call.reach
     else:
         return None
     if log is None or slack:
@@ -100,5 +100,5 @@ def log_agrees(sample: FieldSample, log: Log | None, snapshots: Collection[int],
     return (log.last == last) * (1 if log.base <= 0 or log.base in snapshots else AGREEMENT)
 
 
-def _is_success(event: Event, call: Call) -> bool:
+def _is_success(event: Event, call: PaperCall) -> bool:
     return type(event) is RpcReplied and bool(call.verdict(event.reply))

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from operator import attrgetter
 from typing import Any, NamedTuple
 
-from raftkit.explain.watched.calls import VOTE, Call, read_calls
+from raftkit.explain.history import VOTE, PaperCall, RunHistory
 from raftkit.explain.watched.life import Life, Place, TraceMark, Writes
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.records import Recording
@@ -27,7 +27,7 @@ class Reply(NamedTuple):
 
     place: TraceMark
     request: TraceMark
-    call: Call
+    call: PaperCall
     fields: Any
     is_yes: bool
 
@@ -37,7 +37,8 @@ class History:
 
     def __init__(self, recording: Recording, events: Sequence[Event]) -> None:
         self.recording, self.events = recording, events
-        calls = read_calls(events)
+        self.trace = RunHistory(events)
+        calls = {call.request.call: call for call in self.trace.calls if isinstance(call, PaperCall)}
         self.layout = find_layout(recording, events, calls)
         self.name = self.layout.name
         self.lives = read_lives(recording, events, calls, self.layout)
@@ -55,12 +56,12 @@ class History:
         self._votes: dict[tuple[int, int], dict[int, int]] = defaultdict(dict)
         for place, _, call, _, is_granted in self.replies(VOTE):
             if is_granted:
-                self._votes[call.term, call.sent.source].setdefault(place.server, place.position)
+                self._votes[call.term, call.source].setdefault(place.server, place.position)
         replies = sum(type(each.event) is RpcReplied for each in self.emitted)
         self.reads_votes = any(self.replies(VOTE)) or replies == len([*self.replies(*MessageKind)])
         for place in self.emitted:
-            if (sent := place.sent) and sent.last > sent.index and not sent.entries:
-                sent.entries = _entries_meant(place, sent)
+            if (sent := place.sent) and sent.reach > sent.index and not sent.brought:
+                sent.brought = _entries_meant(place, sent)
         self._had: dict[tuple[int, int, int | None], int] = {}
         self._covered: dict[int, int] = defaultdict(int)
         self._committed: dict[int, tuple[int | None, int]] = {}
@@ -90,7 +91,7 @@ class History:
             if (is_yes := call.verdict(event.reply)) is not None:
                 yield Reply(place, place.request, call, event.reply, is_yes)
 
-    def answers(self, *kinds: MessageKind) -> Iterator[tuple[TraceMark, Call]]:
+    def answers(self, *kinds: MessageKind) -> Iterator[tuple[TraceMark, PaperCall]]:
         """Yield the replies that servers get to these kinds of requests, while they are still in their terms."""
         for got in self.received:
             if (call := got.answered) and call.kind in kinds and call.term == got.state.term:
@@ -142,8 +143,8 @@ class History:
         return self._committed[index][0] if index > 0 and self.is_committed(index, position) else None
 
 
-def _entries_meant(place: TraceMark, call: Call) -> dict[int, tuple[int, Any]]:
+def _entries_meant(place: TraceMark, call: PaperCall) -> dict[int, tuple[int, Any]]:
     """The first and the last entry of a request whose entries cannot be read, from its sender's log."""
     log = next((each.log for each in place.life.states_in(call.term, place.position)), None)
-    ends = call.index + 1, call.last
+    ends = call.index + 1, call.reach
     return {index: (term, None) for index in ends if log and (term := log.term_at(index)) is not None}

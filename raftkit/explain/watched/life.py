@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Any
 
-from raftkit.explain.watched.calls import Call
+from raftkit.explain.history import PaperCall
 from raftkit.explain.watched.records import Turn
 from raftkit.explain.watched.variables import Field, State
 from raftkit.model import seconds
@@ -75,16 +75,16 @@ class TraceMark(Place):
     """
 
     event: Event
-    call: Call | None
+    call: PaperCall | None
     request: "TraceMark | None" = None
 
     @property
-    def sent(self) -> Call | None:
+    def sent(self) -> PaperCall | None:
         """The call, if the server sends its request here."""
         return self.call if type(self.event) is RpcSent else None
 
     @property
-    def answered(self) -> Call | None:
+    def answered(self) -> PaperCall | None:
         """The call, if the server gets its reply here."""
         return self.call if type(self.event) is RpcAnswered else None
 
@@ -94,7 +94,9 @@ class TraceMark(Place):
         if not (isinstance(event := self.event, RpcDelivered | RpcReplied) and (call := self.call)):
             return "a request"
         sender = f"{call.kind.value} of term {call.term} from S{event.source}"
-        return f"a duplicate of the {sender} (sent at t={seconds(call.sent.at_ns)})" if event.copy else sender
+        return (
+            f"a duplicate of the {sender} (sent at t={seconds(call.request.at_ns)})" if event.copy else sender
+        )
 
 
 @dataclass(slots=True, eq=False)

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field, replace
 from functools import cache
 from typing import Any
 
+from raftkit.explain.history import PaperCall
 from raftkit.explain.watched.agreement import FieldSample
-from raftkit.explain.watched.calls import Call
 from raftkit.explain.watched.fields import FieldReading, may_be_watched
 from raftkit.explain.watched.life import Life, Place, TraceMark, Write, Writes
 from raftkit.explain.watched.log import Entries
@@ -78,7 +78,9 @@ def _value(record: Changed | EntriesChanged, old: Any, turn: Turn, servers: int)
     return (old if type(old) is Entries else Entries()).changed(record)
 
 
-def find_layout(recording: Recording, events: Sequence[Event], calls: Mapping[int, Call]) -> FieldReading:
+def find_layout(
+    recording: Recording, events: Sequence[Event], calls: Mapping[int, PaperCall]
+) -> FieldReading:
     """Return which field is which variable."""
     values: dict[tuple[int, int], dict[str, Any]] = defaultdict(dict)
     shapes: dict[str, set[type]] = {}
@@ -107,11 +109,11 @@ def find_layout(recording: Recording, events: Sequence[Event], calls: Mapping[in
     return FieldReading(samples, shapes, snapshots, _role_constants(recording), hides_entries=hides_entries)
 
 
-def _hides_entries(events: Sequence[Event], calls: Mapping[int, Call]) -> bool:
+def _hides_entries(events: Sequence[Event], calls: Mapping[int, PaperCall]) -> bool:
     """Whether the log may have entries that the service does not count: no-ops, or configurations."""
     if any(type(each) is PartsDeclared for each in events):
         return True
-    appends = (parse_append_request(call.sent.args) for call in calls.values() if call.entries)
+    appends = (parse_append_request(call.request.args) for call in calls.values() if call.brought)
     has_no_op = any(
         (append.term, None) in zip(append.terms, append.commands, strict=True) for append in appends if append
     )
@@ -161,7 +163,7 @@ class _Replay:
 
 
 def read_lives(
-    recording: Recording, events: Sequence[Event], calls: Mapping[int, Call], layout: FieldReading
+    recording: Recording, events: Sequence[Event], calls: Mapping[int, PaperCall], layout: FieldReading
 ) -> list[Life]:
     """Return the incarnations in the order in which they began."""
     variables = {path: variable for variable, path in layout.paths.items()}

@@ -11,7 +11,7 @@ from dataclasses import replace
 from math import comb
 
 from raftkit.errors import ContractError
-from raftkit.explain.failure import explain, follows_service
+from raftkit.explain.failure import follows_service, from_trace
 from raftkit.explain.service import BEYOND_RAFT
 from raftkit.model import Basis, Blame, Failure, Layer, Result, Verdict
 from raftkit.runner.first_blame import breaks_raft
@@ -54,7 +54,7 @@ def with_final_blame(
     if failure.explanation and (is_reversed or follows_service(blamed) != follows_service(failure)):
         with suppress(TraceError):
             advice = "" if first.layer is Layer.RAFT else blamed.advice  # it was about Raft
-            blamed = explain(replace(blamed, advice=advice), list(read_trace(result.trace_file)))
+            blamed = from_trace(replace(blamed, advice=advice), list(read_trace(result.trace_file)))
     return in_own_words(replace(result, failure=blamed), request.location)
 
 

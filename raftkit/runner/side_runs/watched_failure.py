@@ -4,7 +4,7 @@ import time
 from contextlib import suppress
 from dataclasses import replace
 
-from raftkit.explain.watched.blame import blame
+from raftkit.explain.failure import from_watched_run
 from raftkit.explain.watched.states import write_states
 from raftkit.model import Result
 from raftkit.runner import progress
@@ -31,7 +31,7 @@ def watch_failure(request: RunRequest, result: Result) -> Result:
     if again.trace_digest != result.trace_digest:
         return again
     with progress.reported_by(time.monotonic_ns):  # a slow explanation must not look like a hang
-        failure, states = blame(result.failure, list(read_trace(result.trace_file)), recording)
+        failure, states = from_watched_run(result.failure, list(read_trace(result.trace_file)), recording)
         with suppress(OSError):
             write_states(result.trace_file, states)
     return in_own_words(replace(result, failure=failure), request.location)

@@ -4,7 +4,7 @@ import pytest
 from weather import leaders_cut_off, run
 
 from raftkit.cluster.clients import WorkloadOptions
-from raftkit.explain.failure import explain
+from raftkit.explain.failure import from_trace
 from raftkit.report.log_view.event_texts import event_texts
 from raftkit.trace import Event, OperationCalled, OperationReturned
 
@@ -30,7 +30,7 @@ def test_a_violation_is_explained_by_what_clients_are_promised() -> None:
     """And not as an exception in somebody's code."""
     ran = run(1, leaders_cut_off, servers=5, options=WorkloadOptions(reads_through_log=False))
     assert ran.failure is not None
-    told = explain(ran.failure, ran.events).explanation
+    told = from_trace(ran.failure, ran.events).explanation
     assert told is not None
     assert told.source == "Raft §8"
     assert "one machine" in told.rule

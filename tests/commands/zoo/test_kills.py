@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from raftkit.commands.zoo import COLUMNS, Column, Detection, Mutant, MutantRun, read_mutants
-from raftkit.explain.failure import explain
+from raftkit.explain.failure import from_trace
 from raftkit.model import Failure, Limits, Result
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.report.reported_result import ReportedResult
@@ -115,7 +115,9 @@ def test_it_is_caught_within_the_seeds_that_its_header_says(
     assert groups_of(wordless, mutant) == groups_of(result, mutant)
     if failure.explanation is not None:  # a process that was ended has no explanation
         events = list(read_trace(tracing.trace))
-        assert explain(without_words(failure), events).explanation == explain(failure, events).explanation
+        assert (
+            from_trace(without_words(failure), events).explanation == from_trace(failure, events).explanation
+        )
 
 
 @pytest.mark.parametrize(("column", "test", "seed"), SAME_FOR_ALL)

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from raftkit.contract import locate
-from raftkit.explain.watched.blame import blame
+from raftkit.explain.failure import from_watched_run
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import STALL_NS
 from raftkit.explain.watched.history import History
@@ -33,7 +33,7 @@ class WatchedRun:
     def blamed(self) -> Failure:
         """Return the run's failure as ``blame`` explains it."""
         assert self.result.failure, f"the run has not failed: {self.result.verdict}"
-        return blame(self.result.failure, self.events, self.recording)[0]
+        return from_watched_run(self.result.failure, self.events, self.recording)[0]
 
 
 def watch(implementation: Path, test: str, folder: Path, seed: int = 1) -> WatchedRun:

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
+from raftkit.explain.history import APPEND, SNAPSHOT, PaperCall
 from raftkit.explain.watched.breaches import LOGS, Breach
-from raftkit.explain.watched.calls import APPEND, SNAPSHOT, Call
 from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Finding, Omitted, Taken, never
 from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import Life
@@ -31,7 +31,7 @@ def to_entries(history: History) -> Iterator[Finding]:
             if matches == {True} and (place.state.term or 0) <= call.term:
                 text = f"{did}, although its own term is {term}, and its log matches: {follows}"
                 yield Finding(Breach.ENTRIES_REFUSED, text, step, ONCE_NS)
-        elif call.acknowledged(reply.fields) < call.last:
+        elif call.acknowledged(reply.fields) < call.reach:
             continue  # the reply says itself how far the logs agree
         elif term > call.term and _has_effect(history, reply):
             yield Finding(
@@ -54,7 +54,7 @@ def _deciding(reply: Reply) -> list[State]:
     return states
 
 
-def _matches(log: Log, call: Call) -> bool | None:
+def _matches(log: Log, call: PaperCall) -> bool | None:
     """The consistency check; None where a snapshot hides the entry."""
     if call.index <= 0 and log.base <= 0:
         return True
@@ -65,9 +65,9 @@ def _matches(log: Log, call: Call) -> bool | None:
 def _has_effect(history: History, reply: Reply) -> bool:
     """Whether a success matters: some designs accept every heartbeat, and draw no conclusion from that."""
     place, call, before = reply.place, reply.call, reply.request.state
-    if call.entries or (before.commit, before.log) != (place.state.commit, place.state.log):
+    if call.brought or (before.commit, before.log) != (place.state.commit, place.state.log):
         return True
-    leader = history.life_of(call.sent.source, place.position)
+    leader = history.life_of(call.source, place.position)
     for change in leader.changes_after(place.position) if leader else ():
         if change.writes[-1].at_ns > place.at_ns + LATE_INDEX_NS:
             break
@@ -79,7 +79,7 @@ def _has_effect(history: History, reply: Reply) -> bool:
 
 def _not_stored(reply: Reply, did: str) -> Iterator[Finding]:
     logs = [each.log for each in reply.place.life.states_between(reply.request, reply.place)]
-    for index, (term, _) in reply.call.entries.items():
+    for index, (term, _) in reply.call.brought.items():
         if (log := logs[-1]) and not any(each is None or each.has(index, term) for each in logs):
             text = f"{did}, with an entry of term {term} for index {index}, but afterwards its log {log.at(index)}"
             yield Finding(Breach.ENTRIES_NOT_STORED, text, Omitted(reply.request, (Field.LOG,)))

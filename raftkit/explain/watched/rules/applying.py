@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import pairwise
 
+from raftkit.explain.history import SNAPSHOT
 from raftkit.explain.watched.breaches import APPLYING, Breach
-from raftkit.explain.watched.calls import SNAPSHOT
 from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life, TraceMark

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
+from raftkit.explain.history import APPEND, SNAPSHOT, VOTE, PaperCall
 from raftkit.explain.watched.breaches import APPLYING, Breach
-from raftkit.explain.watched.calls import APPEND, SNAPSHOT, VOTE, Call
 from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken, named, never
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Life, Place, TraceMark, Write
@@ -45,7 +45,7 @@ def _reply(write: Write) -> str:
         return f". The reply answers a request of term {call.term}; {write.who} is in term {write.state.term}"
     if call.verdict(call.reply) is False:
         return ". The reply is a refusal"
-    return f". The reply answers a request that ends at index {call.last}"
+    return f". The reply answers a request that ends at index {call.reach}"
 
 
 def commits(history: History) -> Iterator[Finding]:
@@ -102,7 +102,7 @@ def _by_leader(history: History, write: Write, log: Log, index: int, did: str) -
         yield Finding(Breach.OLD_TERM_COMMITTED, text, Taken(write))
 
 
-def acknowledgements(history: History) -> Iterator[tuple[TraceMark, Call, int]]:
+def acknowledgements(history: History) -> Iterator[tuple[TraceMark, PaperCall, int]]:
     """Yield each success that a leader gets in its term, and the index that it acknowledges."""
     for got, call in history.answers(APPEND, SNAPSHOT):
         if call.verdict(call.reply) and history.leads(got):
@@ -116,9 +116,9 @@ def due_on_leaders(history: History) -> Iterator[Finding]:
     for got, call, index in acknowledgements(history):
         key, log = (got.life, call.term), got.state.log
         acknowledged = known.setdefault(key, {})
-        if key in stalled or log is None or index <= acknowledged.get(call.sent.target, (0,))[0]:
+        if key in stalled or log is None or index <= acknowledged.get(call.target, (0,))[0]:
             continue
-        acknowledged[call.sent.target] = index, got
+        acknowledged[call.target] = index, got
         replies = {peer: reply for peer, (has, reply) in acknowledged.items() if has >= index}
         is_due = log.term_at(index) == call.term and history.quorum.is_majority({got.server, *replies})
         if is_due and (delay := _never_committed(got, index)):
@@ -157,7 +157,7 @@ def due_on_followers(history: History) -> Iterator[Finding]:
     for place, request, call, fields, is_accepted in history.replies(APPEND):
         if not is_accepted or place.state.term != call.term or (place.life, call.term) in stalled:
             continue
-        index = min(number(call.sent.args, "commit") or 0, call.acknowledged(fields))
+        index = min(number(call.request.args, "commit") or 0, call.acknowledged(fields))
         if index > 0 and (delay := _never_committed(place, index)):
             stalled.add((place.life, call.term))
             text = (

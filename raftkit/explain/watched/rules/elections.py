@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
+from raftkit.explain.history import APPEND, SNAPSHOT, VOTE
 from raftkit.explain.watched.breaches import SAFETY, Breach
-from raftkit.explain.watched.calls import APPEND, SNAPSHOT, VOTE
 from raftkit.explain.watched.finding import ONCE_NS, Finding, Omitted, Taken, named, never
 from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import Life, Place, TraceMark
@@ -88,7 +88,7 @@ def _miscounted(place: Place, term: int) -> str:
     if call.term != term:
         return f". The last reply answers a request of term {call.term}"
     is_refusal = call.verdict(call.reply) is False
-    return f". The last reply, from S{call.sent.target}, is a refusal" if is_refusal else ""
+    return f". The last reply, from S{call.target}, is a refusal" if is_refusal else ""
 
 
 def due_leaders(history: History) -> Iterator[Finding]:
@@ -98,7 +98,7 @@ def due_leaders(history: History) -> Iterator[Finding]:
         voters = counted.setdefault((got.life, call.term), {got.server})
         if not call.verdict(call.reply) or got.state.role != CANDIDATE or history.quorum.is_majority(voters):
             continue
-        voters.add(call.sent.target)
+        voters.add(call.target)
         if history.quorum.is_majority(voters) and (delay := never(got, lambda state: state.role == LEADER)):
             text = (
                 f"{got.who} had the votes of {named(voters)} in term {call.term} {got.when}, a majority of "
@@ -132,7 +132,7 @@ def _followed(reply: Reply) -> Iterator[Finding]:
     did = f"{place.who} answered {place.named} {place.when}"
     if state.term < call.term and never(place, lambda later: later.term != state.term):
         text, step = f"{did}, and stayed in term {state.term}", Omitted(request, (Field.TERM,))
-        if reply.is_yes and call.entries:
+        if reply.is_yes and call.brought:
             yield Finding(Breach.TERM_IGNORED, text, step, only=SAFETY)
         yield Finding(Breach.TERM_IGNORED, text, step, ONCE_NS)
     elif told is not None and told <= call.term < before:
@@ -158,7 +158,7 @@ def terms_in_replies(history: History) -> Iterator[Finding]:
         )
         if (left.writes[-1].at_ns if left else got.life.end_ns) > got.at_ns + ONCE_NS:
             text = (
-                f"{got.who} got a reply with term {told} from S{call.sent.target} {got.when}, "
+                f"{got.who} got a reply with term {told} from S{call.target} {got.when}, "
                 f"and stayed the leader of term {call.term}"
             )
             yield Finding(Breach.TERM_IGNORED, text, Omitted(got, (Field.TERM,)), ONCE_NS)

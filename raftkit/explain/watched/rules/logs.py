@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import dropwhile, pairwise
 
+from raftkit.explain.history import APPEND
 from raftkit.explain.watched.breaches import SAVES, Breach, Harm
-from raftkit.explain.watched.calls import APPEND
 from raftkit.explain.watched.finding import Finding, Omitted, Taken, never
 from raftkit.explain.watched.history import MOST_ENTRIES, History
 from raftkit.explain.watched.life import TraceMark, Write, Writes
@@ -143,4 +143,4 @@ def _occasion(write: Write) -> str:
     got = write.life.last_received(write)
     if got is None or (call := got.call) is None or type(got.event) is not RpcDelivered:
         return ""
-    return f", for {got.named}" + (f", which ends at index {call.last}" if call.kind is APPEND else "")
+    return f", for {got.named}" + (f", which ends at index {call.reach}" if call.kind is APPEND else "")

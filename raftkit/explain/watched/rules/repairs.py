@@ -3,8 +3,8 @@
 from collections import defaultdict
 from collections.abc import Iterator
 
+from raftkit.explain.history import APPEND, SNAPSHOT, PaperCall
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.calls import APPEND, SNAPSHOT, Call
 from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken, never
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Life, TraceMark
@@ -20,44 +20,44 @@ SEVERAL, MANY = 4, 12
 
 def refusals(history: History) -> Iterator[Finding]:
     """Refusals lead to a request that the follower accepts."""
-    streaks: dict[tuple[Life, int, int], list[tuple[TraceMark, Call]]] = {}
+    streaks: dict[tuple[Life, int, int], list[tuple[TraceMark, PaperCall]]] = {}
     for got, call in history.answers(APPEND, SNAPSHOT):
         streak, verdict = (
-            streaks.setdefault((got.life, call.term, call.sent.target), []),
+            streaks.setdefault((got.life, call.term, call.target), []),
             call.verdict(call.reply),
         )
-        if verdict and streak and call.last >= streak[-1][1].index:
+        if verdict and streak and call.reach >= streak[-1][1].index:
             streak.clear()
         elif verdict is False and (number(call.reply, "term") or 0) <= call.term:
             streak.append((got, call))
     accepted: dict[tuple[int, int, int], int] = defaultdict(lambda: -1)  # also where the reply was lost
     for reply in history.replies(APPEND):
-        key = reply.call.sent.source, reply.call.term, reply.place.server
-        accepted[key] = max(accepted[key], reply.call.last if reply.is_yes else -1)
+        key = reply.call.source, reply.call.term, reply.place.server
+        accepted[key] = max(accepted[key], reply.call.reach if reply.is_yes else -1)
     for (life, term, peer), streak in streaks.items():
         if streak and accepted[life.server, term, peer] < streak[-1][1].index and _is_stuck(streak):
             yield _streak(history, streak)
 
 
-def _is_stuck(streak: list[tuple[TraceMark, Call]]) -> bool:
+def _is_stuck(streak: list[tuple[TraceMark, PaperCall]]) -> bool:
     """Whether a leader goes back very slowly, or is refused again and again although no earlier request is lost."""
     got, lowest = min(streak, key=lambda each: (each[1].index, each[0].position))
     indexes = {call.index for _, call in streak}
     if sum(index + 1 in indexes for index in indexes) >= MANY:
         return True
     later = (each.sent for each in got.life.emitted_between(got.at_ns, got.life.end_ns) if each.sent)
-    again = [each for each in later if (each.term, each.sent.target) == (lowest.term, lowest.sent.target)]
+    again = [each for each in later if (each.term, each.target) == (lowest.term, lowest.target)]
     goes_back = any(
         each.kind is APPEND and each.index < lowest.index and each.reply is None for each in again
     )
-    return not goes_back and sum(call.sent.at_ns > got.at_ns for _, call in streak) >= SEVERAL - 1
+    return not goes_back and sum(call.request.at_ns > got.at_ns for _, call in streak) >= SEVERAL - 1
 
 
-def _streak(history: History, streak: list[tuple[TraceMark, Call]]) -> Finding:
+def _streak(history: History, streak: list[tuple[TraceMark, PaperCall]]) -> Finding:
     first, last = streak[0][0], streak[-1][0]
     lowest = min(call.index for _, call in streak[-SEVERAL:])
     got, call = next(each for each in streak if each[1].index == lowest)
-    peer, delay = call.sent.target, max(last.at_ns - first.at_ns, STALL_NS if len(streak) >= MANY else 0)
+    peer, delay = call.target, max(last.at_ns - first.at_ns, STALL_NS if len(streak) >= MANY else 0)
     text = (
         f"S{peer} refused {len(streak)} requests of {got.who} in a row, from t={seconds(first.at_ns)} on. "
         f"They go back to index {lowest}"
@@ -74,7 +74,7 @@ def _streak(history: History, streak: list[tuple[TraceMark, Call]]) -> Finding:
             text += f". Its refusal asks for index {hint}, which does not help"
             return Finding(Breach.USELESS_HINT, text, Taken(reply, f"^{normalize_name(key)}$"), delay)
     requests = (each for each in got.life.emitted if each.position > got.position and each.sent)
-    again = next((each for each in requests if each.sent and each.sent.sent.target == peer), None)
+    again = next((each for each in requests if each.sent and each.sent.target == peer), None)
     if again and again.sent and again.sent.index >= lowest >= (again.state.next or {}).get(peer, lowest + 1):
         return Finding(Breach.REFUSALS_REPEAT, text, Taken(again, PREV_INDEX), delay)
     return Finding(Breach.REFUSALS_REPEAT, text, Omitted(got, (Field.NEXT,)), delay)
@@ -84,8 +84,8 @@ def successes(history: History) -> Iterator[Finding]:
     """After a success, a leader continues behind what the follower has acknowledged."""
     stalled: set[tuple[Life, int, int]] = set()
     for got, call, index in acknowledgements(history):
-        peer = call.sent.target
-        if (got.life, call.term, peer) in stalled or (call.kind is APPEND and not call.entries):
+        peer = call.target
+        if (got.life, call.term, peer) in stalled or (call.kind is APPEND and not call.brought):
             continue
         if delay := _never_passed(got, peer, index):
             stalled.add((got.life, call.term, peer))

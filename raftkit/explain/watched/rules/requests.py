@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
+from raftkit.explain.history import APPEND, SNAPSHOT, VOTE, PaperCall
 from raftkit.explain.watched.breaches import SAFETY, Breach
-from raftkit.explain.watched.calls import APPEND, SNAPSHOT, VOTE, Call
 from raftkit.explain.watched.finding import Finding, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Life, TraceMark
@@ -22,14 +22,12 @@ def contradictions(history: History) -> Iterator[Finding]:
     """A request may leave late, so it must agree with some state that its sender has had in the request's term."""
     for place in history.emitted:
         if (call := place.sent) and place.life.born and (wrong := _contradiction(history, place, call)):
-            did = (
-                f"{place.who} sent {call.kind.value} of term {call.term} to S{call.sent.target} {place.when}"
-            )
+            did = f"{place.who} sent {call.kind.value} of term {call.term} to S{call.target} {place.when}"
             harm = SAFETY if wrong[0] == TERM else None
             yield Finding(Breach.WRONG_REQUEST, f"{did}, but {wrong[1]}", Taken(place, wrong[0]), only=harm)
 
 
-def _contradiction(history: History, place: TraceMark, call: Call) -> _Wrong:
+def _contradiction(history: History, place: TraceMark, call: PaperCall) -> _Wrong:
     states = place.life.states_in(call.term, place.position)
     if (state := next(states, None)) is None:
         return None if place.state.term is None else (TERM, f"its own term is {place.state.term}")
@@ -47,7 +45,7 @@ def _contradiction(history: History, place: TraceMark, call: Call) -> _Wrong:
     )
 
 
-def _of_vote(call: Call, log: Log) -> _Wrong:
+def _of_vote(call: PaperCall, log: Log) -> _Wrong:
     if call.index != log.last:
         return (
             "^last.*index$",
@@ -61,7 +59,7 @@ def _of_vote(call: Call, log: Log) -> _Wrong:
     return None
 
 
-def _of_entries(history: History, call: Call, state: State, log: Log) -> _Wrong:
+def _of_entries(history: History, call: PaperCall, state: State, log: Log) -> _Wrong:
     if call.index > log.last:
         return PREV_INDEX, f"the request follows index {call.index}, and its log ends at index {log.last}"
     is_refused_at_start = call.index <= 0 < call.index_term and call.verdict(call.reply) is False
@@ -70,14 +68,14 @@ def _of_entries(history: History, call: Call, state: State, log: Log) -> _Wrong:
             PREV_TERM,
             f"it names term {call.index_term} for index {call.index}, and its log {log.at(call.index)}",
         )
-    if call.last > log.last:
-        return ENTRIES, f"its entries reach index {call.last}, and its log ends at index {log.last}"
-    for index, (term, command) in call.entries.items():
+    if call.reach > log.last:
+        return ENTRIES, f"its entries reach index {call.reach}, and its log ends at index {log.last}"
+    for index, (term, command) in call.brought.items():
         if not log.has(index, term):
             return ENTRIES, f"it has an entry of term {term} for index {index}, and its log {log.at(index)}"
         if history.is_misplaced(command, index, term):
             return ENTRIES, f"its entry for index {index} has the command of another index"
-    told = number(call.sent.args, "commit")
+    told = number(call.request.args, "commit")
     if told is not None and state.commit is not None and told > state.commit:
         return (
             COMMIT,
@@ -86,7 +84,7 @@ def _of_entries(history: History, call: Call, state: State, log: Log) -> _Wrong:
     return None
 
 
-def _of_snapshot(history: History, call: Call, log: Log) -> _Wrong:
+def _of_snapshot(history: History, call: PaperCall, log: Log) -> _Wrong:
     if call.index not in history.snapshots and history.layout.counts_commands:
         return (
             "(includ|snap).*index$",
@@ -111,9 +109,9 @@ def withheld(history: History) -> Iterator[Finding]:
         place = places.get(call)
         if place is None or not call.verdict(call.reply) or (log := place.state.log) is None:
             continue
-        commit = number(call.sent.args, "commit"), min(place.state.commit or 0, call.last)
-        for what, (sent, due) in {ENTRIES: (call.last, log.last), COMMIT: commit}.items():
-            requests = lagging.setdefault((got.life, call.term, call.sent.target, what), [])
+        commit = number(call.request.args, "commit"), min(place.state.commit or 0, call.reach)
+        for what, (sent, due) in {ENTRIES: (call.reach, log.last), COMMIT: commit}.items():
+            requests = lagging.setdefault((got.life, call.term, call.target, what), [])
             if requests and sent is not None and sent > requests[0][1]:
                 requests.clear()
             if sent is not None and sent < due:

@@ -4,8 +4,8 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
+from raftkit.explain.history import VOTE, PaperCall
 from raftkit.explain.watched.breaches import SAVES, Breach, Harm
-from raftkit.explain.watched.calls import VOTE, Call
 from raftkit.explain.watched.finding import Finding, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Life, TraceMark, Write
@@ -54,18 +54,18 @@ def _unsaved(place: TraceMark, saved: State) -> Iterator[Finding]:
             )
 
 
-def _promise(place: TraceMark, call: Call, saved: State) -> tuple[Field, str] | None:
+def _promise(place: TraceMark, call: PaperCall, saved: State) -> tuple[Field, str] | None:
     """What a message relies on, and the last save does not have."""
     state = place.state
     is_yes = bool(place.sent or (type(place.event) is RpcReplied and call.verdict(place.event.reply)))
     if saved.term is not None and saved.term < call.term:
         return Field.TERM, f"term {call.term}"
     if call.kind is VOTE:
-        is_lost = is_yes and state.vote == call.sent.source != saved.vote
+        is_lost = is_yes and state.vote == call.source != saved.vote
         return (Field.VOTE, f"its vote for S{state.vote} in term {call.term}") if is_lost else None
     if is_yes and state.log and saved.log and state.log != saved.log:
         index = next((index for index, _ in state.log.lacking_in(saved.log)), None)
-        if index is not None and index <= ((state.commit or 0) if place.sent else call.last):
+        if index is not None and index <= ((state.commit or 0) if place.sent else call.reach):
             return Field.LOG, f"the entry at index {index}"
     return None
 

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from itertools import pairwise
 
+from raftkit.explain.history import APPEND, VOTE
 from raftkit.explain.watched.breaches import TIMER, Breach
-from raftkit.explain.watched.calls import APPEND, VOTE
 from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life, Place, TraceMark, Write

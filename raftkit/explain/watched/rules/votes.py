@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
+from raftkit.explain.history import VOTE
 from raftkit.explain.watched.breaches import Breach, Harm
-from raftkit.explain.watched.calls import VOTE
 from raftkit.explain.watched.finding import ONCE_NS, Finding, Omitted, Taken
 from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import END, TraceMark, Write
@@ -31,7 +31,7 @@ def votes(history: History) -> Iterator[Finding]:
     for place in history.emitted:
         if (call := place.call) is None or call.kind is not VOTE:
             continue
-        vote, reply = _Vote(place, call.term, call.sent.source), replies.get(place)
+        vote, reply = _Vote(place, call.term, call.source), replies.get(place)
         earlier = given.get((place.server, call.term))
         rival = earlier if earlier and earlier.candidate != vote.candidate else None
         if reply and reply.is_yes:
@@ -63,7 +63,7 @@ def _compared(reply: Reply) -> tuple[set[bool], str]:
 def _granted(history: History, reply: Reply, rival: _Vote | None) -> Iterator[Finding]:
     place, call, own = reply.place, reply.call, reply.request.state
     did, step = (
-        f"{place.who} voted for S{call.sent.source} in term {call.term} {place.when}",
+        f"{place.who} voted for S{call.source} in term {call.term} {place.when}",
         Taken(place, GRANTED),
     )
     is_new, logs = _compared(reply)
@@ -74,7 +74,7 @@ def _granted(history: History, reply: Reply, rival: _Vote | None) -> Iterator[Fi
     elif rival and rival.place.life is place.life and own.vote is not None:
         text = f"{did}, although it had voted for S{rival.candidate} in that term {rival.place.when}"
         found = next(
-            _forgotten(history, rival, place.position, call.sent.source),
+            _forgotten(history, rival, place.position, call.source),
             Finding(Breach.SECOND_VOTE, text, step),
         )
         has_given_up = rival.candidate == place.server and not history.has_won(place, own)
@@ -129,12 +129,12 @@ def _refused(history: History, reply: Reply) -> Iterator[Finding]:
         return
     if own.term == reply.request.state.term and (own.role == LEADER or _may_have_leader(reply.request)):
         return
-    did = f"{place.who} refused S{call.sent.source} its vote in term {call.term} {place.when}"
+    did = f"{place.who} refused S{call.source} its vote in term {call.term} {place.when}"
     began, voted = (life.last_write(variable, place.position) for variable in (Field.TERM, Field.VOTE))
     if own.term < call.term:
         text = f"{did}, and stayed in term {own.term}"
         yield Finding(Breach.TERM_IGNORED, text, Omitted(reply.request, (Field.TERM,)), ONCE_NS)
-    elif own.vote in (NOBODY, call.sent.source):
+    elif own.vote in (NOBODY, call.source):
         text = f"{did}, although it had not voted for another server in that term; {logs}"
         yield Finding(Breach.VOTE_REFUSED, text, Taken(place, GRANTED), ONCE_NS)
     elif began and voted and voted.state.term != own.term and own.role == FOLLOWER:

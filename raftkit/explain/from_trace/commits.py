@@ -3,7 +3,8 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from raftkit.explain._cause import (
+from raftkit.explain._messages import name_of
+from raftkit.explain.cause import (
     Absence,
     Cause,
     FailureContext,
@@ -13,8 +14,7 @@ from raftkit.explain._cause import (
     who,
     with_suspects,
 )
-from raftkit.explain._history import Call, RunHistory
-from raftkit.explain._messages import name_of
+from raftkit.explain.history import Call, RunHistory
 from raftkit.model.paper_rules import FOLLOWER_COMMIT
 from raftkit.support.text import listed
 from raftkit.trace import Applied, Event, RpcDelivered, RpcSent, ServerCreated

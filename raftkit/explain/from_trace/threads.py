@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from textwrap import indent
 
-from raftkit.explain._cause import Cause, FailureContext, at, no_event, who
-from raftkit.explain._history import RunHistory
+from raftkit.explain.cause import Cause, FailureContext, at, no_event, who
+from raftkit.explain.history import RunHistory
 from raftkit.model import SECOND, Failure, seconds
 from raftkit.model.failure_kinds import rule_of
 from raftkit.model.paper_rules import GO_CODE, RELEASE

@@ -7,7 +7,9 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from itertools import pairwise
 
-from raftkit.explain._cause import (
+from raftkit.explain._known_log import follow_log
+from raftkit.explain._messages import log_text
+from raftkit.explain.cause import (
     MANY,
     Absence,
     Cause,
@@ -18,12 +20,10 @@ from raftkit.explain._cause import (
     no_request,
     who,
 )
-from raftkit.explain._history import Call, Handling, RunHistory
-from raftkit.explain._known_log import follow_log
-from raftkit.explain._messages import log_text
-from raftkit.explain.from_trace._terms import obeyed_old_leader
-from raftkit.explain.from_trace._timers import TOO_LONG_NS, waiting_for_old_leader
-from raftkit.explain.from_trace._votes import first_claims
+from raftkit.explain.from_trace.terms import obeyed_old_leader
+from raftkit.explain.from_trace.timers import TOO_LONG_NS, waiting_for_old_leader
+from raftkit.explain.from_trace.votes import first_claims
+from raftkit.explain.history import Call, Handling, RunHistory
 from raftkit.model import MS, SECOND, seconds
 from raftkit.model.paper_rules import ELECTION, STEP_DOWN, UP_TO_DATE
 from raftkit.support.text import listed

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from raftkit.explain._history import Call, RunHistory
+from raftkit.explain.history import Call, RunHistory
 from raftkit.model import Failure, seconds
 from raftkit.model.paper_rules import PaperRule
 from raftkit.support.text import listed

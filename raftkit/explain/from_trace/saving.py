@@ -3,7 +3,9 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from raftkit.explain._cause import (
+from raftkit.explain._known_log import log_before
+from raftkit.explain._messages import name_of
+from raftkit.explain.cause import (
     Cause,
     FailureContext,
     Suspect,
@@ -13,9 +15,7 @@ from raftkit.explain._cause import (
     who,
     with_suspects,
 )
-from raftkit.explain._history import Handling, RunHistory
-from raftkit.explain._known_log import log_before
-from raftkit.explain._messages import name_of
+from raftkit.explain.history import Handling, RunHistory
 from raftkit.trace import Applied, Event, Persisted, Restored, SaveFailed, SnapshotApplied, SnapshotTaken
 from raftkit.trace.messages import number
 

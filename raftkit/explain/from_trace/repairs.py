@@ -4,10 +4,10 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from raftkit.explain._cause import MANY, Absence, Cause, FailureContext, at, each_of
-from raftkit.explain._history import Handling, RunHistory
 from raftkit.explain._messages import outcome_text
-from raftkit.explain.from_trace._logs import contradicted_exchange
+from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, each_of
+from raftkit.explain.from_trace.logs import contradicted_exchange
+from raftkit.explain.history import Handling, RunHistory
 from raftkit.explain.moments._traffic import load_text, streams
 from raftkit.model import SECOND
 from raftkit.model.paper_rules import AFTER_A_SNAPSHOT, GO_BACK

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator
 from itertools import pairwise
 from statistics import median
 
-from raftkit.explain._cause import (
+from raftkit.explain.cause import (
     MANY,
     Absence,
     Cause,
@@ -15,7 +15,7 @@ from raftkit.explain._cause import (
     no_request,
     who,
 )
-from raftkit.explain._history import Call, Handling, RunHistory
+from raftkit.explain.history import Call, Handling, RunHistory
 from raftkit.model import MS, SECOND
 from raftkit.model.paper_rules import ELECTION
 from raftkit.trace import (

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from raftkit.explain._cause import (
+from raftkit.explain.cause import (
     Absence,
     Cause,
     FailureContext,
@@ -14,7 +14,7 @@ from raftkit.explain._cause import (
     no_request,
     who,
 )
-from raftkit.explain._history import Call, RunHistory
+from raftkit.explain.history import Call, RunHistory
 from raftkit.model import MS, PPM, Configuration
 from raftkit.model.paper_rules import LEASE
 from raftkit.trace import (

@@ -4,10 +4,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import pairwise
 
-from raftkit.explain._cause import Cause, FailureContext, Suspect, at, with_suspects
-from raftkit.explain._history import Call, Handling, RunHistory
 from raftkit.explain._known_log import KnownEntry, KnownLog, follow_log, log_before
 from raftkit.explain._messages import log_text
+from raftkit.explain.cause import Cause, FailureContext, Suspect, at, with_suspects
+from raftkit.explain.history import Call, Handling, RunHistory
 from raftkit.model import MS
 from raftkit.support.text import short_repr
 from raftkit.trace import (

@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator
 
-from raftkit.explain._cause import (
+from raftkit.explain.cause import (
     Absence,
     Cause,
     FailureContext,
@@ -13,8 +13,8 @@ from raftkit.explain._cause import (
     who,
     with_suspects,
 )
-from raftkit.explain._history import RunHistory
-from raftkit.explain.from_trace._commits import commit_beyond_request
+from raftkit.explain.from_trace.commits import commit_beyond_request
+from raftkit.explain.history import RunHistory
 from raftkit.model import MS
 from raftkit.model.paper_rules import SNAPSHOT
 from raftkit.support.text import short_repr

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
-from raftkit.explain._cause import MANY, Cause, FailureContext, Suspect, at, who, with_suspects
 from raftkit.explain._messages import name_of
+from raftkit.explain.cause import MANY, Cause, FailureContext, Suspect, at, who, with_suspects
 from raftkit.model.paper_rules import TERMS
 from raftkit.trace import RpcDelivered, RpcSent
 from raftkit.trace.causality import server_of

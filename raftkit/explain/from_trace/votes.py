@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from raftkit.explain._cause import Cause, FailureContext, Suspect, at, no_request, who, with_suspects
-from raftkit.explain._history import Call, RunHistory
+from raftkit.explain.cause import Cause, FailureContext, Suspect, at, no_request, who, with_suspects
+from raftkit.explain.history import Call, RunHistory
 from raftkit.model import MS, CopyReply, Failure
 from raftkit.trace import Event, Persisted, RpcSent, Started, StateRead
 from raftkit.trace.causality import server_of

@@ -6,10 +6,10 @@ A leader accepts the entry and sends it. Followers acknowledge it. The leader co
 from collections.abc import Iterator
 from itertools import takewhile
 
-from raftkit.explain._cause import MANY, Absence, Cause, FailureContext, at, each_of, no_request, who
-from raftkit.explain._history import Call, RunHistory
-from raftkit.explain.from_trace._logs import contradicted_exchange
-from raftkit.explain.from_trace._repetition import behind, last_exchanges
+from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, each_of, no_request, who
+from raftkit.explain.from_trace.logs import contradicted_exchange
+from raftkit.explain.from_trace.repairs import behind, last_exchanges
+from raftkit.explain.history import Call, RunHistory
 from raftkit.model import MS, SECOND
 from raftkit.model.paper_rules import COMMIT
 from raftkit.support.text import listed, short_repr

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
-from raftkit.explain._cause import Cause, FailureContext, at, listed_servers, no_request, who
-from raftkit.explain._history import Call, Handling, RunHistory
+from raftkit.explain.cause import Cause, FailureContext, at, listed_servers, no_request, who
+from raftkit.explain.history import Call, Handling, RunHistory
 from raftkit.model import MS, SECOND
 from raftkit.model.evidence import ChangeEntry
 from raftkit.model.paper_rules import AVAILABLE_MEMBERS, COMMIT, MAJORITY_OF_MEMBERS, ONE_CHANGE

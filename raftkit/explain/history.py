@@ -30,6 +30,13 @@ from raftkit.trace.terms import TermEvidence, term_evidence
 
 SHOWN = 5
 """A trace keeps so many entries at the beginning of a long list, and the last one."""
+VOTE, APPEND, SNAPSHOT = MessageKind.REQUEST_VOTE, MessageKind.APPEND_ENTRIES, MessageKind.INSTALL_SNAPSHOT
+_PLACES = {
+    VOTE: ("last_log_index", "last_log_term"),
+    APPEND: ("prev_index", "prev_term"),
+    SNAPSHOT: ("included_index", "included_term"),
+}
+"""The fields by which each request names one entry of the log."""
 _NO_COMMAND = (None, "(0 bytes)")
 
 _E = TypeVar("_E", bound=Event)
@@ -118,6 +125,50 @@ class Call:
         if len(shown) == self.last - self.prev and not any(type(each) is str for each in shown):
             return dict(enumerate(shown, self.prev + 1))
         return {**dict(enumerate(shown[:SHOWN], self.prev + 1)), self.last: shown[-1]}
+
+
+@dataclass(slots=True, eq=False, kw_only=True)
+class PaperCall(Call):
+    """One of the paper's three requests, whose term and place in the log can all be read. Watched rules judge these.
+
+    A PreVote is none, nor is a piece of a snapshot before the last: ``Offset=0, Done=false`` installs nothing.
+
+    Attributes:
+        index: The candidate's last entry, the entry before the new ones, or the last entry of the snapshot. Its name
+            may have a prefix, as in ``CandidateLastLogIndex``.
+        index_term: The term of that entry.
+        reach: The last index that the request brings or vouches for.
+        brought: Term and command by index; a trace leaves out the middle of a long list.
+    """
+
+    kind: MessageKind
+    term: int
+    index: int
+    index_term: int
+    reach: int
+    brought: dict[int, tuple[int, Any]] = field(default_factory=dict)
+
+    @property
+    def reply(self) -> Any:
+        """The fields of the reply to the request itself, not to a copy of it."""
+        return original.reply.reply if (original := self.original) and original.reply else None
+
+    def verdict(self, reply: Any) -> bool | None:
+        """Return whether a reply says yes; None if it cannot be read."""
+        if self.is_snapshot:
+            return None if (term := number(reply, "term")) is None else term <= self.term
+        return flag(reply, "granted" if self.is_vote else "success")
+
+    def acknowledged(self, reply: Any) -> int:
+        """Return the last index that a successful reply answers for.
+
+        Some followers accept every heartbeat, and say in ``MatchIndex`` how far the logs agree, also below ``prev``.
+        """
+        if self.is_snapshot:
+            return self.reach
+        ends = messages.conflict_hints(reply, accepted=True)
+        is_match = any("match" in messages.normalize_name(key) for key in reply)
+        return min([self.reach, *(end for end in ends if end > self.index or (is_match and end >= 0))])
 
 
 @dataclass(slots=True, eq=False)
@@ -308,7 +359,7 @@ class RunHistory:
 
 
 def _read(request: RpcSent) -> Call:
-    call = Call(request, kind_of(request.method), number(request.args, "term"))
+    call = _paper_call(request) or Call(request, kind_of(request.method), number(request.args, "term"))
     if call.is_append and (carried := entry_range(request)):
         is_hidden = messages.field(request.args, "entries") is None and not messages.parse_append_request(
             request.args
@@ -319,3 +370,38 @@ def _read(request: RpcSent) -> Call:
         call.last = call.number("included_index")
     call.is_ballot = parse_vote_request(request) is not None
     return call
+
+
+def _paper_call(request: RpcSent) -> PaperCall | None:
+    kind, args = kind_of(request.method), request.args
+    if kind is None or (kind is VOTE and parse_vote_request(request) is None):
+        return None
+    term, (index, index_term) = number(args, "term"), (_prefixed(args, name) for name in _PLACES[kind])
+    if term is None or index is None or index_term is None or (kind is SNAPSHOT and _is_piece(args)):
+        return None
+    call = PaperCall(request, kind=kind, term=term, index=index, index_term=index_term, reach=index)
+    if kind is APPEND:
+        is_hidden = key_of(args, "entries") is None and messages.hides_something(
+            request.method, args, is_reply=False
+        )
+        if is_hidden or not (ends := entry_range(request)):
+            return None
+        call.reach, shown = ends[1], messages.field(args, "entries") or []
+        for at, entry in enumerate(shown, 1):
+            if (entry_term := number(entry, "term")) is not None:
+                command = messages.field(entry, "command")
+                call.brought[call.reach if at == len(shown) else index + at] = entry_term, command
+    return call
+
+
+def _prefixed(args: Any, meaning: str) -> int | None:
+    if (value := number(args, meaning)) is not None or type(args) is not dict:
+        return value
+    ending = meaning.replace("_", "")
+    values = (each for key, each in args.items() if messages.normalize_name(key).endswith(ending))
+    return next((each for each in values if type(each) is int), None)
+
+
+def _is_piece(args: dict[str, Any]) -> bool:
+    named = {messages.normalize_name(key): value for key, value in args.items()}
+    return "offset" in named and named.get("done") is False

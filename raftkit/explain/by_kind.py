@@ -1,0 +1,178 @@
+"""For each kind of failure: which finders are asked for its cause, and which wrong steps can have led to it."""
+
+from itertools import islice
+
+from raftkit.explain.cause import Cause, FailureContext, Finder
+from raftkit.explain.from_trace import (
+    applying,
+    commits,
+    elections,
+    logs,
+    members,
+    reads,
+    repairs,
+    requests,
+    saving,
+    terms,
+    threads,
+    timers,
+    votes,
+)
+from raftkit.explain.watched.breaches import SAFETY, Harm
+from raftkit.model import Failure
+from raftkit.model import paper_rules as paper
+from raftkit.model.failure_kinds import Trait, has_trait, rule_of
+
+MOST_PROPOSALS = 20
+"""Of one finder. The check of a proposal may read the whole trace."""
+
+NO_CAUSE = Cause("", (), "")
+
+_OLD_TERMS = (terms.obeyed_old_leader, terms.hidden_term, terms.ignored_term)
+_NO_LEADER = (
+    timers.early_candidates,
+    timers.waiting_for_old_leader,
+    elections.leader_refuses,
+    elections.stuck_election,
+    elections.kept_leader,
+)
+_NO_PROGRESS = (
+    threads.lock_over_call,
+    applying.applied_elsewhere,
+    threads.ended_threads,
+    elections.kept_leader,
+    timers.early_candidates,
+    *_OLD_TERMS,
+    repairs.lagging_follower,
+    requests.missing_stage,
+    timers.silent_leader,
+    elections.refused_votes,
+    elections.split_votes,
+)
+_MISPLACED = (applying.numbered_twice, applying.applied_again, applying.applied_elsewhere)
+_WRONG_ENTRY = (logs.contradicted_entry, terms.obeyed_old_leader)
+_TWO_LEADERS = (votes.leader_without_votes, votes.second_vote)
+
+BY_KIND: dict[str, tuple[Finder, ...]] = {
+    "NoLeader": (threads.lock_over_call, *_NO_LEADER),
+    "ElectionSafetyViolated": _TWO_LEADERS,
+    "ElectedWithoutMajority": (*_TWO_LEADERS, threads.last_step),
+    "VotedTwice": (votes.second_vote, threads.last_step),
+    "VotedForOutdatedLog": (logs.contradicted_step, threads.last_step),
+    "VoteNotKept": (votes.vote_not_kept,),
+    "VoteNotSaved": (votes.vote_not_kept,),
+    "TermWentBack": (terms.term_went_back, threads.last_step),
+    "TermNotSaved": (saving.unsaved_term,),
+    "EarlyElection": (timers.early_candidate, threads.last_step),
+    "AnsweredBeforeSaving": (saving.unsaved_answer, threads.last_step),
+    "AcknowledgedEntryLost": (terms.hidden_term, logs.contradicted_step),
+    "LogMatchingViolated": _WRONG_ENTRY,
+    "ImpossibleLog": (logs.contradicted_entry,),
+    "AcceptedOnAnotherLog": (logs.contradicted_entry,),
+    "LeaderCompletenessViolated": _WRONG_ENTRY,
+    "StateMachineSafetyViolated": (commits.applied_unannounced, *_WRONG_ENTRY, applying.other_command),
+    "CommittedWithoutMajority": (commits.too_few_copies,),
+    "CommittedOldTerm": (commits.old_term,),
+    "AppliedUncommitted": (commits.applied_unannounced,),
+    "AppliedOutOfOrder": (saving.wrong_first_index, applying.out_of_order),
+    "SnapshotMismatch": (applying.mixed_snapshot,),
+    "SnapshotWentBack": (applying.old_snapshot,),
+    "CommandLost": (*_MISPLACED, applying.never_applied),
+    "CheckFailed": (*_MISPLACED, timers.needless_term, elections.no_acceptor),
+    "StaleRead": (reads.stale_read, threads.last_step),
+    "ReadNotServed": (reads.index_of_entry, reads.no_entry_in_term),
+    "ReadNeverEnds": (threads.lock_over_call, reads.no_entry_in_term),
+    "RpcFlood": (terms.hidden_term, repairs.flood),
+    "TestLimitExceeded": (threads.lock_over_call,),
+    "Deadlock": (threads.deadlock,),
+}
+
+BY_TRAIT: dict[Trait, tuple[Finder, ...]] = {
+    Trait.RAISED: (threads.exception,),
+    Trait.PROGRESS: _NO_PROGRESS,
+    Trait.MISPLACED: _MISPLACED,
+    Trait.TRAFFIC: (repairs.busiest_sender,),
+    Trait.OWN_STEP: (threads.last_step,),
+}
+"""Asked after those of the kind."""
+
+_NO_MEMBERS_PROGRESS = (
+    threads.lock_over_call,
+    members.non_voter_blocks_election,
+    members.leader_out_of_step,
+    members.majority_not_counted,
+    repairs.lagging_follower,
+)
+WHEN_MEMBERS_CHANGE: dict[str, tuple[Finder, ...]] = {
+    "ElectionSafetyViolated": (votes.second_vote,),
+    "ElectedWithoutMajority": (members.miscounted_members,),
+    "CommittedWithoutMajority": (members.miscounted_members,),
+    "ChangeWhileOpen": (members.wrong_change,),
+    "UnsafeChange": (members.wrong_change,),
+    "ChangeBeforeCommit": (members.wrong_change,),
+    "CommittedTooEarly": (members.changes_without_answers,),
+    "WrongMembers": (members.wrong_members,),
+    "MembersDiffer": (members.leader_out_of_step,),
+    "CheckFailed": (members.leader_out_of_step, members.deposed_by_non_member),
+    "NoAttemptSucceeded": _NO_MEMBERS_PROGRESS,
+    "NoLeader": _NO_MEMBERS_PROGRESS,
+}
+"""These replace the finders that count all servers, or that expect each server to stand and to get heartbeats."""
+
+HARMS = {
+    "TermNotSaved": Harm.SAVED_TERM,
+    "VoteNotSaved": Harm.SAVED_VOTE | Harm.SAVED_TERM,
+    "VoteNotKept": Harm.SAVED_VOTE,
+    "EntriesNotSaved": Harm.SAVED_ENTRIES | Harm.LOGS,
+    "AnsweredBeforeSaving": Harm.SAVED_VOTE | Harm.SAVED_TERM | Harm.SAVED_ENTRIES | Harm.LOGS,
+    "Deadlock": Harm.THREADS,
+    "BusyLoop": Harm.LOGS | Harm.APPLYING,
+    "SavedStateTooLarge": Harm.COMPACTION,
+    "SavedStateGrows": Harm.COMPACTION,
+    "SnapshotCorrupt": Harm.COMPACTION | Harm.APPLYING,
+    "EarlyElection": Harm.PROGRESS,
+    "DataRace": Harm(0),
+    # No rule knows reads, and a wrong log would have failed another check first.
+    "StaleRead": Harm(0),
+    "ReadNotServed": Harm(0),
+    "ReadNeverEnds": Harm.THREADS,
+}
+"""Which wrong steps of a watched run can lead to a kind, where its traits do not tell."""
+
+
+def harm_of(failure: Failure) -> Harm:
+    """Which wrong steps can have led to a failure."""
+    kind, rule = failure.kind, rule_of(failure.kind)
+    if kind in HARMS:
+        return HARMS[kind]
+    if has_trait(kind, Trait.TRAFFIC):
+        return Harm.TRAFFIC | Harm.LOGS
+    if has_trait(kind, Trait.SAFETY) and rule in (
+        paper.ONE_LEADER,
+        paper.MAJORITY_OF_VOTES,
+        paper.GROWING_TERM,
+    ):
+        return Harm.VOTES
+    if rule in (paper.ORDER, paper.SNAPSHOT) or has_trait(kind, Trait.RAISED):
+        return Harm.LOGS | Harm.APPLYING
+    return Harm.LOGS if has_trait(kind, Trait.SAFETY) else SAFETY | Harm.PROGRESS
+
+
+def find_cause(context: FailureContext) -> Cause:
+    """Return the first cause that the trace proves."""
+    for finder in _finders_for(context):
+        for cause in islice(finder(context), MOST_PROPOSALS):
+            if cause.is_proved(context.history):
+                return cause
+    return NO_CAUSE
+
+
+def _finders_for(context: FailureContext) -> list[Finder]:
+    kind = context.failure.kind
+    if context.history.changes_members:
+        if kind in WHEN_MEMBERS_CHANGE:
+            return [*WHEN_MEMBERS_CHANGE[kind]]
+        if has_trait(kind, Trait.PROGRESS) or elections.is_refused_everywhere(context):
+            return [*_NO_MEMBERS_PROGRESS]
+    finders = BY_KIND.get("NoLeader" if elections.is_refused_everywhere(context) else kind, ())
+    return [*finders, *(each for trait, more in BY_TRAIT.items() if has_trait(kind, trait) for each in more)]

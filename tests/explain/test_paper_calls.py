@@ -1,0 +1,29 @@
+"""What watched rules read in a request, beyond what finders read."""
+
+import pytest
+
+from raftkit.explain.history import PaperCall, RunHistory
+from raftkit.trace import RpcSent
+
+
+def read(method, **args):
+    return RunHistory(
+        [RpcSent(at_ns=1, call=1, source=0, target=1, method=method, args=args, bytes=1)]
+    ).calls[0]
+
+
+def test_the_name_of_a_place_may_have_a_prefix():
+    call = read("RequestVote", Term=3, CandidateId=0, CandidateLastLogIndex=7, CandidateLastLogTerm=2)
+    assert (call.index, call.index_term) == (7, 2)
+
+
+@pytest.mark.parametrize("is_done", [False, True])
+def test_only_the_last_piece_of_a_snapshot_is_judged(is_done):
+    call = read("InstallSnapshot", Term=3, LastIncludedIndex=9, LastIncludedTerm=2, Offset=0, Done=is_done)
+    assert (isinstance(call, PaperCall), call.last) == (is_done, 9)
+
+
+@pytest.mark.parametrize(("reply", "index"), [({}, 5), ({"MatchIndex": 2}, 2), ({"ConflictIndex": 2}, 5)])
+def test_a_match_index_below_the_request_is_what_the_follower_acknowledges(reply, index):
+    call = read("AppendEntries", Term=3, PrevLogIndex=5, PrevLogTerm=2, Entries=[], LeaderCommit=0)
+    assert call.acknowledged({"Term": 3, "Success": True, **reply}) == index
