@@ -56,7 +56,8 @@ def _choose_for_service(implementation: str | None, words: str) -> None:
     from raftkit.support.paths import impls_dir
 
     naming, is_in_service = SERVICE_NAMINGS[2022], bool(or_default([], implementation))
-    if is_in_service or re.search(r"kv|[34][A-C]", words, re.IGNORECASE):
+    parts = (part for each in SERVICE_NAMINGS.values() for part in each.values())
+    if is_in_service or any(name in words.upper() for name in ("KV", *parts)):
         with suppress(RaftkitError, OSError):
             named = implementation or default_implementation(service=True)
             if (service := locate(named, impls=impls_dir(), service=True).service) is not None:

@@ -10,7 +10,7 @@ from typing import Annotated, Any
 
 import msgspec
 
-from raftkit.contract._go_text import find_make, go_directives, package_code
+from raftkit.course.go.text import find_make, go_directives, package_code
 from raftkit.errors import ContractError
 from raftkit.model import MOST_DRIFT_PPM, PPM, ChangeRule, InForce, OptionalParts
 from raftkit.support.text import shorten

@@ -8,8 +8,7 @@ import os
 import shlex
 from pathlib import Path
 
-from raftkit.contract._go_lab import go_labs, refuse_go_without_raft, usual_go_labs
-from raftkit.contract._go_service import go_service
+from raftkit.contract._go_lab import go_labs, go_service, refuse_go_without_raft, usual_go_labs
 from raftkit.contract._other_raft import refuse_other_raft
 from raftkit.contract._program import program_in
 from raftkit.contract._raft_class import defines_raft, defines_service, is_test, modules_imported_by

@@ -1,24 +1,23 @@
-"""Where a Go lab is: the folder of its package raft, and the module around it."""
+"""Where a Go lab is: its package raft, the module around it, and a key/value service that uses this Raft."""
 
 import re
 from pathlib import Path
 
-from raftkit.contract._go_text import built_files, find_make, package_code, read_text
 from raftkit.contract._other_raft import GO_ADAPTER, other_raft
 from raftkit.contract._walk import walk
+from raftkit.course.editions import folders_of, is_package
+from raftkit.course.go import text
+from raftkit.course.go.course_files import TESTER_PACKAGES, with_imported
+from raftkit.course.go.functions import heads
 from raftkit.errors import ContractError
 
-PACKAGES = ("raft", "src/raft", "raft1", "src/raft1")
-"""The usual places of the package."""
 WITHOUT_NAME = "lab"
 """The module of a lab that has none."""
 BUILT = (".go", ".s", ".h", ".syso")
 """What the files are called that Go builds a package of without C."""
 MOST_FILES = 2_000
-_RAFT = re.compile(r"^type\s+Raft\s+struct\b", re.MULTILINE)
-_MODULE = re.compile(r'^module\s+"?([^\s"]+)', re.MULTILINE)
-_IMPORTED = re.compile(r'^(?:import)?[ \t]*(?:\w+[ \t]+)?"([^\s"./][^\s"]*)/labrpc"', re.MULTILINE)
-_IN_GOPATH = re.compile(r'"(?:\.\./)?labrpc"')
+"""Of a module. The course's has about a hundred; one with vendor/ may have more than a build uses."""
+_MODULE = re.compile(r'^module\s+"?([^\s"]+)', re.MULTILINE)  # module 6.5840
 WANTED = "the folder of the lab's Go package raft (raft.go with `type Raft struct`). Leave it inside the lab"
 
 
@@ -32,7 +31,7 @@ def go_labs(top: Path) -> list[Path]:
         return [own]
     folders = (folder for folder, names in walk(top) if any(name.endswith(".go") for name in names))
     ranks = {
-        file: (_has_make(file.parent), file.parent.name in PACKAGES)
+        file: (bool(text.find_make(text.package_code(file.parent))), file.parent.name in folders_of("raft"))
         for file in filter(None, map(raft_file, folders))
     }
     best = max(ranks.values(), default=None)
@@ -45,7 +44,7 @@ def usual_go_labs(folder: Path) -> list[Path]:
     """Find the Go labs in a folder itself, or else in the usual places below it."""
     if (own := raft_file(folder)) is not None:
         return [own]
-    return [file for name in PACKAGES if (file := raft_file(folder / name)) is not None]
+    return [file for name in _usual_places() if (file := raft_file(folder / name)) is not None]
 
 
 def go_file(file: Path) -> Path | None:
@@ -59,7 +58,7 @@ def refuse_go_without_raft(path: Path) -> None:
     Raises:
         ContractError: It has.
     """
-    for folder in (*(path / name for name in PACKAGES), path / "src", path):
+    for folder in (*(path / name for name in _usual_places()), path / "src", path):
         go = sorted(file.name for file in folder.glob("*.go"))
         if go or (folder / "go.mod").is_file():
             raise ContractError(
@@ -81,22 +80,25 @@ def go_module(file: Path) -> tuple[Path, str]:
     Raises:
         ContractError: There is no go.mod above it, and no labrpc beside it.
     """
-    above, code = file.parent.parent, package_code(file.parent)
+    above = file.parent.parent
     has_labrpc = (above / "labrpc").is_dir()
-    is_in_gopath = (
-        has_labrpc and _IN_GOPATH.search(code) is not None
-    )  # a go.mod further up is another project's
+    imported = [
+        path for each in text.built_files(file.parent) for path in text.imported_paths(text.read_text(each))
+    ]
+    # Then a go.mod further up is another project's.
+    is_in_gopath = has_labrpc and not {"labrpc", "../labrpc"}.isdisjoint(imported)
     for folder in (file.parent, above) if is_in_gopath else file.parents:
         if (folder / "go.mod").is_file():
-            named = _MODULE.search(read_text(folder / "go.mod"))
+            named = _MODULE.search(text.read_text(folder / "go.mod"))
             inside = file.parent.relative_to(folder).as_posix()
             if named is None or inside == ".":
                 break
             return folder, f"{named[1]}/{inside}"
     if has_labrpc:
-        imported = _IMPORTED.search(code)
-        return above, f"{imported[1] if imported else WITHOUT_NAME}/{file.parent.name}"
-    if _RAFT.search(code) and "labrpc" not in code and find_make(code) is None:
+        names = (path.removesuffix("/labrpc") for path in imported if re.fullmatch(r"[^./]\S*/labrpc", path))
+        return above, f"{next(names, WITHOUT_NAME)}/{file.parent.name}"
+    code = text.package_code(file.parent)
+    if "type Raft" in text.declarations(code) and "labrpc" not in code and text.find_make(code) is None:
         raise other_raft(file.parent, [file])
     raise ContractError(
         f"{file.name} is not in a Go module",
@@ -122,14 +124,47 @@ def go_files(file: Path, root: Path) -> list[Path]:
 
 def raft_file(folder: Path) -> Path | None:
     """Return a package's file with ``type Raft struct``, if it has one."""
-    files = sorted(built_files(folder), key=lambda file: file.name != "raft.go")
-    return next((file for file in files if _RAFT.search(read_text(file))), None)
+    return text.declaring_file(
+        sorted(text.built_files(folder), key=lambda file: file.name != "raft.go"), "type Raft"
+    )
 
 
-def _has_make(package: Path) -> bool:
-    return find_make(package_code(package)) is not None
+def _usual_places() -> list[str]:
+    return [place for name in folders_of("raft") for place in (name, f"src/{name}")]
 
 
 def _root(package: Path) -> Path:
     above = package.parent
     return above.parent if above.name == "src" else above
+
+
+def go_service(folder: Path) -> tuple[Path, Path] | None:
+    """Return the file with ``StartKVServer`` and that with ``type Raft struct``, if a package is such a service.
+
+    The package ``rsm`` stands for the service above it. ``kvsrv``, a server without Raft, is none.
+    """
+    folder = folder.parent if is_package(folder, "rsm") else folder
+    if (server := text.declaring_file(text.built_files(folder), "StartKVServer")) is None:
+        return None
+    try:
+        root, package = go_module(server)
+    except ContractError:
+        return None
+    module = package.removesuffix(f"/{folder.relative_to(root).as_posix()}")
+    used = with_imported(text.built_files(folder), root, module, text.read_text, but=TESTER_PACKAGES)
+    below = text.declaring_file((file for file in used if file.parent != folder), "type Raft")
+    return (server, raft_file(below.parent) or below) if below else None
+
+
+def go_services_on(raft: Path) -> list[Path]:
+    """Find the services in a Raft's module that run on it; those with the lab's name hide copies."""
+    found = (go_service(folder) for folder, _ in walk(go_module(raft)[0]))
+    servers = sorted({each[0] for each in found if each is not None and each[1] == raft})
+    return [file for file in servers if file.parent.name in folders_of("kvraft")] or servers
+
+
+def has_versions(package: Path) -> bool:
+    """Whether the clerk is that of 2025 and later, which gets a ``tester.Clnt``."""
+    return any(
+        h["name"] == "MakeClerk" and ".Clnt" in h["parameters"] for h in heads(text.package_code(package))
+    )

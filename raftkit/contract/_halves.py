@@ -1,10 +1,11 @@
 """Which half of an implementation a command tests, the key/value service or the Raft below it, and whose it is."""
 
 import os
-import re
 
 from raftkit.contract._default_implementation import REFERENCE, SERVICE_FILE, default_implementation
 from raftkit.contract._locate import DataModel, Location, Service, locate
+from raftkit.course.editions import EDITIONS, edition_of_lab
+from raftkit.course.go.text import declared_tests
 from raftkit.course.names import SERVICE_NAMINGS, Naming
 from raftkit.support.paths import impls_dir
 
@@ -48,7 +49,5 @@ def service_title(named: str) -> str:
 def service_naming(service: Service) -> Naming:
     """Return what the course's edition calls the parts of a service's lab."""
     if service.model is DataModel.VERSIONS:
-        return SERVICE_NAMINGS[2025]
-    tests = service.code.path.parent.glob("*_test.go")
-    is_of_2024 = any(re.search(rb"func TestBasic4A\b", file.read_bytes()) for file in tests)
-    return SERVICE_NAMINGS[2024 if is_of_2024 else 2022]
+        return EDITIONS[max(2025, edition_of_lab(service.raft.path.parent).year)].service_names
+    return SERVICE_NAMINGS[2024 if "TestBasic4A" in declared_tests(service.code.path.parent) else 2022]

@@ -7,8 +7,8 @@ It is a comment, so that raftkit can choose the tests without running the implem
 
 import re
 
-from raftkit.contract._go_text import built_files, read_text
 from raftkit.contract._locate import Location
+from raftkit.course.go.text import built_files, read_text
 from raftkit.errors import ContractError
 
 SAVING, SNAPSHOTS = "saving", "snapshots"

@@ -5,9 +5,9 @@ from collections.abc import Iterator
 from itertools import islice
 from pathlib import Path
 
-from raftkit.contract._go_text import read_text
 from raftkit.contract._raft_class import is_test
 from raftkit.contract._walk import walk
+from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError
 
 MOST_READ = 2_000

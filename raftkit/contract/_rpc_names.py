@@ -21,7 +21,7 @@ import re
 from pathlib import Path
 from typing import Any
 
-from raftkit.contract._go_text import go_directives
+from raftkit.course.go.text import go_directives
 from raftkit.errors import ContractError
 
 PAPER_METHODS = ("request_vote", "append_entries", "install_snapshot")

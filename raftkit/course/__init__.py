@@ -1,1 +1,1 @@
-"""What raftkit knows about MIT's course: the names of its parts and tests in each edition."""
+"""What raftkit knows about MIT's course: its editions, their names for parts and tests, and how to read a Go lab."""

@@ -11,6 +11,8 @@ names overlap with each other and with Raft's, so only those of the implementati
 import re
 from collections.abc import Collection, Mapping
 
+from raftkit.course.editions import EDITIONS
+
 Naming = Mapping[str, str]
 """An edition's name for each of raftkit's parts. Its tests end in these names, which are empty in 2016."""
 
@@ -25,18 +27,12 @@ LAB_TESTS = {
 """Only these tests have several names. A test in another suite has the one name that its author gave it."""
 _PART_OF = {f"Test{test}": part for part, tests in LAB_TESTS.items() for test in tests.split()}
 
-OWN_NAMING: Naming = {part: part for part in LAB_TESTS}
-PRESENT_NAMING: Naming = {part: f"3{part[1]}" for part in LAB_TESTS}
-NO_PARTS: Naming = dict.fromkeys(LAB_TESTS, "")
+OWN_NAMING, PRESENT_NAMING, NO_PARTS = (EDITIONS[year].part_names for year in (2022, max(EDITIONS), 2016))
 
 _OWN_NAME = re.compile(r"(?<![\w/:])(?P<stem>Test\w+)(?P<part>2[A-D])(?![\w/]|-\d|\.\w)(?P<gap> {2})?")
 """A test's name in a text, unless it is part of a path or belongs to a suite's file."""
 
-SERVICE_NAMINGS: dict[int, Naming] = {
-    2022: {"3A": "3A", "3B": "3B"},
-    2024: {"3A": "4A", "3B": "4B"},
-    2025: {"3A": "4B", "3B": "4C"},
-}
+SERVICE_NAMINGS = {year: row.service_names for year, row in EDITIONS.items()}
 _SERVICE_NAME = re.compile(
     r"(?<![\w/:])(?P<stem>Test(?:Basic|Speed|Concurrent|Unreliable(?:OneKey)?|OnePartition|ManyPartitions\w+"
     r"|Persist[OCP]\w+|Snapshot(?:RPC|Size|Recover|Unreliable)\w*))(?P<part>3[AB])(?![\w/]|-\d|\.\w)"
@@ -118,7 +114,7 @@ def rename_tests(text: str) -> str:
 
 
 def _rename_service_tests(text: str) -> str:
-    if _service_naming is SERVICE_NAMINGS[2022]:
+    if _service_naming == SERVICE_NAMINGS[2022]:
         return text
     return _SERVICE_NAME.sub(lambda found: found["stem"] + _service_naming[found["part"]], text)
 

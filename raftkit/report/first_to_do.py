@@ -3,12 +3,11 @@
 import re
 from pathlib import Path
 
+from raftkit.course.editions import folders_of
 from raftkit.course.names import own_part
 from raftkit.report.failure_layout import relative_path
 
-_TO_DO = re.compile(r"^\s*(?:#|//) To do \((?P<parts>[^)]*)\): *(?P<text>.*)$")
-_FILES = ("raft.go", "raft/raft.go", "src/raft/raft.go", "raft1/raft.go", "src/raft1/raft.go", "raft.py")
-"""Where the skeleton's file is in a folder that is an implementation."""
+_TO_DO = re.compile(r"^\s*(?:#|//) To do \((?P<parts>[^)]*)\): *(?P<text>.*)$")  # // To do (2A): vote
 LONGEST_FILE = 1 << 20
 """In bytes; a longer file cannot have been written by hand."""
 
@@ -22,7 +21,10 @@ def first_to_do(implementation: str, part: str) -> str:
     """
     path = Path(implementation)
     if path.is_dir():
-        path = next((path / name for name in _FILES if (path / name).is_file()), path)
+        in_lab = (f"{above}{folder}/raft.go" for folder in folders_of("raft") for above in ("", "src/"))
+        path = next(
+            (path / name for name in ("raft.go", *in_lab, "raft.py") if (path / name).is_file()), path
+        )
     try:
         if path.stat().st_size > LONGEST_FILE:
             return ""

@@ -5,6 +5,7 @@ It reads the source and runs nothing of it.
 
 import ast
 import importlib
+import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable
 from operator import attrgetter
@@ -332,3 +333,20 @@ def test_a_class_name_means_one_thing() -> None:
             if isinstance(node, ast.ClassDef) and not node.name.startswith("_"):
                 files[node.name].append(_name(path))
     assert {name for name, found in files.items() if len(found) > 1} == {"Raft"}
+
+    assert {name for name, found in files.items() if len(found) > 1} == {"Raft", "Call"}
+
+
+def test_only_the_course_knows_an_editions_folders_and_how_go_declares() -> None:
+    """A new edition is then one row. Sentences for people may name a folder, and ``raftkit new`` copies one."""
+    known = re.compile(
+        r"^\S*(?:tester1|raft1|kvsrv1|kvtest1|shardkv1)\S*$|\^(?:\(\?:)?(?:func|package|type)\b"
+    )
+    wrong = [
+        f"{_name(path)}:{node.lineno}"
+        for path in FILES
+        if _room(path) != "course" and _name(path) != "cli/new.py"
+        for node in ast.walk(TREES[path])
+        if isinstance(node, ast.Constant) and isinstance(node.value, str) and known.search(node.value)
+    ]
+    assert wrong == []

@@ -4,18 +4,13 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
+from raftkit.course.editions import folders_of
+from raftkit.course.go.course_files import is_course_file
 from raftkit.support.text import pluralize
 from raftkit.worlds.go import own_goroutines
 
 MOST_GROUPS = 12
 MOST_FRAMES = 4
-_COURSE_FILE = re.compile(
-    r"(?:labrpc|labgob|tester1|kvtest1|models1?|porcupine|main)/.*|.*(?:_|/)test\.go"
-    r"|[a-z]+/(?:config|persister)\.go|(?:raft1|kvraft1/rsm)/(?:server|proxy)\.go"
-)
-"""The files that the course supplies, from the module's root."""
-_CLIENT_FILE = re.compile(r"kvtest1/.*|.*[_/]test\.go:\d+")
-"""Where the tester calls a clerk, or a controller."""
 _FUNCTION = re.compile(r"(?:[^(]*/)?[^.]*\.(?P<name>.*?)(?:\([^()]*\))?")
 _LOCKS = ("sync.Mutex", "sync.RWMutex", "semacquire")
 IN_RPC = "in an RPC"
@@ -33,7 +28,7 @@ class Frame:
 
     @property
     def is_students(self) -> bool:
-        return not _COURSE_FILE.fullmatch(self.place.rpartition(":")[0])
+        return not is_course_file(self.place.rpartition(":")[0])
 
     def __str__(self) -> str:
         return f"{self.function} at {self.place}"
@@ -59,7 +54,8 @@ class Stack:
     @property
     def is_client(self) -> bool:
         """Whether the tester has called the student's code, and waits for it to return."""
-        return bool(self.students and _CLIENT_FILE.fullmatch(self.frames[-1].place))
+        file = self.frames[-1].place.rpartition(":")[0] if self.students else ""
+        return file.endswith(("_test.go", "/test.go")) or file.partition("/")[0] in folders_of("kvtest")
 
     @property
     def testers_place(self) -> str:

@@ -1,20 +1,15 @@
 """Which package of the course is meant: the one in a folder, one that is named, or else Raft."""
 
 import os
-import re
 from pathlib import Path
 
 from raftkit.commands.gotest.build import Package
 from raftkit.contract import go_labs, go_module, locate
+from raftkit.course.editions import LABS, folders_of, shared_name
+from raftkit.course.go.text import files_of_tests
 from raftkit.errors import ContractError
 
-LABS = (
-    *("raft", "raft1", "kvsrv", "kvsrv1", "kvsrv1/lock", "kvraft1/rsm", "kvraft", "kvraft1"),
-    *("shardmaster", "shardctrler", "shardkv", "shardkv1"),
-)
-"""The folders of the labs that use the simulated network, in all editions, in the order of the course."""
 MAPREDUCE = ("mr", "mrapps", "mapreduce")
-_TEST = re.compile(r"^func (Test\w*)\(", re.MULTILINE)
 
 
 def find_package(spec: str, *, impls: Path, lab: str = "") -> Package:
@@ -39,7 +34,7 @@ def find_package(spec: str, *, impls: Path, lab: str = "") -> Package:
             found="the MapReduce lab",
             wanted=f"a lab that uses the simulated network: {', '.join(labs_beside(found))}",
         )
-    if not _test_files(found.folder):
+    if not files_of_tests(found.folder):
         is_raft = bool(go_labs(found.folder))
         raise ContractError(
             f"{found.folder.name}/ has no tests of its own",
@@ -53,13 +48,7 @@ def find_package(spec: str, *, impls: Path, lab: str = "") -> Package:
 
 def names_a_lab(word: str) -> bool:
     """Whether an argument stands for a package. A test or a part has no such name."""
-    known = {lab_name(folder) for folder in (*LABS, *MAPREDUCE)}
-    return "/" in word or word in (".", "..") or lab_name(word) in known
-
-
-def lab_name(folder: str) -> str:
-    """A lab's name in all editions: ``kvraft`` for the folder ``kvraft1``, ``rsm`` for ``kvraft1/rsm``."""
-    return folder.rpartition("/")[2].removesuffix("1")
+    return "/" in word or word in (".", "..") or shared_name(word) in (*LABS, *MAPREDUCE)
 
 
 def is_service(package: Package) -> bool:
@@ -69,18 +58,12 @@ def is_service(package: Package) -> bool:
 
 def labs_beside(package: Package) -> dict[str, Package]:
     """Return the other labs with tests in a package's module, by their names."""
-    folders = (package.root / folder for folder in LABS)
+    folders = (package.root / folder for folder in folders_of(*LABS))
     return {
-        lab_name(folder.name): _in_module_of(package, folder)
+        shared_name(folder.name): _in_module_of(package, folder)
         for folder in folders
-        if folder != package.folder and _test_files(folder)
+        if folder != package.folder and files_of_tests(folder)
     }
-
-
-def declared_tests(package: Package) -> list[str]:
-    """Return the tests that a package's source declares, without building it."""
-    texts = (file.read_text("utf-8", "replace") for file in _test_files(package.folder))
-    return [test for text in texts for test in _TEST.findall(text)]
 
 
 def _service_at(path: Path) -> Package | None:
@@ -92,8 +75,8 @@ def _service_at(path: Path) -> Package | None:
         package = Package(folder, *go_module(files[0]))
     except ContractError:
         return None
-    labs = [package.root / name for name in (*LABS, *MAPREDUCE)]
-    if _test_files(folder) or folder in labs:
+    labs = [package.root / name for name in folders_of(*LABS, *MAPREDUCE)]
+    if files_of_tests(folder) or folder in labs:
         return package
     above = [each for each in folder.parents if each in labs]
     if above:
@@ -117,20 +100,16 @@ def _raft_at(spec: str, impls: Path) -> Package:
 def _named(package: Package, lab: str) -> Package:
     if lab in MAPREDUCE:
         return _in_module_of(package, package.root / lab)
-    labs = {**labs_beside(package), lab_name(package.folder.name): package}
-    if lab_name(lab) not in labs:
+    labs = {**labs_beside(package), shared_name(package.folder.name): package}
+    if shared_name(lab) not in labs:
         raise ContractError(
             f"there is no lab {lab} with tests here",
             where=str(package.root),
             found=", ".join(labs),
             wanted="the name of one of these labs, or the folder of a package",
         )
-    return labs[lab_name(lab)]
+    return labs[shared_name(lab)]
 
 
 def _in_module_of(package: Package, folder: Path) -> Package:
     return Package(folder, package.root, f"{package.module}/{folder.relative_to(package.root).as_posix()}")
-
-
-def _test_files(folder: Path) -> list[Path]:
-    return sorted(file for file in folder.glob("*_test.go") if file.is_file())

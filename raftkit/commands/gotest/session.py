@@ -10,14 +10,15 @@ import msgspec
 import typer
 
 from raftkit.commands.gotest.build import Package, build_tests, daemons_of, total_limit_ns
-from raftkit.commands.gotest.labs import find_package, is_service, lab_name, labs_beside, names_a_lab
-from raftkit.commands.gotest.one_process import fits_one_process
+from raftkit.commands.gotest.labs import find_package, is_service, labs_beside, names_a_lab
+from raftkit.commands.gotest.one_process import sockets_of
 from raftkit.commands.gotest.options import GoTestOptions, first_lines, next_step, way_of
 from raftkit.commands.gotest.process import GoTestProgram
 from raftkit.commands.gotest.report import JsonFile, ManySeedsView, OneSeedView
 from raftkit.commands.gotest.results import GoEntry, GoResultWriter, OrderedPool, read_journal
 from raftkit.commands.gotest.select import list_tests, part_of, select_tests
 from raftkit.commands.gotest.worker import GoTestWorker
+from raftkit.course.editions import shared_name
 from raftkit.model import Clock, Result
 from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import open_screen, print_error
@@ -97,7 +98,7 @@ def _choose_package(options: GoTestOptions) -> tuple[Package, GoTestOptions]:
 
 def _spec(options: GoTestOptions, package: Package) -> BatchSpec:
     """All of a new run but its tests, which only the built program knows."""
-    needs_real_time = daemons_of(package) and not fits_one_process(package.root)
+    needs_real_time = daemons_of(package) and not sockets_of(package.root)
     runs = options.runs or (None if options.is_endless else 1)
     return BatchSpec(
         versions=(implementation(options.implementation, str(package.folder)),),
@@ -113,7 +114,7 @@ def _spec(options: GoTestOptions, package: Package) -> BatchSpec:
 
 def planned_test(test: str, package: Package) -> PlannedTest:
     """Describe a test. One without a part in its name belongs to a part that is named after the lab."""
-    part = part_of(test) or (lab_name(package.folder.name) if is_service(package) else "tests")
+    part = part_of(test) or (shared_name(package.folder.name) if is_service(package) else "tests")
     return PlannedTest(name=test, id=test, command=test, suite="", part=part, title=test, servers=0, cost=1.0)
 
 

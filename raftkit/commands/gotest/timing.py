@@ -10,24 +10,28 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from raftkit.commands.gotest.one_process import SOURCE
-from raftkit.worlds.go import Replacements, imports_of
+from raftkit.course.editions import is_package
+from raftkit.course.go.functions import heads
+from raftkit.course.go.loops import open_loops, range_bodies
+from raftkit.course.go.text import bare_code, imported_paths
+from raftkit.worlds.go import Replacements
 from raftkit.worlds.go.loop_turns import (
     LOOPS,
     TIMING,
     Insertion,
     each_turn,
     in_own_file,
+    own_files_variable,
     quoted_place,
     with_calls,
 )
-from raftkit.worlds.go.loops import bare_code, open_loops, range_bodies
 
 FIRST_SCHEDULE = 3
 """Under earlier schedules, only the lab's own sleeps take time."""
-_LIBRARY = re.compile(r"labrpc|labgob|models\d*|sockrpc|demux")
-_TESTER = re.compile(r"(?:tester|kvtest)\d*")
-_WRAPPED = re.compile(r"(?<![\w.])(?:time\.(Sleep|Since)|runtime\.(ReadMemStats))\(")
-_WAITS = re.compile(r"\b(?:Sleep|After)\(")
+_WRAPPED = re.compile(
+    r"(?<![\w.])(?:time\.(Sleep|Since)|runtime\.(ReadMemStats))\("
+)  # how a tester waits and measures
+_WAITS = re.compile(r"\b(?:Sleep|After)\(")  # time.Sleep(d), time.After(d)
 
 
 def add_timing(
@@ -45,20 +49,18 @@ def add_timing(
         code = bare_code(text)
         if package == "porcupine" or not file.is_relative_to(root):
             insertions = _in_search(code) if file.name == "checker.go" else iter(())
-        elif _LIBRARY.fullmatch(package):
+        elif is_package(file.parent, "labrpc", "labgob", "models", "sockrpc", "demux"):
             insertions = _in_network(code, has_daemons)
-        elif _TESTER.fullmatch(package) or "testing" in imports_of(text).values():
+        elif is_package(file.parent, "tester", "kvtest") or "testing" in imported_paths(text):
             insertions = _in_tester(text, code, file.relative_to(root))
         else:
             insertions = in_own_file(text, code, file.relative_to(root))
-            own_files.append(json.dumps(f"/{file.relative_to(root).as_posix()}", ensure_ascii=False))
+            own_files.append(file)
         if found := [*insertions, *_in_persister(code)]:
-            seen.put(file, with_calls(text, code, module, found))
+            seen.put(file, with_calls(text, module, found))
     for source in (LOOPS, *(SOURCE / "timing").glob("*.go")):
         seen.put(root / TIMING / source.name, source.read_text("utf-8"))
-    facts = (
-        f"var ownFiles = []string{{{', '.join(own_files)}}}\n\nconst hasDaemons = {json.dumps(has_daemons)}"
-    )
+    facts = f"{own_files_variable(own_files, root)}\n\nconst hasDaemons = {json.dumps(has_daemons)}"
     seen.put(root / TIMING / "lab.go", f"package {TIMING}\n\n{facts}\n")
 
 
@@ -79,18 +81,18 @@ def _in_tester(text: str, code: str, file: Path) -> Iterator[Insertion]:
 
 
 def _in_network(code: str, has_daemons: bool) -> Iterator[Insertion]:
-    yield from _at_start_of(r"Network\) [pP]rocessReq", code, f"{TIMING}.Travel();")
+    for head in _methods(code, r"Network\.[pP]rocessReq"):
+        yield head.end(), f"{TIMING}.Travel();"
     for reply in re.finditer(r":= <-\w+\.replyCh(?=[ \t\r]*\n)", code):
         yield reply.end(), f"; {TIMING}.Travel()"
     if not has_daemons:  # there, the tester's own calls come this way, too; see sockrpc.go
-        yield from _at_start_of(r"Service\) dispatch", code, f"{TIMING}.Serve();")
+        yield from ((head.end(), f"{TIMING}.Serve();") for head in _methods(code, r"Service\.dispatch"))
 
 
 def _in_persister(code: str) -> Iterator[Insertion]:
-    for save in re.finditer(
-        r"^func \(\w+ \*Persister\) Save\w*\(([a-zA-Z]\w*) \[\]byte[^{\n]*\{", code, re.MULTILINE
-    ):
-        yield save.end(), f"{TIMING}.Saved(len({save[1]}));"
+    for head in _methods(code, r"Persister\.Save\w*"):
+        if state := re.match(r"([a-zA-Z]\w*) \[\]byte", head["parameters"]):
+            yield head.end(), f"{TIMING}.Saved(len({state[1]}));"
 
 
 def _in_search(code: str) -> Iterator[Insertion]:
@@ -100,6 +102,7 @@ def _in_search(code: str) -> Iterator[Insertion]:
         yield result.start(), f"{TIMING}.SearchGaveUp(); "
 
 
-def _at_start_of(method: str, code: str, statement: str) -> Iterator[Insertion]:
-    for found in re.finditer(rf"^func \(\w+ \*{method}\(.*\{{(?=[ \t\r]*\n)", code, re.MULTILINE):
-        yield found.end(), statement
+def _methods(code: str, name: str) -> Iterator[re.Match[str]]:
+    """Only heads of one line, as the course writes them: to accept more would change the runs of old seeds."""
+    found = (head for head in heads(code) if re.fullmatch(name, f"{head['type']}.{head['name']}"))
+    return (head for head in found if "\n" not in head[0])

@@ -17,12 +17,11 @@ from raftkit.worlds.go._build import (
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times
 from raftkit.worlds.go._isolated_process import IsolatedGoProcess
-from raftkit.worlds.go._modules import required_modules
+from raftkit.worlds.go._modules import put_in_module, required_modules
 from raftkit.worlds.go._overlay import needed_release, write_module
 from raftkit.worlds.go._patched_stdlib import check_toolchain, patch_virtual_time
 from raftkit.worlds.go._process import GoProcess, environment
 from raftkit.worlds.go._replacements import Replacements
-from raftkit.worlds.go._sources import imports_of, put_in_module
 from raftkit.worlds.go._toolchain import Toolchain, find_toolchain
 from raftkit.worlds.go._unsent_fields import unsent_fields
 from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
@@ -44,7 +43,6 @@ __all__ = [
     "compile_library",
     "environment",
     "find_toolchain",
-    "imports_of",
     "needed_release",
     "own_goroutines",
     "patch_virtual_time",

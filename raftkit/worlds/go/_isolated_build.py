@@ -7,18 +7,24 @@ which ends with the build. It begins with copies of the standard library's packa
 import base64
 import os
 import re
+import resource
 import shutil
+import signal
+import subprocess
+import tempfile
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 from raftkit.contract import BUILT
+from raftkit.course.go.text import LARGEST_BYTES
 from raftkit.errors import ContractError
 from raftkit.support.paths import impls_dir
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES
 from raftkit.worlds.go._modules import module_cache, required_modules
 from raftkit.worlds.go._toolchain import FIXED_SETTINGS, Toolchain
-from raftkit.worlds.sandbox import Command, SpawnRequest, run_command
+from raftkit.worlds.sandbox import Command, SpawnRequest, die_with_parent, run_command
 
 STEP_CPU_SECONDS = 120
 STEP_BYTES = 1 << 30
@@ -97,7 +103,7 @@ def run_go_isolated(
     return run_command(order, given=b"", seconds=seconds, folder_bytes=FOLDER_BYTES)
 
 
-def run_helper_isolated(
+def run_helper(
     program: Path,
     arguments: Sequence[str],
     settings: dict[str, str],
@@ -105,12 +111,16 @@ def run_helper_isolated(
     seconds: int,
     *,
     is_ours: bool,
+    isolate: bool,
 ) -> tuple[int, str]:
     """Run a program that was built for virtual time; return its exit code and its stderr, untrusted.
 
     Args:
         is_ours: Whether it has none of the lab's code. Only then do its files stay in ``folder``.
     """
+    seed = bytes(32)  # in virtual time a program begins by reading its seed
+    if not isolate:
+        return _run_here([str(program), *arguments], seed, settings, folder, seconds)
     order = SpawnRequest(
         path=str(program.resolve()),
         roots=[],
@@ -124,8 +134,22 @@ def run_helper_isolated(
         tools=[],
         command=Command(list(arguments), settings, str(folder), is_build=is_ours),
     )
-    seed = bytes(32)  # in virtual time a program begins by reading its seed
     return run_command(order, given=seed, seconds=seconds, folder_bytes=FOLDER_BYTES)[:2]
+
+
+def _run_here(
+    command: list[str], given: bytes, env: dict[str, str], cwd: Path, seconds: int
+) -> tuple[int, str]:
+    def limit() -> None:
+        die_with_parent(signal.SIGKILL)
+        resource.setrlimit(resource.RLIMIT_FSIZE, (FILE_BYTES, FILE_BYTES))
+
+    with tempfile.TemporaryFile() as said, suppress(subprocess.TimeoutExpired):
+        start = partial(subprocess.run, cwd=cwd, env=env, preexec_fn=limit, start_new_session=True)
+        code = start(command, input=given, stdout=subprocess.DEVNULL, stderr=said, timeout=seconds).returncode
+        said.seek(0)
+        return code, said.read(LARGEST_BYTES).decode("utf-8", "replace")
+    return 1, f"it took more than {seconds} s"
 
 
 def standard_packages(names: Iterable[str], toolchain: Toolchain) -> list[str]:

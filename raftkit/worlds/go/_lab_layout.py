@@ -4,9 +4,9 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-from raftkit.contract import Location, find_make
+from raftkit.contract import Location
+from raftkit.course.go.text import find_make, imports_of
 from raftkit.errors import ContractError
-from raftkit.worlds.go._sources import imports_of
 
 WANTED = "func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg)"
 

@@ -9,13 +9,18 @@ import os
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import partial
+from itertools import islice
 from pathlib import Path
 
+from raftkit.course.go.text import map_imports, read_text
 from raftkit.worlds.go._replacements import Replacements
+from raftkit.worlds.go._toolchain import Toolchain
 
+MOST_FILES = 2_000
+"""The course's module has about a hundred."""
 MOST_MODULES = 200
 """A lab requires one or two; what is beyond is left out, and the compiler says what it misses."""
-LARGEST_BYTES = 1 << 20
 _BLOCK = re.compile(r"^(require|replace)[ \t]*\(([^)]*)\)", re.MULTILINE)
 _LINE = re.compile(r"^(require|replace)[ \t]+([^(\n][^\n]*)$", re.MULTILINE)
 _COMMENT = re.compile(r"//[^\n]*")
@@ -42,7 +47,7 @@ class RequiredModule:
 
 def required_modules(root: Path) -> list[RequiredModule]:
     """Find what a module requires, and what that requires; what does not lie on this machine is left out."""
-    text = _text(root / "go.mod")
+    text = read_text(root / "go.mod")
     replaced = dict(_replacements(text, root))
     waiting, found = list(_requirements(text)), dict[str, RequiredModule]()
     while waiting and len(found) < MOST_MODULES:
@@ -53,7 +58,7 @@ def required_modules(root: Path) -> list[RequiredModule]:
         folder = next((each for each in _places(root, path, version, local) if each.is_dir()), None)
         if folder is not None:
             found[path] = RequiredModule(path, version, folder, is_local=folder == local)
-            waiting += _requirements(_text(folder / "go.mod"))
+            waiting += _requirements(read_text(folder / "go.mod"))
     return list(found.values())
 
 
@@ -61,7 +66,7 @@ def write_requirements(seen: Replacements, root: Path) -> str:
     """Let the build see a lab's modules; return the lines for its go.mod."""
     lines = []
     for module in required_modules(root):
-        go = _GO.search(_text(module.folder / "go.mod"))
+        go = _GO.search(read_text(module.folder / "go.mod"))
         seen.put(module.folder / "go.mod", f"module {module.path}\n\ngo {go[1] if go else WITHOUT_GO_LINE}\n")
         lines += [
             f"require {module.path} {module.version}",
@@ -109,9 +114,27 @@ def _directives(text: str, kind: str) -> Iterator[list[str]]:
             yield words
 
 
-def _text(file: Path) -> str:
-    try:
-        with file.open("rb") as opened:
-            return opened.read(LARGEST_BYTES).decode("utf-8", "replace")
-    except OSError:
-        return ""
+def put_in_module(seen: Replacements, root: Path, module: str, toolchain: Toolchain) -> None:
+    """Let the build see a go.mod, if there is none, and imports that begin with the module's name.
+
+    Editions until 2020 import ``labrpc`` or ``../labrpc``. The standard library goes first, as it did then.
+    """
+    if (root / "go.mod").is_file():
+        return
+    seen.put(root / "go.mod", f"module {module}\n")
+    for nested in root.rglob("go.mod"):  # of a package that was put beside the lab's, as in a GOPATH
+        seen.hide(nested)
+    library = toolchain.root / "src"
+    for file in islice(sorted(root.rglob("*.go")), MOST_FILES):
+        text = seen.read(file)
+        mapped = map_imports(text, partial(_in_module, root, module, library, file.parent))
+        if mapped != text:
+            seen.put(file, mapped)
+
+
+def _in_module(root: Path, module: str, library: Path, folder: Path, path: str) -> str:
+    """By what path a module imports what a file of a folder imports by another."""
+    place = (folder if path.startswith(".") else root).joinpath(path).resolve()
+    if not place.is_relative_to(root) or not place.is_dir() or (library / path).is_dir():
+        return path
+    return f"{module}/{place.relative_to(root).as_posix()}"

@@ -9,14 +9,22 @@ import json
 import re
 from pathlib import Path
 
-from raftkit.contract import Location, apply_msg_fields, built_files, package_code
+from raftkit.contract import Location
+from raftkit.course.editions import EDITIONS
+from raftkit.course.go.functions import Function, find_function, functions
+from raftkit.course.go.text import (
+    apply_msg_fields,
+    bare_code,
+    built_files,
+    package_code,
+    package_name,
+    structs,
+)
 from raftkit.errors import ContractError
 from raftkit.support.paths import impls_dir
-from raftkit.worlds.go._functions import Function, find_function, functions
 from raftkit.worlds.go._lab_layout import LabLayout
-from raftkit.worlds.go._overlay import DRIVER, module_of, our_source, package_name
+from raftkit.worlds.go._overlay import DRIVER, module_of, our_source
 from raftkit.worlds.go._replacements import Replacements
-from raftkit.worlds.go.loops import bare_code
 
 _PASSED_ON = {
     "Start": (1, 3, "return {rf}.raftkit.Start({given})"),
@@ -27,22 +35,24 @@ _PASSED_ON = {
     "Kill": (0, 0, "{rf}.raftkit.Kill(); return"),
 }
 """The lab's methods: their numbers of parameters and results, and what they do instead."""
-_LAB_FIELDS = re.compile(r"Command(?:Valid|Index)?|Snapshot(?:Valid|Term|Index)?")
+_LAB_FIELDS = re.compile(
+    r"Command(?:Valid|Index)?|Snapshot(?:Valid|Term|Index)?"
+)  # those of the handout's ApplyMsg
+_FOLDERS = EDITIONS[2025].folders
+"""The layout of raftkit's Raft."""
 _CHANGES = {
-    '\ttester "6.5840/tester1"\n': "",
+    f'\ttester "6.5840/{_FOLDERS["tester"]}"\n': "",
     "*tester.Persister": "Persister",
     "\tCommandIndex int\n": "\tCommandIndex int\n\tCommandTerm  int\n",
     "CommandIndex: index}": "CommandIndex: index, CommandTerm: rf.log.term(index)}",
 }
 """To raftkit's Raft."""
-_STRUCT = re.compile(r"^type\s+Raft\s+struct\s*\{(?=((?:[^{}]|\{[^{}]*\})*))", re.MULTILINE)
-_FIELD = re.compile(r"^[ \t]*(\w+)[ \t]+(\S.*?)[ \t\r]*$", re.MULTILINE)
 
 
 def reference_files() -> list[Path]:
     """The files of raftkit's Raft."""
     source = impls_dir() / "go" / "2025" / "src"
-    return [file for name in ("raft1", "raftapi", "labgob") for file in built_files(source / name)]
+    return [file for name in ("raft", "raftapi", "labgob") for file in built_files(source / _FOLDERS[name])]
 
 
 def put_reference(
@@ -55,10 +65,10 @@ def put_reference(
     """
     root, package, module = location.roots[0], location.path.parent, module_of(location)
     text = seen.read(location.path)
-    struct, make = _STRUCT.search(bare_code(text)), find_function(seen, files, "Make")
+    struct, make = structs(bare_code(text)).get("Raft"), find_function(seen, files, "Make")
     if struct is None or make is None or len(make.parameters) < 4:
         raise _needs(package, "a Raft that is made in another way than the lab's")
-    fields = dict(_FIELD.findall(struct[1]))
+    fields = {name: kind for name, (kind, _) in struct.fields.items()}
     given = _given_fields(fields, make)
     methods = {each.head["name"]: each for each in functions(seen, files, "Raft")}
     passed_on = [name for name, each in methods.items() if _is_the_labs(each)]
@@ -79,7 +89,7 @@ def put_reference(
     }
     reference = f"{module}/{DRIVER}/reference"
     _put_copy(seen, root / DRIVER / "reference", reference, shape.peers, facts)
-    seen.put(location.path, f"{text[: struct.end()]} raftkit *raftkitReference; {text[struct.end() :]}")
+    seen.put(location.path, f"{text[: struct.start]} raftkit *raftkitReference; {text[struct.start :]}")
     values = "".join(f"{name}: {value}, " for name, value in given.items())
     below = f"raftkitMake({', '.join(make.parameters[:4])})"
     _replace(seen, find_function(seen, files, "Make"), f"return &Raft{{{values}raftkit: {below}}}")
@@ -87,7 +97,7 @@ def put_reference(
         method = methods[name]
         instead = _PASSED_ON[name][2].format(rf=method.head["receiver"], given=", ".join(method.parameters))
         _replace(seen, find_function(seen, files, name, "Raft"), instead)
-    paths = {"LABRPC": shape.peers, "REFERENCE": f"{reference}/raft1"}
+    paths = {"LABRPC": shape.peers, "REFERENCE": f"{reference}/{_FOLDERS['raft']}"}
     seen.put(package / "raftkit_shell.go", our_source("kv/reference/shell.go", package_name(package), paths))
 
 
@@ -104,6 +114,7 @@ def _is_the_labs(method: Function) -> bool:
 def _given_fields(fields: dict[str, str], make: Function) -> dict[str, str]:
     """Return the fields of Raft that only keep an argument of Make, each with that argument."""
     peers, me, persister = make.parameters[:3]
+    # `rf.me = me`, or `me: me,` in a literal.
     kept = re.findall(rf"(\w+)[ \t]*[:=][ \t]*({peers}|{me}|{persister})[ \t\r]*[,;}}\n]", make.body)
     by_argument = {argument: name for name, argument in reversed(kept) if name in fields}
     return {name: argument for argument, name in by_argument.items()}
@@ -152,6 +163,7 @@ def _term_fields(package: Path, messages: str, service: str) -> list[str]:
 def _expects_closing(service: str, raft: str) -> bool:
     """Whether applyCh is closed after Kill: if the user's Raft does so, or if the service waits for it."""
     closes = re.compile(r"\bclose\([\w.]*[aA]pply\w*\)")
+    # `range applyCh` and `msg, ok := <-kv.applyCh` end only if the channel is closed.
     waits = re.search(r"(?:\brange |, *\w+ *:?= *<-) *[\w.]*[aA]pply", service)
     return not closes.search(service) and bool(waits or closes.search(raft))
 
@@ -161,7 +173,7 @@ def _put_copy(seen: Replacements, folder: Path, path: str, labrpc: str, facts: d
     texts = {
         Path(file.parent.name, file.name): file.read_text(encoding="utf-8") for file in reference_files()
     }
-    texts[Path("raft1/below.go")] = our_source("kv/reference/below.go", "raft") + declared
+    texts[Path(_FOLDERS["raft"], "below.go")] = our_source("kv/reference/below.go", "raft") + declared
     for name, text in texts.items():
         for old, new in (_CHANGES | {'"6.5840/labrpc"': '"LABRPC"', '"6.5840/': f'"{path}/'}).items():
             text = text.replace(old, new)

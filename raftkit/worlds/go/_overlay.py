@@ -7,14 +7,14 @@ from pathlib import Path
 
 import msgspec
 
-from raftkit.contract import Location, built_files, go_parts
+from raftkit.contract import Location, go_parts
+from raftkit.course.go.course_files import is_harness, set_persister_aside
+from raftkit.course.go.text import built_files, declarations, package_name, read_text
 from raftkit.model import Clock, OptionalParts
-from raftkit.worlds.go._course_files import is_harness
 from raftkit.worlds.go._lab_layout import LabLayout, read_shape
-from raftkit.worlds.go._modules import write_requirements
+from raftkit.worlds.go._modules import put_in_module, write_requirements
 from raftkit.worlds.go._patched_stdlib import SOURCE, patch_real_time, patch_virtual_time
 from raftkit.worlds.go._replacements import Replacements
-from raftkit.worlds.go._sources import declares_persister, put_in_module, set_persister_aside
 from raftkit.worlds.go._toolchain import Toolchain
 
 DRIVER = "raftkit_world"
@@ -23,10 +23,10 @@ RECORDER = f"{DRIVER}/recorder"
 """Another, in the build of a watched world."""
 OLDEST_GO = (1, 21)
 """Our driver's Go. From 1.22 on loop variables mean something else: a student's line is never raised that far."""
-_PACKAGE = re.compile(r"^package\s+(\w+)", re.MULTILINE)
+# Lines of our driver that a lab without these parts could not compile.
 _WITH_PERSISTER = re.compile(r"^.*// only with a persister$", re.MULTILINE)
 _WITH_CHANGES = re.compile(r"^.*// only with changes of members$", re.MULTILINE)
-_GO_LINE = re.compile(r"^go\s+(\d+)\.(\d+)(\S*)", re.MULTILINE)
+_GO_LINE = re.compile(r"^go\s+(\d+)\.(\d+)\S*", re.MULTILINE)  # go 1.22.3
 
 
 def write_overlay(
@@ -54,8 +54,10 @@ def write_overlay(
     for file, text in texts.items():
         if file in left_out or is_harness(text):
             seen.hide(file)
+        if shape.persister == location.module and "type Persister" in declarations(text):
+            seen.put(file, set_persister_aside(text))
     if shape.persister == location.module:
-        _put_persister(seen, package, texts)
+        seen.put(package / "raftkit_persister.go", our_source("lab/persister.go", "raft"))
     elif shape.persister:
         tester = root / shape.persister.removeprefix(f"{module}/")
         put_package(seen, tester, "persister.go", "annotations.go")
@@ -91,20 +93,6 @@ def put_package(seen: Replacements, folder: Path, *ours: str) -> None:
         seen.put(folder / each, our_source(f"lab/{each}", package_name(folder)))
 
 
-def package_name(folder: Path) -> str:
-    """The name that a package's files give it; for a submission that lacks them, the name by the course's rule."""
-    clauses = (_PACKAGE.search(_text(file)) for file in reversed(built_files(folder)))
-    return next((clause[1] for clause in clauses if clause), folder.name.rstrip("0123456789"))
-
-
-def _put_persister(seen: Replacements, package: Path, texts: dict[Path, str]) -> None:
-    """Let our Persister be the one of the package raft."""
-    for file, text in texts.items():
-        if declares_persister(text):
-            seen.put(file, set_persister_aside(text))
-    seen.put(package / "raftkit_persister.go", our_source("lab/persister.go", "raft"))
-
-
 def our_source(file: str, package: str, paths: Mapping[str, str] | None = None) -> str:
     """Return a file of ``source/``, with the name of its package and the paths of its imports filled in."""
     text = (SOURCE / file).read_text(encoding="utf-8").replace("RAFTKIT_PACKAGE", package, 1)
@@ -117,10 +105,6 @@ def module_of(location: Location) -> str:
     """The name of a lab's module."""
     inside = location.path.parent.relative_to(location.roots[0]).as_posix()
     return location.module.removesuffix(f"/{inside}")
-
-
-def _text(file: Path) -> str:
-    return file.read_text(encoding="utf-8", errors="replace")
 
 
 def write_module(seen: Replacements, root: Path, module: str, folder: Path) -> Path:
@@ -138,18 +122,11 @@ def sources() -> list[Path]:
 
 def needed_release(root: Path) -> tuple[int, int]:
     """The oldest release of Go that a module's go line allows."""
-    found = _go_line_in(root)
+    found = _GO_LINE.search(read_text(root / "go.mod"))
     return (int(found[1]), int(found[2])) if found else OLDEST_GO
 
 
 def _go_line(root: Path) -> str:
     """The version of the language: the student's, or ours when that is older."""
-    found = _go_line_in(root)
-    if found is None or (int(found[1]), int(found[2])) < OLDEST_GO:
-        return "{}.{}".format(*OLDEST_GO)
-    return f"{found[1]}.{found[2]}{found[3]}"
-
-
-def _go_line_in(root: Path) -> re.Match[str] | None:
-    file = root / "go.mod"
-    return _GO_LINE.search(_text(file)) if file.is_file() else None
+    found = _GO_LINE.search(read_text(root / "go.mod"))
+    return found[0].split()[1] if found and needed_release(root) >= OLDEST_GO else "{}.{}".format(*OLDEST_GO)

@@ -1,23 +1,20 @@
 """Does a student's Persister do what the course's does? Ours takes its place, and what then fails would be a riddle."""
 
-import contextlib
-import json
-import resource
-import signal
-import subprocess
 import tempfile
 from pathlib import Path
 
-from raftkit.contract import Location, built_files
-from raftkit.worlds.go._isolated_build import run_helper_isolated
+from raftkit.contract import Location
+from raftkit.course.go.course_files import with_imported
+from raftkit.course.go.text import built_files, declaring_file, package_clause, read_text
+from raftkit.worlds.go._isolated_build import run_helper
 from raftkit.worlds.go._overlay import module_of
 from raftkit.worlds.go._patched_stdlib import SOURCE
-from raftkit.worlds.go._sources import declares_persister, imports_of
-from raftkit.worlds.sandbox import die_with_parent, remove_folder
+from raftkit.worlds.go._replacements import Replacements
+from raftkit.worlds.sandbox import remove_folder
 
 PROGRAM = "raftkit_persister"
 RUN_SECONDS = 10
-MOST_WRITTEN = 1 << 16
+"""The comparison takes milliseconds, unless a Persister never returns."""
 DIFFERENCES = {
     "keeps-snapshot": "a save without a snapshot must remove the old snapshot, but does not",
     "loses-snapshot": "SaveRaftState must keep the old snapshot, but does not",
@@ -31,70 +28,24 @@ DIFFERENCES = {
 
 def find_persister(location: Location) -> Path | None:
     """Find the file that declares the lab's Persister: in the package itself, or in one that it imports."""
-    root, module = location.roots[0], module_of(location)
-    folders = [location.path.parent]
-    for file in built_files(location.path.parent):
-        paths = imports_of(_text(file)).values()
-        folders += [root / path.removeprefix(f"{module}/") for path in paths if path.startswith(f"{module}/")]
-    for folder in dict.fromkeys(folders):
-        for file in built_files(folder):
-            if file.resolve().is_relative_to(root) and declares_persister(_text(file)):
-                return file
-    return None
+    root = location.roots[0]
+    files = with_imported(built_files(location.path.parent), root, module_of(location), read_text)
+    return declaring_file((file for file in files if file.resolve().is_relative_to(root)), "type Persister")
 
 
-def add_comparison(overlay: Path, persister: Path, root: Path, folder: Path) -> Path:
-    """Write an overlay that has the comparison as one more program in the module; return its path."""
-    seen = json.loads(overlay.read_bytes())
-    text = _text(persister)
-    name = next(line for line in text.splitlines() if line.startswith("package"))
-    own = folder / "compared_persister.go"
-    own.write_text(text.replace(name, "package main", 1), encoding="utf-8")
-    seen["Replace"][str(root / PROGRAM / "persister.go")] = str(own)
-    seen["Replace"][str(root / PROGRAM / "compare.go")] = str(SOURCE / "persister" / "compare.go")
-    more = folder / "comparison.json"
-    more.write_text(json.dumps(seen), encoding="utf-8")
-    return more
+def put_comparison(seen: Replacements, persister: Path, root: Path) -> None:
+    """Add the comparison to the module, as one more program."""
+    text = read_text(persister)
+    clause = package_clause(text)
+    seen.put(root / PROGRAM / "persister.go", f"package main{text[clause.end() :]}" if clause else "")
+    seen.put(root / PROGRAM / "compare.go", read_text(SOURCE / "persister" / "compare.go"))
 
 
 def differences(program: Path, *, isolate: bool) -> list[str]:
     """Run the comparison; return what differs, in our words."""
-    words = (_run_isolated(program) if isolate else _run(program)).split()
-    return [text for word, text in DIFFERENCES.items() if word in words]
-
-
-def _run_isolated(program: Path) -> str:
     folder = Path(tempfile.mkdtemp(prefix="raftkit-go-")).resolve()
     try:
-        return run_helper_isolated(program, [], {}, folder, RUN_SECONDS, is_ours=False)[1]
+        words = run_helper(program, [], {}, folder, RUN_SECONDS, is_ours=False, isolate=isolate)[1].split()
     finally:
         remove_folder(str(folder))
-
-
-def _run(program: Path) -> str:
-    with tempfile.TemporaryFile() as written, contextlib.suppress(subprocess.TimeoutExpired):
-        subprocess.run(
-            [str(program)],
-            input=bytes(32),  # in virtual time a program begins by reading its seed
-            stdout=subprocess.DEVNULL,
-            stderr=written,
-            cwd=program.parent,
-            env={},
-            timeout=RUN_SECONDS,
-            preexec_fn=_born,
-            start_new_session=True,
-            check=False,
-        )
-        written.seek(0)
-        return written.read(MOST_WRITTEN).decode("utf-8", "replace")
-    return ""
-
-
-def _born() -> None:
-    die_with_parent(signal.SIGKILL)
-    resource.setrlimit(resource.RLIMIT_CPU, (RUN_SECONDS, RUN_SECONDS))
-    resource.setrlimit(resource.RLIMIT_FSIZE, (MOST_WRITTEN, MOST_WRITTEN))
-
-
-def _text(file: Path) -> str:
-    return file.read_text(encoding="utf-8", errors="replace")
+    return [text for word, text in DIFFERENCES.items() if word in words]

@@ -4,20 +4,18 @@ import json
 import re
 from pathlib import Path
 
-from raftkit.contract import DataModel, Location, built_files
+from raftkit.contract import DataModel, Location
+from raftkit.course.editions import folders_of
+from raftkit.course.go.course_files import TESTER_PACKAGES, is_service_harness, with_imported
+from raftkit.course.go.functions import find_function
+from raftkit.course.go.text import bare_code, built_files, imports_of, package_name
 from raftkit.errors import ContractError
 from raftkit.model import Clock
-from raftkit.worlds.go._course_files import is_service_harness
-from raftkit.worlds.go._functions import find_function
 from raftkit.worlds.go._lab_layout import LabLayout, read_shape
 from raftkit.worlds.go._on_reference import put_reference
-from raftkit.worlds.go._overlay import DRIVER, import_paths, module_of, our_source, package_name, put_package
+from raftkit.worlds.go._overlay import DRIVER, import_paths, module_of, our_source, put_package
 from raftkit.worlds.go._replacements import Replacements
-from raftkit.worlds.go._sources import imports_of
-from raftkit.worlds.go.loop_turns import LOOPS, TIMING, in_own_file, with_calls
-from raftkit.worlds.go.loops import bare_code
-
-_COURSE_LIBRARY = re.compile(r"labrpc|labgob|tester\d*|kvtest\d*")
+from raftkit.worlds.go.loop_turns import LOOPS, TIMING, in_own_file, own_files_variable, with_calls
 
 
 def put_service(seen: Replacements, location: Location, clock: Clock) -> None:
@@ -37,7 +35,7 @@ def put_service(seen: Replacements, location: Location, clock: Clock) -> None:
     imports = {name: path for file in service_files for name, path in imports_of(seen.read(file)).items()}
     paths = import_paths(shape, location.module) | {
         "SERVICE": service.code.module,
-        "RPC": imports.get("rpc", f"{module}/kvsrv1/rpc"),
+        "RPC": imports.get("rpc", f"{module}/{folders_of('rpc')[-1]}"),
     }
     asks = _asks_before_installing(seen, raft_files, code)
     if service.on_reference:
@@ -57,19 +55,12 @@ def put_service(seen: Replacements, location: Location, clock: Clock) -> None:
 
 def _own_files(seen: Replacements, package: Path, root: Path, module: str) -> list[Path]:
     """Hide the course's files in a package and in those that it imports; return the student's."""
-    folders, files = [package], []
-    for folder in folders:
-        for file in built_files(folder):
-            text = seen.read(file)
-            if not text or file.name[0] in "._" or is_service_harness(text):
-                seen.hide(file)
-                continue
+    files = []
+    for file in with_imported(built_files(package), root, module, seen.read, but=TESTER_PACKAGES):
+        if not (text := seen.read(file)) or file.name[0] in "._" or is_service_harness(text):
+            seen.hide(file)
+        else:
             files.append(file)
-            for path in imports_of(text).values():
-                used = root / path.removeprefix(f"{module}/")
-                is_inside = path.startswith(f"{module}/") and ".." not in path.split("/")
-                if is_inside and used not in folders and not _COURSE_LIBRARY.fullmatch(used.name):
-                    folders.append(used)
     return files
 
 
@@ -127,7 +118,7 @@ def _put_group(seen: Replacements, server: Path) -> None:
     """Declare the number of the service's group, if the course's hidden file did."""
     package = server.parent
     code = "\n".join(bare_code(seen.read(file)) for file in built_files(package))
-    if not re.search(r"^(?:const|var)?\s*Gid\b[ \t\w.]*=", code, re.MULTILINE):
+    if not re.search(r"^(?:const|var)?\s*Gid\b[ \t\w.]*=", code, re.MULTILINE):  # const Gid = tester.GRP0
         seen.put(package / "raftkit_group.go", f"package {package_name(package)}\n\nconst Gid = 0\n")
 
 
@@ -137,11 +128,8 @@ def _let_loops_take_time(seen: Replacements, root: Path, module: str, files: lis
         text = seen.read(file)
         code = bare_code(text)
         if calls := list(in_own_file(text, code, file.relative_to(root))):
-            seen.put(file, with_calls(text, code, module, calls))
-    names = ", ".join(
-        json.dumps(f"/{file.relative_to(root).as_posix()}", ensure_ascii=False) for file in files
-    )
+            seen.put(file, with_calls(text, module, calls))
     timing = our_source("kv/timing.go", TIMING)
-    seen.put(root / TIMING / "timing.go", f"{timing}\nvar ownFiles = []string{{{names}}}\n")
+    seen.put(root / TIMING / "timing.go", f"{timing}\n{own_files_variable(files, root)}\n")
     seen.put(root / TIMING / LOOPS.name, LOOPS.read_text(encoding="utf-8"))
     seen.put(root / DRIVER / "timing.go", f'package main\n\nimport _ "{module}/{TIMING}"\n')

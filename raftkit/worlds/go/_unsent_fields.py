@@ -4,75 +4,39 @@ The course's ``labgob`` warns of them. Under raftkit messages do not pass throug
 """
 
 import re
-from collections.abc import Iterator
-from dataclasses import dataclass
 from pathlib import Path
 
-from raftkit.contract import built_files
+from raftkit.course.go.functions import heads
+from raftkit.course.go.text import built_files, read_text, structs, without_comments
 
 MOST_TOLD = 4
-_COMMENT = re.compile(r"//[^\n]*|/\*.*?\*/", re.DOTALL)
-_CALLED = re.compile(r'"\w+\.([A-Z]\w*)"')
-_HANDLER = re.compile(
-    r"^func[ \t]*\(\w+[ \t]+\*?\w+\)[ \t]*(\w+)\([ \t]*\w+[ \t]+\*?(\w+),\s*\w+[ \t]+\*(\w+)[ \t]*\)",
-    re.MULTILINE,
-)
-_STRUCT = re.compile(r"^type[ \t]+(\w+)[ \t]+struct[ \t]*\{[ \t]*\n(.*?)^\}", re.MULTILINE | re.DOTALL)
-_FIELDS = re.compile(r"^[ \t]+(\w+(?:[ \t]*,[ \t]*\w+)*)[ \t]+([^\s`][^\n`]*)", re.MULTILINE)
-
-
-@dataclass(frozen=True, slots=True)
-class _Struct:
-    """A type: where it stands, and its fields' names and types, each with its line."""
-
-    file: Path
-    fields: tuple[tuple[str, str, int], ...]
+"""More warnings would push the first from the screen, and have the same cure."""
+_CALLED = re.compile(r'"\w+\.([A-Z]\w*)"')  # "Raft.RequestVote", as labrpc's Call takes it
+_OF_HANDLER = re.compile(r"\s*\w+\s+\*?(\w+),\s*\w+\s+\*(\w+)\s*")  # args *VoteArgs, reply *VoteReply
 
 
 def unsent_fields(package: Path) -> tuple[str, ...]:
     """Return a warning for each such field in what handlers of RPCs take and return, and in what that contains."""
-    texts = {file: _without_comments(file) for file in built_files(package)}
+    texts = {file: without_comments(read_text(file)) for file in built_files(package)}
     if any("GobEncode" in text for text in texts.values()):
         return ()  # it says itself what is sent
-    structs = {name: struct for file, text in texts.items() for name, struct in _structs(file, text)}
+    types = {name: (file, struct) for file, text in texts.items() for name, struct in structs(text).items()}
     called = {name for text in texts.values() for name in _CALLED.findall(text)}
-    sent = [
-        kind
-        for text in texts.values()
-        for method, args, reply in _HANDLER.findall(text)
-        if method in called
-        for kind in (args, reply)
-    ]
-    warnings: list[str] = []
-    known: set[str] = set()
-    while sent:
-        kind = sent.pop(0)
-        if kind in known or kind not in structs:
+    handlers = (
+        head for text in texts.values() for head in heads(text) if head["type"] and head["name"] in called
+    )
+    taken = (_OF_HANDLER.fullmatch(head["parameters"]) for head in handlers)
+    sent, warnings = [kind for found in taken if found for kind in found.groups()], list[str]()
+    for kind in sent:
+        if kind not in types:
             continue
-        known.add(kind)
-        struct = structs[kind]
-        for name, holds, line in struct.fields:
-            if name[0].islower():
-                warnings.append(
-                    f"{struct.file.name}:{line}: {kind}.{name} is never sent: Go does not send fields whose names "
-                    "begin with a lowercase letter"
-                )
-            else:
+        file, struct = types.pop(kind)
+        for name, (holds, offset) in struct.fields.items():
+            if not name[0].islower():
                 sent += re.findall(r"\w+", holds)
-    return tuple(warnings[:MOST_TOLD])
-
-
-def _without_comments(file: Path) -> str:
-    """A file's text, each line where it was."""
-    text = file.read_text(encoding="utf-8", errors="replace")
-    return _COMMENT.sub(lambda found: "\n" * found[0].count("\n"), text)
-
-
-def _structs(file: Path, text: str) -> Iterator[tuple[str, _Struct]]:
-    for found in _STRUCT.finditer(text):
-        fields = tuple(
-            (name.strip(), each[2], 1 + text.count("\n", 0, found.start(2) + each.start(1)))
-            for each in _FIELDS.finditer(found[2])
-            for name in each[1].split(",")
-        )
-        yield found[1], _Struct(file, fields)
+            elif len(warnings) < MOST_TOLD:
+                warnings.append(
+                    f"{file.name}:{texts[file].count(chr(10), 0, offset) + 1}: {kind}.{name} is never sent: "
+                    "Go does not send fields whose names begin with a lowercase letter"
+                )
+    return tuple(warnings)

@@ -7,7 +7,9 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-from raftkit.contract import apply_msg_fields, package_code
+from raftkit.course.editions import folders_of
+from raftkit.course.go.functions import heads
+from raftkit.course.go.text import apply_msg_fields, package_code, structs
 
 _METHODS = {
     "Kill": "",
@@ -23,7 +25,6 @@ _OF_AN_ADAPTER = {
     "Flush": "",
     "State": "",
 }
-_EMBEDDED = re.compile(r"^\s*\*?(?!sync\.|adapter\.)\w[\w.]*(?:\[.*\])?\s*$", re.MULTILINE)
 _SNAPSHOT_FIELDS = ("SnapshotValid", "Snapshot", "SnapshotTerm", "SnapshotIndex")
 
 
@@ -60,8 +61,9 @@ def unusable_for_snapshots(package: Path) -> Unusable | None:
 def unusable_methods(package: Path, *, compiler_said: str) -> list[Unusable | None]:
     """Check each method that a lab or an adapter needs, except those that the compiler has complained about."""
     code = package_code(package)
-    fields = re.search(r"\bRaft\s+struct\s*\{(.{0,8000}?)(?:^\}|\}\s*^(?:func|type))", code, re.M | re.S)
-    may_inherit = fields is None or _EMBEDDED.search(fields[1].replace(";", "\n")) is not None
+    raft = structs(code).get("Raft")
+    # An embedded type may have the method. A mutex and raftkit's adapter have none of these.
+    may_inherit = raft is None or any(not re.match(r"\*?(sync|adapter)\.", kind) for kind in raft.embedded)
     found: list[Unusable | None] = []
     for name, parameters in (_OF_AN_ADAPTER if "adapter.Adapter[" in code else _OF_A_LAB).items():
         if re.search(rf"method {name}\b|call to \w+\.{name}\b", compiler_said):
@@ -75,11 +77,12 @@ def unusable_methods(package: Path, *, compiler_said: str) -> list[Unusable | No
 
 def unusable_method(package: Path, name: str) -> Unusable | None:
     """Find a method of this name that takes more or fewer arguments than the lab's."""
-    declared = re.search(rf"\*?Raft\)\s*{name}\(((?:[^()]|\([^()]*\)){{0,500}})\)", package_code(package))
+    methods = (head for head in heads(package_code(package)) if head["type"] == "Raft")
+    declared = next((head["parameters"] for head in methods if head["name"] == name), None)
     wanted = (_METHODS | _OF_A_LAB | _OF_AN_ADAPTER)[name]
-    if declared is None or _needed(declared[1]) == _needed(wanted):
+    if declared is None or _needed(declared) == _needed(wanted):
         return None
-    parameters = " ".join(declared[1].split())
+    parameters = " ".join(declared.split())
     return Unusable(f"raftkit cannot call {name}({parameters})", f"{name}({wanted})")
 
 
@@ -89,9 +92,8 @@ def _needed(parameters: str) -> int:
 
 
 def _fields(package: Path) -> frozenset[str]:
-    return apply_msg_fields(package_code(package)) or apply_msg_fields(
-        package_code(package.parent / "raftapi")
-    )
+    folders = (package, *(package.parent / name for name in folders_of("raftapi")))
+    return next(filter(None, (apply_msg_fields(package_code(folder)) for folder in folders)), frozenset())
 
 
 def _missing(fields: frozenset[str], wanted: tuple[str, ...]) -> Unusable | None:

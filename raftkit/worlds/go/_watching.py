@@ -1,17 +1,17 @@
 """The build of a watched world: the lab's package as ``source/rewriter`` rewrites it, with ``source/recorder``."""
 
-import subprocess
 from pathlib import Path
 
 import msgspec
 
-from raftkit.contract import Location, built_files
+from raftkit.contract import Location
+from raftkit.course.go.text import built_files
 from raftkit.errors import ContractError
 from raftkit.model import Clock, Limits
-from raftkit.worlds.go._isolated_build import run_helper_isolated
+from raftkit.worlds.go._isolated_build import run_helper
 from raftkit.worlds.go._overlay import DRIVER, RECORDER, module_of
 from raftkit.worlds.go._patched_stdlib import SOURCE
-from raftkit.worlds.go._process import environment, runtime_settings
+from raftkit.worlds.go._process import runtime_settings
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.messages import SourceLoaded
 
@@ -67,11 +67,10 @@ _Result = tuple[list[tuple[str, list[msgspec.Raw]]], str]
 def _rewrite(rewriter: Path, request: object, folder: Path, isolate: bool) -> _Result:
     given, result = folder / "request", folder / "result"
     given.write_bytes(msgspec.msgpack.encode(request))
-    if isolate:
-        arguments, settings = [str(given), str(result)], runtime_settings(Clock.VIRTUAL, Limits())
-        code, said = run_helper_isolated(rewriter, arguments, settings, folder, REWRITE_SECONDS, is_ours=True)
-    else:
-        code, said = _run([rewriter, given, result])
+    arguments, settings = [str(given), str(result)], runtime_settings(Clock.VIRTUAL, Limits())
+    code, said = run_helper(
+        rewriter, arguments, settings, folder, REWRITE_SECONDS, is_ours=True, isolate=isolate
+    )
     if code:
         raise ContractError(
             "raftkit cannot rewrite this package for a watched run",
@@ -79,20 +78,6 @@ def _rewrite(rewriter: Path, request: object, folder: Path, isolate: bool) -> _R
             wanted="a rewriter that ends without an error",
         )
     return msgspec.msgpack.decode(result.read_bytes(), type=_Result)
-
-
-def _run(command: list[Path]) -> tuple[int, str]:
-    try:
-        done = subprocess.run(
-            command,
-            input=bytes(32),  # in virtual time a program begins by reading its seed
-            env=environment(Clock.VIRTUAL, Limits()),
-            capture_output=True,
-            timeout=REWRITE_SECONDS,
-        )
-    except subprocess.TimeoutExpired:
-        return 1, f"it took more than {REWRITE_SECONDS} s"
-    return done.returncode, done.stderr.decode("utf-8", "replace")
 
 
 def _put_package(seen: Replacements, folder: Path, source: str, name: str) -> None:

@@ -4,35 +4,39 @@ Each call is added within a line, so stacks keep their line numbers.
 """
 
 import json
-import re
 from collections.abc import Iterator
 from pathlib import Path
 
+from raftkit.course.go.loops import OpenLoop, backward_gotos, open_loops
+from raftkit.course.go.text import package_clause
 from raftkit.worlds.go._patched_stdlib import SOURCE
-from raftkit.worlds.go.loops import OpenLoop, backward_gotos, open_loops
 
 TIMING = "raftkit_timing"
 """The package that is added to the module."""
 LOOPS = SOURCE / "timing" / "loops.go"
-_PACKAGE_CLAUSE = re.compile(r"^\ufeff?\s*package\s+\w+")
 
 Insertion = tuple[int, str]
 """An offset in a file's text, and what is inserted there."""
 
 
-def with_calls(text: str, code: str, module: str, calls: list[Insertion]) -> str:
+def with_calls(text: str, module: str, calls: list[Insertion]) -> str:
     """Return a file's text with calls of the added package, and with its import."""
-    clause = _PACKAGE_CLAUSE.match(code)
-    return inserted(text, [(clause.end(), f'; import "{module}/{TIMING}"'), *calls]) if clause else text
-
-
-def inserted(text: str, insertions: list[Insertion]) -> str:
-    """Return the text with the insertions; those at one offset keep their order."""
+    if (clause := package_clause(text)) is None:
+        return text
     pieces, position = [], 0
-    for offset, addition in sorted(insertions, key=lambda each: each[0]):
+    insertions = [(clause.end(), f'; import "{module}/{TIMING}"'), *calls]
+    for offset, addition in sorted(
+        insertions, key=lambda each: each[0]
+    ):  # those at one offset keep their order
         pieces += [text[position:offset], addition]
         position = offset
     return "".join([*pieces, text[position:]])
+
+
+def own_files_variable(files: list[Path], root: Path) -> str:
+    """Return the Go declaration by which the added package tells the student's files in a stack."""
+    names = (json.dumps(f"/{file.relative_to(root).as_posix()}", ensure_ascii=False) for file in files)
+    return f"var ownFiles = []string{{{', '.join(names)}}}"
 
 
 def in_own_file(text: str, code: str, file: Path) -> Iterator[Insertion]:

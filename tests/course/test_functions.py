@@ -5,8 +5,8 @@ from random import Random
 
 import pytest
 
+from raftkit.course.go.functions import find_function, functions
 from raftkit.worlds.go import Replacements
-from raftkit.worlds.go._functions import find_function, functions
 
 
 def seen_with(text: str, folder: Path) -> tuple[Replacements, list[Path]]:

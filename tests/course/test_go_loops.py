@@ -4,7 +4,8 @@ import random
 
 import pytest
 
-from raftkit.worlds.go.loops import backward_gotos, bare_code, open_loops, range_bodies
+from raftkit.course.go.loops import backward_gotos, open_loops, range_bodies
+from raftkit.course.go.text import bare_code
 
 OPEN = [
     "for {}",

@@ -3,16 +3,14 @@
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
-from functools import lru_cache
 
-_STRING_OR_COMMENT = re.compile(
-    r"""("(?:\\.|[^"\\\n])*"?|`[^`]*`?|'(?:\\.|[^'\\\n])*'?)|//[^\n]*|/\*[\s\S]*?(?:\*/|\Z)"""
-)
 _BRACKET = re.compile(r"[(\[{}\])]")
-_COMPARISON = re.compile(r"<(?!-)|>")
-_ASSIGNMENT = re.compile(r"(?<![=!<>])=(?!=)")
-_AFTER_BLOCK = re.compile(r"[ \t\r]*([\n};]|\Z)")
-_LABEL = re.compile(r"(?:^|[{};])[ \t]*(?P<name>\w+)[ \t]*:(?!=)\s*", re.MULTILINE)
+_COMPARISON = re.compile(r"<(?!-)|>")  # `i < n`, but not the receive `<-done`
+_ASSIGNMENT = re.compile(r"(?<![=!<>])=(?!=)")  # `i := 0`, but not `i <= n`
+_AFTER_BLOCK = re.compile(r"[ \t\r]*([\n};]|\Z)")  # a statement ends there; after `[]int{1}` more follows
+_LABEL = re.compile(
+    r"(?:^|[{};])[ \t]*(?P<name>\w+)[ \t]*:(?!=)\s*", re.MULTILINE
+)  # `retry:`, but not `x :=`
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,14 +35,6 @@ class OpenLoop:
     def compares(self) -> bool:
         """Whether its header has ``<`` or ``>``."""
         return _COMPARISON.search(self.header) is not None
-
-
-@lru_cache(maxsize=64)  # a build looks for several functions in the same files
-def bare_code(text: str) -> str:
-    """Return Go text with blanks for comments and ``_`` for strings, so that each offset stays valid."""
-    return _STRING_OR_COMMENT.sub(
-        lambda found: "_" * len(found[0]) if found[1] else re.sub(r"[^\n]", " ", found[0]), text
-    )
 
 
 def open_loops(code: str) -> Iterator[OpenLoop]:

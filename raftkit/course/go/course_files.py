@@ -1,0 +1,94 @@
+"""Which files of a lab are the course's: its tester, whose place raftkit's own takes.
+
+Those of known editions are known by what they declare. Others show by not compiling beside ours.
+"""
+
+import re
+from collections.abc import Callable, Iterator, Mapping
+from pathlib import Path
+
+from raftkit.course.editions import EDITIONS, folders_of, is_package
+from raftkit.course.go.text import (
+    NEXT_DECLARATION,
+    built_files,
+    declarations,
+    imported_folders,
+    imported_paths,
+)
+
+TESTER_PACKAGES = ("labrpc", "labgob", "tester", "kvtest")
+"""The course's packages that a lab's own code may import."""
+_OF_SERVICE = {"type KVServer", "type Clerk", "type RSM", "StartKVServer", "MakeClerk"}
+_BROKEN = re.compile(r"^(?:\./)?(\S[^:\n]*\.go):\d+:\d+: (.*)$", re.MULTILINE)  # raft/a.go:3:9: undefined: x
+_OF_PERSISTER = re.compile(r"type Persister|Persister\.\w+|MakePersister")
+
+
+def is_harness(text: str) -> bool:
+    """Whether a file is one that the course's tester has in a lab's package."""
+    known = {name for row in EDITIONS.values() for name in row.tester_declarations}
+    return not known.isdisjoint(declarations(text)) and not _has_part_of_raft(text)
+
+
+def is_service_harness(text: str) -> bool:
+    """Whether a file is one that the course's tester has in a package above Raft."""
+    is_for_tests = is_harness(text) or ("testing" in imported_paths(text) and not _has_part_of_raft(text))
+    return is_for_tests and _OF_SERVICE.isdisjoint(declarations(text))
+
+
+def _has_part_of_raft(text: str) -> bool:
+    return any(name in ("type Raft", "Make") or name.startswith("Raft.") for name in declarations(text))
+
+
+def is_course_file(path: str) -> bool:
+    """Whether the course supplies a file, by its path from the module's root."""
+    patterns = ["(?:" + "|".join(folders_of(*TESTER_PACKAGES, "models", "porcupine", "main")) + ")/.*"]
+    patterns += [r".*[_/]test\.go", *(each for row in EDITIONS.values() for each in row.tester_files)]
+    return re.fullmatch("|".join(patterns), path) is not None
+
+
+def with_imported(
+    files: list[Path], root: Path, module: str, read: Callable[[Path], str], but: tuple[str, ...] = ()
+) -> Iterator[Path]:
+    """Yield the files, then those of all packages that they use in their module, ``but`` for some of the course's."""
+    files, folders = list(files), {file.parent for file in files}
+    for file in files:
+        yield file
+        for folder in imported_folders(file, read(file), root, module):
+            if folder not in folders and not is_package(folder, *but):
+                folders.add(folder)
+                files += built_files(folder)
+
+
+def harness_in(said: str, texts: Mapping[Path, str], root: Path, module: str) -> dict[Path, str]:
+    """Find files that compile only beside the course's harness: those to leave out, each with the compiler's words.
+
+    A file with a part of Raft is never one, nor is one that imports nothing of the lab's.
+
+    Args:
+        said: What the compiler said.
+        texts: The package's files, and what stands in each.
+    """
+    broken: dict[Path, str] = {}
+    for place, why in _BROKEN.findall(said):
+        if why.startswith("syntax error"):
+            return {}  # the student's own affair, and nothing else is known before it is mended
+        broken.setdefault(root / place, why)
+    found = {}
+    for file, text in texts.items():
+        uses = imported_folders(file, text, root, module)
+        why = next((why for each, why in broken.items() if each == file or each.parent in uses), "")
+        if why and uses and not _has_part_of_raft(text):
+            found[file] = why
+    return found
+
+
+def set_persister_aside(text: str) -> str:
+    """Return a file's text with another name for its type Persister, and all else left to use ours. No line moves.
+
+    The file cannot be hidden: students have put methods of ``Raft`` into it.
+    """
+    parts = NEXT_DECLARATION.split(text)
+    for number, part in enumerate(parts):
+        if any(map(_OF_PERSISTER.fullmatch, declarations(part))):
+            parts[number] = re.sub(r"\b(Make)?Persister\b", r"raftkit\1Aside", part)
+    return "".join(parts)

@@ -1,0 +1,71 @@
+"""An invented edition with renamed folders needs one row, and nothing else."""
+
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from raftkit.commands.gotest.labs import find_package, labs_beside, names_a_lab
+from raftkit.contract import edition_of, locate, service_naming
+from raftkit.course import editions
+from raftkit.support.paths import impls_dir
+
+ROW = """
+from dataclasses import replace
+from raftkit.course.editions import EDITIONS
+EDITIONS[2099] = replace(
+    EDITIONS[2026], year=2099, fits=lambda lab: lab.has("/judge"), part_names={f"2{part}": f"7{part}" for part in "ABCD"},
+    service_names={"3A": "8A", "3B": "8B"},
+    folders=dict(raft="consensus", kvraft="store", rsm="store/machine", tester="judge", kvtest="checks", rpc="single/rpc"),
+)
+"""
+RENAMED = {"raft1": "consensus", "kvraft1": "store", "store/rsm": "store/machine", "tester1": "judge", "kvtest1": "checks", "kvsrv1": "single"}  # fmt: skip
+
+
+@pytest.fixture
+def lab(tmp_path: Path) -> Path:
+    """The lab of 2025 with other folders, a test for each lab, and a copy of its Raft that must be passed over."""
+    source = shutil.copytree(impls_dir() / "go/2025/src", tmp_path / "lab/src")
+    for old, new in RENAMED.items():
+        (source / old).rename(source / new)
+        for file in source.rglob("*.go"):
+            file.write_text(file.read_text().replace(f'"6.5840/{old}', f'"6.5840/{new}'))
+    shutil.copytree(source / "consensus", source / "attempt")
+    for folder, name in (("consensus", "raft"), ("store", "kvraft"), ("store/machine", "rsm")):
+        (source / folder / "a_test.go").write_text(
+            f'package {name}\nimport "testing"\nfunc TestOf{name}(t *testing.T) {{}}\n'
+        )
+    return source.parent
+
+
+def test_its_labs_are_found(lab: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    assert not names_a_lab("store")
+    monkeypatch.setitem(editions.EDITIONS, 2099, editions.Edition())  # so that the row is removed afterwards
+    exec(ROW, {})
+    raft, service = locate(str(lab)), locate(str(lab), service=True).service
+    assert service is not None
+    assert (raft.module, service.code.module) == ("6.5840/consensus", "6.5840/store")
+    assert (edition_of(raft).part_names["2A"], service_naming(service)["3A"]) == ("7A", "8A")
+    beside = labs_beside(find_package(str(lab), impls=impls_dir()))
+    assert {name: each.path for name, each in beside.items()} == {
+        "rsm": "6.5840/store/machine",
+        "kvraft": "6.5840/store",
+    }
+    assert names_a_lab("store")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("command", ["test TestInitialElection7A", "test TestBasic8A", "gotest kvraft"])
+def test_its_labs_run(lab: Path, command: str) -> None:
+    (lab.parent / "sitecustomize.py").write_text(ROW)  # each process of the command needs the row
+    done = subprocess.run(
+        [sys.executable, "-m", "raftkit", *command.split(), "--seed", "1", "-j", "1"],
+        cwd=lab,
+        env=os.environ | {"PYTHONPATH": str(lab.parent)},
+        capture_output=True,
+        text=True,
+    )
+    assert (done.returncode, "1 passed" in done.stdout) == (0, True), done.stdout + done.stderr
