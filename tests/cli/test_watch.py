@@ -2,6 +2,7 @@
 
 import json
 import os
+import select
 import signal
 import subprocess
 import sys
@@ -138,6 +139,24 @@ def test_every_way_to_save_counts_and_other_files_do_not(tmp_path, saves):
         (tmp_path / "parts/log.py").unlink()
         (tmp_path / "parts").rmdir()
         assert saves.wait() == [str(tmp_path / "parts/log.py")]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("events", ["polled", "none"])
+def test_a_save_is_seen_without_an_event(tmp_path, monkeypatch, events):
+    """watchfiles polls by itself on WSL, and then compares whole seconds. A network folder may send nothing."""
+    monkeypatch.setenv("WATCHFILES_FORCE_POLLING", "1")
+    monkeypatch.setenv("WATCHFILES_POLL_DELAY_MS", "300" if events == "polled" else "3600000")
+    raft = tmp_path / "raft.py"
+    raft.write_text("1")
+    with closing(SavedFiles(WatchedFiles((str(tmp_path),), (".py",)))) as saves:
+        assert saves.wait() == []
+        for text, seconds in (("saved", 2e9), ("formatted", 2e9 + 0.5), ("an older copy", 1e9)):
+            (tmp_path / "next").write_text(text)
+            os.utime(tmp_path / "next", (seconds, seconds))
+            (tmp_path / "next").replace(raft)
+            assert select.select([saves], [], [], 60)[0], text
+            assert saves.wait() == [str(raft)]
 
 
 def test_a_scan_leaves_out_venvs_hidden_folders_and_tests_in_go(tmp_path):

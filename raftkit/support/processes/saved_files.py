@@ -1,7 +1,10 @@
 """Reports which source files were saved. The watcher is a process of its own, because its threads would forbid a fork.
 
-Events of the file system only wake the watcher. It then compares the files with what they were, so every way of
-saving counts once, and other files never count. It prints one line of JSON for each change, and an empty list first.
+The watcher compares the files with what they were, so every way of saving counts once, and other files never count.
+Events of the file system only make it look sooner, because they may be missing: a network folder sends none, and
+watchfiles' own polling, as on WSL, misses a second save within a second.
+
+It prints one line of JSON for each change, and an empty list first.
 """
 
 import contextlib
@@ -21,7 +24,9 @@ MOST_FOLDERS = 500
 QUIET_MS = 50
 """Changes that are closer together count as one save."""
 LOOK_MS = 200
-"""How often the watcher checks that its parent is alive."""
+"""How often the watcher checks that its parent is alive, and at most how often it scans without an event."""
+REST_PER_SCAN = 50
+"""After a scan of 20 ms, the next one without an event comes a second later: an idle watcher takes 2 % of a core."""
 _NO_SOURCES = ("__pycache__", "node_modules")
 
 
@@ -103,47 +108,47 @@ class SavedFiles:
 
 
 def _wake_ups(sources: WatchedFiles, folders: set[str]) -> Iterator[bool]:
-    """Yield whether sources may have changed, at least every LOOK_MS. They may have before the first time."""
+    """Yield whether an event says that sources may have changed, at least every LOOK_MS."""
     import watchfiles
 
     def matters(change: watchfiles.Change, path: str) -> bool:
         return sources.includes(path) or path in folders or os.path.isdir(path)
 
-    is_whole = folders >= {
-        *sources.roots,
-        *map(os.path.dirname, sources.files),
-    }  # else look until they are back
-    for polls in (None, True):  # polling needs none of the system's watches, which may be used up
-        with contextlib.suppress(OSError, RuntimeError):
-            events = watchfiles.watch(
-                *folders,
-                watch_filter=matters,
-                step=QUIET_MS,
-                rust_timeout=LOOK_MS,
-                yield_on_timeout=True,
-                recursive=False,
-                force_polling=polls,
-            )
-            for number, changes in enumerate(events):
-                if any(change.name == "deleted" and path in folders for change, path in changes):
-                    return  # a new folder of the same name needs a new watch
-                yield bool(changes) or number == 0 or not is_whole
-    time.sleep(LOOK_MS / 1000)
-    yield True
+    with contextlib.suppress(OSError, RuntimeError):  # the system's watches may be used up
+        events = watchfiles.watch(
+            *folders,
+            watch_filter=matters,
+            step=QUIET_MS,
+            rust_timeout=LOOK_MS,
+            yield_on_timeout=True,
+            recursive=False,
+        )
+        for changes in events:
+            yield bool(changes)
+    while True:
+        time.sleep(LOOK_MS / 1000)
+        yield False
 
 
 def _watch(parent: int, sources: WatchedFiles) -> None:
     folders, stamps = sources.scan()
     print("[]", flush=True)
+    next_scan = 0.0
     while True:
         watched = folders
-        for has_changed in _wake_ups(sources, watched):
+        for has_event in _wake_ups(sources, watched):
             if os.getppid() != parent:
                 return
-            if has_changed:
-                before, (folders, stamps) = stamps, sources.scan()
-                if saved := {file for file, _ in before.items() ^ stamps.items()}:
-                    print(json.dumps(list(saved)), flush=True)
+            if not has_event and time.monotonic() < next_scan:
+                continue
+            before, began = stamps, time.process_time()
+            folders, stamps = sources.scan()
+            next_scan = time.monotonic() + REST_PER_SCAN * (time.process_time() - began)
+            if stamps != before and not has_event:  # the editor may still be writing
+                time.sleep(QUIET_MS / 1000)
+                folders, stamps = sources.scan()
+            if saved := {file for file, _ in before.items() ^ stamps.items()}:
+                print(json.dumps(list(saved)), flush=True)
             if folders != watched:
                 break
 
