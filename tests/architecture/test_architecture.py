@@ -334,8 +334,6 @@ def test_a_class_name_means_one_thing() -> None:
                 files[node.name].append(_name(path))
     assert {name for name, found in files.items() if len(found) > 1} == {"Raft"}
 
-    assert {name for name, found in files.items() if len(found) > 1} == {"Raft", "Call"}
-
 
 def test_only_the_course_knows_an_editions_folders_and_how_go_declares() -> None:
     """A new edition is then one row. Sentences for people may name a folder, and ``raftkit new`` copies one."""
