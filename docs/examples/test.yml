@@ -6,5 +6,5 @@ jobs:
       - uses: actions/checkout@v6
       - run: pipx install "raftkit-lab[go] @ git+$RAFTKIT"
         env: {RAFTKIT: "the address from which you cloned raftkit"}
-      - run: raftkit test
+      - run: raftkit test --impl .
       - {if: failure(), run: raftkit why}

@@ -222,11 +222,15 @@ def _go() -> list[DoctorLine]:
 
 
 def _developers() -> list[DoctorLine]:
-    """What raftkit's own checks need."""
+    """What raftkit's own checks need. Only a checkout has them."""
+    from raftkit.support.paths import suites_dir
+
+    if not (suites_dir().parent / "Makefile").is_file():
+        return []
     missing = [name for name in ("hypothesis", "jsonschema", "mypy", "ruff") if not _is_there(name)]
     if not missing:
         return [DoctorLine("make check", FindingStatus.OK, "hypothesis, jsonschema, mypy, ruff")]
-    cure = "pip install -e '.[dev]' in a checkout"
+    cure = "pip install -e '.[dev]'"
     return [DoctorLine("make check", FindingStatus.MISSING, f"not installed: {', '.join(missing)}", cure)]
 
 

@@ -80,7 +80,7 @@ def explore(
         typer.Option("--output", "-o", metavar="FILE", help="The file for the first run that fails."),
     ] = Path("explored.yaml"),
 ) -> int:
-    """Try all runs of a small cluster within bounds, until one run fails.
+    """Try all runs of a small cluster within bounds, until one run fails. Python only.
 
     The default bounds are three servers, two commands, and one fault in a run. Within the bounds, raftkit tries each
     fixed order in which servers time out, and a fault at each message and each save. It does not vary the order of

@@ -16,7 +16,7 @@ from typer.models import CommandFunctionType
 from raftkit.cli.plain_values import PassesPlainValues
 
 STUDENTS_COMMANDS = {
-    "Start": ("new", "test", "gotest", "doctor"),
+    "Start": ("new", "test", "gotest", "docs", "doctor"),
     "Understand a failure": ("why", "logs", "timeline", "replay", "shrink"),
     "Test harder": ("stress", "chaos", "explore"),
 }

@@ -48,33 +48,36 @@ def replay(
         str | None,
         typer.Option(
             metavar="TIME",
-            help="Open pdb at this virtual time, such as 2.310s. Virtual time stops while pdb is open.",
+            help="Python only. Open pdb at this virtual time, such as 2.310s. Virtual time stops while pdb is open.",
         ),
     ] = None,
     break_on: Annotated[
         list[str] | None,
         typer.Option(
             metavar="WHAT",
-            help="Open pdb at a log line ('VOTE server=2 term=4') or when a handler begins ('append_entries "
-            "server=0').",
+            help="Python only. Open pdb at a log line ('VOTE server=2 term=4') or when a handler begins "
+            "('append_entries server=0').",
         ),
     ] = None,
     break_before_failure: Annotated[
         bool,
-        typer.Option("--break-before-failure", help="Open pdb 200 ms before the failure, in virtual time."),
+        typer.Option(
+            "--break-before-failure", help="Python only. Open pdb 200 ms before the failure, in virtual time."
+        ),
     ] = False,
     server: Annotated[
         int | None,
         typer.Option(
-            metavar="N", help="With --break-at or --break-before-failure: stop in the code of this server."
+            metavar="N",
+            help="Python only. With --break-at or --break-before-failure: stop in the code of this server.",
         ),
     ] = None,
     when_decided: Annotated[
         bool,
         typer.Option(
             "--when-decided",
-            help="Also find the moment at which the failure became almost certain. For this search, "
-            "raftkit runs the test about 150 times. The option works only for Python.",
+            help="Python only. Also find the moment at which the failure became almost certain. For this search, "
+            "raftkit runs the test about 150 times.",
         ),
     ] = False,
     jobs: Annotated[

@@ -1,5 +1,6 @@
 """``raftkit suites``: what is tested, and whether a suite is well formed."""
 
+from itertools import groupby
 from pathlib import Path
 from typing import Annotated
 
@@ -25,20 +26,44 @@ app = CommandGroup(
 def suites(context: typer.Context) -> None:
     """List suites and tests, show a test, or check a suite."""
     if context.invoked_subcommand is None:
-        list_suites()
+        _overview()
 
 
-@app.command("list", short_help="List all suites and their tests.")
-def list_suites() -> None:
-    """List all suites. For each test, show its name, its number of servers and its title."""
+def _overview() -> None:
+    """One line for each suite, under the name that runs it."""
     from raftkit.suite import load_suite, suites_dir
-    from raftkit.support.text import pluralize
 
     answer_as_asked(None)
+    print_text(f"{'suite':<18}tests")
     for path in sorted(suites_dir().rglob("*.yaml")):
+        suite, name = load_suite(path), path.relative_to(suites_dir()).with_suffix("").as_posix()
+        print_text(f"{shown_part(name):<18}{len(suite.tests):>5}  {suite.title}")
+    print_text("\nraftkit suites list SUITE  lists its tests; without SUITE, all tests")
+    print_text("raftkit suites show TEST   shows the steps of a test")
+    print_text("raftkit test SUITE         runs its tests")
+
+
+@app.command("list", short_help="List the tests of all suites, or of some.")
+def list_suites(
+    names: Annotated[
+        list[str] | None,
+        typer.Argument(
+            metavar="NAMES",
+            autocompletion=complete_tests,
+            help="Suites or files, such as 2B, chaos or my.yaml. Default: all of raftkit's suites.",
+        ),
+    ] = None,
+) -> None:
+    """List tests, each with its name, its number of servers and its title."""
+    from raftkit.suite import find_tests, load_suite, suites_dir
+    from raftkit.support.text import pluralize
+
+    answer_as_asked(None, *names or ())
+    named = names or [str(path) for path in sorted(suites_dir().rglob("*.yaml"))]
+    for path, tests in groupby(find_tests(named, suites_dir=suites_dir()), lambda test: test.suite):
         suite = load_suite(path)
         print_text(f"{shown_part(suite.part)}  {suite.title}  ({len(suite.tests)} tests)")
-        for test in suite.tests:
+        for test in tests:
             name = rename_tests(test.id)
             if len(name) > NAME_WIDTH and test.clerks:  # the course's names have up to 63 characters
                 name = f"{name}\n  {'':<{NAME_WIDTH}}"

@@ -130,7 +130,8 @@ def run_tests(
     stop: Annotated[
         bool,
         typer.Option(
-            "-s", help="Open pdb at each breakpoint() in your code. Virtual time stops while pdb is open."
+            "-s",
+            help="Python only. Open pdb at each breakpoint() in your code. Virtual time stops while pdb is open.",
         ),
     ] = False,
     quiet: Annotated[

@@ -18,7 +18,7 @@ RUN_OPTIONS = {
     "--isolate": "Run the implementation in an isolated process, for code that you do not trust.",
     "--apart": "Do not let servers share memory. With --isolate, each server has its own process.",
     "--oracles": "Which checks to use: all, or lab (only the checks that the lab's tests make).",
-    "--preempt": "Let raftkit interrupt threads after any line of code.",
+    "--preempt": "Python only. Let raftkit interrupt threads after any line of code.",
     "--race": "Find data races between threads. This option also turns on --preempt.",
     "--fail-on-remarks": "Count a test with remarks as failed. A remark is a warning, for example about behaviour that "
     "passes the lab's tests although the lab's instructions forbid it.",

@@ -132,7 +132,7 @@ class _Library:
             return f"`raftkit test {KV}` tests a key/value service; `raftkit gotest` runs the other Go labs"
         short = {alias: test.id for test in tests for alias in (*_without_prefix(test), *_without_part(test))}
         known = [*PARTS, *(test.id for test in tests), *short]
-        return suggest(wanted, known, short) or "`raftkit suites` lists all suites and tests"
+        return suggest(wanted, known, short) or "`raftkit suites list` lists all suites and tests"
 
     def place_of(self, test: Test) -> tuple[int, int]:
         """Order tests by suite, the lab's first, then by their line."""

@@ -8,7 +8,7 @@ from pathlib import Path
 
 _PACKAGE = Path(__file__).resolve().parents[1]
 _DATA = _PACKAGE / "_data"
-"""Where an installed raftkit has its suites and implementations; a checkout has them beside the package."""
+"""Where an installed raftkit has its suites, implementations and manual; a checkout has them beside the package."""
 _OURS = (f"{_PACKAGE}{os.sep}", f"{os.path.dirname(os.path.dirname(__file__))}{os.sep}")
 """The package's folder, with and without links resolved."""
 _BUNDLED = tuple(f"{folder}{_DATA.name}{os.sep}" for folder in _OURS)
@@ -48,6 +48,11 @@ def impls_dir() -> Path:
 def suites_dir() -> Path:
     """The folder of the suites that come with raftkit."""
     return _data_dir() / "suites"
+
+
+def docs_dir() -> Path:
+    """The folder of the manual's pages."""
+    return _data_dir() / "docs"
 
 
 def _data_dir() -> Path:

@@ -37,13 +37,23 @@ def test_the_launcher_of_a_checkout_is_the_same_command() -> None:
 
 
 def test_suites_are_listed(raftkit) -> None:
-    output = raftkit("suites")
+    output = raftkit("suites", "list")
 
     assert output.returncode == 0
-    assert output.stdout == raftkit("suites", "list").stdout
     for part in ("2A", "2B", "2C", "2D"):
         assert f"\n{part}  " in f"\n{output.stdout}"
     assert "TestFigure82C" in output.stdout
+
+
+def test_the_overview_of_suites_fits_on_one_screen_and_leads_to_every_test(raftkit) -> None:
+    lines = raftkit("suites").stdout.splitlines()
+    rows = [line.split()[:2] for line in lines[1 : lines.index("")]]
+    listed = [raftkit("suites", "list", suite).stdout for suite, _ in rows]
+
+    assert len(lines) < 24
+    assert max(map(len, lines)) <= 80
+    assert [text.count("\n  Test") for text in listed] == [int(tests) for _, tests in rows]
+    assert "".join(listed) == raftkit("suites", "list").stdout
 
 
 def test_a_test_is_shown_step_by_step(lab, raftkit) -> None:

@@ -41,6 +41,12 @@ def test_a_folder_that_is_not_installed_is_told(monkeypatch, capsys):
     assert "packages" in capsys.readouterr().out
 
 
+def test_only_a_checkout_needs_the_tools_of_make_check(monkeypatch, tmp_path):
+    assert [finding.what for finding in doctor._developers()] == ["make check"]
+    monkeypatch.setattr("raftkit.support.paths._DATA", tmp_path)
+    assert doctor._developers() == []
+
+
 def test_an_old_python_breaks_raftkit(monkeypatch):
     """It says which is needed."""
     monkeypatch.setattr(doctor.sys, "version_info", (3, 10, 0))

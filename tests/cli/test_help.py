@@ -12,7 +12,7 @@ from typer.testing import CliRunner
 from raftkit.cli import app
 from raftkit.cli.commands import run
 from raftkit.cli.commands_page import commands_page
-from raftkit.cli.help_text import FULL_HELP_ROWS, OTHER_COMMANDS, STUDENTS_COMMANDS
+from raftkit.cli.help_text import FULL_HELP_ROWS, OTHER_COMMANDS, STUDENTS_COMMANDS, options
 from raftkit.commands.stress.session import StressOptions
 from raftkit.commands.zoo.session import ZooOptions
 from raftkit.model.exit_codes import Exit
@@ -102,3 +102,14 @@ def test_the_zoo_counts_seeds_with_n(options: list[str], seeds: int, monkeypatch
     assert run(["zoo", *options]) == 0
     assert [each.seeds for each in given] == [seeds]
     assert run(["zoo", "-n", "3", "--seeds", "3"]) == Exit.USAGE
+
+
+def test_the_options_that_need_python_say_so() -> None:
+    """In every command that has them; no other option does."""
+    commands: Any = get_command(app)
+    needs_python = {"--preempt", "-s", "--break-at", "--break-on", "--break-before-failure", "--when-decided"}
+    for name, command in commands.commands.items():
+        for option in options(command):
+            longest = max(option.opts, key=len)
+            is_python = longest in needs_python or (name, longest) == ("replay", "--server")
+            assert (option.help or "").startswith("Python only. ") is is_python, (name, option.opts)

@@ -67,6 +67,10 @@ def test_logs_opens_at_the_failure_unless_a_beginning_is_given(
     assert screen(folder, "logs", *options, RAFTKIT_PAGER="printenv LESS") == [less]
 
 
-@pytest.mark.parametrize("command", ["runs", "runs show", "suites", "doctor", "test --for 1s"])
+def test_a_page_of_the_manual_is_laid_out_for_the_pager(folder: Path) -> None:
+    assert screen(folder, "docs", "go#editions", PAGER="head -n 1") == ["Editions"]
+
+
+@pytest.mark.parametrize("command", ["runs", "runs show", "suites list", "doctor", "test --for 1s"])
 def test_no_line_is_wider_than_the_terminal(folder: Path, command: str) -> None:
     assert max(map(len, screen(folder, *command.split()))) <= COLUMNS

@@ -118,7 +118,7 @@ def test_a_folder_of_suites_is_all_of_them() -> None:
         ("TestBasicAgre2B", "did you mean `TestBasicAgree2B`?"),
         ("Figur8", "`TestFigure82C`"),
         ("2E", "did you mean `2D` or `2C` or `2B`?"),
-        ("xyzzy", "`raftkit suites` lists all suites and tests"),
+        ("xyzzy", "`raftkit suites list` lists all suites and tests"),
         ("no/such.yaml", "no such file"),
         ("nosuch.yaml", "no such file"),
         ("", "there is no test or suite"),

@@ -1,0 +1,78 @@
+"""``raftkit docs``: every page can be read whole in a terminal, and every message names one that exists."""
+
+from pathlib import Path
+
+import pytest
+
+import raftkit
+from raftkit.cli.commands import run
+from raftkit.report.markdown import laid_out
+from raftkit.support.manual import CODE_BLOCK, pages, read_page, sections, spell_out_links
+
+ROOT = Path(raftkit.__file__).parents[1]
+
+
+def shown(capsys: pytest.CaptureFixture[str], *arguments: str) -> str:
+    assert run(["docs", *arguments]) == 0
+    return capsys.readouterr().out
+
+
+def test_the_list_of_pages_fits_on_one_screen(capsys: pytest.CaptureFixture[str]) -> None:
+    lines = shown(capsys).splitlines()
+    assert [line.split()[0] for line in lines[:-2]] == [
+        "readme",
+        *sorted(p.stem for p in ROOT.glob("docs/*.md")),
+    ]
+    assert len(lines) < 24
+    assert max(map(len, lines)) <= 80
+
+
+@pytest.mark.parametrize("name", ["go", "Go", "go.md", "docs/go.md"])
+def test_a_pipe_gets_the_markdown(capsys: pytest.CaptureFixture[str], name: str) -> None:
+    """Stored failures name pages by their files."""
+    assert shown(capsys, name) == (ROOT / "docs/go.md").read_text()
+
+
+@pytest.mark.parametrize(
+    ("name", "says"),
+    [
+        ("gradng", "no page 'gradng'\n  try: raftkit docs grading\n"),
+        ("../LICENSE", "try: one of readme, bench, "),
+        ("go#edit", "no section 'edit'\n  try: raftkit docs go#editions\n"),
+    ],
+)
+def test_what_is_no_page_is_refused(capsys: pytest.CaptureFixture[str], name: str, says: str) -> None:
+    assert run(["docs", name]) == 4
+    assert says in capsys.readouterr().err
+
+
+def test_a_section_has_those_below_it_and_a_comment_is_no_heading() -> None:
+    first, below, last = "## A `b`, c\n```sh\n# no\n```\n", "### D\ntext\n", "## E\n"
+    assert sections(first + below + last) == {"a-b-c": first + below, "d": below, "e": last}
+
+
+@pytest.mark.parametrize(
+    ("link", "text"),
+    [
+        ("[a\nb](kv.md#what-runs)", "a\nb (`raftkit docs kv#what-runs`)"),
+        ("[a](../README.md)", "a (`raftkit docs readme`)"),
+        ("[`x[0]`](#editions)", "`x[0]`"),
+        ("[a](../impls/go)", f"a (`{ROOT}/impls/go`)"),
+        ("[a](../tests/not_installed.py)", "a"),
+        ("[a](https://raft.github.io/#b)", "a (`https://raft.github.io/#b`)"),
+    ],
+)
+def test_a_link_says_where_it_leads(link: str, text: str) -> None:
+    assert spell_out_links(link, pages()["go"]) == text
+
+
+@pytest.mark.parametrize("name", pages())
+def test_a_terminal_gets_all_of_a_page(name: str) -> None:
+    """No word is cut off, code stays as it is, and only code is wider than the terminal."""
+    file, markdown = read_page(name)
+    lines = laid_out(markdown, file, 80).splitlines()
+    code = {f"    {line}" for block in CODE_BLOCK.findall(markdown) for line in block.splitlines() if line}
+    assert code <= set(lines)
+    assert [line for line in lines if len(line) > 80 and line not in code] == []
+    assert "".join(lines).count("…") == markdown.count("…")
+    assert not [line for line in lines if "](" in line or "```" in line]
