@@ -46,7 +46,7 @@ NemesisOption = Annotated[
     typer.Option(
         metavar="NAMES",
         help="Use exactly these faults in every run. By default, each seed chooses some of the following faults: "
-        f"{', '.join(NEMESES)}. docs/commands.md says what each fault does.",
+        f"{', '.join(NEMESES)}. `raftkit docs commands` says what each fault does.",
     ),
 ]
 WithoutOption = Annotated[

@@ -33,7 +33,7 @@ def linearizable(
 
     A history lists the operations that the clients called, with the time and the result of each operation. A
     history is a file of JSON lines, a table in CSV, or Jepsen's history.edn or log. The clients use one register,
-    several registers with keys, or lists to which they append. docs/linearizability.md has examples.
+    several registers with keys, or lists to which they append. `raftkit docs linearizability` has examples.
     """
     from raftkit.linearizability import HistoryVerdict, check
     from raftkit.linearizability.formats import read_history

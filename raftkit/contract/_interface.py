@@ -15,8 +15,8 @@ from raftkit.contract._rpc_names import check_names
 from raftkit.contract._types import Clerk, KVServer, SnapshottingRaft
 from raftkit.errors import ContractError
 
-PAGE = "docs/contract.md"
-_SERVICE_ADVICE = "see docs/kv.md; `raftkit new --kv DIR` makes a skeleton"
+PAGE = "`raftkit docs contract`"
+_SERVICE_ADVICE = "see `raftkit docs kv`; `raftkit new --kv DIR` makes a skeleton"
 _PROTOCOLS = (SnapshottingRaft, KVServer, Clerk)
 
 
@@ -153,7 +153,7 @@ def check_interface(cls: type, *, file: str) -> None:
     is_adapter = hasattr(cls, "_raftkit_handlers")
     errors = [*_contract_mismatches(cls, file), *(_adapter_mismatches(cls, file) if is_adapter else ())]
     advice = (
-        "see docs/library.md; `raftkit new --adapter DIR` makes an adapter that runs"
+        "see `raftkit docs library`; `raftkit new --adapter DIR` makes an adapter that runs"
         if is_adapter
         else f"see {PAGE}. If your Raft has another interface, {ADAPTER}"
     )

@@ -22,7 +22,7 @@ _NAMES = re.compile(
     r"(?i:request_?vote|append_?entries)|\b(?:class|struct|type|interface|trait|defmodule) +\w{0,40}Raft(?!kit)"
 )
 _WORDS = [re.compile(rf"(?<![a-z]){word}|{word.title()}") for word in ("vote", "term(?!i)", "leader")]
-ADAPTER = "start an adapter for it with `raftkit new --adapter DIR` (docs/library.md)"
+ADAPTER = "start an adapter for it with `raftkit new --adapter DIR` (raftkit docs library)"
 GO_ADAPTER = ADAPTER.replace("--adapter", "--adapter --go")
 
 
@@ -40,14 +40,14 @@ def refuse_other_raft(folder: Path) -> None:
 def other_raft(folder: Path, files: list[Path]) -> ContractError:
     """Return the refusal of a Raft in these files of a folder."""
     wanted, advice = {
-        ".py": ("a class with the methods start, get_state and kill (docs/contract.md)", ADAPTER),
+        ".py": ("a class with the methods start, get_state and kill (raftkit docs contract)", ADAPTER),
         ".ipynb": ("a Python file", "write its code to a file: jupyter nbconvert --to script"),
-        ".go": ("a package with `type Raft struct` and the lab's func Make (docs/go.md)", GO_ADAPTER),
+        ".go": ("a package with `type Raft struct` and the lab's func Make (raftkit docs go)", GO_ADAPTER),
     }.get(
         files[0].suffix,
         (
             "a program that reads and writes lines of JSON",
-            "let it speak raftkit's protocol (docs/protocol.md), and give the program with --impl",
+            "let it speak raftkit's protocol (raftkit docs protocol), and give the program with --impl",
         ),
     )
     return ContractError(

@@ -81,7 +81,7 @@ GO = Language(
     suffixes=(*BUILT, "go.mod"),
     is_package=True,
     read_parts=go_parts,
-    caveat="a Go lab: the seed repeats the run, with the exceptions in docs/go.md",
+    caveat="a Go lab: the seed repeats the run, with the exceptions in `raftkit docs go`",
 )
 PROGRAM = Language(
     name="program",

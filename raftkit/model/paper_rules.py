@@ -139,7 +139,7 @@ GO_BACK = PaperRule(
 )
 
 OUTSIDE = PaperRule(
-    "docs/isolation.md",
+    "raftkit docs isolation",
     "A server communicates only through its peers, its persister and its apply channel. Pipes connect its "
     "process with raftkit. If your code writes to these pipes or closes them, the run ends.",
     "Look for code that opens, closes or writes to files by their numbers (file descriptors), or that uses "
@@ -160,7 +160,7 @@ CODE = PaperRule(
 )
 
 PROTOCOL = PaperRule(
-    "docs/protocol.md",
+    "raftkit docs protocol",
     "A program reads one event, writes its answers, and then writes `done`. Virtual time stands still until "
     "then. The program reads events until its stdin ends, and writes its log to stderr.",
     "Look at the line that is shown, and at the event that this line answers.",
@@ -298,7 +298,7 @@ ANSWERS = PaperRule(
     "test never leaves a majority connected for long enough, change the test.",
 )
 BOUNDED_SEARCH = PaperRule(
-    "docs/linearizability.md",
+    "raftkit docs linearizability",
     "To decide whether a history is linearizable, raftkit searches for a valid order of its operations. "
     "The search takes much longer if many operations overlap, and it stops after a fixed number of "
     "steps. Then the result is unknown, and does not count against the implementation.",
@@ -358,33 +358,33 @@ SUITE_CHECK = PaperRule(
     "the test.",
 )
 MUST_HAPPEN = PaperRule(
-    "docs/steps.md, must_happen",
+    "raftkit docs steps, must_happen",
     "A test passes only if no check failed and the situation that the test needs has really happened. For "
     "example, a test of crashes proves nothing if no server crashed.",
     "Find out why the situation did not happen: does the implementation avoid it, or do its messages not "
     "show it?",
 )
 CONTRACT = PaperRule(
-    "docs/contract.md",
+    "raftkit docs contract",
     "start() returns the index, the term, and whether the server leads. get_state() returns the term, "
     "and whether the server leads. Both return immediately.",
     "Check every return statement of the method.",
 )
 SHARED_VARIABLES = PaperRule(
-    "docs/race.md",
+    "raftkit docs race",
     "If two threads use a variable and one of them writes it, both must take the same lock, or something "
     "else must decide which thread comes first. Otherwise the order is random, and one thread may see an "
     "unfinished change of the other one.",
     "Find the lock that protects this variable in the rest of your code, and take it at both places.",
 )
 RUNNING_PROCESS = PaperRule(
-    "docs/contract.md",
+    "raftkit docs contract",
     "A server runs until kill() is called. os._exit, a signal or a crash in a C module ends the process, "
     "and all threads with it.",
     "Look at the last call in the stack, and at the C module that it uses.",
 )
 PEERS_AND_PERSISTER = PaperRule(
-    "docs/contract.md",
+    "raftkit docs contract",
     "A server sends messages only through its peers, and keeps its state only in its persister. This lets raftkit "
     "lose messages, crash servers and repeat a run.",
     "To keep state, use the persister.",

@@ -97,7 +97,7 @@ def assumptions(failure: Failure) -> str:
         return ""
     return (
         "raftkit has learned these meanings from a trial run. If one is wrong, this failure may be wrong, too: "
-        f"declare the right one (docs/contract.md). Learned: {'; '.join(failure.learned)}"
+        f"declare the right one (raftkit docs contract). Learned: {'; '.join(failure.learned)}"
     )
 
 

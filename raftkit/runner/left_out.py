@@ -67,7 +67,7 @@ def refuse_lacking(edition: Edition, test: Test) -> None:
             f"this lab's edition has {reason}",
             expected="a test that this edition can run",
             observed="nothing has run; this says nothing about the implementation",
-            advice="docs/go.md says how raftkit recognises an edition",
+            advice="`raftkit docs go#editions` says how raftkit recognises an edition",
             verdict=Verdict.NOT_APPLICABLE,
         )
 
@@ -82,7 +82,7 @@ def refuse_unless_offered(parts: OptionalParts, test: Test) -> None:
         raise RunFailed.of(
             NOT_OFFERED,
             f"this test is only for a Raft with {part}",
-            advice="docs/contract.md describes the optional parts of the contract",
+            advice="`raftkit docs contract#optional-parts` describes the optional parts of the contract",
             verdict=Verdict.NOT_APPLICABLE,
         )
 
@@ -153,6 +153,6 @@ def refuse_faults(location: Location, mode: RunMode, test: Test) -> None:
         observed="nothing has run; this says nothing about the implementation",
         advice="add --apart: then each server has its own process, and raftkit can pause it"
         if found == ["freeze"]
-        else "docs/go.md lists the faults that work for Go",
+        else "`raftkit docs go` lists the faults that work for Go",
         verdict=Verdict.NOT_APPLICABLE,
     )

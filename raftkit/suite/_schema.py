@@ -37,7 +37,7 @@ def schema() -> dict[str, Any]:
     return {
         "$schema": SCHEMA,
         "title": "A raftkit suite",
-        "description": "Tests for Raft implementations. docs/suites.md explains how to write a suite.",
+        "description": "Tests for Raft implementations. `raftkit docs suites` explains how to write a suite.",
         **_object(
             {
                 "part": _described({"type": "string"}, "The part to which the suite belongs, such as 2C."),

@@ -165,7 +165,7 @@ def _find(key: Scalar) -> type[Step]:
         advice = (
             (meant and f"did you mean `{meant}`?")
             or suggest(key.text, STEPS)
-            or "docs/steps.md lists all steps; `raftkit suites show 2B` shows examples"
+            or "`raftkit docs steps` lists all steps; `raftkit suites show 2B` shows examples"
         )
         raise key.place.error(f"there is no step `{key.text}`", advice=advice)
     return STEPS[key.text]

@@ -1,5 +1,7 @@
 """``raftkit docs``: every page can be read whole in a terminal, and every message names one that exists."""
 
+import ast
+import re
 from pathlib import Path
 
 import pytest
@@ -76,3 +78,22 @@ def test_a_terminal_gets_all_of_a_page(name: str) -> None:
     assert [line for line in lines if len(line) > 80 and line not in code] == []
     assert "".join(lines).count("…") == markdown.count("…")
     assert not [line for line in lines if "](" in line or "```" in line]
+
+
+def test_messages_name_pages_by_a_command_that_works() -> None:
+    """An installed raftkit has no folder ``docs`` where its user could find it. Docstrings are for those with a checkout."""
+    texts = []
+    for file in sorted(ROOT.glob("raftkit/**/*.py")):
+        nodes = [*ast.walk(ast.parse(file.read_text()))]
+        docstrings = {id(node.value) for node in nodes if isinstance(node, ast.Expr)}
+        texts += [
+            str(node.value) for node in nodes if isinstance(node, ast.Constant) and id(node) not in docstrings
+        ]
+    for file in sorted(ROOT.glob("raftkit/**/*.go")):
+        texts += re.findall(r'"[^"\n]*"', file.read_text())
+    texts += [file.read_text() for file in sorted(ROOT.glob("impls/skeleton*/**/*.[pg][yo]"))]
+    assert [text for text in texts if re.search(r"docs/\w+\.md", text)] == []
+    named = set(re.findall(r"raftkit docs ([a-z][\w#-]*)", "\n".join(texts)))
+    assert {"go", "go#editions", "contract"} <= named
+    for name in named:
+        read_page(name)

@@ -108,16 +108,16 @@ def test_go_without_a_raft_is_told_so(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("name", "text", "page"),
     [
-        ("node.py", OTHER, "docs/library.md"),
-        ("pkg/core/node.py", "class RaftNode: ...\n", "docs/library.md"),
+        ("node.py", OTHER, "raftkit docs library"),
+        ("pkg/core/node.py", "class RaftNode: ...\n", "raftkit docs library"),
         (
             "server.py",
             "state = {'voted_for': None, 'current_term': 0, 'is_leader': False}\n",
-            "docs/library.md",
+            "raftkit docs library",
         ),
-        ("node/node.go", "package node\n\ntype AppendEntriesArgs struct{}\n", "docs/library.md"),
-        ("src/main/java/org/x/Node.java", "void appendEntries() {}\n", "docs/protocol.md"),
-        ("src/raft.rs", "fn main() {}\n", "docs/protocol.md"),
+        ("node/node.go", "package node\n\ntype AppendEntriesArgs struct{}\n", "raftkit docs library"),
+        ("src/main/java/org/x/Node.java", "void appendEntries() {}\n", "raftkit docs protocol"),
+        ("src/raft.rs", "fn main() {}\n", "raftkit docs protocol"),
     ],
 )
 def test_a_raft_that_does_not_fit_is_refused(name: str, text: str, page: str, tmp_path: Path) -> None:
@@ -133,7 +133,7 @@ def test_a_raft_that_does_not_fit_is_refused(name: str, text: str, page: str, tm
 def test_a_go_library_is_told_how_to_get_an_adapter(tmp_path: Path) -> None:
     """Its go.mod lies in the package, where a lab has none."""
     write(tmp_path, {"raft.go": GO, "go.mod": "module example.org/raft\n"})
-    with pytest.raises(ContractError, match=r"docs/library\.md"):
+    with pytest.raises(ContractError, match=r"raftkit docs library"):
         locate(".", cwd=tmp_path)
 
 

@@ -111,7 +111,7 @@ def test_a_term_that_was_not_tested_is_no_matter_of_match_index():
 def test_who_meddles_with_the_process_is_told_about_the_process(kind):
     """And not about an exception that nobody raised."""
     explanation = told_of(Failure(kind=kind, summary="bytes that no world sends"))
-    assert explanation.source == "docs/isolation.md"
+    assert explanation.source == "raftkit docs isolation"
     assert "descriptors" in explanation.look
 
 

@@ -174,7 +174,7 @@ def _possible(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> Ch
         )
     if named := sorted(impossible.intersection(chaos.nemeses)):
         raise typer.BadParameter(
-            f"for this Go lab, these faults do not work: {', '.join(named)}; docs/go.md says why",
+            f"for this Go lab, these faults do not work: {', '.join(named)}; `raftkit docs go` says why",
             param_hint="--nemesis",
         )
     parts = offered_parts(version.spec, mode)

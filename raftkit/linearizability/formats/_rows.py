@@ -33,10 +33,10 @@ from raftkit.support.text import short_repr
 
 EXAMPLE = (
     '{"client": 0, "call": 0.5, "return": 0.7, "input": ["get", "x"], "output": 1}, '
-    "as docs/linearizability.md explains"
+    "as `raftkit docs linearizability` explains"
 )
 FORMATS = """\
-  try: one of these formats, which docs/linearizability.md explains. They begin like this:
+  try: one of these formats, which `raftkit docs linearizability` explains. They begin like this:
        JSON lines   {"client": 0, "call": 0.5, "return": 0.7, "input": ["get", "x"], "output": 1}
        CSV          client,call,return,op,key,value,output
        Jepsen       {:process 0, :type :invoke, :f :write, :value 3}

@@ -137,7 +137,7 @@ def _understood(line: bytes) -> Any:
         "WrongMessage",
         f"wrote a message that does not follow the protocol: {why}",
         _text(line),
-        "only the messages of docs/protocol.md",
+        "only the messages of `raftkit docs protocol`",
     )
 
 

@@ -446,7 +446,7 @@ class ProgramWorld:
                 "",
                 expected=nonsense.wanted,
                 advice=nonsense.advice
-                or "docs/protocol.md has all messages, and a very small example program",
+                or "`raftkit docs protocol` has all messages, and a very small example program",
                 observed=nonsense.line,
             )
         )

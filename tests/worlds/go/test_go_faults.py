@@ -92,7 +92,7 @@ def test_a_server_alone_in_its_process_can_stand_still(child: RunnerClient, tmp_
     assert not [at for at in spoke if began["at_ns"] < at < ended["at_ns"]]
 
 
-@pytest.mark.parametrize(("test", "advice"), [("TestFreeze", "--apart"), ("TestClock", "docs/go.md")])
+@pytest.mark.parametrize(("test", "advice"), [("TestFreeze", "--apart"), ("TestClock", "raftkit docs go")])
 def test_what_goroutines_cannot_have_is_said_before_anything_runs(
     test: str, advice: str, child: RunnerClient, tmp_path: Path
 ) -> None:

@@ -83,7 +83,7 @@ def schema() -> Schema:
     return {
         "$schema": "https://json-schema.org/draft/2020-12/schema",
         "title": "A raftkit rubric",
-        "description": "Which tests run, and how many points they give. docs/grading.md explains rubrics.",
+        "description": "Which tests run, and how many points they give. `raftkit docs grading` explains rubrics.",
         **_object(FIELDS, {"parts": parts}, required=["title", "seeds", "parts"]),
     }
 
