@@ -241,7 +241,7 @@ def _watch(options: "Options") -> int:
 
 
 def _say_when_decided(folder: Path, jobs: int | None) -> None:
-    """Only for a person at a terminal, who has the verdict already: a script should not wait for it."""
+    """Only for a person at a terminal, who has seen the test fail: a script should not wait for it."""
     from raftkit.report.terminal import is_terminal, open_screen
 
     if is_terminal(sys.stdout):

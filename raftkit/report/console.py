@@ -1,4 +1,4 @@
-"""A run on the console: the lab's lines in suite order, a paragraph for each cause of failures, and a table."""
+"""A run on the console: the lab's lines in suite order, then a table or the defects, and the verdict."""
 
 import time
 from collections.abc import Collection, Sequence
@@ -6,11 +6,12 @@ from zlib import crc32
 
 from raftkit.course.names import shown_part
 from raftkit.model import MISSING_PARTS, SECOND, Result, Verdict, comes_last
+from raftkit.report.defects import defect_key, find_defects
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.lab_output import ending, heading
+from raftkit.report.last_screen import closing_lines
 from raftkit.report.remarks import RemarksTold
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import FailureGroup, cause_key, paragraphs
 from raftkit.report.source_listing import line_style
 from raftkit.report.terminal import Screen
 from raftkit.report.totals import RunVerdict, Totals, UncheckedSummary, by_part, totals
@@ -66,8 +67,13 @@ def _row(row: Totals, width: int) -> str:
     passed = f"{row.passed}/{row.tests - row.not_applicable}"
     return (
         f"{sanitize_line(shown_part(row.name)):<{width}}  {passed:>9}  {row.lab_seconds:9.1f}"
-        f"  {row.wall_seconds:7.2f}  {row.cpu_seconds:7.2f}  {WORDS[row.verdict]}"
+        f"  {row.wall_seconds:7.2f}  {row.cpu_seconds:7.2f}  {_word(row.verdict, row)}"
     )
+
+
+def _word(verdict: RunVerdict, counts: Totals) -> str:
+    """Tests that were all not applicable have not failed, but they have not passed either."""
+    return WORDS[RunVerdict.EMPTY if verdict is RunVerdict.PASSED and not counts.passed else verdict]
 
 
 def last_line(
@@ -94,7 +100,7 @@ def last_line(
     counts += [f"{whole.not_applicable} not applicable"] if whole.not_applicable else []
     counts += [f"not applicable: {parts}"] if parts else []
     return (
-        f"{WORDS[verdict]}  {', '.join(counts)}  {sanitize_line(implementation)}  {seeds}"
+        f"{_word(verdict, whole)}  {', '.join(counts)}  {sanitize_line(implementation)}  {seeds}"
         f"  {whole.lab_seconds:.1f} s virtual, {wall_seconds:.1f} s real, {cpu_seconds:.1f} s CPU"
     )
 
@@ -108,7 +114,8 @@ _STYLES = {
 }
 INDENT = "    "
 """Before each line of a failure."""
-_RUN_STYLES = {RunVerdict.PASSED: "bold green", RunVerdict.FAILED: "bold red"}
+_RUN_STYLES = {"PASS": "bold green", "FAIL": "bold red"}
+HOW_TO_READ_ON = "  more    `raftkit why` shows it in full, and `raftkit timeline` draws it"
 
 
 class Console:
@@ -124,8 +131,10 @@ class Console:
         storms_last: bool = False,
         in_full: bool = False,
         missing: Collection[str] = (),
+        height: int | None = None,
     ) -> None:
-        """``in_full`` shows the first failure of each cause with all that is known of it, as soon as it comes."""
+        """``in_full`` shows the first failure of each defect in full, as soon as it comes. ``height`` is in rows."""
+        self._height = height
         self._screen = screen
         self._implementation = implementation
         self._seeds = seeds
@@ -133,7 +142,8 @@ class Console:
         self._missing = missing
         self._storms_last = storms_last
         self._in_full = in_full
-        self._groups: dict[tuple[str, ...], FailureGroup] = {}
+        self._failures: list[ReportedResult] = []
+        self._keys: set[tuple[str, ...]] = set()
         self._headed = ""
         self._seed_shown: int | None = None
         self._warned: set[str] = set()
@@ -154,12 +164,12 @@ class Console:
         self._screen.line(log_line(at_ns, author, topic, text, fields), topic_style(topic))
 
     def result(self, record: ReportedResult) -> None:
-        """Print how a test went. Failures are explained at the end; behind the first of a cause they only count."""
+        """Print how a test went. Failures are explained at the end; behind the first of a defect they only count."""
         result = record.result
         for warning in result.warnings:
             self.warn(warning)
         has_failed = not (result.verdict.is_fine or result.verdict is Verdict.NOT_RUN)
-        is_new = has_failed and self._group(record)
+        is_new = has_failed and self._add_failure(record)
         is_known = has_failed and not is_new and self._headed != result.id
         if is_known or (self.is_quiet and result.verdict.is_fine):
             return
@@ -179,11 +189,12 @@ class Console:
             for line in text.split("\n"):
                 self._screen.line(f"{INDENT}{line}".rstrip(), line_style(line))
 
-    def _group(self, record: ReportedResult) -> bool:
-        """Put a failure to others of its cause; return whether it is the first."""
-        key = record.group or cause_key(record)
-        is_new = key not in self._groups
-        self._groups.setdefault(key, FailureGroup(record)).add(record)
+    def _add_failure(self, record: ReportedResult) -> bool:
+        """Return whether it is the first of its defect."""
+        key = defect_key(record)
+        is_new = key not in self._keys
+        self._keys.add(key)
+        self._failures.append(record)
         return is_new
 
     def warn(self, text: str) -> None:
@@ -201,45 +212,62 @@ class Console:
         next_step: str = "",
         cpu_seconds: float = 0.0,
     ) -> None:
-        """Print the table, the next step, and the verdict. The verdict stays the last line: scripts read it."""
+        """Print the table or the defects, the next step, and the verdict. That stays the last line: scripts read it."""
         self._screen.close()
-        self._explain()
-        remarks = RemarksTold(result.remarks for result in results).lines()
-        if self.is_quiet:
-            for line in remarks:
-                self._screen.line(line, "yellow")
-        elif results:
-            self._screen.line("")
-            for line in table(results):
-                self._screen.line(line)
-            self._screen.line("")
-            for line in UncheckedSummary(result.not_judged for result in results).lines():
-                self._screen.line(line, "yellow")
-            for line in remarks:
-                self._screen.line(line, "yellow")
-            if (printed := sum(result.printed_lines for result in results)) and not self._in_full:
-                self._screen.line(f"the implementation printed {printed:,} lines; -v shows them")
-        for line in next_step.splitlines():
-            self._screen.line(line)
-        line = last_line(
+        last = last_line(
             verdict, results, self._implementation, seeds, wall_seconds, cpu_seconds, self._missing
         )
-        self._screen.line(line, _RUN_STYLES.get(verdict, "bold yellow"))
+        if self._failures:
+            last = _in_one_row(last, self._screen.width)
+            self._print_defects(results, [*next_step.splitlines(), last])
+        else:
+            self._print_notes(results)
+        for line in next_step.splitlines():
+            self._screen.line(line)
+        self._screen.line(last, _RUN_STYLES.get(last.partition(" ")[0], "bold yellow"))
 
-    def _explain(self) -> None:
-        """Print a paragraph for each cause."""
-        if self._groups:
-            self._screen.line("")
-        for line in paragraphs([*self._groups.values()], self._implementation, self._screen.width):
-            self._screen.line(line, "bold" if line and not line.startswith(" ") else line_style(line))
-        if self._groups and self.is_quiet:
-            self._screen.line("")
+    def _print_notes(self, results: Sequence[Result]) -> None:
+        """Print the table, what was not judged, and the remarks."""
+        is_whole = bool(results) and not self.is_quiet
+        if is_whole:
+            for line in ["", *table(results), ""]:
+                self._screen.line(line)
+        unchecked = UncheckedSummary(result.not_judged for result in results).lines() if is_whole else []
+        for line in [*unchecked, *RemarksTold(result.remarks for result in results).lines()]:
+            self._screen.line(line, "yellow")
+        if is_whole and (printed := sum(result.printed_lines for result in results)) and not self._in_full:
+            self._screen.line(f"the implementation printed {printed:,} lines; -v shows them")
+
+    def _print_defects(self, results: Sequence[Result], below: list[str]) -> None:
+        """Print the reports. Above them stands what may change the next step: which parts pass, and blind checks."""
+        screen, defects = self._screen, find_defects(self._failures)
+        if len(by_part(results)) > 1 and not self.is_quiet:
+            for line in ["", *table(results)]:
+                screen.line(line)
+        notes = [] if self.is_quiet else UncheckedSummary(result.not_judged for result in results).lines()
+        notes += RemarksTold(result.remarks for result in results).headlines()
+        if (printed := sum(result.printed_lines for result in results)) and not (
+            self._in_full or self.is_quiet
+        ):
+            notes.append(f"the implementation printed {printed:,} lines; -v shows them")
+        for line in ["", *notes, ""] if notes else [""]:
+            screen.line(line, "yellow")
+        more = [HOW_TO_READ_ON] if defects[0].shown.trace else []
+        for line in [*closing_lines(defects, [*more, *below], screen.width, self._height), *more]:
+            screen.line(line, "bold" if line and not line.startswith(" ") else line_style(line))
 
     def _show_seed(self, seed: int) -> None:
         """With several seeds, say when the next one begins."""
         if len(self._seeds) > 1 and seed != self._seed_shown:
             self._seed_shown = seed
             self._screen.line(f"--- seed {seed}", "bold")
+
+
+def _in_one_row(line: str, width: int | None) -> str:
+    """Leave out the last columns of the last line, so that a terminal's last row begins with the verdict."""
+    while width and len(line) > width and "  " in line:
+        line = line.rpartition("  ")[0]
+    return line
 
 
 class ProgressLine:

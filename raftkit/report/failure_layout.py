@@ -11,7 +11,7 @@ from raftkit.model import Clock, Code, ExplanationStep, Failure, FailureLocation
 from raftkit.report.decided import NOT_THE_BUG, Decided, finding, steps
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.source_listing import code_place, listing_lines, with_paths
-from raftkit.support.text import sanitize_line, sanitize_lines
+from raftkit.support.text import cut_lines, sanitize_line, sanitize_lines
 
 LABEL_WIDTH = 10
 LONGEST_STORY = 16
@@ -41,14 +41,15 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
           try        compare voted_for of S1 before and after its restart at t=2.301s
     """
     room = _room(width)
-    result = record.result
-    failure = result.failure or Failure(kind=result.verdict.value, summary=result.reason)
-    blamed = failure.explanation.broken_by if failure.explanation is not None else ""
+    result, failure = record.result, record.failure
+    blamed = failure.explanation.broken_by + noticed_elsewhere(failure) if failure.explanation else ""
+    also_seen = failure.explanation.also_seen if failure.explanation else ()
     rows = (
         ("code", deferred_watch(record) if failure.is_watch_deferred else ""),
         ("where", _places(where_text(failure.where), width)),
         ("expected", _prose(short_server_names(failure.expected), room)),
         ("observed", _prose(short_server_names(failure.observed), room)),
+        *(("also seen", _prose(text, room)) for text in also_seen),
         ("assumes", _prose(assumptions(failure), room)),
         ("again" if result.clock is Clock.REAL else "repeat", record.repeat),
         ("smaller", _shrinking(record)),
@@ -56,14 +57,14 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
         *record.files,
         ("try", _prose(failure.advice, room)),
     )
-    head = f"{sanitize_line(failure.title)}: {sanitize_line(short_headline(failure.summary))}"
+    head = f"{sanitize_line(failure.title)}: {sanitize_line(cut_lines(short_headline(failure.summary)))}"
     lines = _hanging(head, width, "    ")
     lines += [_row("blame", _prose(blame_text(record), room))] if failure.blame else []
     lines += [_row("cause", _prose(blamed, room))] if blamed else []
     lines += code_lines(failure.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width)
     lines += [_row(label, value) for label, value in rows if value]
     if failure.details:
-        details = short_server_names(sanitize_lines(failure.details))
+        details = short_server_names(sanitize_lines(cut_lines(failure.details)))
         lines += [f"    {line}".rstrip() for line in details.rstrip().split("\n")]
     lines += _story(failure, room, width)
     return "\n".join(lines)
@@ -76,6 +77,17 @@ def code_lines(code: Code | None, implementation: str, label: str, width: int | 
     code = with_paths(code, implementation, relative_path)
     below_label = len(label) - len(label.lstrip()) + 2
     return [label + code_place(code), *listing_lines(code, len(label), width, below_label)]
+
+
+def noticed_elsewhere(failure: Failure) -> str:
+    """Return a sentence to follow the cause, if the heading names one server and the cause only others."""
+    explanation = failure.explanation
+    if not (explanation and explanation.broken_by and explanation.servers and failure.servers):
+        return ""
+    name = re.compile(rf"\bS{failure.servers[0]}\b")
+    if name.search(explanation.broken_by) or not name.search(short_headline(failure.summary)):
+        return ""
+    return f". That is the wrong step; a check failed later, on S{failure.servers[0]}"
 
 
 def deferred_watch(record: ReportedResult) -> str:
@@ -179,7 +191,7 @@ def relative_path(path: str) -> str:
 
 def _prose(text: str, room: int) -> str:
     """Return sentences in lines that are short enough to read; no word is broken."""
-    lines = sanitize_lines(text).strip().split("\n")
+    lines = sanitize_lines(cut_lines(text)).strip().split("\n")
     return "\n".join(fill(line, room, break_long_words=False, break_on_hyphens=False) for line in lines)
 
 

@@ -37,6 +37,10 @@ class RemarksTold:
         lines = [line for remark in self._first.values() for line in self._lines(remark)]
         return [*lines, ADVICE] if lines else []
 
+    def headlines(self) -> list[str]:
+        """Return only the first sentence of each habit."""
+        return [line for remark in self._first.values() for line in _wrapped("remark: ", remark.summary)]
+
     def as_json(self) -> list[dict[str, Any]]:
         """Return the same for programs."""
         return [

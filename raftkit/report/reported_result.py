@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from raftkit.model import SCHEDULE, Result
+from raftkit.model import SCHEDULE, Failure, Result
 from raftkit.support.text import sanitize_line
 
 
@@ -29,6 +29,11 @@ class ReportedResult:
     files: tuple[tuple[str, str], ...] = ()
     group: tuple[str, ...] = ()
     implementation: str = ""
+
+    @property
+    def failure(self) -> Failure:
+        """Its failure; a result without one has its verdict and its reason."""
+        return self.result.failure or Failure(kind=self.result.verdict.value, summary=self.result.reason)
 
 
 def repeat_command(names: Sequence[str], implementation: str, seed: int, options: Sequence[str]) -> str:

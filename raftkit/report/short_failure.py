@@ -1,20 +1,27 @@
-"""A failure in a few lines: what broke, who caused it and when, where to look, and the command that repeats it.
+"""A failure in a few lines: what broke, who caused it and when, where to look, and the command that repeats it."""
 
-Failures of one cause are one paragraph, with a list of the tests that met it.
-"""
-
+from collections import Counter
 from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
 from textwrap import wrap
 
 from raftkit.explain.server_names import short_headline, short_server_names
-from raftkit.model import Clock, Explanation, Failure, Layer, Verdict, seconds
+from raftkit.model import Clock, CodeBasis, Failure, Layer, Verdict, seconds
 from raftkit.model.failure_kinds import Trait, has_trait
-from raftkit.model.stack_text import stack_frames
-from raftkit.report.failure_layout import assumptions, blame_text, code_lines, deferred_watch, relative_path
+from raftkit.model.stack_text import StackFrame, stack_frames
+from raftkit.report.failure_layout import (
+    blame_text,
+    code_lines,
+    deferred_watch,
+    noticed_elsewhere,
+    relative_path,
+)
 from raftkit.report.first_to_do import first_to_do, first_to_do_of_service
 from raftkit.report.reported_result import ReportedResult
+from raftkit.report.source_listing import BASIS_WORDS, MOST_LINES, around_marked
 from raftkit.support.paths import is_library_file
-from raftkit.support.text import sanitize_line, without_numbers
+from raftkit.support.text import sanitize_line, shorten
 
 LONGEST_HEAD = 2
 """Lines of the sentence that says what broke."""
@@ -24,64 +31,124 @@ PLAIN_WIDTH = 100
 """Characters of a line where there is no terminal."""
 NARROWEST = 40
 LABEL_WIDTH = 7
-HOW_TO_READ_ON = "raftkit why shows the last failure in full, and raftkit timeline draws it."
+NO_CAUSE = "no cause found"
+ASSUMES = "meanings of fields that raftkit has learned; `raftkit why` lists them"
 
 
-class FailureGroup:
-    """Failures of one cause.
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Detail:
+    """How much of a report is shown.
 
     Attributes:
-        first: The one that is shown: the first whose line of code is known, else the first.
-        tests: How many seeds of each test failed so.
+        prose: Rows for the cause, and for each other text.
+        source: Lines of source, those nearest to the marked one.
+        has_extras: Whether to show what does not change the next step: other tests, and other wrong steps.
     """
 
-    def __init__(self, first: ReportedResult) -> None:
-        self.first = first
-        self.tests: dict[str, int] = {}
-
-    def add(self, record: ReportedResult) -> None:
-        """Count one more."""
-        if _failure(record).code and not _failure(self.first).code:
-            self.first = record
-        self.tests[record.result.id] = self.tests.get(record.result.id, 0) + 1
-
-    def lines(self, implementation: str, width: int | None) -> list[str]:
-        """Return the paragraph; ``width`` is what a terminal has room for."""
-        room, failure = _room(width), _failure(self.first)
-        again = _whole("again" if self.first.result.clock is Clock.REAL else "repeat", self.first.repeat)
-        assumes = _row("assumes", assumptions(failure), room, LONGEST_TEXT) if failure.learned else []
-        return [*in_short(self.first, implementation, width), *assumes, again, *self._list(room)]
-
-    def _list(self, room: int) -> list[str]:
-        """The tests that failed so, where there are several results."""
-        if sum(self.tests.values()) < 2:
-            return []
-        names = [name if times == 1 else f"{name} ({times} seeds)" for name, times in self.tests.items()]
-        return _row("tests", f"{len(names)}: {', '.join(names)}", room, 2)
+    prose: int = LONGEST_TEXT
+    source: int = MOST_LINES
+    has_extras: bool = True
 
 
-def in_short(record: ReportedResult, implementation: str, width: int | None) -> list[str]:
+WHOLE = Detail()
+
+
+def short_report(
+    record: ReportedResult,
+    width: int | None,
+    detail: Detail = WHOLE,
+    alike: Sequence[ReportedResult] = (),
+    likely: Sequence[ReportedResult] = (),
+) -> list[str]:
+    """Return a failure's paragraph, with the tests of all results that have its reason, or ``likely`` have it."""
+    room, failure = _room(width), record.failure
+    also_seen = failure.explanation.also_seen if failure.explanation and detail.has_extras else ()
+    return [
+        *in_short(record, width, detail),
+        *(line for text in also_seen for line in _row("also", text, room, LONGEST_HEAD)),
+        *_row("assumes", ASSUMES if failure.learned else "", room, LONGEST_HEAD),
+        _whole("again" if record.result.clock is Clock.REAL else "repeat", record.repeat),
+        *(_row("tests", _tests(alike), room, LONGEST_HEAD) if len(alike) > 1 and detail.has_extras else []),
+        *(
+            _row("likely", f"the same reason in {_tests(likely)}", room, LONGEST_HEAD)
+            if likely and detail.has_extras
+            else []
+        ),
+    ]
+
+
+def _tests(records: Sequence[ReportedResult]) -> str:
+    counts = Counter(
+        f"{each.result.id} (vacuous)" if each.result.verdict is Verdict.VACUOUS else each.result.id
+        for each in records
+    )
+    names = [name if times == 1 else f"{name} ({times} seeds)" for name, times in counts.items()]
+    return f"{len(names)}: {', '.join(names)}"
+
+
+def in_short(record: ReportedResult, width: int | None, detail: Detail = WHOLE) -> list[str]:
     """Return what broke, its cause, the place in the code, and what to try."""
-    room, failure = _room(width), _failure(record)
-    head = _cut("", sanitize_line(f"{failure.title}: {_summary(failure)}"), room, LONGEST_HEAD)
-    has_line = failure.code or own_line(failure)
-    to_do = "" if has_line else _to_do(record, implementation)
-    place = _row("to do", to_do, room) if to_do else []
-    if failure.code:
-        place = code_lines(failure.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width)
-    elif raised_at := code_of(failure):
-        place = [_whole("code", raised_at)]
-    elif failure.is_watch_deferred and not to_do:
-        place = _row("code", deferred_watch(record), room, LONGEST_HEAD)
-    label, text = cause_of(failure)
-    cause = _row(label, text, room, LONGEST_TEXT) if text else []
-    to_try = failure.advice or ("" if has_line else _look(failure))
-    advice = [] if to_do or not to_try else _row("try", to_try, room, LONGEST_TEXT)
-    blame = _row("blame", blame_text(record), room, LONGEST_TEXT) if failure.blame else []
-    return [*head, *blame, *cause, *place, *advice]
+    room, failure = _room(width), record.failure
+    title = sanitize_line(f"{failure.title}: {_summary(failure)}")
+    to_do = "" if failure.code or own_frames(failure) else _to_do(record)
+    return [
+        *_cut("", title, room, min(LONGEST_HEAD, detail.prose)),
+        *_row("blame", blame_text(record), room, detail.prose),
+        *_row("cause", NO_CAUSE if lacks_cause(record) else "", room),
+        *_row(*cause_of(failure), room, detail.prose),
+        *(_row("to do", to_do, room) or _place(record, width, detail)),
+        *_row("try", "" if to_do else failure.advice, room, detail.prose),
+    ]
 
 
-def cause_and_code(failure: Failure | None, implementation: str, margin: int, width: int | None) -> list[str]:
+def _place(record: ReportedResult, width: int | None, detail: Detail) -> list[str]:
+    """The marked line with its source. For a crash, the line of its stack is always among them."""
+    failure, code = record.failure, record.failure.code
+    in_stack, has_crashed = code_of(failure), record.result.verdict is Verdict.CRASHED
+    if code:
+        label = f"  {'code':<{LABEL_WIDTH}} "
+        lines = code_lines(around_marked(code, detail.source), record.implementation, label, width)
+        is_elsewhere = any(
+            (Path(frame.file).name, frame.line) != (Path(code.file).name, str(code.line))
+            for frame in own_frames(failure)[:1]
+        )
+        return [*lines, _whole("stack", in_stack)] if has_crashed and is_elsewhere else lines
+    if in_stack:
+        return [_whole("code", f"{in_stack} ({BASIS_WORDS[CodeBasis.CRASH]})" if has_crashed else in_stack)]
+    return _row(
+        "code", deferred_watch(record) if failure.is_watch_deferred else "", _room(width), LONGEST_HEAD
+    )
+
+
+def headline(record: ReportedResult) -> str:
+    """Return a failure's defect in a few words, or else what its check has seen."""
+    code = record.failure.code
+    return sanitize_line(code.headline if code and code.headline else short_headline(record.failure.summary))
+
+
+def short_place(failure: Failure) -> str:
+    """Return ``raft.go:131``, or nothing."""
+    place = failure.code or next(iter(own_frames(failure)), None)
+    return sanitize_line(f"{Path(place.file).name}:{place.line}") if place else ""
+
+
+def has_cause(failure: Failure) -> bool:
+    """Whether a wrong step or a line is known."""
+    return bool(
+        (failure.explanation and failure.explanation.broken_by) or failure.code or own_frames(failure)
+    )
+
+
+def lacks_cause(record: ReportedResult) -> bool:
+    """Whether raftkit has looked for a failure's cause in vain. A failure that is its own cause comes with advice."""
+    failure = record.failure
+    has_looked = record.result.verdict.is_failure and failure.explanation is not None
+    return has_looked and not (has_cause(failure) or failure.advice)
+
+
+def cause_and_code(
+    failure: Failure | None, implementation: str, margin: int, width: int | None, detail: Detail = WHOLE
+) -> list[str]:
     """Return these rows, and a service's blame, after ``margin`` spaces. For a Raft, only if the line is known."""
     if failure is None or not (failure.code or failure.blame):
         return []
@@ -89,25 +156,14 @@ def cause_and_code(failure: Failure | None, implementation: str, margin: int, wi
     cause = [
         line
         for label, text in rows
-        for line in _cut(f"{'':{margin}}{label:<9}", sanitize_line(text), _room(width), LONGEST_TEXT)
+        for line in _cut(f"{'':{margin}}{label:<9}", sanitize_line(text), _room(width), detail.prose)
     ]
-    return [*cause, *code_lines(failure.code, implementation, f"{'':{margin}}{'code':<9}", width)]
+    code = failure.code and around_marked(failure.code, detail.source)
+    return [*cause, *code_lines(code, implementation, f"{'':{margin}}{'code':<9}", width)]
 
 
 def _room(width: int | None) -> int:
     return PLAIN_WIDTH if width is None else max(NARROWEST, min(width, PLAIN_WIDTH))
-
-
-def cause_key(record: ReportedResult) -> tuple[str, ...]:
-    """Return what is equal for failures of one cause."""
-    failure = _failure(record)
-    if code := own_line(failure):
-        return failure.title, code
-    explanation = failure.explanation or Explanation(source="", rule="")
-    own = record.result.id if record.result.verdict is Verdict.VACUOUS or failure.kind == "SuiteError" else ""
-    if explanation.cause:  # one about the whole cluster is the same, whichever check has noticed it
-        return (failure.title, explanation.cause, own) if explanation.servers else (explanation.cause,)
-    return failure.title, without_numbers(failure.variant), own
 
 
 def cause_of(failure: Failure) -> tuple[str, str]:
@@ -120,7 +176,7 @@ def _cause_of(failure: Failure) -> tuple[str, str]:
     explanation = failure.explanation
     if explanation is not None and (blamed := explanation.broken_by):
         if (bare := explanation.bare_cause) is None:
-            return "cause", blamed
+            return "cause", blamed + noticed_elsewhere(failure)
         if has_trait(failure.kind, Trait.NAMES_STEP):
             return "cause", failure.observed
         if failure.kind == "Deadlock":  # what it waits for comes first: there may be no room for the rest
@@ -143,11 +199,6 @@ def _general(failure: Failure) -> str:
     return moments[0].text if moments and moments[0].at_ns is None else ""
 
 
-def _look(failure: Failure) -> str:
-    """What to look at first, where there is no advice on the cause."""
-    return failure.explanation.look if failure.explanation is not None else ""
-
-
 def _summary(failure: Failure) -> str:
     """What broke; of an exception only its message, as the line below says who raised it, and where."""
     exception, explanation = failure.findings.exception, failure.explanation
@@ -156,37 +207,30 @@ def _summary(failure: Failure) -> str:
     return short_headline(failure.summary)
 
 
-def own_line(failure: Failure) -> str:
-    """Return the innermost line of the implementation's own in the first stack that the failure shows."""
-    return next(iter(_own_lines(failure)), "")
-
-
 def code_of(failure: Failure) -> str:
-    """Return the same, and the line that called it: a small function is often right, and asked for too much."""
-    innermost, *callers = _own_lines(failure) or [""]
+    """Return a stack's innermost own line, and its caller: a small function is often right, but asked for too much."""
+    places = [
+        f"{relative_path(frame.file)}:{frame.line}" + (f" in {frame.function}" if frame.function else "")
+        for frame in own_frames(failure)
+    ]
+    innermost, *callers = places or [""]
     if not callers or failure.kind == "DataRace":  # two threads: neither calls the other
         return innermost
     file = innermost.rpartition(":")[0]
     return f"{innermost}, called at {callers[0].replace(f'{file}:', 'line ')}"
 
 
-def _own_lines(failure: Failure) -> list[str]:
-    """The lines of the implementation's own in the first stack that the failure shows, the innermost first."""
-    found: list[str] = []
+def own_frames(failure: Failure) -> list[StackFrame]:
+    """Return the implementation's own frames in the first stack that the failure shows, the innermost first."""
+    found: list[StackFrame] = []
     for frame in stack_frames(failure.details, failure.thread_lines):
         if frame.thread > 1 or not frame.is_caller:
             break
-        place = f"{relative_path(frame.file)}:{frame.line}"
         if not frame.function:
-            found.append(place)
+            found.append(frame)
         elif not (is_library_file(frame.file) or frame.file.startswith("<")):
-            found.insert(0, f"{place} in {frame.function}")
+            found.insert(0, frame)
     return found
-
-
-def _failure(record: ReportedResult) -> Failure:
-    result = record.result
-    return result.failure or Failure(kind=result.verdict.value, summary=result.reason)
 
 
 def _row(label: str, text: str, room: int, most: int = 1) -> list[str]:
@@ -201,7 +245,7 @@ def _whole(label: str, text: str) -> str:
 def _cut(start: str, text: str, room: int, most: int) -> list[str]:
     """Return a text in lines, behind ``start``; what is too much is left out at a word's end."""
     return wrap(
-        text,
+        shorten(text, room * most),  # a single word can be of any length
         room,
         initial_indent=start,
         subsequent_indent=" " * len(start) or "  ",
@@ -212,14 +256,11 @@ def _cut(start: str, text: str, room: int, most: int) -> list[str]:
     )
 
 
-def paragraphs(groups: Sequence[FailureGroup], implementation: str, width: int | None) -> list[str]:
-    """Return all paragraphs, and how to read on."""
-    lines = [line for group in groups for line in [*group.lines(implementation, width), ""]]
-    has_folder = any(group.first.trace for group in groups)
-    return [*lines, HOW_TO_READ_ON] if has_folder else lines[:-1]
-
-
-def _to_do(record: ReportedResult, implementation: str) -> str:
-    if blame := _failure(record).blame:
+def _to_do(record: ReportedResult) -> str:
+    if blame := record.failure.blame:
         return first_to_do_of_service(record.implementation, in_raft=blame.layer is Layer.RAFT)
-    return first_to_do(implementation, record.result.part)
+    return (
+        first_to_do(record.implementation.partition(":")[0], record.result.part)
+        if record.implementation
+        else ""
+    )

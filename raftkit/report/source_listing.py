@@ -8,7 +8,7 @@ from itertools import groupby
 from pathlib import Path
 from textwrap import dedent
 
-from raftkit.model import Code, SourceLine
+from raftkit.model import Code, CodeBasis, SourceLine
 from raftkit.report.log_view import cells
 from raftkit.support.text import sanitize_line, sanitize_lines, shorten
 
@@ -21,6 +21,11 @@ MOST_ROWS = 3
 """Terminal rows for the source of one line, or for its values."""
 LEAST_ROOM = 24
 GAP = "⋮"
+BASIS_WORDS = {
+    CodeBasis.RULE: "a rule is broken here",
+    CodeBasis.UNWRITTEN: "not written yet",
+    CodeBasis.CRASH: "it stopped here; the bug may be earlier",
+}
 _RULE = "  │ "
 _HANGING = "  "
 _BLAMED = re.compile(r" +> +\d+  ")
@@ -37,9 +42,22 @@ class ListingRow:
 
 
 def code_place(code: Code) -> str:
-    """Return ``raft.py:212 in on_reply``."""
+    """Return ``raft.py:212 in on_reply (a rule is broken here)``."""
     function = f" in {shorten(code.function, LONGEST_TEXT)}" if code.function else ""
-    return sanitize_line(f"{code.file}:{code.line}{function}")
+    basis = f" ({BASIS_WORDS[code.basis]})" if code.basis else ""
+    return sanitize_line(f"{code.file}:{code.line}{function}{basis}")
+
+
+def around_marked(code: Code, most: int) -> Code:
+    """Return the code with at most so many lines: the marked one, and those nearest to it, first in its function."""
+    lines = code.lines[:MOST_LINES]
+    marked = next(
+        (at for at, line in enumerate(lines) if (line.file, line.line) == (code.file, code.line)), 0
+    )
+    nearest = sorted(
+        range(len(lines)), key=lambda at: (lines[at].function != lines[marked].function, abs(at - marked))
+    )
+    return replace(code, lines=tuple(lines[at] for at in sorted(nearest[:most])))
 
 
 def with_paths(code: Code, spec: str, shown: Callable[[str], str] = str, root: Path = Path()) -> Code:

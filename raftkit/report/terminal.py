@@ -90,6 +90,13 @@ class TerminalScreen:
         """What the terminal has now."""
         return int(self._console.width)
 
+    def clear(self) -> None:
+        """Empty the terminal; the lines that have scrolled away stay."""
+        try:
+            self._console.clear()
+        except OSError:
+            self._break()
+
     def _break(self) -> None:
         self.is_broken = True
         silence_stream(self._stream)

@@ -6,6 +6,8 @@ from collections.abc import Iterable
 from typing import Any
 
 LONGEST_SHAPE = 80
+LONGEST_LINE = 1000
+"""Characters of a line in a failure's texts. raftkit's own sentences are shorter; a line of source can have 1 MB."""
 _NUMBER = re.compile(r"(?<=\bS)\d+\b|(?<=Thread-)\d+|(?<![A-Za-z])[+-]?\d+(?:\.\d+)?")
 
 
@@ -96,6 +98,11 @@ def short_repr(value: object) -> str:
     """A value as Python writes it, for a sentence: its beginning, when it is long."""
     text = repr(value)
     return text if len(text) <= 40 else text[:40] + "…"
+
+
+def cut_lines(text: str) -> str:
+    """Return a text without the ends of its very long lines."""
+    return "\n".join(shorten(line, LONGEST_LINE) for line in text.split("\n"))
 
 
 def shorten(text: str, width: int) -> str:

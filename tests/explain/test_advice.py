@@ -9,7 +9,7 @@ from raftkit.explain.failure import from_trace
 from raftkit.model import MS, Failure
 from raftkit.model.evidence import Evidence
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import FailureGroup
+from raftkit.report.short_failure import short_report
 from raftkit.trace import (
     Applied,
     Event,
@@ -58,7 +58,7 @@ def explained(
 def test_a_log_that_was_not_kept_is_no_matter_of_votes(tmp_path: Path) -> None:
     """The check is about a leader that lacks an entry; it lacks it since a restart."""
     result = told(tmp_path, MUTANTS / "forgets_its_log.py", "TestPersist12C").result
-    lines = FailureGroup(ReportedResult(result=result, repeat="…")).lines("", None)
+    lines = short_report(ReportedResult(result=result, repeat="…"), None)
     assert lines[-2:] == [
         "  try     save the log, current_term and voted_for, and read back all three",
         "  repeat  …",

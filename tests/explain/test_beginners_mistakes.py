@@ -8,7 +8,7 @@ import pytest
 from raftkit.errors import ContractError
 from raftkit.model import Limits, Result
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import FailureGroup
+from raftkit.report.short_failure import short_report
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.worlds.inline import check_implementation
@@ -41,7 +41,7 @@ def run(file: Path) -> Result:
 
 def paragraph(result: Result, file: Path) -> str:
     """What the console says."""
-    return "\n".join(FailureGroup(ReportedResult(result=result, repeat="…")).lines(str(file), 400))
+    return "\n".join(short_report(ReportedResult(result=result, repeat="…", implementation=str(file)), 400))
 
 
 def test_a_lock_that_is_taken_twice_is_shown_where_it_is_taken_again(tmp_path: Path) -> None:

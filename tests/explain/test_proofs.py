@@ -11,8 +11,8 @@ from raftkit.explain.failure import from_trace
 from raftkit.explain.history import RunHistory
 from raftkit.model import Explanation, Failure, Result, Verdict
 from raftkit.model.failure_kinds import KINDS
+from raftkit.report.defects import defect_key
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import cause_key
 from raftkit.trace import Persisted, RpcSent, Started
 
 
@@ -118,13 +118,13 @@ def key(kind: str, variant: str, **fields: object) -> tuple[str, ...]:
         kind=kind, summary="x", variant=variant, explanation=Explanation(source="", rule="", **fields)
     )  # type: ignore[arg-type]
     result = Result(id="T", part="2A", title="", verdict=Verdict.FAILED, seed=1, failure=failure)
-    return cause_key(ReportedResult(result=result, repeat=""))
+    return defect_key(ReportedResult(result=result, repeat=""))
 
 
 def test_failures_are_grouped_by_the_name_of_their_cause() -> None:
     assert key("A", "x", cause="c", servers=(1,)) == key("A", "y", cause="c", servers=(2,))
     assert key("A", "x", cause="c", servers=(1,)) != key("A", "x", cause="d", servers=(1,))
-    assert key("A", "x", cause="c", servers=(1,)) != key("B", "x", cause="c", servers=(1,))
+    assert key("A", "x", cause="c", servers=(1,)) == key("B", "x", cause="c", servers=(1,))
     assert key("A", "x", cause="no_candidate") == key("B", "y", cause="no_candidate")
 
 

@@ -9,8 +9,9 @@ from raftkit.model import BareCause, Explanation, Failure, FailureLocation, Resu
 from raftkit.model.evidence import Evidence, RaisedException
 from raftkit.report.first_to_do import first_to_do
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import FailureGroup
+from raftkit.report.short_failure import short_report
 
+STOPPED = " (it stopped here; the bug may be earlier)"
 STACK = """\
 /elsewhere/raft.py:339 in _send_to
     prev_log_term=self._log.term_at(index),
@@ -22,7 +23,7 @@ STACK = """\
 def lines(failure: Failure, width: int = 80) -> list[str]:
     """The paragraph of a failure."""
     result = Result(id="TestX2D", part="2D", title="x", verdict=Verdict.CRASHED, seed=1, failure=failure)
-    return FailureGroup(ReportedResult(result=result, repeat="raftkit test")).lines("", width)
+    return short_report(ReportedResult(result=result, repeat="raftkit test"), width)
 
 
 @pytest.mark.parametrize(
@@ -76,7 +77,7 @@ def test_an_exception_says_its_message_once_and_who_called_the_function_that_rai
     assert told == [
         "IndexError: list index out of range",
         f"  cause   {cause}",
-        "  code    /elsewhere/raft.py:109 in term_at, called at line 339 in _send_to",
+        "  code    /elsewhere/raft.py:109 in term_at, called at line 339 in _send_to" + STOPPED,
         "  try     is that index in the log?",
         "  repeat  raftkit test",
     ]
@@ -103,7 +104,9 @@ created by 6.824/raft.Make in goroutine 7
 def test_a_panic_shows_who_called_the_function_but_not_where_its_goroutine_began(
     stack: str, code: str
 ) -> None:
-    assert f"  code    {code}" in lines(Failure(kind="Panic", summary="server 0 panicked", details=stack))
+    assert f"  code    {code}{STOPPED}" in lines(
+        Failure(kind="Panic", summary="server 0 panicked", details=stack)
+    )
 
 
 def test_advice_is_there_in_full_however_long_the_cause_is() -> None:
@@ -116,13 +119,18 @@ def test_advice_is_there_in_full_however_long_the_cause_is() -> None:
     assert all(len(line) <= 80 for line in told)
 
 
-@pytest.mark.parametrize(("details", "is_shown"), [("", True), (STACK, False)])
-def test_a_failure_without_advice_says_what_to_look_at_unless_it_has_a_line_of_code(
-    details: str, is_shown: bool
+@pytest.mark.parametrize(
+    ("details", "advice", "is_shown"), [("", "", True), (STACK, "", False), ("", "a", False)]
+)
+def test_a_failure_without_a_cause_says_so_and_gives_no_advice(
+    details: str, advice: str, is_shown: bool
 ) -> None:
     explanation = Explanation(source="", rule="", look="Read the steps.")
-    told = lines(Failure(kind="CheckFailed", summary="x", details=details, explanation=explanation))
-    assert ("  try     Read the steps." in told) is is_shown
+    told = lines(
+        Failure(kind="CheckFailed", summary="x", details=details, advice=advice, explanation=explanation)
+    )
+    assert ("  cause   no cause found" in told) is is_shown
+    assert [line for line in told if line.startswith("  try")] == (["  try     a"] if advice else [])
 
 
 @pytest.mark.parametrize("place", ["raft.py", "raft.go", "raft/raft.go", "raft1/raft.go"])

@@ -8,11 +8,12 @@ import pytest
 
 from raftkit.model import Code, Explanation, Failure, Result, SourceLine, Verdict
 from raftkit.report import ReportedResult
+from raftkit.report.defects import find_defects
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.folding import fit
 from raftkit.report.json_report import json_test
 from raftkit.report.log_view import cells
-from raftkit.report.short_failure import FailureGroup
+from raftkit.report.short_failure import short_report
 from raftkit.report.source_listing import line_style, listing_lines
 
 
@@ -39,7 +40,7 @@ def record(found: Code | None, implementation: str = "", seed: int = 1) -> Repor
 
 
 def test_the_code_follows_the_cause_and_replaces_general_advice() -> None:
-    lines = FailureGroup(record(CODE)).lines("", 80)
+    lines = short_report(record(CODE), 80)
     assert lines == [
         "Wrong: x",
         "  cause   S0 set it",
@@ -119,10 +120,9 @@ def test_the_path_opens_from_the_current_folder(tmp_path: Path, monkeypatch: pyt
 
 
 def test_a_group_shows_the_failure_that_was_watched() -> None:
-    group = FailureGroup(record(None))
-    for each in (record(None), record(CODE, seed=2), record(CODE, seed=3)):
-        group.add(each)
-    assert "  repeat  raftkit test --seed 2" in group.lines("", None)
+    records = [record(None), record(CODE, seed=2), record(CODE, seed=3)]
+    [defect] = find_defects(replace(each, group=("one",)) for each in records)
+    assert defect.shown.result.seed == 2
 
 
 def test_json_has_the_place_and_the_lines() -> None:

@@ -8,7 +8,7 @@ from altered import run, wrong
 
 from raftkit.model import MS, RunMode
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import FailureGroup
+from raftkit.report.short_failure import short_report
 from raftkit.trace import LockOverCall, read_trace
 
 CALL = "        reply = self._peers[peer].call(method, args)\n        with self._lock:\n            if reply is not None:"
@@ -64,7 +64,7 @@ def test_the_first_line_names_the_lock_and_the_code_is_where_it_is_held(tmp_path
     """The kind, the reason and the trace stay as they are: programs read them."""
     result = run(wrong(tmp_path, (CALL, HELD)), test="TestReElection2A")
     assert result.failure is not None
-    lines = FailureGroup(ReportedResult(result=result, repeat="…")).lines("", None)
+    lines = short_report(ReportedResult(result=result, repeat="…"), None)
     if result.failure.kind == "TestLimitExceeded":
         assert result.reason == "TestLimitExceeded: the test reached its limit of 120.000s of virtual time"
     assert re.match(rf"{result.failure.kind}: S\d held a lock during a call; ", lines[0])
@@ -77,7 +77,7 @@ def test_the_first_line_names_a_call_that_does_not_return(tmp_path: Path) -> Non
     waits = "    def get_state(self) -> tuple[int, bool]:\n"
     result = run(wrong(tmp_path, (waits, f"{waits}        threading.Event().wait()\n")))
     assert result.failure is not None
-    lines = FailureGroup(ReportedResult(result=result, repeat="…")).lines("", None)
+    lines = short_report(ReportedResult(result=result, repeat="…"), None)
     assert re.match(
         r"TestLimitExceeded: get_state\(\) of S\d has not returned; the test reached its limit of ", lines[0]
     )

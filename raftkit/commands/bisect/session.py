@@ -19,6 +19,7 @@ from raftkit.model import Limits, RunMode
 from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import print_error
 from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
+from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY
 from raftkit.runs.batch.live_view import open_view
 from raftkit.runs.batch.loop import StopCondition, StressLoop
 from raftkit.runs.batch.pool import Pool, open_pool
@@ -27,7 +28,6 @@ from raftkit.runs.batch.session import begin, lock_run, run_folder, say, write_r
 from raftkit.runs.batch.source_changes import are_same
 from raftkit.runs.batch.spec import BatchSpec, StressError
 from raftkit.runs.batch.subjects import name_tests
-from raftkit.runs.batch.summary import GROUPS_IN_SUMMARY
 from raftkit.runs.batch.task import StressTask
 from raftkit.support.files import check_writable
 

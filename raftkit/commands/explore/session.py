@@ -19,7 +19,7 @@ from raftkit.model import Limits, Result, RunMode
 from raftkit.model.exit_codes import Exit
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.reported_result import A_WHILE, ReportedResult, next_line, repeat_command
-from raftkit.report.short_failure import FailureGroup
+from raftkit.report.short_failure import short_report
 from raftkit.report.terminal import Screen, open_screen
 from raftkit.runner.recipe import implementation
 from raftkit.runner.request import RunRequest
@@ -174,7 +174,7 @@ def _print_failure(screen: Screen, search: Exploration, broken: BrokenRun, named
     story = [sanitize_line(line) for line in broken.story.lines(search.bounds)]
     repeat = repeat_command([relative_path(str(path))], named, SEED, [])
     record = ReportedResult(result=broken.result, repeat=repeat)
-    headline, *rest = FailureGroup(record).lines(named, screen.width)
+    headline, *rest = short_report(record, screen.width)
     comment = [*story, _headline(broken.result), "", "To repeat the failure:", f"  {repeat}"]
     text = "".join(f"# {part}".rstrip() + "\n" for line in comment for part in wrap(line, WIDTH) or [""])
     path.write_text(f"{text}\n{suite_text(broken.story.tree(search.bounds))}", encoding="utf-8")

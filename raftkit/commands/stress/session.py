@@ -26,6 +26,7 @@ from raftkit.runner.recipe import Implementation
 from raftkit.runner.subject import name_for
 from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
 from raftkit.runs.batch.counts import Line
+from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY
 from raftkit.runs.batch.live_page import open_page
 from raftkit.runs.batch.live_view import open_view
 from raftkit.runs.batch.loop import StopCondition, StressLoop
@@ -37,7 +38,7 @@ from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.batch.session import begin, find_stress_run, lock_run, run_folder, say, write_report
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest, StressError, load_spec
 from raftkit.runs.batch.subjects import load_implementation, name_of_raft, name_tests
-from raftkit.runs.batch.summary import GROUPS_IN_SUMMARY, resume_command, summary_lines
+from raftkit.runs.batch.summary import resume_command, summary_lines
 from raftkit.runs.batch.task import StressTask
 from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.suite.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, ChaosOptions

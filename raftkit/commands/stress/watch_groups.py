@@ -5,9 +5,9 @@ from contextlib import closing, suppress
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.watch_limits import WATCH_SECONDS
 from raftkit.runs.batch.cores_and_signals import cores
+from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY
 from raftkit.runs.batch.pool import LocalPool
 from raftkit.runs.batch.progress import RunProgress
-from raftkit.runs.batch.summary import GROUPS_IN_SUMMARY
 from raftkit.runs.past.history import SavedRun
 from raftkit.runs.past.watch_saved import find_unwatched
 

@@ -9,6 +9,7 @@ import msgspec
 
 from raftkit.report.json_report import SCHEMA_VERSION
 from raftkit.report.totals import RunVerdict
+from raftkit.runs.batch.defects import BatchDefects
 from raftkit.runs.batch.failure_groups import Group, Tally
 from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, JournalReader
 from raftkit.runs.batch.planner import Planner
@@ -140,6 +141,10 @@ class RunProgress:
         inconclusive = any(count.vacuous or count.errors for count in whole)
         return RunVerdict.INCONCLUSIVE if inconclusive else RunVerdict.PASSED
 
+    def find_defects(self) -> BatchDefects:
+        """Return the defects of the first implementation, by what the kept folders say now."""
+        return BatchDefects(self.folder, self.spec, self.tally.groups)
+
     def write_run(self, verdict: RunVerdict) -> None:
         """Write ``run.json``, by which ``raftkit runs`` and ``raftkit logs`` know it."""
         count = self.tally.all
@@ -155,6 +160,8 @@ class RunProgress:
             "wall_seconds": round(self.seconds, 3),
             "tests": [self._listing(entry) for entry in self._listed],
         }
+        if verdict is not RunVerdict.INCOMPLETE:
+            report["defects"] = [{"folder": defect.shown.folder} for defect in self.find_defects().defects]
         with contextlib.suppress(OSError):
             AtomicFile(self.folder / RUN_FILE).write_value(report)
 

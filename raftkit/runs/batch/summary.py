@@ -2,6 +2,7 @@
 
 import shlex
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -10,10 +11,14 @@ import msgspec
 from raftkit.explain.server_names import short_headline
 from raftkit.model import Blame
 from raftkit.report.console import WORDS
+from raftkit.report.defects import Defect
 from raftkit.report.failure_layout import relative_path
+from raftkit.report.last_screen import closing_lines
+from raftkit.report.short_failure import Detail
 from raftkit.report.source_listing import line_style
 from raftkit.report.totals import RunVerdict
 from raftkit.runs.batch.counts import Line, counts_table
+from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, BatchDefects
 from raftkit.runs.batch.failure_groups import Group
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.progress import RunProgress
@@ -22,7 +27,7 @@ from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.statistics import sentence
 from raftkit.runs.past.text import blame_in, watched_lines
 from raftkit.support.paths import RUNS
-from raftkit.support.text import format_count, format_duration, pluralize, sanitize_line
+from raftkit.support.text import format_count, format_duration, pluralize, sanitize_line, shorten
 
 
 def failure_title(broke: FailureSignature, blame: Blame | None = None) -> str:
@@ -84,7 +89,6 @@ def progress_text(progress: RunProgress) -> str:
     return ", ".join(parts)
 
 
-GROUPS_IN_SUMMARY = 20
 _STYLES = {RunVerdict.PASSED: "bold green", RunVerdict.FAILED: "bold red"}
 
 
@@ -94,26 +98,27 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
     if progress.done:
         yield from counts_table(((test, count) for test, count in tally.tests.items() if count.done), width)
         yield "", ""
-    groups = tally.groups
-    for group in groups[:GROUPS_IN_SUMMARY]:
-        yield from _group(progress, group, width)
-    if len(groups) > GROUPS_IN_SUMMARY:
-        yield (
-            f"and {pluralize(len(groups) - GROUPS_IN_SUMMARY, 'other kind')} of failure; --json lists all",
-            "",
-        )
-    if groups:
-        yield "", ""
-    yield sentence(tally.all.rate), "bold"
-    for text in (*_inconclusive(progress), *tally.unjudged.lines(), *tally.remarks.lines()):
-        yield text, "yellow"
     verdict = progress.verdict
     names = sanitize_line(progress.spec.titles[0])
     *lines, last = last_lines(progress, WORDS[verdict], names, _STYLES.get(verdict, "bold yellow"))
-    yield from lines
-    if verdict is RunVerdict.PASSED and next_step:
-        yield next_step, ""
-    yield last
+    lines += [(next_step, "")] if verdict is RunVerdict.PASSED and next_step else []
+    rate = [(sentence(tally.all.rate), "bold")]
+    notes = [
+        (text, "yellow")
+        for text in (*_inconclusive(progress), *tally.unjudged.lines(), *tally.remarks.lines())
+    ]
+    if (left_out := len(tally.groups) - GROUPS_IN_SUMMARY) > 0:
+        notes.append((f"{pluralize(left_out, 'rarer kind')} of failure not shown; --json lists all", ""))
+    found = progress.find_defects()
+    if not found.defects:
+        yield from (*rate, *notes, *lines, last)
+        return
+    yield from [*notes, ("", "")] if notes else ()
+    below = [*rate, *lines, last]
+    report = partial(_defect_lines, progress, found)
+    for text in closing_lines(found.defects, [text for text, _ in below], width, report=report):
+        yield text, "red" if text[5:8] == " × " else line_style(text)
+    yield from below
 
 
 def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iterator[Line]:
@@ -154,23 +159,30 @@ def _name_in_shell(folder: Path) -> str:
     return shlex.quote(folder.name if is_usual else relative_path(str(folder)))
 
 
-def _group(progress: RunProgress, group: Group, width: int | None) -> Iterator[Line]:
-    style = "yellow" if group.verdict.is_inconclusive else "red"
-    yield f"{format_count(group.count):>5} ×  {failure_title(group.broke, _blame(progress, group))}", style
-    first, kept = group.first[0], group.kept[0] if group.kept else None
-    for entry in group.kept:
-        if lines := watched_lines(progress.folder / entry.folder, 9, width):
-            yield from ((line, line_style(line)) for line in lines)
-            first = kept = entry
-            break
-    yield f"         in       {tests_of(group)}", ""
-    yield f"         repeat   {repeat_command(progress, first.test, first.seed)}", ""
-    if kept and progress.is_kept:
-        yield f"         look     raftkit logs {run_name(progress)}/{kept.folder}", ""
+def _defect_lines(
+    progress: RunProgress, found: BatchDefects, defect: Defect, width: int, detail: Detail
+) -> list[str]:
+    group = found.merged(defect)
+    kept = next((entry for entry in group.kept if entry.folder == defect.shown.folder), None)
+    first = kept if kept and defect.shown.failure.code else group.first[0]
+    title = f"{format_count(group.count):>5} ×  {failure_title(group.broke, _blame(progress, group))}"
+    rows = [("in", tests_of(group))] if detail.has_extras else []
+    likely = dict.fromkeys(each.result.id for each in defect.likely)
+    rows += [("likely", f"the same reason in {', '.join(likely)}")] if likely and detail.has_extras else []
+    rows += [("repeat", repeat_command(progress, first.test, first.seed))]
+    if kept and progress.is_kept and detail.has_extras:
+        folder = f"{run_name(progress)}/{kept.folder}"
+        rows += [("look", f"raftkit logs {folder}")]
         if progress.spec.is_gotest:
-            yield f"         more     raftkit why {run_name(progress)}/{kept.folder}", ""
+            rows += [("more", f"raftkit why {folder}")]
         elif not group.verdict.is_inconclusive:
-            yield f"         smaller  raftkit shrink {run_name(progress)}/{kept.folder}", ""
+            rows += [("smaller", f"raftkit shrink {folder}")]
+    watched = watched_lines(progress.folder / kept.folder, 9, width, detail) if kept else []
+    return [
+        shorten(title, width * detail.prose),
+        *watched,
+        *(f"{'':9}{label:<9}{text}" for label, text in rows),
+    ]
 
 
 def _blame(progress: RunProgress, group: Group) -> Blame | None:

@@ -59,6 +59,12 @@ class TestReport(msgspec.Struct):
         return self.verdict not in _FINE
 
 
+class DefectReport(msgspec.Struct):
+    """A defect in a run's report, with the folder of the failure that shows it."""
+
+    folder: str = ""
+
+
 class RunReport(msgspec.Struct):
     """What ``run.json`` says. A stress run counts all of its runs, and lists those that left a folder."""
 
@@ -70,6 +76,8 @@ class RunReport(msgspec.Struct):
     lab_seconds: float = 0.0
     wall_seconds: float = 0.0
     tests: list[TestReport] = msgspec.field(default_factory=list)
+    defects: list[DefectReport] = msgspec.field(default_factory=list)
+    """The one to start with comes first. A run that has not ended has none, and neither has one of an older version."""
 
     @property
     def count(self) -> int:
@@ -131,9 +139,9 @@ class SavedRun:
 
     @property
     def selected_test(self) -> str:
-        """The folder of the test that was named, or else of the first that says something against the implementation.
+        """The folder of the test that was named, or else of the defect to start with.
 
-        Where none does it is the first that left something.
+        Without defects it is the first that says something against the implementation, else the first of all.
 
         Raises:
             NoSuchRun: Nothing was left.
@@ -175,6 +183,9 @@ class SavedRun:
 
     def _first_failure(self) -> str:
         cases = self.cases
+        for defect in self.report.defects if self.report else ():
+            if defect.folder in cases:
+                return defect.folder
         listed = {test.name: test for test in self.report.tests} if self.report else {}
         for case in cases:
             test = listed.get(case) or _decoded(self.path / case / RESULT_FILE, TestReport)

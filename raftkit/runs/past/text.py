@@ -11,12 +11,12 @@ import msgspec
 
 from raftkit.errors import NoSuchRun
 from raftkit.explain.server_names import blamed_headline
-from raftkit.model import Blame, Result, Verdict
+from raftkit.model import Blame, Failure, Result, Verdict
 from raftkit.report.decided import load_decided
 from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text, relative_path
 from raftkit.report.reported_result import ReportedResult, repeat_stored
 from raftkit.report.server_logs import server_logs
-from raftkit.report.short_failure import cause_and_code, in_short
+from raftkit.report.short_failure import WHOLE, Detail, cause_and_code, in_short
 from raftkit.runner.recipe import Recipe
 from raftkit.runs.past.history import OUTPUT_FILE, RUN_NAME, RunReport, SavedRun, TestReport
 from raftkit.runs.past.store import is_under_way
@@ -68,7 +68,8 @@ def _first(run: SavedRun, report: RunReport) -> str:
     if not failures:
         return ""
     more = f" (and {report.failure_count - 1:,} more)" if report.failure_count > 1 else ""
-    first = failures[0]
+    folders = [defect.folder for defect in report.defects[:1]]
+    first = next((test for test in failures if test.name in folders), failures[0])
     failure = read_failure(run.load_test(first).failure)  # its folder has the latest blame
     return sanitize_line(f"{first.name}: {blamed_headline(first.reason, failure)}{more}")
 
@@ -145,19 +146,26 @@ def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
 def failure_in_short(run: SavedRun, width: int | None = None) -> list[str]:
     """Return the headline, the cause and the advice of the failure that ``failure_lines`` shows in full."""
     record = _record(run, run.load_test(TestReport(folder=run.case)))
-    return in_short(record, run.report.implementation if run.report else "", width)
+    return in_short(record, width)
 
 
-def watched_lines(folder: Path, margin: int, width: int | None) -> list[str]:
+def watched_lines(folder: Path, margin: int, width: int | None, detail: Detail = WHOLE) -> list[str]:
     """Return the cause and the code of the failure in a folder; nothing if its line of code is not known."""
     test = SavedRun(folder.parent).load_test(TestReport(folder=folder.name))
     recipe = _recipe(test)
-    return cause_and_code(_result(test).failure, recipe.implementation.spec if recipe else "", margin, width)
+    return cause_and_code(
+        _result(test).failure, recipe.implementation.spec if recipe else "", margin, width, detail
+    )
+
+
+def failure_in(folder: Path) -> Failure | None:
+    """Return the failure in a folder, if it can be read."""
+    return _result(SavedRun(folder.parent).load_test(TestReport(folder=folder.name))).failure
 
 
 def blame_in(folder: Path) -> Blame | None:
     """Return whether Raft or the service is blamed for the failure in a folder."""
-    failure = _result(SavedRun(folder.parent).load_test(TestReport(folder=folder.name))).failure
+    failure = failure_in(folder)
     return failure.blame if failure else None
 
 

@@ -15,8 +15,8 @@ from raftkit.commands.zoo import COLUMNS, Column, Detection, Mutant, MutantRun, 
 from raftkit.explain.failure import from_trace
 from raftkit.model import Failure, Limits, Result
 from raftkit.model.failure_kinds import Trait, has_trait
+from raftkit.report.defects import defect_key
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import cause_key
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runs.batch.failure_signature import failure_signature
@@ -59,7 +59,7 @@ def without_words(failure: Failure) -> Failure:
 
 def groups_of(result: Result, mutant: Mutant) -> tuple[tuple[str, ...], ...]:
     """The keys by which `stress` and `test` group a failure."""
-    return failure_signature(result, str(mutant.path)).key, cause_key(
+    return failure_signature(result, str(mutant.path)).key, defect_key(
         ReportedResult(result=result, repeat="")
     )
 

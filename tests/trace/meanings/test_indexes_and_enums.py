@@ -13,7 +13,7 @@ from raftkit.model import USUAL_MODE, Limits, Result, RunMode, Verdict
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.json_report import json_test
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import FailureGroup
+from raftkit.report.short_failure import short_report
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.learn_fields import Lessons
@@ -162,7 +162,7 @@ def test_a_failure_names_the_learned_meanings(tmp_path: Path) -> None:
     record = ReportedResult(result=result, repeat="raftkit test")
     assert "tell is AppendEntries" in json_test(record)["failure"]["learned"]
     assert "fine is success" in " ".join(failure_text(record).split())
-    assert "raftkit has learned these meanings" in "\n".join(FailureGroup(record).lines("raft.py", None))
+    assert "meanings of fields that raftkit has learned" in "\n".join(short_report(record, None))
 
 
 def test_a_failure_with_the_papers_names_assumes_nothing() -> None:

@@ -6,6 +6,10 @@ from typing import NamedTuple
 
 from raftkit.commands.grade.gradebook import RunGrade, StudentGrade, TestGrade
 from raftkit.explain.server_names import short_headline
+from raftkit.model import Result
+from raftkit.report.defects import find_defects
+from raftkit.report.reported_result import ReportedResult
+from raftkit.report.short_failure import has_cause
 from raftkit.runs.batch.failure_signature import FailureSignature
 
 
@@ -68,6 +72,24 @@ def failing(students: Iterable[StudentGrade]) -> Iterator[Case]:
             for run in test.runs:
                 if not run.has_passed and not run.unjudged:
                     yield Case(student, test, run)
+
+
+def student_problems(student: StudentGrade) -> list[Problem]:
+    """Return one student's defects, in the order of ``raftkit test``. A group's failure stands for all its runs."""
+    cases: dict[ReportedResult, list[Case]] = {}
+    for problem in problems(failing([student])):
+        failure = problem.told.run.failure
+        key = () if failure and has_cause(failure) else problem.told.broke.key
+        for case in problem.cases:
+            test, run = case.test, case.run
+            result = Result(
+                id=test.name, part=test.part, title="", verdict=run.verdict, seed=0, failure=failure
+            )
+            cases.setdefault(ReportedResult(result=result, repeat="", group=key), []).append(case)
+    return [
+        Problem(tuple(case for record in (*defect.records, *defect.likely) for case in cases[record]))
+        for defect in find_defects(cases)
+    ]
 
 
 def problems(cases: Iterable[Case]) -> list[Problem]:

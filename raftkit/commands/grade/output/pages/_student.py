@@ -7,7 +7,7 @@ import msgspec
 
 from raftkit.commands.grade.gradebook import StudentGrade
 from raftkit.commands.grade.output._visibility import redact_for_student
-from raftkit.commands.grade.output.pages._failure_groups import Case, Problem, failing, problems
+from raftkit.commands.grade.output.pages._failure_groups import Case, Problem, student_problems
 from raftkit.commands.grade.output.pages._templates import write_page
 from raftkit.errors import RaftkitError
 from raftkit.report.timeline import write_report
@@ -30,7 +30,7 @@ def write_student_page(grade: StudentGrade, title: str, folder: Path) -> None:
     seen = redact_for_student(grade)
     page = folder / "students" / seen.key / STUDENT_PAGE
     page.parent.mkdir(parents=True, exist_ok=True)
-    found = problems(failing([seen]))
+    found = student_problems(seen)
     write_page(
         page,
         "student.html",
@@ -46,8 +46,9 @@ def write_student_page(grade: StudentGrade, title: str, folder: Path) -> None:
 
 
 def _is_told_before(before: list[Problem], problem: Problem) -> bool:
-    """Whether another problem of its kind stands above it: then it is folded."""
-    return any(other.told.broke.kind == problem.told.broke.kind for other in before)
+    """Whether another problem of its kind stands above it: then it is folded, unless it has a line of its own."""
+    has_line = problem.told.run.failure is not None and problem.told.run.failure.code is not None
+    return not has_line and any(other.told.broke.kind == problem.told.broke.kind for other in before)
 
 
 def _draw(found: list[Problem], folder: Path, out: Path) -> Problem | None:

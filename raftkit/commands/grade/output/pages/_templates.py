@@ -13,10 +13,11 @@ import raftkit
 from raftkit.commands.grade.gradebook import StudentGrade, TestGrade
 from raftkit.explain.server_names import short_server_names
 from raftkit.model import Failure, seconds
+from raftkit.report.failure_layout import noticed_elsewhere
 from raftkit.report.source_listing import code_place, listing
 from raftkit.report.timeline import palette, policy_hash
 from raftkit.support.files import AtomicFile
-from raftkit.support.text import format_duration, pluralize, sanitize_lines
+from raftkit.support.text import cut_lines, format_duration, pluralize, sanitize_lines
 
 # -- Wording of points and results
 
@@ -30,16 +31,17 @@ def rows(failure: Failure) -> Sequence[tuple[str, str]]:
     """Return the labelled rows that describe a failure."""
     told = failure.explanation
     labelled = (
-        ("cause", told.broken_by if told else ""),
+        ("cause", told.broken_by + noticed_elsewhere(failure) if told else ""),
         ("blame", failure.blame.text if failure.blame else ""),
         ("code", code_place(failure.code) if failure.code else ""),
         ("where", str(failure.where) if failure.where else ""),
         ("expected", short_server_names(failure.expected)),
         ("observed", short_server_names(failure.observed)),
-        ("try", failure.advice or (told.look if told else "")),
+        ("try", failure.advice),
+        *(("also seen", text) for text in (told.also_seen if told else ())),
         ("rule", f"{told.source}: {told.rule}" if told else ""),
     )
-    return [(label, text) for label, text in labelled if text]
+    return [(label, cut_lines(text)) for label, text in labelled if text]
 
 
 def moments(failure: Failure) -> Sequence[tuple[str, str]]:
@@ -100,6 +102,7 @@ def _environment() -> Environment:
     environment.filters |= {
         "clock": format_duration,
         "counted": pluralize,
+        "cut_lines": cut_lines,
         "doubtful_tests": doubtful_tests,
         "failed_tests": failed_tests,
         "listing": listing,

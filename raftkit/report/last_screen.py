@@ -1,0 +1,133 @@
+"""The end of a run with failures: a line for each defect, and the report to start with.
+
+::
+
+    2 defects, 8 failed tests
+      1  persist saves nothing yet             raft.go:131  7 tests
+      2  no leader within 5 s; no cause found                1 test
+    start with 1
+    TermNotSaved: S2 acted in term 4 without saving it
+      cause   ...
+
+Readers see only the rows that their terminal has. So these lines shrink until they fit, and the other reports stand
+above them.
+"""
+
+from collections.abc import Callable, Iterator, Sequence
+
+from raftkit.course.names import rename_tests
+from raftkit.report.defects import Defect
+from raftkit.report.folding import fit
+from raftkit.report.log_view import cells
+from raftkit.report.short_failure import (
+    NO_CAUSE,
+    WHOLE,
+    Detail,
+    headline,
+    lacks_cause,
+    short_place,
+    short_report,
+)
+from raftkit.support.text import pluralize, shorten
+
+COLUMNS, ROWS = 80, 24
+"""The smallest usual terminal. A pipe gets the same lines, since its end is mostly read on a terminal."""
+SPARE_ROWS = 2
+"""For the shell's prompt, and for the line of ``--watch``."""
+LONGEST_PLACE = 24
+"""Characters of a file's name and a line's number, as in ``append_entries.go:1024``."""
+
+_STEPS = (
+    (WHOLE, 12),
+    (Detail(has_extras=False), 12),
+    (Detail(has_extras=False, source=6), 10),
+    (Detail(has_extras=False, source=5), 8),
+    (Detail(has_extras=False, source=4, prose=4), 8),
+    (Detail(has_extras=False, source=3, prose=3), 7),
+    (Detail(has_extras=False, source=2, prose=3), 6),
+    (Detail(has_extras=False, source=1, prose=3), 4),
+    (Detail(has_extras=False, source=1, prose=2), 3),
+    (Detail(has_extras=False, source=1, prose=1), 2),
+)
+"""How much of the report is shown, and how many rows the list has. The marked line and the cause shrink last."""
+
+Report = Callable[[Defect, int, Detail], list[str]]
+"""Returns the lines of a defect for a width."""
+
+
+def defect_report(defect: Defect, width: int | None, detail: Detail) -> list[str]:
+    """Return the report of ``raftkit test`` on a defect."""
+    return short_report(defect.shown, width, detail, defect.records, defect.likely)
+
+
+def closing_lines(
+    defects: Sequence[Defect],
+    below: Sequence[str],
+    width: int | None = None,
+    height: int | None = None,
+    report: Report = defect_report,
+) -> list[str]:
+    """Return all reports. The list, the first report and the lines ``below``, which the caller prints, fit a screen."""
+    width = width or COLUMNS
+    lines: list[str] = []
+    for number, defect in reversed([*enumerate(defects, 1)][1:]):
+        title = f"{'inconclusive' if defect.is_inconclusive else 'defect'} {number}"
+        lines += [title, *report(defect, width, WHOLE), ""]
+    room = max(height or ROWS, ROWS) - SPARE_ROWS - count_rows(below, width)
+    for detail, listed in _STEPS:
+        last = [*_overview(defects, listed, width), *report(defects[0], width, detail)]
+        if count_rows(last, width) <= room:
+            break
+    while (
+        len(last) > 1 and count_rows(last, width) > room
+    ):  # a path or a command of several hundred characters
+        last.pop()
+    return [*lines, *last]
+
+
+def count_rows(lines: Sequence[str], width: int) -> int:
+    """Return how many rows of a terminal these lines take."""
+    rows = (row for line in lines for row in fit(rename_tests(line), width).split("\n"))
+    return sum(max(1, -(-cells.width(row) // width)) for row in rows)
+
+
+def _overview(defects: Sequence[Defect], most: int, width: int) -> Iterator[str]:
+    """The counts, and a list of at most so many rows. A single defect needs no list."""
+    verdicts = {
+        (each.result.id, each.result.verdict) for one in defects for each in (*one.records, *one.likely)
+    }
+    failed = {test for test, verdict in verdicts if verdict.is_failure}
+    others = len({test for test, _ in verdicts} - failed)
+    found = sum(not defect.is_inconclusive for defect in defects)
+    counts = (
+        f"{pluralize(found, 'defect')}, {pluralize(len(failed), 'failed test')}"
+        if found
+        else "no defect found"
+    )
+    counts += f", {others} inconclusive" if others else ""
+    if len(defects) == 1:
+        code = defects[0].shown.failure.code
+        yield shorten(f"{counts}: {headline(defects[0].shown)}", width) if code and code.headline else counts
+        return
+    yield counts
+    listed = defects if len(defects) <= most else defects[: most - 1]
+    yield from _table(listed, width)
+    if len(listed) < len(defects):
+        yield f"     and {len(defects) - len(listed)} more, above"
+    yield "start with 1"
+
+
+def _table(defects: Sequence[Defect], width: int) -> Iterator[str]:
+    places = [short_place(defect.shown.failure)[-LONGEST_PLACE:] for defect in defects]
+    tests = [pluralize(len(defect.tests), "test") for defect in defects]
+    place_width, tests_width = max(map(len, places)), max(map(len, tests))
+    room = max(width - len(f"{'':5}  {'':{place_width}}  {'':{tests_width}}"), LONGEST_PLACE)
+    texts = []
+    for defect, place in zip(defects, places, strict=True):
+        ending = f"; {NO_CAUSE}" if lacks_cause(defect.shown) else ""
+        own_room = room if place else room + place_width + 2  # the place's column is free
+        texts.append(shorten(headline(defect.shown), own_room - len(ending)) + ending)
+    text_width = min(room, max(map(len, texts)))
+    for number, (text, place, count) in enumerate(zip(texts, places, tests, strict=True), 1):
+        start = f"{text:<{text_width}}  {place}" if place else text
+        yield f"{number:>3}  {start:<{text_width + 2 + place_width}}  {count}"

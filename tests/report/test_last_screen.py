@@ -1,0 +1,229 @@
+"""One report for each defect, the most basic last on the screen, within 80 × 24."""
+
+from dataclasses import replace
+from random import Random
+from typing import Any
+
+import pytest
+
+from raftkit.model import Code, CodeBasis, Explanation, Failure, Result, SourceLine, Verdict
+from raftkit.report.console import Console
+from raftkit.report.defects import find_defects
+from raftkit.report.failure_layout import failure_text
+from raftkit.report.folding import fit
+from raftkit.report.log_view import cells
+from raftkit.report.reported_result import ReportedResult
+from raftkit.report.short_failure import short_report
+from raftkit.report.totals import RunVerdict
+
+UNKNOWN = Explanation(source="", rule="")
+
+
+def code(line: int, basis: CodeBasis = CodeBasis.RULE, headline: str = "", text: str = "x = 1") -> Code:
+    lines = tuple(
+        SourceLine(file="raft.go", line=at, function="f", text=text, values=text)
+        for at in range(line - 5, line + 2)
+    )
+    return Code(file="raft.go", line=line, function="f", lines=lines, basis=basis, headline=headline)
+
+
+def failed(
+    test: str, kind: str = "Wrong", verdict: Verdict = Verdict.FAILED, **fields: Any
+) -> ReportedResult:
+    """A failure of a test whose name ends in its part. One with a line has a cause."""
+    explanation = replace(UNKNOWN, broken_by="S0 did it") if fields.get("code") else UNKNOWN
+    failure = Failure(**{"kind": kind, "summary": f"{kind} was seen", "explanation": explanation, **fields})
+    result = Result(id=test, part=test[-2:], title=test, verdict=verdict, seed=1, failure=failure)
+    return ReportedResult(
+        result=result, repeat=f"raftkit test {test} --seed 1", trace="trace.jsonl", folder=test
+    )
+
+
+class Terminal:
+    """A screen that remembers its rows."""
+
+    is_broken = False
+
+    def __init__(self, width: int | None) -> None:
+        self.width = width
+        self.rows: list[str] = []
+
+    def line(self, text: str, style: str = "") -> None:
+        self.rows += fit(text, self.width).split("\n")
+
+    def live(self, text: object) -> None:
+        pass
+
+    def close(self) -> None:
+        pass
+
+
+def printed(records: list[ReportedResult], width: int | None = 80, height: int | None = None) -> list[str]:
+    screen = Terminal(width)
+    console = Console(screen, implementation="src/raft1", seeds=[1], quiet=False, height=height)
+    for record in records:
+        console.result(record)
+    console.summary(RunVerdict.FAILED, [record.result for record in records], "seed 1", 1.0)
+    return screen.rows
+
+
+def grouped(*records: ReportedResult) -> list[list[str]]:
+    return [defect.tests for defect in find_defects(records)]
+
+
+def test_a_run_ends_with_the_defects_the_report_to_start_with_and_the_verdict() -> None:
+    persist = replace(code(131, CodeBasis.UNWRITTEN, "persist saves nothing yet"), lines=())
+    rows = printed([
+        failed("A2C", "NoLeader"),
+        failed("B2C", "VotedTwice", code=code(212)),
+        failed("C2C", "TermNotSaved", code=persist),
+        failed("D2C", "VoteNotSaved", code=persist),
+    ])  # fmt: skip
+    assert rows[-12:] == [
+        "3 defects, 4 failed tests",
+        "  1  persist saves nothing yet          raft.go:131  2 tests",
+        "  2  VotedTwice was seen                raft.go:212  1 test",
+        "  3  NoLeader was seen; no cause found               1 test",
+        "start with 1",
+        "TermNotSaved: TermNotSaved was seen",
+        "  cause   S0 did it",
+        "  code    raft.go:131 in f (not written yet)",
+        "  repeat  raftkit test C2C --seed 1",
+        "  tests   2: C2C, D2C",
+        "  more    `raftkit why` shows it in full, and `raftkit timeline` draws it",
+        "FAIL  0 passed, 4 failed  src/raft1  seed 1",
+    ]
+    assert rows.index("defect 3") < rows.index("defect 2") < rows.index("3 defects, 4 failed tests")
+
+
+def test_one_line_is_one_defect_whichever_check_has_noticed_it() -> None:
+    assert grouped(failed("A2B", "X", code=code(7)), failed("B2B", "Y", code=code(7))) == [["A2B", "B2B"]]
+    assert grouped(failed("A2B", "X", code=code(7)), failed("B2B", "X", code=code(8))) == [["A2B"], ["B2B"]]
+
+
+def test_an_unwritten_function_is_one_defect_at_any_of_its_lines() -> None:
+    first, second = (code(line, CodeBasis.UNWRITTEN) for line in (7, 8))
+    assert grouped(failed("A2C", code=first), failed("B2C", code=second)) == [["A2C", "B2C"]]
+
+
+def test_earlier_parts_come_first_then_unwritten_functions_then_causes_then_the_most_tests() -> None:
+    assert grouped(
+        failed("Error2A", "HarnessFault", Verdict.ERROR),
+        failed("InStorm", code=code(9)),
+        failed("Unknown2C", "NoLeader"),
+        failed("Rare2C", code=code(10)),
+        failed("Often2C", code=code(11)),
+        failed("Again2C", code=code(11)),
+        failed("Unwritten2C", code=code(12, CodeBasis.UNWRITTEN)),
+        failed("Unknown2B", "AgreementFailed"),
+    ) == [
+        ["Unknown2B"],
+        ["Unwritten2C"],
+        ["Often2C", "Again2C"],
+        ["Rare2C"],
+        ["Unknown2C"],
+        ["InStorm"],
+        ["Error2A"],
+    ]
+
+
+@pytest.mark.parametrize(
+    ("test", "basis", "tests"),
+    [
+        ("A2D", CodeBasis.UNWRITTEN, [["A2D", "B2D", "C2D"]]),
+        ("A2D", CodeBasis.RULE, [["A2D"], ["B2D", "C2D"]]),
+        ("A2B", CodeBasis.UNWRITTEN, [["A2B"], ["B2D", "C2D"]]),
+    ],
+)
+def test_vacuous_results_stand_under_an_unwritten_function_of_their_part(
+    test: str, basis: CodeBasis, tests: list[list[str]]
+) -> None:
+    vacuous = [failed(name, "Vacuous", Verdict.VACUOUS) for name in ("B2D", "C2D")]
+    assert grouped(*vacuous, failed(test, code=code(7, basis))) == tests
+
+
+def test_a_failure_that_was_too_long_to_watch_goes_with_a_watched_one_of_its_check() -> None:
+    watched, long = failed("A2C", "X", code=code(7)), failed("B2C", "X", is_watch_deferred=True)
+    assert grouped(watched, long, failed("C2C", "Y", is_watch_deferred=True)) == [["A2C", "B2C"], ["C2C"]]
+    assert grouped(watched, failed("B2C", "X")) == [["A2C"], ["B2C"]]
+    assert "  likely  the same reason in 1: B2C" in printed([watched, long])
+
+
+@pytest.mark.parametrize("seed", range(40))
+def test_the_last_screen_always_fits(seed: int) -> None:
+    rng = Random(seed)
+
+    def words() -> str:
+        return rng.choice(["word ", "w" * 30 + " ", "界"]) * rng.choice([1, 10, 300])
+
+    records = [
+        failed(
+            f"Test{line}2B",
+            summary=words(),
+            advice=words(),
+            learned=("a is b",) * rng.randrange(2),
+            code=code(line, headline=words(), text=words()),
+            explanation=replace(UNKNOWN, broken_by=words(), also_seen=(words(),) * 3),
+        )
+        for line in range(10, 10 + rng.choice([1, 2, 5, 30]))
+    ]
+    rows = printed(records, rng.choice([80, None]))
+    screen = rows[max(at for at, row in enumerate(rows) if f" {len(records)} failed test" in row) :]
+    assert sum(max(1, -(-cells.width(row) // 80)) for row in screen) <= 22
+    assert any(row.lstrip().startswith("> 10") for row in screen)
+    assert {"  cause ", "  try   ", "  repeat"} <= {row[:8] for row in screen}
+    assert screen[-1].startswith("FAIL ")
+
+
+def test_a_taller_terminal_gets_the_whole_excerpt() -> None:
+    records = [failed("A2B", code=code(20, text="x = 1; " * 20))]
+    assert not any(row.startswith("      15  ") for row in printed(records))
+    assert any(row.startswith("      15  ") for row in printed(records, height=60))
+
+
+@pytest.mark.parametrize(("cause", "is_told"), [("S1 did not save", True), ("S1 did not answer S0", False)])
+def test_a_heading_and_a_cause_with_different_servers_say_why(cause: str, is_told: bool) -> None:
+    explanation = replace(UNKNOWN, broken_by=cause, servers=(1,))
+    record = failed("A2C", summary="server 0 did not save", servers=(0,), explanation=explanation)
+    for text in (" ".join(short_report(record, None)), failure_text(record)):
+        assert ("a check failed later, on S0" in " ".join(text.split())) is is_told
+
+
+def test_other_wrong_steps_are_shown() -> None:
+    record = failed("A2B", explanation=replace(UNKNOWN, broken_by="S0 did it", also_seen=("S1 did that",)))
+    assert "  also    S1 did that" in printed([record])
+    assert "  also seen  S1 did that" in failure_text(record)
+
+
+@pytest.mark.parametrize(("line", "rows"), [(70, ["  stack   /lab/raft.go:77"]), (77, [])])
+def test_the_line_of_a_panic_is_shown_if_another_is_marked(line: int, rows: list[str]) -> None:
+    stack = "6.824/raft.(*Raft).entry(...)\n    /lab/raft.go:77\n"
+    record = failed("A2B", "Panic", Verdict.CRASHED, details=stack, code=code(line, CodeBasis.CRASH))
+    told = printed([record])
+    assert [row for row in told if row.startswith("  stack")] == rows
+    assert f"  code    raft.go:{line} in f (it stopped here; the bug may be earlier)" in told
+
+
+def test_a_line_of_a_megabyte_is_cut() -> None:
+    huge = "x" * 1_000_000
+    explanation = replace(UNKNOWN, broken_by=huge)
+    record = failed(
+        "A2B", summary=huge, observed=huge, details=huge, code=code(7, text=huge), explanation=explanation
+    )
+    assert len(failure_text(record)) < 10_000
+    assert len("".join(printed([record], None))) < 10_000
+
+
+@pytest.mark.parametrize(
+    ("other", "word"), [(Verdict.NOT_APPLICABLE, "NOTHING RUN"), (Verdict.PASSED, "PASS")]
+)
+def test_no_line_says_pass_if_no_test_was_applicable(other: Verdict, word: str) -> None:
+    results = [
+        Result(id="T", part="2A", title="t", verdict=each, seed=1) for each in (Verdict.NOT_APPLICABLE, other)
+    ]
+    screen = Terminal(None)
+    Console(screen, implementation="x", seeds=[1], quiet=False).summary(
+        RunVerdict.PASSED, results, "seed 1", 1.0
+    )
+    assert screen.rows[-1].startswith(f"{word}  ")
+    assert screen.rows[-3].endswith(f"  {word}")
