@@ -47,5 +47,5 @@ def why(
         screen.line(row, line_style(row))
     if size and len(rows) >= size.lines:  # the beginning has left the screen
         screen.line("\nIn short:", "bold")
-        for row in failure_in_short(failure, screen.width):
+        for row in failure_in_short(failure, size.columns, size.lines - 1):
             screen.line(row, line_style(row))

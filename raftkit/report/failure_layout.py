@@ -8,6 +8,7 @@ from textwrap import fill, wrap
 
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import Clock, Code, ExplanationStep, Failure, FailureLocation, Layer, seconds
+from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.report.decided import NOT_THE_BUG, Decided, finding, steps
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.source_listing import code_place, listing_lines, with_paths
@@ -50,6 +51,7 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
         ("expected", _prose(short_server_names(failure.expected), room)),
         ("observed", _prose(short_server_names(failure.observed), room)),
         *(("also seen", _prose(text, room)) for text in also_seen),
+        *(("warning", _prose(text, room)) for text in result.warnings),
         ("assumes", _prose(assumptions(failure), room)),
         ("again" if result.clock is Clock.REAL else "repeat", record.repeat),
         ("smaller", _shrinking(record)),
@@ -80,12 +82,10 @@ def code_lines(code: Code | None, implementation: str, label: str, width: int | 
 
 
 def noticed_elsewhere(failure: Failure) -> str:
-    """Return a sentence to follow the cause, if the heading names one server and the cause only others."""
-    explanation = failure.explanation
-    if not (explanation and explanation.broken_by and explanation.servers and failure.servers):
-        return ""
-    name = re.compile(rf"\bS{failure.servers[0]}\b")
-    if name.search(explanation.broken_by) or not name.search(short_headline(failure.summary)):
+    """Return a sentence to follow the cause, if a check has convicted one server and the cause is about others."""
+    causing = failure.explanation.servers if failure.explanation and failure.explanation.broken_by else ()
+    is_convicted = len(failure.servers) == 1 and has_trait(failure.kind, Trait.AT_EVENT | Trait.OWN_STEP)
+    if not (causing and is_convicted) or failure.servers[0] in causing:
         return ""
     return f". That is the wrong step; a check failed later, on S{failure.servers[0]}"
 

@@ -73,16 +73,25 @@ def closing_lines(
     for number, defect in reversed([*enumerate(defects, 1)][1:]):
         title = f"{'inconclusive' if defect.is_inconclusive else 'defect'} {number}"
         lines += [title, *report(defect, width, WHOLE), ""]
-    room = max(height or ROWS, ROWS) - SPARE_ROWS - count_rows(below, width)
+    rows = max(height or ROWS, ROWS) - count_rows(below, width)
+
+    def last(detail: Detail, listed: int) -> list[str]:
+        return [*_overview(defects, listed, width), *report(defects[0], width, detail)]
+
+    return [*lines, *shrunk(last, width, rows)]
+
+
+def shrunk(lines_for: Callable[[Detail, int], list[str]], width: int, rows: int) -> list[str]:
+    """Return the fullest lines that leave the spare rows free. ``lines_for`` also gets the rows for a list."""
+    room = rows - SPARE_ROWS
     for detail, listed in _STEPS:
-        last = [*_overview(defects, listed, width), *report(defects[0], width, detail)]
-        if count_rows(last, width) <= room:
-            break
+        if count_rows(lines := lines_for(detail, listed), width) <= room:
+            return lines
     while (
-        len(last) > 1 and count_rows(last, width) > room
+        len(lines) > 1 and count_rows(lines, width) > room
     ):  # a path or a command of several hundred characters
-        last.pop()
-    return [*lines, *last]
+        lines.pop()
+    return lines
 
 
 def count_rows(lines: Sequence[str], width: int) -> int:

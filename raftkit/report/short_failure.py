@@ -63,9 +63,12 @@ def short_report(
     """Return a failure's paragraph, with the tests of all results that have its reason, or ``likely`` have it."""
     room, failure = _room(width), record.failure
     also_seen = failure.explanation.also_seen if failure.explanation and detail.has_extras else ()
+    # These have scrolled away, and are the only lead that is left.
+    warnings = record.result.warnings[: 2 if detail.has_extras else 1] if lacks_cause(record) else ()
     return [
         *in_short(record, width, detail),
         *(line for text in also_seen for line in _row("also", text, room, LONGEST_HEAD)),
+        *(line for text in warnings for line in _row("warning", text, room, min(detail.prose, 3))),
         *_row("assumes", ASSUMES if failure.learned else "", room, LONGEST_HEAD),
         _whole("again" if record.result.clock is Clock.REAL else "repeat", record.repeat),
         *(_row("tests", _tests(alike), room, LONGEST_HEAD) if len(alike) > 1 and detail.has_extras else []),

@@ -44,15 +44,11 @@ def test_a_run_looks_like_the_lab_and_is_the_same_on_one_core_and_on_two(lab, ra
         "Test (2A): testthird2a ...\n"
         "  ... Passed --   3.0  3   58   16840    0\n"
         "\n"
+        "1 defect, 1 failed test\n"
         "Broken: it broke\n"
         "  try     mend it\n"
         "  repeat  raftkit test 2A.yaml::TestSecond2A --impl raft.py --seed 7\n"
-        "\n"
-        "raftkit why shows the last failure in full, and raftkit timeline draws it.\n"
-        "\n"
-        "part     passed  virtual s   real s    CPU s\n"
-        "2A          2/3        9.0  FAIL\n"
-        "\n"
+        "  more    `raftkit why` shows it in full, and `raftkit timeline` draws it\n"
         "FAIL  2 passed, 1 failed  raft.py  seed 7  9.0 s virtual, ...\n"
     )
 
@@ -83,7 +79,7 @@ def test_quiet_prints_failures_and_the_last_line_alone(lab, raftkit) -> None:
 
     assert lines[0] == "Test (2A): testsecond2a ..."
     assert lines[-1].startswith("FAIL  2 passed, 1 failed")
-    assert len(lines) == 10
+    assert len(lines) == 9
 
 
 def test_why_tells_a_failure_in_full(lab, raftkit) -> None:
@@ -106,6 +102,27 @@ def test_failures_of_one_cause_are_one_paragraph_with_a_list_of_tests(lab, raftk
 
     assert output.count("Broken: it broke") == 1
     assert "  tests   3: TestFirst2A, TestSecond2A, TestThird2A\n" in output
+
+
+def test_the_screen_json_and_why_begin_with_the_same_defect(lab, raftkit) -> None:
+    lab(
+        "if request.test:",
+        *(
+            line.replace("'Broken'", "request.test[4] == 'F' and 'Rare' or 'Broken'")
+            for line in FAIL_SECOND[1:]
+        ),
+    )
+    output = raftkit("test", "2A.yaml", "--seed", "7", "-j", "1", "--json", "out.json").stdout
+    defects = json.loads(Path("out.json").read_text())["defects"]
+    why = raftkit("why").stdout
+
+    assert "start with 1\nBroken: it broke\n" in output
+    assert [[test["id"] for test in defect["tests"]] for defect in defects] == [
+        ["TestSecond2A", "TestThird2A"],
+        ["TestFirst2A"],
+    ]
+    assert why.startswith("TestSecond2A ")
+    assert re.search(r"  next +raftkit why \S+/TestFirst2A-7\n", why)
 
 
 def test_verbose_prints_log_lines_under_the_name_of_their_test(lab, raftkit) -> None:

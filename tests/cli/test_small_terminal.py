@@ -53,6 +53,15 @@ def test_why_ends_with_the_cause_if_the_text_is_taller_than_the_screen(folder: P
     assert "In short:" not in screen(folder, "why", rows=200)
 
 
+def test_a_failing_run_ends_with_a_whole_report_and_the_verdict(tmp_path: Path) -> None:
+    wrong = str(ROOT / "impls/mutants/forgets_its_log.py")
+    rows = screen(
+        tmp_path, "test", "TestPersist12C", "TestPersist32C", "--impl", wrong, "--seed", "1", "-j", "1"
+    )
+    assert any(row.endswith(", 2 failed tests") or ", 2 failed tests: " in row for row in rows[2 - ROWS :])
+    assert rows[-1].startswith("FAIL  0 passed, 2 failed")
+
+
 def test_replay_of_a_fix_fits_on_the_screen(folder: Path) -> None:
     lines = screen(folder, "replay", "--impl", "reference")
     assert lines[0].startswith("PASSES NOW  ")

@@ -181,12 +181,22 @@ def test_a_taller_terminal_gets_the_whole_excerpt() -> None:
     assert any(row.startswith("      15  ") for row in printed(records, height=60))
 
 
-@pytest.mark.parametrize(("cause", "is_told"), [("S1 did not save", True), ("S1 did not answer S0", False)])
-def test_a_heading_and_a_cause_with_different_servers_say_why(cause: str, is_told: bool) -> None:
-    explanation = replace(UNKNOWN, broken_by=cause, servers=(1,))
-    record = failed("A2C", summary="server 0 did not save", servers=(0,), explanation=explanation)
+@pytest.mark.parametrize(("servers", "is_told"), [((1,), True), ((1, 0), False)])
+def test_a_heading_and_a_cause_with_different_servers_say_why(
+    servers: tuple[int, ...], is_told: bool
+) -> None:
+    explanation = replace(UNKNOWN, broken_by="S1 did not save", servers=servers)
+    record = failed("A2C", "AnsweredBeforeSaving", servers=(0,), explanation=explanation)
     for text in (" ".join(short_report(record, None)), failure_text(record)):
         assert ("a check failed later, on S0" in " ".join(text.split())) is is_told
+
+
+@pytest.mark.parametrize("found", [None, code(7)])
+def test_a_warning_is_repeated_in_a_report_without_a_cause(found: Code | None) -> None:
+    record = failed("A2B", code=found)
+    record = replace(record, result=replace(record.result, warnings=("a lock is held",)))
+    assert ("  warning a lock is held" in printed([record])) is (found is None)
+    assert "  warning    a lock is held" in failure_text(record)
 
 
 def test_other_wrong_steps_are_shown() -> None:

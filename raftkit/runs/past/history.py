@@ -45,6 +45,7 @@ class TestReport(msgspec.Struct):
     trace_file: str = ""
     repeat: str = ""
     folder: str = ""
+    warnings: tuple[str, ...] = ()
     failure: dict[str, Any] | None = None
     recipe: dict[str, Any] | None = None
 

@@ -14,6 +14,7 @@ from raftkit.explain.server_names import blamed_headline
 from raftkit.model import Blame, Failure, Result, Verdict
 from raftkit.report.decided import load_decided
 from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text, relative_path
+from raftkit.report.last_screen import shrunk
 from raftkit.report.reported_result import ReportedResult, repeat_stored
 from raftkit.report.server_logs import server_logs
 from raftkit.report.short_failure import WHOLE, Detail, cause_and_code, in_short
@@ -141,12 +142,16 @@ def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
     elif _is_worth_a_search(test):
         folder = relative_path(str(run.path / run.case))
         yield f"  {'more':<{LABEL_WIDTH}} {sanitize_line(shlex.join(['raftkit', 'replay', folder, '--when-decided']))}"
+    order = [defect.folder for defect in run.report.defects if defect.folder] if run.report else []
+    if run.case in order[:-1]:
+        command = shlex.join(["raftkit", "why", f"{run.id}/{order[order.index(run.case) + 1]}"])
+        yield f"  {'next':<{LABEL_WIDTH}} {sanitize_line(command)}"
 
 
-def failure_in_short(run: SavedRun, width: int | None = None) -> list[str]:
-    """Return the headline, the cause and the advice of the failure that ``failure_lines`` shows in full."""
+def failure_in_short(run: SavedRun, width: int, rows: int) -> list[str]:
+    """Return the headline, the cause and the advice of the failure that ``failure_lines`` shows, in so many rows."""
     record = _record(run, run.load_test(TestReport(folder=run.case)))
-    return in_short(record, width)
+    return shrunk(lambda detail, _: in_short(record, width, detail), width, rows)
 
 
 def watched_lines(folder: Path, margin: int, width: int | None, detail: Detail = WHOLE) -> list[str]:
@@ -234,4 +239,5 @@ def _result(test: TestReport) -> Result:
         seed=test.seed,
         reason=test.reason,
         failure=read_failure(test.failure),
+        warnings=test.warnings,
     )
