@@ -46,7 +46,7 @@ def test_a_disk_that_fills_up_costs_traces_and_nothing_else(small_disk: Path, ra
     assert len(json.loads(Path("out.json").read_text())["tests"]) == 3
 
 
-def test_a_disk_that_is_full_from_the_first_is_told_and_the_verdict_stands(small_disk: Path, raftkit) -> None:
+def test_a_disk_that_is_full_from_the_first_is_told_and_the_last_line_is_no_pass(small_disk: Path, raftkit) -> None:
     (small_disk / "everything").write_bytes(b"x" * 64 * 1024)
     output = raftkit(
         "test", "TestInitialElection2A", "--impl", "reference", "--json", "out.json", "--seed", "1"
@@ -54,7 +54,7 @@ def test_a_disk_that_is_full_from_the_first_is_told_and_the_verdict_stands(small
 
     assert output.returncode == 3  # a report was asked for, and is not there
     assert output.stdout.count("results could not be written to out.json: No space left on device") == 1
-    assert "PASS  1 passed" in output.stdout
+    assert "INCONCLUSIVE  1 passed" in output.stdout
     assert not Path("out.json").exists()
 
 
@@ -92,7 +92,7 @@ def test_a_report_that_cannot_be_written_in_the_end_is_no_success(lab, raftkit, 
 
     assert output.returncode == 3
     assert "could not be written" in output.stdout
-    assert "PASS  3 passed" in output.stdout
+    assert output.stdout.splitlines()[-1].startswith("INCONCLUSIVE  3 passed")
 
 
 def test_an_output_that_cannot_be_written_stops_the_run(lab) -> None:
