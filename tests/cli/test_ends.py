@@ -46,7 +46,9 @@ def test_a_disk_that_fills_up_costs_traces_and_nothing_else(small_disk: Path, ra
     assert len(json.loads(Path("out.json").read_text())["tests"]) == 3
 
 
-def test_a_disk_that_is_full_from_the_first_is_told_and_the_last_line_is_no_pass(small_disk: Path, raftkit) -> None:
+def test_a_disk_that_is_full_from_the_first_is_told_and_the_last_line_is_no_pass(
+    small_disk: Path, raftkit
+) -> None:
     (small_disk / "everything").write_bytes(b"x" * 64 * 1024)
     output = raftkit(
         "test", "TestInitialElection2A", "--impl", "reference", "--json", "out.json", "--seed", "1"
