@@ -39,6 +39,7 @@ class Language:
         sources: Its files, given the main file and the root folder; the main file comes first.
         suffixes: Any file below the root with one of these may be a source. Empty: only ``sources`` are.
         is_package: Whether it is the whole folder of the main file, as the course hands it out.
+        faults_apart: The steps of suites that strike a whole process, so that each server needs its own.
         read_parts: Reads the optional parts in its text. None: only a running server can tell.
         caveat: What a user must know before the first test runs.
     """
@@ -49,6 +50,7 @@ class Language:
     sources: Callable[[Path, Path], list[Path]]
     suffixes: tuple[str, ...] = ()
     is_package: bool = False
+    faults_apart: frozenset[str] = frozenset()
     read_parts: Callable[[Path], OptionalParts] | None = None
     caveat: str = ""
 
@@ -80,6 +82,7 @@ GO = Language(
     sources=go_files,
     suffixes=(*BUILT, "go.mod"),
     is_package=True,
+    faults_apart=frozenset({"clock", "freeze"}),
     read_parts=go_parts,
     caveat="a Go lab: the seed repeats the run, with the exceptions in `raftkit docs go`",
 )

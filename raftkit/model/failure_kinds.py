@@ -209,7 +209,7 @@ KINDS = {
     "Hung": FailureKind(rules.PACE),
     "Panic": FailureKind(rules.GO_CODE, _T.RAISED),
     "FatalError": FailureKind(rules.GO_CODE, _T.RAISED),
-    "ProcessExit": _EXCEPTION,
+    "ProcessExit": FailureKind(rules.GO_EXIT, _T.RAISED),
     "KeyboardInterrupt": _EXCEPTION,
     "DiskError": _EXCEPTION,
     "ProcessDied": FailureKind(rules.RUNNING_PROCESS),

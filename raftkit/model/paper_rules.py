@@ -389,6 +389,11 @@ PEERS_AND_PERSISTER = PaperRule(
     "lose messages, crash servers and repeat a run.",
     "To keep state, use the persister.",
 )
+GO_EXIT = PaperRule(
+    "Go",
+    "os.Exit and log.Fatal end the whole process at once. In the lab's own tests, that is the tester, too.",
+    "Look at the condition that leads to this call.",
+)
 GO_CODE = PaperRule(
     "Go",
     "A panic that is not recovered ends the whole process, and all goroutines of the server with it.",

@@ -121,10 +121,8 @@ def refuse_mode(location: Location, mode: RunMode, *, debugged: bool = False) ->
 
 
 def impossible_faults(location: Location, mode: RunMode) -> frozenset[str]:
-    """Steps of suites that an implementation cannot have: those that strike goroutines of one process alone."""
-    if not location.language.is_package:
-        return frozenset()
-    return frozenset({"clock"} if mode.apart else {"clock", "freeze"})
+    """Return the steps of suites that cannot work: in real time, all servers share one process and its clock."""
+    return location.language.faults_apart if mode.clock is Clock.REAL else frozenset()
 
 
 def refuse_faults(location: Location, mode: RunMode, test: Test) -> None:
@@ -142,17 +140,12 @@ def refuse_faults(location: Location, mode: RunMode, test: Test) -> None:
             advice="use raftkit chaos: its tests work for every language",
             verdict=Verdict.ERROR,
         )
-    if not (found := sorted(impossible_faults(location, mode) & test.step_names)):
-        return
-    raise RunFailed.of(
-        "NotForGo",
-        "this test pauses a server; for a Go lab, that needs --apart"
-        if found == ["freeze"]
-        else f"raftkit cannot cause a fault of this test in a Go lab: {', '.join(found)}",
-        expected="a test without that fault",
-        observed="nothing has run; this says nothing about the implementation",
-        advice="add --apart: then each server has its own process, and raftkit can pause it"
-        if found == ["freeze"]
-        else "`raftkit docs go` lists the faults that work for Go",
-        verdict=Verdict.NOT_APPLICABLE,
-    )
+    if found := sorted(impossible_faults(location, mode) & test.step_names):
+        raise RunFailed.of(
+            "NotForGo",
+            f"raftkit cannot cause a fault of this test in real time: {', '.join(found)}",
+            expected="a test without that fault",
+            observed="nothing has run; this says nothing about the implementation",
+            advice="run it without --clock real",
+            verdict=Verdict.NOT_APPLICABLE,
+        )

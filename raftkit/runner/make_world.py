@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, cast
 
 from raftkit.contract import locate, missing_parts
 from raftkit.contract.languages import GO, PYTHON, Ability
+from raftkit.model import Clock
 from raftkit.runner import progress
 from raftkit.runner.go_lab import check_go, go_worlds
 from raftkit.runner.isolation import check_isolated, hidden_from, hidden_with_runs, shared_limits
@@ -36,6 +37,8 @@ def make_world(request: RunRequest, test: Test, seed: str, debugger: "TimeDebugg
     refuse_mode(request.location, mode, debugged=debugger is not None)
     schedule = test.schedule_in(mode.schedule)
     is_apart = mode.apart or Ability.SHARED_PROCESS not in language.can
+    if mode.clock is Clock.VIRTUAL and language.faults_apart & test.step_names:
+        is_apart = True
     processes = test.servers if is_apart else 1
     world: World
     with progress.reported_by(build_progress):  # until there is a world that moves

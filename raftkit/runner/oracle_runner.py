@@ -154,8 +154,9 @@ class OracleRunner:
     def find_fault(self, remains: Iterable[AfterKillState], now_ns: int) -> Failure | None:
         """Judge what the members leave behind after ``kill()``; return the first failure, without its location."""
         for left in remains:
+            emit = self._trace.emit if left.is_traced else self._trace.announce
             for thread in left.threads:
-                self._trace.emit(RanOn(now_ns, left.server, thread.name, thread.waits_for, thread.stack))
+                emit(RanOn(now_ns, left.server, thread.name, thread.waits_for, thread.stack))
             try:
                 self._judge_held(left, now_ns)
             except RunFailed as error:
@@ -164,8 +165,10 @@ class OracleRunner:
 
     def _judge_held(self, left: AfterKillState, now_ns: int) -> None:
         for oracle in self._oracles.values():
-            if offers(oracle, ChecksRetainedEntries):
+            if offers(oracle, ChecksRetainedEntries) and left.is_traced:
                 oracle.judge_held(left.server, left.entries, now_ns)
+            elif offers(oracle, ChecksRetainedEntries):
+                oracle.remark_on_held(left.server, left.entries, left.hidden, left.hidden_by, now_ns)
 
     def _note(self, remark: Remark, *, is_traced: bool = True) -> None:
         if self._mode.fail_on_remarks:

@@ -313,7 +313,8 @@ class LogLine(_Message, frozen=True, tag="LogLine", gc=False):
 class LockHeld(_Message, frozen=True, tag="LockHeld", gc=False):
     """A thread has held a lock over a call, for which another thread has waited for ``waited_ns`` meanwhile.
 
-    ``lock`` says what it is and where it was taken, ``over`` what the holder waited for.
+    ``lock`` says what it is and where it was taken, ``over`` what the holder waited for. ``is_traced`` is False for Go:
+    its seeds were recorded before raftkit looked for this, and must repeat.
     """
 
     server: int
@@ -325,6 +326,7 @@ class LockHeld(_Message, frozen=True, tag="LockHeld", gc=False):
     waited_ns: int
     holder_stack: str
     waiter_stack: str
+    is_traced: bool = True
 
 
 class ZeroSleeps(_Message, frozen=True, tag="ZeroSleeps", gc=False):
@@ -499,12 +501,17 @@ class GrownList(msgspec.Struct, frozen=True, gc=False):
 class AfterKillState(msgspec.Struct, frozen=True, gc=False):
     """What is left of a server after its end: threads that run on, and how many log entries it can still reach.
 
-    ``entries`` is -1 if no object looks like a log entry, or if entries were not counted.
+    ``entries`` is -1 if no object looks like a log entry, or if entries were not counted. ``hidden`` more lie before
+    the start of the Go slice in the field ``hidden_by``. ``is_traced`` is as in LockHeld; without it, entries that
+    are kept are only a remark.
     """
 
     server: int
     threads: list[StuckThread]
     entries: int
+    hidden: int = 0
+    hidden_by: str = ""
+    is_traced: bool = True
 
 
 class World(Protocol):

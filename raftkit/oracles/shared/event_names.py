@@ -21,6 +21,16 @@ def place_of(stack: str) -> str:
     return lines[-1] if lines else ""
 
 
+def is_goroutine(thread: str) -> bool:
+    """Whether a thread's name is one that a Go world gives: ``goroutine ticker``."""
+    return thread.startswith("goroutine ")
+
+
+def thread_text(thread: str) -> str:
+    """``thread 'Thread-3'``, or ``goroutine ticker``."""
+    return thread if is_goroutine(thread) else f"thread {thread!r}"
+
+
 def deed_of(event: Event) -> str:
     """How a leader has shown itself, in words."""
     if type(event) is RpcSent:

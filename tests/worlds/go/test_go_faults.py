@@ -1,4 +1,4 @@
-"""Which faults a Go lab can have: disks that fail, servers that stand still where they are alone, and no wrong clocks."""
+"""The faults of a Go lab: disks that fail, servers that stand still, and wrong clocks."""
 
 import json
 import subprocess
@@ -8,12 +8,16 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from variants import LAB, LIMITS, needs_go
+from variants import ELECTION, LAB, LIMITS, RAFT, ROOT, edited, needs_go
 
-from raftkit.model import USUAL_MODE, Result
+from raftkit.contract import locate
+from raftkit.errors import RunFailed
+from raftkit.model import USUAL_MODE, Clock, Result
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.left_out import refuse_faults
+from raftkit.suite import load_suite
 from raftkit.suite.chaos import ChaosOptions, draw_suite
 
 pytestmark = [pytest.mark.slow, needs_go]
@@ -45,24 +49,61 @@ tests:
     title: a clock is slow
     servers: 3
     steps:
-      - repeat: 1
-        steps:
-          - clock: {servers: [1], slow: 50%, for: 1s}
+      - sleep: 1s
+      - clock: {servers: [1], slow: 50%, for: 4s}
+      - clock: {servers: [2], fast: 100%, behind: 1min, for: 4s}
+      - sleep: 6s
       - agree: {command: 1, servers: all, retry: true}
+  TestClockOverRestart:
+    title: a clock stays wrong
+    servers: 3
+    steps:
+      - clock: {servers: [1], slow: 50%, ahead: 1min}
+      - sleep: 1s
+      - crash: 1
+      - restart: 1
+      - sleep: 3s
+      - agree: {command: 1, servers: 2, retry: true}
 """
 
 
-def run(child: RunnerClient, test: str, folder: Path, *, apart: bool = False) -> Result:
+TELLS_THE_TIME = """package raft
+
+import (
+	"fmt"
+	"time"
+)
+
+func tellTheTime() {
+	began := time.Now()
+	for range time.Tick(500 * time.Millisecond) {
+		fmt.Println(time.Since(began).Milliseconds(), time.Now().UnixMilli()-1257894000000)
+	}
+}
+"""
+
+
+@pytest.fixture(scope="module")
+def telling(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A lab that prints its monotonic clock and its time of day, twice in each of its own seconds."""
+    lab = edited(
+        tmp_path_factory.mktemp("lab"), (RAFT, "\tgo rf.ticker()\n", "\tgo rf.ticker()\n\tgo tellTheTime()\n")
+    )
+    (lab / "src/raft/tell.go").write_text(TELLS_THE_TIME)
+    return lab
+
+
+def run(child: RunnerClient, test: str, folder: Path, lab: Path = LAB, **mode: Any) -> Result:
     suite = folder / "faults.yaml"
     suite.write_text(SUITE)
     request = RunRequest(
         suite=str(suite),
         test=test,
-        implementation=child.check(str(LAB)),
+        implementation=child.check(str(lab)),
         seed=1,
         limits=LIMITS,
         trace_file=str(folder / "trace.jsonl"),
-        mode=replace(USUAL_MODE, apart=apart),
+        mode=replace(USUAL_MODE, **mode),
     )
     return child.run(request, RunInfo(part="chaos", title=test, servers=3))
 
@@ -81,9 +122,11 @@ def test_a_server_whose_save_fails_goes_down_and_comes_back(child: RunnerClient,
     assert down["server"] == failed["server"]
 
 
-def test_a_server_alone_in_its_process_can_stand_still(child: RunnerClient, tmp_path: Path) -> None:
-    """While the others elect another leader it sends and answers nothing."""
-    result = run(child, "TestFreeze", tmp_path, apart=True)
+def test_a_server_can_stand_still(child: RunnerClient, tmp_path: Path) -> None:
+    """While the others elect another leader it sends and answers nothing. raftkit itself runs the servers apart."""
+    apart = run(child, "TestFreeze", tmp_path, apart=True)
+    result = run(child, "TestFreeze", tmp_path)
+    assert result.trace_digest == apart.trace_digest
     assert result.verdict.value == "passed", result.failure
     (began,) = events(tmp_path, "fault_began")
     (ended,) = events(tmp_path, "fault_ended")
@@ -92,17 +135,59 @@ def test_a_server_alone_in_its_process_can_stand_still(child: RunnerClient, tmp_
     assert not [at for at in spoke if began["at_ns"] < at < ended["at_ns"]]
 
 
-@pytest.mark.parametrize(("test", "advice"), [("TestFreeze", "--apart"), ("TestClock", "raftkit docs go")])
-def test_what_goroutines_cannot_have_is_said_before_anything_runs(
-    test: str, advice: str, child: RunnerClient, tmp_path: Path
+def told(folder: Path, server: int) -> list[tuple[float, float, float]]:
+    """The true time, the monotonic clock and the time of day, in seconds, at each print."""
+    lines = [each for each in events(folder, "logged") if each["server"] == server]
+    return [(each["at_ns"] / 1e9, *(int(word) / 1e3 for word in each["text"].split())) for each in lines]
+
+
+@pytest.mark.parametrize(("server", "rate", "ahead"), [(0, 1, 0), (1, 0.5, 0), (2, 2, -60)])
+def test_clocks_and_timers_drift_and_only_the_time_of_day_jumps(
+    server: int, rate: float, ahead: int, child: RunnerClient, telling: Path, tmp_path: Path
 ) -> None:
-    """It is nobody's fault, and no half of a test: a perfect lab passes the named scenarios without it."""
-    result = run(child, test, tmp_path)
-    assert (result.verdict.value, result.rpcs, result.lab_ns) == ("not_applicable", 0, 0)
-    assert result.failure is not None
-    assert result.failure.kind == "NotForGo"
-    assert advice in result.failure.advice
-    assert ("--apart" in result.reason) == ("--apart" in advice)
+    result = run(child, "TestClock", tmp_path, telling)
+    assert result.verdict.value == "passed", result.failure
+    lines = told(tmp_path, server)
+    began, ended = (events(tmp_path, kind)[0]["at_ns"] / 1e9 for kind in ("fault_began", "fault_ended"))
+    for true, monotonic, of_day in lines:
+        gained = (min(max(true, began), ended) - began) * (rate - 1)
+        assert monotonic == pytest.approx(true + gained, abs=0.1)  # a goroutine may begin late
+        assert of_day == pytest.approx(true + (gained + ahead) * (began < true < ended), abs=0.002)
+    assert len([true for true, _, _ in lines if began < true < ended]) == pytest.approx(8 * rate, abs=1)
+
+
+def test_a_clock_stays_wrong_over_a_restart(child: RunnerClient, telling: Path, tmp_path: Path) -> None:
+    assert run(child, "TestClockOverRestart", tmp_path, telling).verdict.value == "passed"
+    true, monotonic, of_day = told(tmp_path, 1)[-1]
+    assert monotonic == pytest.approx((true - 1) / 2, abs=0.1)
+    assert of_day == pytest.approx(61 + (true - 1) / 2, abs=0.01)
+
+
+def test_a_timer_that_begins_anew_at_a_refused_vote_is_convicted(child: RunnerClient, tmp_path: Path) -> None:
+    refusal = "\tif !rf.isUpToDate("
+    lab = edited(tmp_path, (ELECTION, refusal, f"\trf.postponeElection()\n{refusal}"))
+    request = RunRequest(
+        suite=str(ROOT / "suites/chaos/partitions.yaml"),
+        test="TestRefusedCandidatesChaos",
+        implementation=child.check(str(lab)),
+        seed=1,
+        limits=LIMITS,
+        trace_file=str(tmp_path / "trace.jsonl"),
+        mode=USUAL_MODE,
+    )
+    result = child.run(request, RunInfo(part="chaos", title="", servers=5))
+    assert (result.verdict.value, result.failure.kind) == ("failed", "NoLeader")
+    watched = child.watch(request, result)
+    assert watched.trace_digest == result.trace_digest
+
+
+@pytest.mark.parametrize("test", ["TestFreeze", "TestClock"])
+def test_in_real_time_such_a_test_is_not_applicable(test: str, tmp_path: Path) -> None:
+    (tmp_path / "faults.yaml").write_text(SUITE)
+    (found,) = [each for each in load_suite(tmp_path / "faults.yaml").tests if each.id == test]
+    with pytest.raises(RunFailed) as refused:
+        refuse_faults(locate(str(LAB)), replace(USUAL_MODE, clock=Clock.REAL), found)
+    assert (refused.value.verdict.value, refused.value.failure.kind) == ("not_applicable", "NotForGo")
 
 
 def chaos(folder: Path, *words: str) -> subprocess.CompletedProcess[str]:
@@ -110,19 +195,12 @@ def chaos(folder: Path, *words: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, capture_output=True, text=True, cwd=folder, timeout=120, check=False)
 
 
-def test_chaos_draws_no_fault_that_goroutines_cannot_have(tmp_path: Path) -> None:
-    """For an implementation in Python this seed draws a server that stands still."""
+@pytest.mark.parametrize("without", [[], ["clock", "freeze"]])
+def test_chaos_draws_for_go_what_it_draws_for_python(without: list[str], tmp_path: Path) -> None:
+    """Runs of earlier versions lacked two faults, and their commands say so."""
     assert "freeze" in draw_suite(ChaosOptions(), SEED_WITH_FREEZE)
-    done = chaos(tmp_path, "--seeds", str(SEED_WITH_FREEZE), "-o", "hunt")
+    words = ["--without", ",".join(without)] if without else []
+    done = chaos(tmp_path, "--seeds", str(SEED_WITH_FREEZE), "-o", "hunt", *words)
     assert done.returncode == 0, done.stdout + done.stderr
     asked = json.loads((tmp_path / "hunt" / "stress.json").read_text())
-    assert asked["tests"][0]["chaos"]["without"] == ["clock", "freeze"]
-
-
-def test_chaos_is_not_begun_with_a_fault_that_goroutines_cannot_have(tmp_path: Path) -> None:
-    """Whoever names it is told at once."""
-    done = chaos(tmp_path, "--nemesis", "lossy,freeze")
-    assert done.returncode == 4, done.stdout + done.stderr
-    assert "for this Go lab, these faults do not work: freeze" in " ".join(
-        done.stderr.replace("│", " ").split()
-    )
+    assert asked["tests"][0]["chaos"].get("without", []) == without

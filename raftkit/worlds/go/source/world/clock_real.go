@@ -30,6 +30,15 @@ func nextMoment() int64 { return 0 }
 // settle has nothing to wait for.
 func settle() {}
 
+// untilMoment returns how long to sleep until the lab clock shows a moment.
+func untilMoment(at int64) time.Duration { return time.Duration(at - now()) }
+
+// The machine's clock is never wrong, and habits are sought only where goroutines run one at a time.
+func setClock(map[string]interface{})           {}
+func (w *world) watchHabits()                   {}
+func (w *world) bury(bool) list                 { return list{} }
+func (s *server) checkLocks(int, string, int64) {}
+
 // collect leaves it to the collector.
 func collect() {}
 

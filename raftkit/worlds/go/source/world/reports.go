@@ -98,14 +98,35 @@ func (w *world) exits() {
 	w.lastWord()
 }
 
-// ownFrames leaves out what is not of the student's module, whose folder the judge has given, and ours in there.
+// dies sends what was printed at the moment of a panic. The other outputs of that moment are lost with the process
+// whether or not a server has printed, so that a print changes no verdict.
+func (w *world) dies() {
+	label := runtime.RaftkitLabel()
+	runtime.RaftkitSetLabel(nil) // nothing takes time
+	defer runtime.RaftkitSetLabel(label)
+	if s := labelled(label); s != nil && printed.begun[s] != "" {
+		s.log(printed.begun[s])
+	}
+	if at := min(now(), w.until); w.printed.count > 0 {
+		p := packer{}
+		p.message("Stopped", field{"now_ns", at}, field{"next_ns", at}, field{"outputs", w.printed})
+		send(p)
+	}
+}
+
+// isOwn says whether a frame is of the student's module, whose folder the judge has given, and not ours in there.
+func isOwn(function string, place string) bool {
+	inside, isInside := strings.CutPrefix(place, os.Args[1]+"/")
+	return isInside && !strings.Contains("/"+inside, "/raftkit_") && !strings.HasPrefix(function, peersPackage+".")
+}
+
+// ownFrames leaves out all other frames.
 func ownFrames(stack string) string {
 	kept := []string{}
 	all := strings.Split(stack, "\n")
 	for i := 1; i+1 < len(all); i += 2 {
 		function, place := all[i], strings.TrimSpace(all[i+1])
-		isOurs := strings.Contains(strings.TrimPrefix(place, os.Args[1]), "/raftkit_") || strings.HasPrefix(function, peersPackage+".")
-		if isOurs || !strings.HasPrefix(place, os.Args[1]+"/") {
+		if !isOwn(function, place) {
 			continue
 		}
 		if space := strings.LastIndex(place, " +0x"); space > 0 {
@@ -133,7 +154,7 @@ type goroutine struct {
 }
 
 // goroutines describes those that are wanted. One that answers no question has no time in it.
-func (w *world) goroutines(isWanted func(s *server, q question) bool) (found []goroutine) {
+func (w *world) goroutines(isWanted func(s *server, goid uint64, q question) bool) (found []goroutine) {
 	wanted := map[uint64]goroutine{}
 	w.locked(func() {
 		runtime.RaftkitLabels(func(goid uint64, label unsafe.Pointer) {
@@ -141,7 +162,7 @@ func (w *world) goroutines(isWanted func(s *server, q question) bool) (found []g
 			if !isAsked {
 				q = question{fmt.Sprintf("goroutine %d", goid), -1}
 			}
-			if s := labelled(label); s != nil && isWanted(s, q) {
+			if s := labelled(label); s != nil && isWanted(s, goid, q) {
 				wanted[goid] = goroutine{question: q, server: s}
 			}
 		})
@@ -169,7 +190,7 @@ func (w *world) goroutines(isWanted func(s *server, q question) bool) (found []g
 
 // look describes every goroutine of every live server.
 func (w *world) look() []byte {
-	threads, found := packer{}, w.goroutines(func(s *server, _ question) bool { return !s.cut.Load() })
+	threads, found := packer{}, w.goroutines(func(s *server, _ uint64, _ question) bool { return !s.cut.Load() })
 	for _, each := range found {
 		threads.table(6)
 		threads.fields([]field{

@@ -12,7 +12,9 @@ import (
 // and has returned from the Snapshot that it calls in between.
 func (s *server) serve(applyCh chan messages.ApplyMsg) {
 	for message := range applyCh {
-		if s.cut.Load() {
+		if s.isBuried {
+			continue
+		} else if s.cut.Load() {
 			return
 		}
 		s.watchApply()

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
-	"runtime"
 	"strings"
 	"time"
 
@@ -14,12 +13,8 @@ import (
 	disk "RAFTKIT_PERSISTER"
 )
 
-const (
-	// After so long, nothing of a killed server runs any more. The tests of rsm wait as long for calls to end.
-	afterKill = 11 * time.Second
-	// A call of a killed server fails after this time: the lab's network takes up to twice as long.
-	unheardCall = 50 * time.Millisecond
-)
+// After so long, nothing of a killed server runs any more. The tests of rsm wait as long for calls to end.
+const afterKill = 11 * time.Second
 
 func init() {
 	newService = func(s *server) service { return &machine{server: s, awaited: map[int64]chan []byte{}} }
@@ -121,14 +116,6 @@ func (m *machine) awaits(call int64, answer chan []byte) (done func()) {
 	return func() { m.world.locked(func() { delete(m.awaited, call) }) }
 }
 
-// failsUnheard lets a killed server go on, as in the lab: its Kill may wait for the goroutine that calls.
-func (m *machine) failsUnheard() {
-	if m.isStopped.Load() != 0 {
-		runtime.RaftkitEnd()
-	}
-	time.Sleep(unheardCall)
-}
-
 // -- Crashes
 
 // kill calls Kill of each part. The edition of 2026 has none: there the tester ends a process.
@@ -163,7 +150,7 @@ func (m *machine) kill() {
 }
 
 func (m *machine) checkCallsHaveEnded() {
-	open := m.world.goroutines(func(s *server, q question) bool { return s == m.server && q.askedAt >= 0 })
+	open := m.world.goroutines(func(s *server, _ uint64, q question) bool { return s == m.server && q.askedAt >= 0 })
 	if len(open) == 0 {
 		return
 	}
