@@ -6,6 +6,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.completion import complete_runs
+from raftkit.cli.naming import answer_about_run
 from raftkit.report.terminal import print_text
 
 
@@ -41,6 +42,7 @@ def timeline(
     from raftkit.runs.past.lookup import find_trace
     from raftkit.support.paths import RESULT_FILE
 
+    answer_about_run(run)
     trace = find_trace(run)
     # Traces that --trace keeps lie in one folder, under names of their own, without results.
     is_in_run = trace.name == TRACE_FILE

@@ -54,6 +54,7 @@ class Explanation:
         moments: How it came about: of all that could have had an influence, what decided.
         evidence: Lines of the trace by which the failure shows; what could have influenced these could have led to it.
         cause_line: The line of the trace at which the wrong step was taken; 0 where that is not known.
+        cause_ns: The time of a wrong step that is no event of the trace. Then ``cause_line`` is the event before it.
         key_lines: Lines of the few events that tell it in short, that of the cause always among them.
         copy_reply: The wrong step, where only a copy of a server took it. Then ``cause_line`` is the event from which
             the copy was made.
@@ -71,6 +72,7 @@ class Explanation:
     evidence: tuple[int, ...] = ()
     look: str = ""
     cause_line: int = 0
+    cause_ns: int | None = None
     key_lines: tuple[int, ...] = ()
     copy_reply: CopyReply | None = None
     bare_cause: BareCause | None = None

@@ -133,7 +133,7 @@ def _table(defects: Sequence[Defect], width: int) -> Iterator[str]:
     room = max(width - len(f"{'':5}  {'':{place_width}}  {'':{tests_width}}"), LONGEST_PLACE)
     texts = []
     for defect, place in zip(defects, places, strict=True):
-        ending = f"; {NO_CAUSE}" if lacks_cause(defect.shown) else ""
+        ending = f"; {NO_CAUSE}" if lacks_cause(defect.shown.failure) else ""
         own_room = room if place else room + place_width + 2  # the place's column is free
         texts.append(shorten(headline(defect.shown), own_room - len(ending)) + ending)
     text_width = min(room, max(map(len, texts)))

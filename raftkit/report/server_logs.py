@@ -58,12 +58,14 @@ def server_logs(trace: Path, failure: Failure, width: int | None) -> list[str]:
         return []
     wrong = failure.explanation.cause_line if failure.explanation else 0
     is_known = 0 < wrong <= len(events)
+    step_ns = failure.explanation.cause_ns if failure.explanation and is_known else None
     earlier = [state for state in with_crashes(states, events) if not is_known or state.line <= wrong]
+    earlier = [state for state in earlier if step_ns is None or state.at_ns <= step_ns]
     servers = sorted({state.server: state for state in earlier}.values(), key=lambda state: state.server)
     if not (fields := _fields(servers)):
         return []
     at_ns = max(earlier[-1].at_ns, events[wrong - 1 if is_known else -1].at_ns if events else 0)
-    when = f"{'after the wrong step' if is_known else 'at the end'}, t={seconds(at_ns)}"
+    when = f"{'after the wrong step' if is_known else 'at the end'}, t={seconds(step_ns or at_ns)}"
     room = min(width or PROSE_WIDTH, PROSE_WIDTH) - len(_MARGIN)
     lines = [f"  {'servers':<{LABEL_WIDTH}} {when}", *(_MARGIN + line for line in fields)]
     if logs := _logs(servers, room):

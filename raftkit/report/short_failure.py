@@ -64,7 +64,7 @@ def short_report(
     room, failure = _room(width), record.failure
     also_seen = failure.explanation.also_seen if failure.explanation and detail.has_extras else ()
     # These have scrolled away, and are the only lead that is left.
-    warnings = record.result.warnings[: 2 if detail.has_extras else 1] if lacks_cause(record) else ()
+    warnings = record.result.warnings[: 2 if detail.has_extras else 1] if lacks_cause(failure) else ()
     return [
         *in_short(record, width, detail),
         *(line for text in also_seen for line in _row("also", text, room, LONGEST_HEAD)),
@@ -97,7 +97,7 @@ def in_short(record: ReportedResult, width: int | None, detail: Detail = WHOLE) 
     return [
         *_cut("", title, room, min(LONGEST_HEAD, detail.prose)),
         *_row("blame", blame_text(record), room, detail.prose),
-        *_row("cause", NO_CAUSE if lacks_cause(record) else "", room),
+        *_row("cause", NO_CAUSE if lacks_cause(failure) else "", room),
         *_row(*cause_of(failure), room, detail.prose),
         *(_row("to do", to_do, room) or _place(record, width, detail)),
         *_row("try", "" if to_do else failure.advice, room, detail.prose),
@@ -107,15 +107,11 @@ def in_short(record: ReportedResult, width: int | None, detail: Detail = WHOLE) 
 def _place(record: ReportedResult, width: int | None, detail: Detail) -> list[str]:
     """The marked line with its source. For a crash, the line of its stack is always among them."""
     failure, code = record.failure, record.failure.code
-    in_stack, has_crashed = code_of(failure), record.result.verdict is Verdict.CRASHED
     if code:
         label = f"  {'code':<{LABEL_WIDTH}} "
         lines = code_lines(around_marked(code, detail.source), record.implementation, label, width)
-        is_elsewhere = any(
-            (Path(frame.file).name, frame.line) != (Path(code.file).name, str(code.line))
-            for frame in own_frames(failure)[:1]
-        )
-        return [*lines, _whole("stack", in_stack)] if has_crashed and is_elsewhere else lines
+        return [*lines, _whole("stack", stack)] if (stack := other_line_in_stack(failure)) else lines
+    in_stack, has_crashed = code_of(failure), record.result.verdict is Verdict.CRASHED
     if in_stack:
         return [_whole("code", f"{in_stack} ({BASIS_WORDS[CodeBasis.CRASH]})" if has_crashed else in_stack)]
     return _row(
@@ -142,10 +138,9 @@ def has_cause(failure: Failure) -> bool:
     )
 
 
-def lacks_cause(record: ReportedResult) -> bool:
+def lacks_cause(failure: Failure) -> bool:
     """Whether raftkit has looked for a failure's cause in vain. A failure that is its own cause comes with advice."""
-    failure = record.failure
-    has_looked = record.result.verdict.is_failure and failure.explanation is not None
+    has_looked = failure.explanation is not None and failure.kind != "Vacuous"
     return has_looked and not (has_cause(failure) or failure.advice)
 
 
@@ -221,6 +216,15 @@ def code_of(failure: Failure) -> str:
         return innermost
     file = innermost.rpartition(":")[0]
     return f"{innermost}, called at {callers[0].replace(f'{file}:', 'line ')}"
+
+
+def other_line_in_stack(failure: Failure) -> str:
+    """Return where the code has raised or panicked, if the marked line is another one."""
+    code, frames = failure.code, own_frames(failure)
+    if not (code and frames and has_trait(failure.kind, Trait.RAISED)):
+        return ""
+    is_marked = (Path(frames[0].file).name, frames[0].line) == (Path(code.file).name, str(code.line))
+    return "" if is_marked else code_of(failure)
 
 
 def own_frames(failure: Failure) -> list[StackFrame]:

@@ -135,7 +135,9 @@ def test_a_failure_is_run_and_read_under_its_present_name(
     assert done.returncode == 1, done.stderr
     assert "Test (3A): initial election ...\n" in done.stdout
     assert "raftkit test TestInitialElection3A --impl skeleton --seed 1\n" in done.stdout
-    assert "\n3A " in done.stdout
+    page = Path(".raftkit/runs/last/TestInitialElection2A-1/report.html").read_text()
+    assert "raftkit test TestInitialElection3A " in page
+    assert "TestInitialElection2A" not in page
     assert "3A" not in Path("r.json").read_text()
     assert (
         json.loads(Path(".raftkit/runs/last/TestInitialElection2A-1/result.json").read_text())["part"] == "2A"
@@ -146,6 +148,9 @@ def test_a_failure_is_run_and_read_under_its_present_name(
         assert "TestInitialElection3A" in capsys.readouterr().out
     assert run(["replay", "last/TestInitialElection3A-1"]) == 0
     assert "REPEATED" in capsys.readouterr().out
+
+    assert run_raftkit("shrink", "TestInitialElection3A", "--for", "100ms", "-j", "1").returncode == 0
+    assert "made from TestInitialElection3A" in Path("TestInitialElection3A-1.yaml").read_text()
 
     done = run_raftkit("stress", "-k", "InitialElection3A", "--impl", "skeleton", "--seeds", "1", "-j", "1")
     assert "\nTestInitialElection3A " in done.stdout

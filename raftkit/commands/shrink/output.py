@@ -6,6 +6,7 @@ from textwrap import wrap
 from raftkit.commands.shrink.candidate_check import ShrinkTarget
 from raftkit.commands.shrink.search import Candidate
 from raftkit.commands.shrink.suite_tree import Quoted, Tree, put, suite_text, test_path, the_test
+from raftkit.course.names import rename_tests
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.reported_result import repeat_command
 from raftkit.runs.options import run_options
@@ -40,6 +41,10 @@ def page(failing: Candidate, target: ShrinkTarget, *, origin: str, sizes: str, p
         "To repeat the failure:",
         f"  {repeat_line(failing, target, path)}",
     ]
+    if rename_tests(result.id) != result.id:
+        lines.append(
+            "The test keeps raftkit's own name below, because its random numbers depend on that name."
+        )
     return "".join(f"# {line}".rstrip() + "\n" for line in lines) + "\n" + suite_text(_titled(failing))
 
 

@@ -17,6 +17,7 @@ from raftkit.commands.shrink.size import faults_of, measure, servers_of, size_ch
 from raftkit.commands.shrink.suite_tree import Tree, isolate_test
 from raftkit.commands.shrink.tree_runner import TreeRunner
 from raftkit.contract import locate
+from raftkit.course.names import rename_tests
 from raftkit.errors import ContractError, RaftkitError
 from raftkit.explain.server_names import short_headline
 from raftkit.model import SECOND, USUAL_MODE, Limits, Verdict
@@ -153,7 +154,8 @@ def run_shrink(options: ShrinkOptions) -> int:
     screen = open_screen()
     with interrupt_on_signals():
         target = _named(options) if options.test else _kept(options, screen)
-        path = options.output or _free(Path(f"{target.request.test}-{target.request.seed}.yaml"))
+        name = rename_tests(target.request.test)
+        path = options.output or _free(Path(f"{name}-{target.request.seed}.yaml"))
         check_writable("--output", path)
         tree = isolate_test(Path(target.request.suite), target.request.test, target.request.mode.schedule)
         shrinking = Shrinking(
@@ -167,9 +169,7 @@ def run_shrink(options: ShrinkOptions) -> int:
             _first_lines(screen, shrinking)
             was_interrupted = _shrink(screen, shrinking)
             sizes = size_change_text(shrinking.before, measure(shrinking.best))
-            origin = (
-                f"{target.request.test} of {relative_path(target.request.suite)}, seed {target.request.seed}"
-            )
+            origin = f"{name} of {relative_path(target.request.suite)}, seed {target.request.seed}"
             text = page(shrinking.best, shrinking.target, origin=origin, sizes=sizes, path=path)
             path.write_text(text, encoding="utf-8")
             _last_lines(screen, shrinking, sizes, path, was_interrupted)

@@ -18,19 +18,20 @@ from typing import Any
 
 import msgspec
 
+from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import Failure
 from raftkit.report.decided import NOT_THE_BUG, finding, load_decided, steps
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.reported_result import repeat_stored
-from raftkit.report.short_failure import cause_of, code_of
+from raftkit.report.short_failure import NO_CAUSE, cause_of, code_of, lacks_cause, other_line_in_stack
 from raftkit.report.source_listing import code_place, listing
 from raftkit.report.timeline._bundle_js import one_script
 from raftkit.report.timeline._embedded_data import packed, packed_past, packed_states
 from raftkit.support.paths import suites_dir
 from raftkit.support.stored_texts import read_failure
-from raftkit.support.text import sanitize_line
+from raftkit.support.text import cut_lines, sanitize_line
 from raftkit.trace import TraceError
 
 _SHOWN = ("id", "part", "title", "verdict", "reason", "seed", "repeat", "warnings", "failure")
@@ -85,7 +86,9 @@ def _shown(result: Mapping[str, Any] | Path | None) -> dict[str, Any]:
         result = value
     shown = {name: result[name] for name in _SHOWN if name in result} if result else {}
     if result and "repeat" in shown:
-        shown["repeat"] = repeat_stored(str(shown["repeat"]), result.get("recipe"))
+        shown["repeat"] = rename_tests(repeat_stored(str(shown["repeat"]), result.get("recipe")))
+    if "id" in shown:
+        shown["id"] = rename_tests(str(shown["id"]))
     if "reason" in shown:
         shown["reason"] = short_headline(str(shown["reason"]))
     failure = shown.get("failure")
@@ -102,9 +105,19 @@ def _shown(result: Mapping[str, Any] | Path | None) -> dict[str, Any]:
         if isinstance(failure.get("summary"), str):
             shown["failure"] = failure = failure | {"summary": short_headline(failure["summary"])}
         if isinstance(failure.get("where"), dict):
-            where = failure["where"] | {"suite": _suite_path(str(failure["where"].get("suite", "")))}
+            suite, test = (str(failure["where"].get(name, "")) for name in ("suite", "test"))
+            where = failure["where"] | {"suite": _suite_path(suite), "test": rename_tests(test)}
             shown["failure"] = failure | {"where": where}
-    return shown
+    return {name: _cut(value) for name, value in shown.items()}
+
+
+def _cut(value: Any, depth: int = 4) -> Any:
+    """Return plain data without the ends of very long lines. A failure's deepest text is ``code.lines[0].text``."""
+    if isinstance(value, dict) and depth:
+        return {key: _cut(item, depth - 1) for key, item in value.items()}
+    if isinstance(value, list) and depth:
+        return [_cut(item, depth - 1) for item in value]
+    return cut_lines(value) if isinstance(value, str) else value
 
 
 def _suite_path(path: str) -> str:
@@ -118,9 +131,20 @@ def _answer(known: Failure) -> dict[str, Any]:
     """Return the cause as the console says it."""
     label, text = cause_of(known)
     if known.code is None:
-        return {"label": label, "text": text, "code": code_of(known)}
+        return {
+            "label": label,
+            "text": text,
+            "code": code_of(known),
+            "no_cause": NO_CAUSE if lacks_cause(known) else "",
+        }
     source = msgspec.to_builtins(listing(known.code))
-    return {"label": label, "text": text, "code": code_place(known.code), "source": source}
+    return {
+        "label": label,
+        "text": text,
+        "code": code_place(known.code),
+        "source": source,
+        "stack": other_line_in_stack(known),
+    }
 
 
 def _around_the_trace(shown: Mapping[str, Any], past: str, states: str) -> tuple[str, str]:

@@ -163,6 +163,17 @@ def test_what_a_copy_did_is_marked_and_not_the_vote_before(open_page, example, t
     assert selected(page) + 1 == explanation["cause_line"]
 
 
+def test_a_step_that_is_no_event_has_its_own_row_and_time(open_page, example, tmp_path):
+    """The event before it is innocent."""
+    explanation = FAILED["failure"]["explanation"] | {"cause_ns": 201 * MS + 7000, "servers": [1]}
+    write_report(
+        example, FAILED | {"failure": FAILED["failure"] | {"explanation": explanation}}, tmp_path / "p.html"
+    )
+    (marked,) = open_page(tmp_path / "p.html").locator("#answer .wrong").all()
+    assert "a step inside S1 ← it went wrong here" in marked.inner_text()
+    assert "0.201007" in marked.inner_text().replace(" ", "").replace("\u202f", "")
+
+
 def test_a_moments_number_is_not_hidden_by_the_selected_message(open_page, example, tmp_path):
     """The reply leaves where the number stands, and goes up through it."""
     vote = {"text": "S1 voted", "at_ns": 201 * MS, "line": 14}

@@ -123,3 +123,11 @@ def test_every_event_has_a_sentence():
     events = [e for e in exported if isinstance(e, type) and issubclass(e, raftkit.trace.Event)]
     tags = {msgspec.inspect.type_info(event).tag for event in events}  # type: ignore[attr-defined]
     assert known == tags - {"Event", ""}  # the base, and what stands for events of a newer raftkit
+
+
+def test_a_line_of_a_megabyte_is_cut(example: Path, tmp_path: Path) -> None:
+    line = {"file": "raft.py", "line": 1, "function": "f", "text": "x" * 1_000_000}
+    code = {"file": "raft.py", "line": 1, "function": "f", "lines": [line]}
+    failure = FAILED["failure"] | {"details": line["text"], "code": code}
+    write_report(example, FAILED | {"failure": failure}, tmp_path / "page.html")
+    assert "x" * 1001 not in (tmp_path / "page.html").read_text()

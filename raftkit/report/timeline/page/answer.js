@@ -36,11 +36,13 @@ function reason({ result }) {
   const { answer, failure, repeat } = result;
   const cause = answer?.text || failure?.explanation?.broken_by || failure?.observed;
   return el("div", { class: "reason" },
+    ...part("cause", answer?.no_cause && el("p", { class: "cause" }, answer.no_cause)),
     ...part(answer?.label === "seen" ? "what was seen" : "cause", cause && el("p", { class: "cause" }, visible(cause))),
     ...part("Raft or service", result.blame && el("p", {}, visible(result.blame.text))),
     ...part("when it was decided", result.decided && el("p", {}, visible(`${result.decided.finding} ${result.decided.note}`))),
     ...part("in your code", !answer?.source?.length && answer?.code ? el("p", { class: "code" }, visible(answer.code)) : undefined),
     ...part("try", failure?.advice && el("p", {}, visible(failure.advice))),
+    ...part("also seen", failure?.explanation?.also_seen?.length ? el("p", {}, visible(failure.explanation.also_seen.join(". "))) : undefined),
     repeat ? copyable(visible(repeat)) : null);
 }
 
@@ -51,7 +53,8 @@ function source({ answer }) {
     ? el("tr", { class: "between" }, el("td"), el("td", { colspan: 2 }, text))
     : el("tr", isBlamed ? { "aria-current": "true" } : {}, el("th", { scope: "row" }, String(number)), el("td", {}, text), el("td", {}, el("div", {}, values)))));
   return [el("div", { class: "reason listing" },
-    el("h3", {}, "in your code"), el("p", { class: "code" }, visible(answer.code)), el("table", { class: "source" }, ...rows))];
+    el("h3", {}, "in your code"), el("p", { class: "code" }, visible(answer.code)), el("table", { class: "source" }, ...rows),
+    ...part("in the stack", answer.stack && el("p", { class: "code" }, visible(answer.stack))))];
 }
 
 /** @param {string} title @param {HTMLElement | string | undefined} content */
@@ -77,16 +80,19 @@ function diagram(app, events) {
   const all = Array.from({ length: model.servers + model.clerks }, (_, server) => server);
   const servers = all.length <= MOST_LANES ? all : all.filter((server) => involved.has(server));
   const names = lanes(servers, nameOf);
+  const rows = events.map((event, row) => el("li", {}, step(app, servers, event, arrows[row])));
+  const causeLine = result.failure?.explanation?.cause_line ?? 0;
+  rows.splice(events.filter((event) => event < causeLine).length, 0, ...innerStep(app, servers));
   return el("div", { class: "told" },
     el("div", { class: "row names", "aria-hidden": "true" }, names),
-    el("ol", {}, ...events.map((event, row) => el("li", {}, step(app, servers, event, arrows[row]))), copyStep(app, servers)));
+    el("ol", {}, ...rows, copyStep(app, servers)));
 }
 
 /** @param {App} app @param {number[]} servers @param {number} event @param {Arrow | undefined} message */
 function step(app, servers, event, message) {
   const { model, result } = app;
   const explanation = result.failure?.explanation;
-  const isCause = event + 1 === explanation?.cause_line && !explanation.copy_reply;
+  const isCause = event + 1 === explanation?.cause_line && !explanation.copy_reply && (explanation.cause_ns ?? null) === null;
   const found = explanation?.moments?.find(({ line }) => line === event + 1);
   const told = found?.text;
   // Results of older versions have only the text. One about a message says itself that this is a duplicate.
@@ -102,6 +108,18 @@ function step(app, servers, event, message) {
       arrow && !arrow.isDuplicate ? way(arrow, model.at[event]) : null,
       isAboutServer && message?.isDuplicate ? el("em", {}, ` (a duplicate of the request sent at ${moment(message.leaves)})`) : null,
       ...(isCause ? [" ", wrongHere()] : [])));
+}
+
+/** A wrong step that is no event, such as a write to a field. @param {App} app @param {number[]} servers */
+function innerStep(app, servers) {
+  const { cause_ns: at = null, servers: [server] = [] } = app.result.failure?.explanation ?? {};
+  if (at === null || server === undefined) return [];
+  const drawn = lanes(servers, () => "");
+  drawn.append(dot(servers, server));
+  return [el("li", {}, el("button", { type: "button", class: "row wrong", onclick: () => app.showCause() },
+    drawn,
+    el("span", { class: "time" }, micros(at)),
+    el("span", { class: "text" }, `a step inside ${nameOf(server)} `, wrongHere())))];
 }
 
 /** What a copy of a server answered after the run: the timeline does not have it. @param {App} app @param {number[]} servers */

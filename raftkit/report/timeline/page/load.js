@@ -20,6 +20,9 @@
  * @property {Moment[]} moments
  * @property {string} look
  * @property {number} [cause_line]
+ * @property {number | null} [cause_ns]  The time of a wrong step that is no event; ``cause_line`` is the event before it.
+ * @property {number[]} [servers]
+ * @property {string[]} [also_seen]
  * @property {number[]} [key_lines]
  * @property {CopyReply | null} [copy_reply]  The wrong step, where only a copy took it.
  */
@@ -55,7 +58,7 @@
  * @property {Failure} [failure]
  * @property {{title: string, text: string}} [blame]  Raft or the service: the failure's kind with these words, and why.
  * @property {number[]} [operations]  The calls of clerks that cannot be ordered, or the one that has not returned.
- * @property {{label: string, text: string, code: string, source?: SourceRow[]}} [answer]  As the console says it.
+ * @property {{label: string, text: string, code: string, source?: SourceRow[], stack?: string, no_cause?: string}} [answer]  As the console says it.
  * @property {{finding: string, steps: {text: string, at_ns: number | null, line: number}[], note: string}} [decided]  When chance decided it.
  */
 

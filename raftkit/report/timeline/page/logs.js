@@ -46,6 +46,9 @@ export class Logs {
     /** The fields that were found. */
     this.found = new Set(states.flatMap(Object.keys));
     this.causeLine = app.result.failure?.explanation?.cause_line ?? 0;
+    this.causeTime = app.result.failure?.explanation?.cause_ns ?? null;
+    /** How many states are in the past just after the wrong step. */
+    this.causeCount = Math.min(lowerBound(this.lines, this.causeLine + 1), lowerBound(this.times, (this.causeTime ?? Infinity) + 1));
     /** How many of the states are in the past. */
     this.count = states.length;
     this.slider = /** @type {HTMLInputElement} */ (byId("logs-slider"));
@@ -86,7 +89,7 @@ export class Logs {
     const { model, selected } = this.app;
     const line = selected < 0 ? model.count : selected + 1;
     const [before, after] = [lowerBound(this.lines, line), lowerBound(this.lines, line + 1)];
-    const soon = selected < 0 || line === this.causeLine ? after : lowerBound(this.times, model.at[selected] + SAME_MOMENT_NS);
+    const soon = selected < 0 ? after : line === this.causeLine ? this.causeCount : lowerBound(this.times, model.at[selected] + SAME_MOMENT_NS);
     this.count = Math.min(Math.max(soon, before), after);
     this.draw();
   }
@@ -99,12 +102,13 @@ export class Logs {
   /** @private @param {WatchedState} [change]  The change that the reader has stepped to. */
   draw(change) {
     const { model, selected, states: inferred } = this.app;
-    const at = Math.max(selected < 0 ? model.end : model.at[selected], this.times[this.count - 1] ?? 0);
-    const isWrongStep = this.causeLine > 0 && selected + 1 === this.causeLine && this.count === lowerBound(this.lines, this.causeLine + 1);
+    const isWrongStep = this.causeLine > 0 && selected + 1 === this.causeLine && this.count === this.causeCount;
+    const stepAt = isWrongStep ? this.causeTime : null;
+    const at = stepAt ?? Math.max(selected < 0 ? model.end : model.at[selected], this.times[this.count - 1] ?? 0);
     byId("logs-time").replaceChildren(
       el("b", {}, moment(at)),
       isWrongStep ? el("strong", {}, "after the wrong step") : "",
-      selected < 0 ? "at the end of the run" : change ? `S${change.server} changes; the last event: ${model.sentence(selected)}` : model.sentence(selected));
+      selected < 0 ? "at the end of the run" : change ? `S${change.server} changes; the last event: ${model.sentence(selected)}` : `${stepAt === null ? "" : "the last event before it: "}${model.sentence(selected)}`);
     this.slider.value = String(this.count);
     this.slider.setAttribute("aria-valuetext", moment(at));
     const before = this.statesAt(Math.min(lowerBound(this.times, at - SAME_MOMENT_NS), this.count));
