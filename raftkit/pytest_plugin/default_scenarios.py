@@ -10,10 +10,11 @@ DEFAULT_SCENARIOS = (
     "chaos/crashes::TestCrashBeforeRepairChaos",
     "chaos/snapshots::TestEntriesBehindSnapshotChaos",
     "chaos/snapshots::TestEmptyLogAfterRestartChaos",
+    "chaos/partitions::TestRefusedVotesChaos",
 )
 """With one seed and about half a second of CPU time, each finds a safety bug of the zoo that the other tests miss or
-find by chance.
+find by chance. The last one can only make a remark, on the commonest mistake with the election timer.
 
-Left out are scenarios that a Go lab cannot run, and those that ask more than the lab does: progress without new
-commands, even cluster sizes, wrong clocks, or failing disks.
+Left out are scenarios that fail a Raft for more than the lab asks: progress without new commands, even cluster sizes,
+wrong clocks, pauses, or failing disks.
 """

@@ -326,3 +326,32 @@ tests:
           - connect: old
           - agree: {command: random, servers: all, retry: true}
       - check_liveness
+
+  TestRefusedVotesChaos:
+    title: a server that cannot win stands again and again
+    source: Raft §5.2, Figure 2
+    servers: 3
+    must_happen: [leader_cut_off]
+    steps:
+      # The mild form of TestRefusedCandidatesChaos: the lab's tests accept this habit, so it is only a remark.
+      - agree: {command: random, servers: all, retry: true}
+      - check_one_leader: {save: old}
+      - let: {late: old + 1}
+      - disconnect: late
+      - agree: {command: random, servers: 2, retry: true}
+      - check_one_leader: {save: old}
+      # Its longest timeout is now shorter than the shortest of the third server, which alone can win.
+      - clock: {servers: late, fast: 300%}
+      - disconnect: old
+      - connect: late
+      - let: {elected: false}
+      - repeat: 350
+        steps:
+          - if: not elected
+            steps:
+              - sleep: 20ms
+              - let: {elected: current_leader != none and current_leader != old}
+      - remark:
+          when: not elected
+          text: for 7 s, a candidate that could not win kept the others from electing a leader
+          advice: restart the election timer when you grant a vote, but not when you refuse one or learn of a new term

@@ -279,6 +279,7 @@ class RemarkStep(Step):
 
     when: Expression = value(TRUTH, "The condition.")
     text: str = declared(TextSpec(doc="The remark: what the implementation could do better."))
+    advice: str | None = declared(TextSpec(doc="What to change."), optional=True)
 
     def run(self, context: Context) -> None:
         if context.truth(self.when):
@@ -288,7 +289,8 @@ class RemarkStep(Step):
                     summary=self.text,
                     expected="",
                     observed=context.observed(self.when),
-                    advice="Raft allows this: change it only if your users need something else",
+                    advice=self.advice
+                    or "Raft allows this: change it only if your users need something else",
                     at_ns=context.cluster.now_ns,
                     evidence=context.evidence(self.when),
                 )

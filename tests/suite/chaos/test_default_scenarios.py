@@ -98,8 +98,34 @@ def test_a_vote_for_an_outdated_log_has_its_cause(tmp_path: Path, mutant: str, t
     assert cause in failure.explanation.broken_by
 
 
-def test_a_go_lab_can_run_every_default_scenario() -> None:
-    assert not any({"clock", "freeze", "disk_error"} & test.step_names for test in DEFAULT.values())
+def test_no_default_scenario_fails_a_raft_for_faults_that_the_lab_lacks() -> None:
+    """The one with a fast clock checks nothing after it has set that clock."""
+    (only,) = [test for test in DEFAULT.values() if {"clock", "freeze", "disk_error"} & test.step_names]
+    names = [step.name for step in only.all_steps]
+    assert set(names[names.index("clock") + 1 :]) == {
+        "disconnect",
+        "connect",
+        "let",
+        "repeat",
+        "if",
+        "sleep",
+        "remark",
+    }
+
+
+@pytest.mark.parametrize("when", ["True", "args.term > term", "False"])
+def test_a_timer_that_begins_anew_at_a_refused_vote_is_a_remark(tmp_path: Path, when: str) -> None:
+    code = f"""
+    def request_vote(self, args):
+        term, reply = self.current_term, super().request_vote(args)
+        with self._lock:
+            if {when}:
+                self._postpone_election()
+        return reply
+    """
+    result = run("TestRefusedVotesChaos", variant(tmp_path, IMPLS / "reference/raft.py", code), tmp_path)
+    assert result.verdict is Verdict.PASSED, result.reason
+    assert ["refuse one" in remark.advice for remark in result.remarks] == [True] * (when != "False")
 
 
 @pytest.mark.parametrize("test", [*DEFAULT, "TestNewTermInReplyChaos"])
