@@ -82,6 +82,5 @@ def _out_of_time(limit_ns: int) -> RunFailed:
         f"the test reached its limit of {seconds(limit_ns)} of virtual time",
         expected=f"the test ends within {seconds(limit_ns)} of virtual time (--test-limit)",
         observed="the test was still running",
-        advice="find out what the unfinished step waits for",
         verdict=Verdict.TIMED_OUT,
     )

@@ -30,6 +30,7 @@ NO_CAUSE = Cause("", (), "")
 
 _OLD_TERMS = (terms.obeyed_old_leader, terms.hidden_term, terms.ignored_term)
 _NO_LEADER = (
+    timers.short_timeout,
     timers.early_candidates,
     timers.waiting_for_old_leader,
     elections.leader_refuses,
@@ -41,6 +42,7 @@ _NO_PROGRESS = (
     applying.applied_elsewhere,
     threads.ended_threads,
     elections.kept_leader,
+    timers.short_timeout,
     timers.early_candidates,
     *_OLD_TERMS,
     repairs.lagging_follower,
@@ -63,7 +65,8 @@ BY_KIND: dict[str, tuple[Finder, ...]] = {
     "VoteNotSaved": (votes.vote_not_kept,),
     "TermWentBack": (terms.term_went_back, threads.last_step),
     "TermNotSaved": (saving.unsaved_term,),
-    "EarlyElection": (timers.early_candidate, threads.last_step),
+    "TermsDiffer": (timers.short_timeout,),
+    "EarlyElection": (timers.short_timeout, timers.early_candidate, threads.last_step),
     "AnsweredBeforeSaving": (saving.unsaved_answer, threads.last_step),
     "AcknowledgedEntryLost": (terms.hidden_term, logs.contradicted_step),
     "LogMatchingViolated": _WRONG_ENTRY,
@@ -81,7 +84,7 @@ BY_KIND: dict[str, tuple[Finder, ...]] = {
     "CheckFailed": (*_MISPLACED, timers.needless_term, elections.no_acceptor),
     "StaleRead": (reads.stale_read, threads.last_step),
     "ReadNotServed": (reads.index_of_entry, reads.no_entry_in_term),
-    "ReadNeverEnds": (threads.lock_over_call, reads.no_entry_in_term),
+    "ReadNeverEnds": (threads.lock_over_call, reads.no_entry_in_term, reads.open_read),
     "RpcFlood": (terms.hidden_term, repairs.flood),
     "TestLimitExceeded": (threads.lock_over_call,),
     "Deadlock": (threads.deadlock,),
@@ -91,7 +94,7 @@ BY_TRAIT: dict[Trait, tuple[Finder, ...]] = {
     Trait.RAISED: (threads.exception,),
     Trait.PROGRESS: _NO_PROGRESS,
     Trait.MISPLACED: _MISPLACED,
-    Trait.TRAFFIC: (repairs.busiest_sender,),
+    Trait.TRAFFIC: (timers.short_timeout, repairs.busiest_sender),
     Trait.OWN_STEP: (threads.last_step,),
 }
 """Asked after those of the kind."""
@@ -99,12 +102,13 @@ BY_TRAIT: dict[Trait, tuple[Finder, ...]] = {
 _NO_MEMBERS_PROGRESS = (
     threads.lock_over_call,
     members.non_voter_blocks_election,
+    members.voter_does_not_stand,
     members.leader_out_of_step,
     members.majority_not_counted,
     repairs.lagging_follower,
 )
 WHEN_MEMBERS_CHANGE: dict[str, tuple[Finder, ...]] = {
-    "ElectionSafetyViolated": (votes.second_vote,),
+    "ElectionSafetyViolated": (votes.second_vote, members.disjoint_majorities),
     "ElectedWithoutMajority": (members.miscounted_members,),
     "CommittedWithoutMajority": (members.miscounted_members,),
     "ChangeWhileOpen": (members.wrong_change,),

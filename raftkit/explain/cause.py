@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from raftkit.explain.history import Call, RunHistory
-from raftkit.model import Failure, seconds
+from raftkit.model import MS, Failure, seconds
 from raftkit.model.paper_rules import PaperRule
 from raftkit.support.text import listed
 from raftkit.trace import Event, RpcSent
@@ -64,7 +64,8 @@ class Cause:
         name: The kind of cause. Failures are grouped by it.
         servers: The servers that it is about, the one to look at first; none if it is about all of them.
         text: Which server did what, and when.
-        advice: What to look at in the code; empty where the check that failed knows no less.
+        advice: What a value should have been, and what it was; empty if the trace shows no such value. It is never a
+            repair, and never a guess about code that the trace does not show.
         step: The wrong step, if a single event is one.
         proofs: The other events that the text rests on.
         absences: What the text says did not happen.
@@ -134,41 +135,26 @@ Finder = Callable[[FailureContext], Iterator[Cause]]
 
 
 class Suspect(NamedTuple):
-    """An event that may have led to a wrong step, with the bug that it would point to."""
+    """An event that may have led to a wrong step."""
 
     event: Event
     text: str
-    advice: str
 
 
 def with_suspects(
-    name: str,
-    step: Event,
-    text: str,
-    suspects: Sequence[Suspect],
-    advice: Iterable[str],
-    proofs: Sequence[Event],
+    name: str, step: Event, text: str, suspects: Iterable[Suspect], advice: str, proofs: Sequence[Event]
 ) -> Cause:
-    """Return the cause for a wrong step that several bugs can lead to. All are named, and none is preferred."""
+    """Return the cause for a wrong step that several events can have led to. All are named, and none is preferred."""
     server = server_of(step)
     assert server is not None
-    facts = "".join(
-        f". {each.text}" for each in sorted(suspects, key=lambda each: each.event.at_ns) if each.text
-    )
-    return Cause(
-        name,
-        (server,),
-        f"{who(step)}: {text}{facts}",
-        each_of(*(each.advice for each in suspects), *advice),
-        step,
-        [*proofs, *(each.event for each in suspects)],
-    )
+    suspects = sorted(suspects, key=lambda each: each.event.at_ns)
+    text = ". ".join([f"{who(step)}: {text}", *(each.text for each in suspects)])
+    return Cause(name, (server,), text, advice, step, [*proofs, *(each.event for each in suspects)])
 
 
-def each_of(*advice: str) -> str:
-    """Join the advice for all bugs that fit."""
-    distinct = list(dict.fromkeys(filter(None, advice)))
-    return "check each of these: " + "; ".join(distinct) if len(distinct) > 1 else "".join(distinct)
+def due(what: str, right: object, actual: object) -> str:
+    """``prev_log_term should have been 2, and was 1``."""
+    return f"{what} should have been {right}, and was {actual}"
 
 
 def listed_servers(servers: Iterable[int]) -> str:
@@ -179,6 +165,11 @@ def listed_servers(servers: Iterable[int]) -> str:
 def at(event: Event) -> str:
     """``t=1.250s``."""
     return f"t={seconds(event.at_ns)}"
+
+
+def in_ms(ns: float) -> str:
+    """``10 ms`` or ``0.3 ms``."""
+    return f"{ns / MS:,.0f} ms" if ns >= MS else f"{ns / MS:.2g} ms"
 
 
 def who(event: Event) -> str:

@@ -9,14 +9,8 @@ from dataclasses import replace
 from raftkit.model import Explanation, Failure, Remark, Result
 
 _PHRASES = {
-    "`voted_for is None`": "`votedFor == -1`",
-    ": `not voted_for` is also true for server 0": ": 0 is a vote for server 0",
-    "time.monotonic() counts in seconds": "time.Sleep(500) sleeps 500 ns, not ms",
-    "call notify": "call Signal or Broadcast",
     "no apply_ch.put": "no send on applyCh",
-    "put() has given it to the service": "the service has taken it",
     "call() returns None": "Call returns false",
-    "term and True": "term and true",
     "None": "-1",  # the only None that is left is the vote of a server that has not voted
 }
 _METHODS = re.compile(r"\b(start|snapshot|kill|call|get_state|read_index|change_members|get_members)\(\)")

@@ -15,7 +15,7 @@ class Verdict(StrEnum):
     PASSED = "passed"
     FAILED = "failed"  # a check or an oracle was broken: here is the evidence
     TIMED_OUT = "timed_out"  # a limit struck
-    DEADLOCKED = "deadlocked"  # threads wait for each other forever
+    DEADLOCKED = "deadlocked"  # threads wait forever for a lock, or for each other
     BUSY = "busy"  # code burned CPU without ever letting time pass
     CRASHED = "crashed"  # the implementation raised, or ended its process
     VACUOUS = "vacuous"  # nothing broke, but what the test is about never happened

@@ -1,20 +1,20 @@
-"""The rules that failures break, in our own words, and where to look first. Most are from the Raft paper."""
+"""The rules that failures break, in our own words. Most are from the Raft paper."""
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 
 @dataclass(frozen=True, slots=True)
 class PaperRule:
-    """A rule, and the usual bug behind a breach of it.
+    """A rule.
 
     Attributes:
         source: Section, figure, or the lab's page.
-        look: What to look at first.
+        look: What to look at, where the rule is raftkit's own and every breach has the same place.
     """
 
     source: str
     text: str
-    look: str
+    look: str = ""
 
 
 ELECTION = PaperRule(
@@ -23,17 +23,11 @@ ELECTION = PaperRule(
     "term, becomes a candidate, and asks all other servers for their votes. If a majority of all servers "
     "votes for it, it becomes the leader and sends heartbeats immediately. Timeouts are random, so that "
     "servers rarely become candidates at the same moment and split the votes.",
-    "Check the election timer. Each timeout must be random, and several times as long as the pause between "
-    "heartbeats. Only three things may restart the timer: a message from the leader of the current term, a "
-    "vote that you grant, and the start of an election.",
 )
 ONE_LEADER = PaperRule(
     "Raft §5.2, Figure 3 (Election Safety)",
     "A term has at most one leader: a candidate needs votes from a majority, and each server votes only once "
-    "in a term. Possible causes of two leaders: a server voted twice, a candidate counted votes from another term, "
-    "the majority was computed wrongly, or an old leader adopted a new term and stayed leader.",
-    "Check voted_for. Test it and set it under one lock, do not clear it when a message of the same term "
-    "arrives, and save it before the reply.",
+    "in a term.",
 )
 REPLICATION = PaperRule(
     "Raft §5.3",
@@ -41,70 +35,49 @@ REPLICATION = PaperRule(
     "acknowledged, even if there are no new commands. If the two logs differ before these entries, the "
     "follower refuses, and the leader goes back in its log until both logs match. When a majority of the "
     "servers has an entry, the leader commits it, and the next AppendEntries tells the followers.",
-    "Follow the command: was it sent, acknowledged, committed and applied? Look for the bug at the first "
-    "step that is missing.",
 )
 COMMIT = PaperRule(
     "Raft §5.3, §5.4.2, Figure 8",
     "A leader commits an entry when it knows that a majority of the servers has the entry. It counts servers "
     "only for entries of its own term. Even if an older entry is on a majority of the servers, a new leader "
     "whose last entry has a later term can overwrite it.",
-    "Check match_index. After a successful reply, it must be prev_log_index plus the number of entries. "
-    "Take both values from the request that this reply answers. Do not count entries that were sent later.",
 )
 STATE_MACHINE_SAFETY = PaperRule(
     "Raft §5.4.3, Figure 3 (State Machine Safety)",
     "After a server has applied an entry at an index, no server ever applies another entry at that index. If two "
-    "servers apply different entries, a later leader lacked a committed entry. Possible causes: a leader counted "
-    "wrongly "
-    "how many servers have the entry, a server voted for a candidate with an older log, a server lost an entry "
-    "that it had acknowledged, or a follower treated an entry as committed without comparing its log with the "
-    "leader's.",
-    "Look at the server that applied another entry: which message brought that entry, and why did the server "
-    "treat it as committed? Then look at the leader that sent it: did the leader's log have the entry that "
-    "other servers had applied?",
+    "servers apply different entries, a later leader lacked a committed entry.",
 )
 ORDER = PaperRule(
     "Raft §5.3, Figure 2 (rules for all servers)",
     "A server applies every index exactly once, in order, from last_applied + 1 to commit_index. After a "
     "restart, it begins after its snapshot, or at index 1 if it has no snapshot.",
-    "Check that only one thread applies entries, and that last_applied grows with each applied entry and "
-    "with each installed snapshot.",
 )
 PERSISTENCE = PaperRule(
     "Raft §5.1, Figure 2 (persistent state)",
     "A server saves current_term, voted_for and the log before it sends a reply that depends on them. Other "
     "servers have counted that vote or that entry, so a restart must not lose it.",
-    "Check the handler that sent the reply. Each time it changes current_term, voted_for or the log, it must "
-    "save before it returns.",
 )
 SNAPSHOT = PaperRule(
     "Raft §7, Figure 13",
     "A snapshot replaces the log up to its last included index. A server ignores a snapshot that is older "
     "than what its service has applied. It saves the snapshot and the shorter log in one step, and never "
     "changes the snapshot's bytes.",
-    "Check that the index, the term and the bytes of a snapshot are saved together, and that all three "
-    "belong to the same snapshot.",
 )
 SERVICE_SNAPSHOT = PaperRule(
     "Raft §7",
     "When the saved Raft state nears its limit, the service gives its Raft a snapshot, with the index of the last "
     "command that it has executed. The snapshot holds the keys, and what is needed to recognise repeated requests.",
-    "Find where the service compares the size of the Raft state with the limit, and what it puts into a snapshot.",
 )
 LOCKS = PaperRule(
     "the lab's advice on locking",
     "While a thread holds a lock, it must not wait for anything that may need this lock: no RPC, and "
     "no apply_ch.put. If two threads need the same two locks, both must take them in the same order.",
-    "Read the stacks: each thread waits for something that the next one holds. Release the lock before you "
-    "wait.",
 )
 
 RELEASE = PaperRule(
     "Python",
     "A lock stays locked until release() is called, even if the thread that took it has ended. A return or an "
     "exception between acquire() and release() leaves it locked forever.",
-    "",
 )
 
 TERMS = PaperRule(
@@ -112,7 +85,6 @@ TERMS = PaperRule(
     "Each request and each reply carries its sender's own current_term. A server that sees a later term "
     "adopts that term and becomes a follower. It refuses a request with an earlier term, and sends "
     "its own term in the reply.",
-    "",
 )
 
 AFTER_A_SNAPSHOT = PaperRule(
@@ -120,7 +92,6 @@ AFTER_A_SNAPSHOT = PaperRule(
     "If a follower needs entries that the leader has deleted, the leader sends its snapshot. Then the "
     "follower has everything up to last_included_index, and the leader continues with the entry after that "
     "index.",
-    "",
 )
 
 CONFLICT = PaperRule(
@@ -128,14 +99,12 @@ CONFLICT = PaperRule(
     "A follower compares each entry of the message with its own log. If its log has an entry of another term "
     "at that index, it deletes this entry and all entries after it. Then it appends the entries of the "
     "message that it does not have yet.",
-    "",
 )
 
 GO_BACK = PaperRule(
     "Raft §5.3, Figure 2",
     "If a follower refuses entries, the leader goes back in its log and tries again, until both logs match. "
     "The refusal may say how far to go back. Only a successful reply proves how far both logs match.",
-    "",
 )
 
 OUTSIDE = PaperRule(
@@ -150,13 +119,10 @@ PACE = PaperRule(
     "the lab's page",
     "A leader sends at most ten heartbeats a second. It sends each entry only once to a follower that "
     "answers. Each loop waits between its rounds.",
-    "Find out what triggers each message: a timer, a new entry, or a reply. Does your code call again "
-    "immediately after a failed call?",
 )
 CODE = PaperRule(
     "Python",
     "An exception that is not caught ends its thread. After that, no other thread does its work.",
-    "In the traceback, look at the last line from your own file.",
 )
 
 PROTOCOL = PaperRule(
@@ -170,8 +136,6 @@ LIMITS = PaperRule(
     "the lab's page",
     "A test may take 120 s, and all tests together may take 600 s. A correct implementation needs much less: "
     "an election takes one or two seconds, agreement takes milliseconds, and snapshots keep logs small.",
-    "Find out what was not finished when the limit was reached: a call that never returns, an election that "
-    "never ends, or work that grows with every round.",
 )
 
 STEP_DOWN = PaperRule(
@@ -179,15 +143,12 @@ STEP_DOWN = PaperRule(
     "If a majority of the servers run and can reach each other, they elect a leader and commit, even if all "
     "other links are cut. A leader steps down if it gets no answers from a majority during an election "
     "timeout.",
-    "Check whether the old leader notices that a majority no longer answers. Servers may refuse votes while "
-    "they still get messages from a leader. Then no other server can win until the old leader steps down.",
 )
 
 ONE_CHANGE = PaperRule(
     "thesis §4.1, §4.3",
     "Each majority before a change of members must overlap each majority after it. So a leader adds or removes one "
     "voter, or goes through a joint configuration. It begins no change until the previous one is committed.",
-    "Check what change_members() tests before it appends the entry.",
 )
 
 COMMIT_BEFORE_CHANGE = PaperRule(
@@ -195,7 +156,6 @@ COMMIT_BEFORE_CHANGE = PaperRule(
     "A leader changes a voter only after it has committed an entry of its own term. Until then, a change of an "
     "earlier leader may be in another server's log. The two new configurations can have majorities that do not "
     "overlap, and one leader overwrites what the other has committed.",
-    "Check what change_members() tests before it appends the entry.",
 )
 
 MEMBERS_FROM_LOG = PaperRule(
@@ -203,7 +163,6 @@ MEMBERS_FROM_LOG = PaperRule(
     "A server uses the last configuration in its log, or the last that it has applied if its Raft declares so. If "
     "that entry is deleted, the server goes back to the one before. A snapshot has the last configuration at or "
     "before its index.",
-    "Check each place that changes the log: a truncation, a snapshot, and a restart.",
 )
 
 MAJORITY_OF_MEMBERS = PaperRule(
@@ -211,7 +170,6 @@ MAJORITY_OF_MEMBERS = PaperRule(
     "Elections and commits need a majority of the voters in the configuration of the candidate or leader. A joint "
     "configuration needs a majority of the old voters and one of the new. Learners do not count, and a server "
     "counts itself only if it is a voter.",
-    "Check each place that counts votes or acknowledgements.",
 )
 
 AVAILABLE_MEMBERS = PaperRule(
@@ -219,7 +177,6 @@ AVAILABLE_MEMBERS = PaperRule(
     "A group makes progress while majorities of its old and its new configuration reach each other. For that, a "
     "server answers requests whatever its own configuration says. A removed server still becomes a candidate until "
     "it knows that its removal is committed. A server that hears a leader ignores requests for votes.",
-    "Check where a server looks at its configuration before it votes or becomes a candidate.",
 )
 
 LOG_MATCHING = PaperRule(
@@ -227,8 +184,6 @@ LOG_MATCHING = PaperRule(
     "A leader creates only one entry at each index in its term, and a follower accepts entries only if both "
     "logs match before them. So if two logs have the same term at an index, they have the same entries up to "
     "that index.",
-    "Check how a follower compares prev_log_term. The follower must delete a conflicting entry together with "
-    "all entries after it.",
 )
 
 MAJORITY_OF_VOTES = PaperRule(
@@ -236,66 +191,52 @@ MAJORITY_OF_VOTES = PaperRule(
     "A candidate becomes leader when a majority of all servers has voted for it in its current term. "
     "Replies can be late. A vote from an earlier election of the same candidate does not count. If the "
     "candidate counts it, a term can have two leaders.",
-    "Check the place where a vote is counted. The server must still be a candidate, and must still be in "
-    "the term in which it asked for the vote.",
 )
 CATCH_UP = PaperRule(
     "Raft §5.3, §7",
     "A leader keeps sending to a follower that does not answer. It goes back in its log until both logs "
     "match. If it has deleted the entries that the follower needs, it sends its snapshot. Then the follower "
     "gets everything that it lacks, and the next message says what is committed.",
-    "Look at what is sent to that server, and at its answers. next_index must decrease until both logs match, and "
-    "then increase again.",
 )
-COMMIT_OWN_TERM = replace(
-    COMMIT,
-    look="Check the place where a leader raises commit_index. It must test that a majority "
-    "has the entry at that index, and that the term of this entry is current_term.",
+COMMIT_OWN_TERM = PaperRule(
+    "Raft §5.4.2, Figure 8",
+    "A leader commits by counting servers only for entries of its own term. Even if an older entry is on a majority "
+    "of the servers, a new leader whose last entry has a later term can overwrite it.",
 )
 FOLLOWER_COMMIT = PaperRule(
     "Raft §5.3, Figure 2 (AppendEntries, rule 5)",
     "A follower's commit_index is the smaller of two numbers: leader_commit, and the index of the last "
     "entry in the message (prev_log_index if the message has no entries). commit_index never gets "
     "smaller. After a restart, a server knows only that the entries in its snapshot are committed.",
-    "Check the place where a follower sets commit_index. Use min() of these two numbers, and not the "
-    "length of the log.",
 )
 READ_INDEX = PaperRule(
     "thesis §6.4",
     "For a read that bypasses the log, a leader first waits until it has committed an entry of its own term. Then it "
     "notes its commit index, and waits until a majority has answered heartbeats that it sent after the read arrived. "
     "The service reads when it has applied that index. A follower may ask the leader for the index.",
-    "Follow the read through these steps.",
 )
 LEASE = PaperRule(
     "thesis §6.4.1",
     "A leader with a lease reads without a round of heartbeats. The lease begins when it sends heartbeats that a "
     "majority answers. It must end before any of these servers may vote again, even if clocks drift by the declared "
     "bound. A leader gives up its lease before it transfers its leadership.",
-    "Compare the end of the lease with the first moment at which another server can win an election.",
 )
 LINEARIZABILITY = PaperRule(
     "Raft §8",
     "To its clients, a replicated service looks like one machine that does each operation exactly once, "
     "at one moment between the call and the answer of that operation. Raft gives every server the same "
     "commands in the same order, so each operation sees the results of all earlier ones.",
-    "Find the commands of the operations that are shown. At which index was each command applied, on "
-    "which servers, and in which term was that entry committed?",
 )
 SERVICE_DUTIES = PaperRule(
     "Raft §5.3, §7",
     "Raft keeps its rules only if the service leaves its log and its saved state alone. A command belongs to the "
     "log once it is started, and a snapshot covers only commands that the service has applied.",
-    "check that the service never changes a command after start() or after it was applied, never saves through the "
-    "persister, and gives snapshot() the last index that it has applied",
 )
 ANSWERS = PaperRule(
     "Raft §8, §5.4",
     "If a majority of the servers run and can reach each other, they elect a leader, and requests of "
     "clients are committed, applied and answered. A service that never answers makes no "
     "mistakes, but it does not work. So a run without any answer does not pass.",
-    "Follow one operation: did start() accept its command, was it committed, and was it applied? If the "
-    "test never leaves a majority connected for long enough, change the test.",
 )
 BOUNDED_SEARCH = PaperRule(
     "raftkit docs linearizability",
@@ -309,46 +250,35 @@ ONE_VOTE = PaperRule(
     "Raft §5.1, §5.2, Figure 2",
     "A server votes for at most one candidate in a term. It keeps this vote until the term changes, even "
     "if it restarts. If a server votes twice, a term can have two leaders.",
-    "Check each place where voted_for is set, compared, saved or read back.",
 )
 UP_TO_DATE = PaperRule(
     "Raft §5.4.1, Figure 2 (RequestVote, rule 2)",
     "A server refuses its vote if its own log is more up-to-date than the candidate's. The log whose last "
     "entry has the later term is more up-to-date. If the terms are equal, the longer log is. Without this "
     "rule, a new leader may lack committed entries, and overwrite them.",
-    "Check that each path which grants a vote compares both logs. Then check that the log keeps all entries "
-    "that the server has acknowledged.",
 )
 SAVED_TERM = PaperRule(
     "Raft §5.1, Figure 2 (persistent state)",
     "current_term never gets smaller, not even after a restart. So a server saves current_term at each "
     "change, before it answers. A server that forgets a term may follow an old leader, and may vote "
     "twice in a term.",
-    "Check every place where current_term grows: in a handler, after a reply with a higher term, and when "
-    "an election starts.",
 )
 GROWING_TERM = PaperRule(
     "Raft §5.1, Figure 2 (persistent state, rules for all servers)",
     "Each server keeps the latest term that it has seen, even if it restarts. It adopts each later term "
     "that it sees, and refuses messages of an earlier term. A server that goes back to an earlier term "
     "follows old leaders, and may vote twice in a term.",
-    "Check every assignment to current_term. The value must never get smaller, each change must be "
-    "saved, and a restart must read the value back.",
 )
 KEPT_ENTRIES = PaperRule(
     "Raft §5.3, Figure 2 (AppendEntries, rule 3), Figure 13 (rule 6)",
     "A follower deletes an entry only if the leader has an entry of another term at that index. A "
     "snapshot replaces the log only up to its last included index. The leader counts acknowledged "
     "entries towards a majority. So if a follower loses such an entry, a committed entry may be lost.",
-    "Check every place where the log is cut or replaced: InstallSnapshot, and AppendEntries messages "
-    "that arrive late or twice.",
 )
 FREED_ENTRIES = PaperRule(
     "the lab's page (2D), Raft §7",
     "A snapshot replaces the entries that it contains, on disk and in memory. The memory of an entry is "
     "freed only when no object refers to the entry any more.",
-    "Look for objects that still refer to old entries: an old log, slices and views of it, queues, and "
-    "data for debugging.",
 )
 SUITE_CHECK = PaperRule(
     "the suite",
@@ -361,14 +291,11 @@ MUST_HAPPEN = PaperRule(
     "raftkit docs steps, must_happen",
     "A test passes only if no check failed and the situation that the test needs has really happened. For "
     "example, a test of crashes proves nothing if no server crashed.",
-    "Find out why the situation did not happen: does the implementation avoid it, or do its messages not "
-    "show it?",
 )
 CONTRACT = PaperRule(
     "raftkit docs contract",
     "start() returns the index, the term, and whether the server leads. get_state() returns the term, "
     "and whether the server leads. Both return immediately.",
-    "Check every return statement of the method.",
 )
 SHARED_VARIABLES = PaperRule(
     "raftkit docs race",
@@ -381,7 +308,6 @@ RUNNING_PROCESS = PaperRule(
     "raftkit docs contract",
     "A server runs until kill() is called. os._exit, a signal or a crash in a C module ends the process, "
     "and all threads with it.",
-    "Look at the last call in the stack, and at the C module that it uses.",
 )
 PEERS_AND_PERSISTER = PaperRule(
     "raftkit docs contract",
@@ -397,5 +323,4 @@ GO_EXIT = PaperRule(
 GO_CODE = PaperRule(
     "Go",
     "A panic that is not recovered ends the whole process, and all goroutines of the server with it.",
-    "In the goroutine's stack, look at the first line from your own file.",
 )

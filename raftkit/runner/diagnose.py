@@ -6,6 +6,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from raftkit.cluster.raft_group import RaftGroup
+from raftkit.contract.languages import Ability
 from raftkit.errors import RunFailed
 from raftkit.explain.failure import from_trace, lacks_candidates
 from raftkit.model import (
@@ -201,7 +202,8 @@ class Diagnosis:
         alive = [server for server in range(self._test.servers) if self._cluster.is_alive(server)]
         if gone or stuck:
             return with_threads(failure, gone + stuck)
-        return with_idle_threads(failure, threads, alive, now_ns)
+        knows_timers = Ability.INLINE in self._request.location.language.can
+        return with_idle_threads(failure, threads, alive, now_ns, knows_timers=knows_timers)
 
 
 def only_if_unsafe(verdict: Verdict, failure: Failure) -> tuple[Verdict, Failure]:

@@ -19,6 +19,11 @@ from raftkit.worlds import GrownList, StuckThread
 
 MOST_THREADS = 20
 """Threads that are shown; what goes wrong once goes wrong again and again."""
+MOST_NAMED = 3
+"""Threads that are named in a sentence."""
+NO_CIRCLE = "no circle"
+_IN_A_CIRCLE = "threads of server {} wait for each other forever"
+_NOT_RELEASED = "threads of server {} wait forever for a lock that is not released"
 
 
 _ABOUT_A_POINT = (
@@ -155,7 +160,7 @@ def out_of_memory(limit_bytes: int, where: FailureLocation) -> Failure:
 
 
 def deadlock(chain: Sequence[StuckThread]) -> Failure:
-    """Threads that wait for each other, the first for the second and so on; the last may wait for itself."""
+    """Threads that wait forever, the first for the second and so on; the last may wait for itself."""
     if len(chain) > 1 and chain[-1].has_ended:
         return _never_released(chain[-1], chain[:-1])
     if len(chain) > 1 and chain[-1] == chain[-2]:
@@ -166,16 +171,27 @@ def deadlock(chain: Sequence[StuckThread]) -> Failure:
         return _sends_during_snapshot(chain[0], chain)
     first = chain[0]
     is_circle = chain[-1] in chain[:-1]
-    waits = [f"{one.name!r} waits for {other.name!r}" for one, other in pairwise(chain) if is_circle]
+    waits = ", ".join(f"{one.name!r} waits for {other.name!r}" for one, other in pairwise(chain))
+    asked = ", ".join(
+        list(dict.fromkeys(repr(each.name) for each in chain if each.asked_ns >= 0))[:MOST_NAMED]
+    )
     failure = Failure(
         kind="Deadlock",
-        summary=f"threads of server {first.server} wait for each other forever",
+        summary=(_IN_A_CIRCLE if is_circle else _NOT_RELEASED).format(first.server),
+        variant="" if is_circle else NO_CIRCLE,
         expected="a thread releases each lock that it takes, and holds no lock while it waits for another lock",
-        observed=", ".join(waits or [f"{thread.name!r} waits" for thread in chain]),
-        advice="take locks in the same order everywhere, and release them before you wait for something else",
+        observed=waits
+        if is_circle
+        else f"waiting threads: {len(set(chain))}" + (asked and f", among them {asked}"),
         servers=(first.server,),
     )
     return with_threads(failure, dict.fromkeys(chain))
+
+
+def traced_reason(failure: Failure) -> str:
+    """Return the reason with which a trace ends. A seed's trace never changes, so it keeps an earlier wording."""
+    is_reworded = (failure.kind, failure.variant) == ("Deadlock", NO_CIRCLE)
+    return f"{failure.kind}: {_IN_A_CIRCLE.format(failure.servers[0]) if is_reworded else failure.summary}"
 
 
 def deadlock_with_service(chain: Sequence[StuckThread]) -> Failure:
@@ -201,7 +217,7 @@ def _never_released(ended: StuckThread, behind: Sequence[StuckThread]) -> Failur
         summary=f"server {ended.server} took a lock{place} and never released it",
         expected="a thread releases each lock that it takes, even if a function returns early or raises an exception",
         observed=f"{ended.name!r} has ended and still holds the lock; {behind[-1].name!r} waits for this lock",
-        advice="find a return or an exception before release(), or write `with lock:`, which always releases it",
+        advice=f"when {ended.name!r} ended, the lock should have been free, and was held",
         servers=(ended.server,),
         evidence=Evidence(lock_left_ns=ended.ended_ns) if ended.ended_ns >= 0 else None,
     )
@@ -215,7 +231,7 @@ def _held_over_put(thread: StuckThread, chain: Sequence[StuckThread]) -> Failure
         summary=f"server {thread.server} holds a lock while it waits in apply_ch.put()",
         expected="no lock is held during put: the service may call snapshot() before it takes the next message",
         observed="the service is in snapshot(), which waits for that lock",
-        advice="collect the messages under the lock, release the lock, and then call put",
+        advice="during apply_ch.put, the lock should have been free, and was held",
         servers=(thread.server,),
     )
     return with_threads(failure, dict.fromkeys([thread, *chain]))
@@ -231,7 +247,6 @@ def _sends_during_snapshot(sender: StuckThread, chain: Sequence[StuckThread]) ->
         "message",
         observed=f"{sender.name!r} waits until the service takes its message, the service waits for Snapshot, and "
         "Snapshot waits for a lock",
-        advice="collect the messages under the lock, release the lock, and then send them",
         servers=(sender.server,),
     )
     return with_threads(failure, dict.fromkeys(chain))
@@ -252,7 +267,7 @@ def _taken_twice(thread: StuckThread, behind: Sequence[StuckThread]) -> Failure:
         + (f"; also waiting for {thread.name!r}: {waiting}" if waiting else ""),
         advice=f"{called[1]}(...) is called, and not passed to the thread: write target={called[1]}, args=(...)"
         if (called := _CALLED_TARGET.search(thread.stack))
-        else "do not take the lock again in a function that runs while the lock is held, or use a threading.RLock",
+        else "at this line, the lock should have been free, and was held by the same thread",
         servers=(thread.server,),
     )
     return with_threads(failure, dict.fromkeys([thread, *behind]))

@@ -20,11 +20,19 @@ WITH_SERVER_NS = 100 * MS
 
 
 def with_idle_threads(
-    failure: Failure, threads: Sequence[StuckThread], alive: Sequence[int], now_ns: int
+    failure: Failure,
+    threads: Sequence[StuckThread],
+    alive: Sequence[int],
+    now_ns: int,
+    *,
+    knows_timers: bool = True,
 ) -> Failure:
-    """Add to a failure that all threads sleep on, and that threads of one server have ended, where that is so."""
+    """Add to a failure that all threads sleep on, and that threads of one server have ended, where that is so.
+
+    Only a world that ``knows_timers`` says when threads wake up. Go's stacks do not show it.
+    """
     lines, idle = [], None
-    if (first := _first_to_wake(threads, alive, now_ns)) is not None:
+    if knows_timers and (first := _first_to_wake(threads, alive, now_ns)) is not None:
         failure = with_threads(failure, first)
         lines.append(failure.details or "no thread of a server sleeps or waits with a timeout")
         idle = IdleServers(min((thread.wakes_ns for thread in first), default=None))

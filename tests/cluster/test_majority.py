@@ -87,4 +87,3 @@ def test_elections_without_end_are_no_progress(make_lab):
     with pytest.raises(RunFailed, match="have no leader") as caught:
         elect(make_lab(5), rounds=90)
     assert "within 60.000s" in caught.value.failure.expected
-    assert "election timeout" in caught.value.failure.advice

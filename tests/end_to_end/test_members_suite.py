@@ -151,6 +151,15 @@ IGNORES_LATER_CHANGES = """
 """
 
 
+SPARE_NEVER_STANDS = """
+    def _on_timeout(self):
+        if self._me < 3:
+            super()._on_timeout()
+        else:
+            self._postpone_election()
+"""
+
+
 def cause_of(result: Result) -> str:
     assert result.failure is not None
     assert result.failure.explanation is not None
@@ -168,6 +177,13 @@ def test_a_majority_that_is_not_counted_is_the_cause(
 ) -> None:
     result = run(changed(tmp_path, design, methods), f"Test{test}Members", tmp_path / "trace.jsonl")
     assert cause_of(result) == "majority_not_counted"
+
+
+@pytest.mark.slow
+def test_a_new_voter_that_never_stands_is_named_and_not_a_removed_server(tmp_path: Path) -> None:
+    design = changed(tmp_path, DESIGNS[0], SPARE_NEVER_STANDS)
+    told = run(design, "TestGrowAndShrinkMembers", tmp_path / "trace.jsonl").failure.explanation
+    assert (told.cause, told.servers) == ("voter_does_not_stand", (3,))
 
 
 @pytest.mark.slow

@@ -6,16 +6,18 @@ import pytest
 from telling import MUTANTS, told
 
 from raftkit.explain.failure import from_trace
+from raftkit.explain.from_trace.threads import misuse
+from raftkit.explain.history import RunHistory
 from raftkit.model import MS, Failure
 from raftkit.model.evidence import Evidence
-from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import short_report
 from raftkit.trace import (
     Applied,
     Event,
     Persisted,
+    Raised,
     RpcAnswered,
     RpcDelivered,
+    RpcFailed,
     RpcReplied,
     RpcSent,
     Started,
@@ -58,11 +60,8 @@ def explained(
 def test_a_log_that_was_not_kept_is_no_matter_of_votes(tmp_path: Path) -> None:
     """The check is about a leader that lacks an entry; it lacks it since a restart."""
     result = told(tmp_path, MUTANTS / "forgets_its_log.py", "TestPersist12C").result
-    lines = short_report(ReportedResult(result=result, repeat="…"), None)
-    assert lines[-2:] == [
-        "  try     save the log, current_term and voted_for, and read back all three",
-        "  repeat  …",
-    ]
+    assert "It restarted at" in result.failure.explanation.broken_by
+    assert result.failure.advice.startswith("last_log_index should have been at least ")
 
 
 def test_a_heartbeat_vouches_for_what_came_before_it() -> None:
@@ -123,3 +122,19 @@ def test_a_command_that_was_never_committed_is_not_called_lost(is_applied: bool)
     told = 'no server ever applied "x"'
     assert explained.explanation.broken_by == ("" if is_applied else told)
     assert (explained.advice == "save") is is_applied
+
+
+@pytest.mark.parametrize(
+    "kind", ["NoLeader", "ElectionSafetyViolated", "AgreementFailed", "IndexError", "Panic"]
+)
+def test_without_a_cause_there_is_no_advice(kind: str) -> None:
+    failure = from_trace(Failure(kind=kind, summary="index out of range", term=1), [BEGAN])
+    assert (failure.explanation.cause, failure.advice, failure.explanation.look) == ("", "", "")
+
+
+@pytest.mark.parametrize(("failed_ms", "is_told"), [(9, True), (2, False)])
+def test_a_none_is_blamed_on_a_call_only_if_one_has_just_failed(failed_ms: int, is_told: bool) -> None:
+    raised = Raised(9 * MS, 0, "AttributeError", "")
+    history = RunHistory([BEGAN, RpcFailed(failed_ms * MS, 1, 0, 2, "request_vote", "lost"), raised])
+    failure = Failure(kind="AttributeError", summary="'NoneType' object has no attribute 'term'")
+    assert misuse(failure, history, raised).endswith("for the request to S2") is is_told

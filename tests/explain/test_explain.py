@@ -84,12 +84,12 @@ def test_an_entry_is_named_where_the_trace_shows_it(index, expected):
     "kind", [*(kind for kind, row in KINDS.items() if row.rule is not CODE), "ZeroDivisionError"]
 )
 def test_every_kind_has_a_rule(kind):
-    """Where it stands, what it says, where to look; an unknown kind is an exception of the implementation's own."""
+    """Where it stands, and what it says; an unknown kind is an exception of the implementation's own."""
     failure = from_trace(Failure(kind=kind, summary="", servers=(1,), term=2, index=3), [BEGAN])
     explanation = failure.explanation
     assert explanation.source
     assert explanation.rule.endswith(".")
-    assert bool(explanation.look) != bool(failure.advice)  # one place to look at, not two
+    assert not (explanation.look and failure.advice)  # never two places to look at
     assert (explanation.source == CODE.source) == (kind == "ZeroDivisionError")
 
 
@@ -97,14 +97,6 @@ def test_a_refused_call_is_not_explained_as_an_exception():
     """It ends the run even where the implementation catches it."""
     assert "persister" in told_of(Failure(kind="OutsideWorld", summary="")).rule
     assert "exception" in told_of(Failure(kind="ValueError", summary="")).rule
-
-
-def test_a_term_that_was_not_tested_is_no_matter_of_match_index():
-    """The majority was there; the hint says what the advice does."""
-    look = told_of(Failure(kind="CommittedOldTerm", summary="the leader of term 2 commits index 1")).look
-    assert "current_term" in look
-    assert "match_index" not in look
-    assert "match_index" in told_of(Failure(kind="CommittedWithoutMajority", summary="index 1")).look
 
 
 @pytest.mark.parametrize("kind", ["ProtocolBroken", "ProcessDisturbed"])
@@ -115,12 +107,8 @@ def test_who_meddles_with_the_process_is_told_about_the_process(kind):
     assert "descriptors" in explanation.look
 
 
-@pytest.mark.parametrize(
-    ("kind", "look"), [("NothingAnswered", "change the test"), ("LinearizabilityUnknown", "fewer clients")]
-)
-def test_what_says_nothing_about_the_answers_is_no_exception_of_the_authors(kind, look):
-    """Neither blames code; each names what in the test may be the reason."""
+@pytest.mark.parametrize("kind", ["NothingAnswered", "LinearizabilityUnknown"])
+def test_what_says_nothing_about_the_answers_is_no_exception_of_the_authors(kind):
+    """Neither blames code."""
     explanation = told_of(Failure(kind=kind, summary="operations of server 1's clients"))
     assert explanation.source != CODE.source
-    assert "traceback" not in explanation.look
-    assert look in explanation.look

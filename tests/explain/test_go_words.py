@@ -36,7 +36,8 @@ STAYS = (
 
 def sentences() -> Iterator[tuple[str, str]]:
     """All texts in the rooms that say what is wrong, with the file of each."""
-    for files in ("paper_rules", "report/explain/**/*", "oracles/**/*", "cluster/**/*", "runner/**/*"):
+    explain = ("explain/from_trace/*", "explain/service/*", "explain/moments/*")
+    for files in ("model/paper_rules", *explain, "oracles/**/*", "cluster/**/*", "runner/**/*"):
         for path in sorted(ROOT.glob(f"{files}.py")):
             file = path.relative_to(ROOT).as_posix()
             nodes = [] if file in ONLY_PYTHON else [*ast.walk(ast.parse(path.read_text()))]
@@ -60,11 +61,7 @@ def test_no_sentence_keeps_a_word_of_python() -> None:
 @pytest.mark.parametrize(
     ("python", "go"),
     [
-        pytest.param(
-            "test `voted_for is None` before each vote: `not voted_for` is also true for server 0",
-            "test `votedFor == -1` before each vote: 0 is a vote for server 0",
-            id="nobody",
-        ),
+        pytest.param("voted_for was None", "votedFor was -1", id="nobody"),
         pytest.param("a thread waits for start()", "a goroutine waits for Start()", id="thread-and-method"),
         pytest.param("save the log and current_term", "save the log and currentTerm", id="field"),
         pytest.param(

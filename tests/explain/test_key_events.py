@@ -48,11 +48,11 @@ def test_an_election_that_nobody_wins_is_told_by_its_last_requests(tmp_path: Pat
 
 
 def test_what_a_follower_refuses_is_shown(tmp_path: Path) -> None:
-    """The message that its leader sends again and again, though no single step is the wrong one."""
+    """The message that its leader sends again and again, and the refusal that it ignores."""
     result = told(tmp_path, MUTANTS / "next_index_only_grows.py", "TestFailAgree2B")
     explanation = result.result.failure.explanation  # type: ignore[union-attr]
     assert explanation is not None
-    assert explanation.cause_line == 0
+    assert explanation.cause_line in explanation.key_lines
     key = [json.loads(result.lines[line - 1]) for line in explanation.key_lines]
     refused = next(
         event for event in key if event["event"] == "rpc_replied" and not event["reply"]["success"]

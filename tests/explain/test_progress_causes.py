@@ -5,7 +5,7 @@ from stories import Story, replicated
 
 from raftkit.model import SECOND
 from raftkit.model.evidence import EndedThreads, Evidence, IdleServers
-from raftkit.trace import Started
+from raftkit.trace import RpcAnswered, RpcReplied, Started
 
 # -- Elections
 
@@ -14,7 +14,7 @@ def test_no_candidate_is_claimed_only_if_all_requests_can_be_read() -> None:
     story = Story().wait(5000).in_term(0, 0)
     told = story.cause("NoLeader")
     assert (told.cause, told.servers) == ("no_candidate", ())
-    assert "exception" in story.explained("NoLeader").advice
+    assert story.explained("NoLeader").advice.endswith("about 1 s at most, and was 5.004s")
     assert (
         "sleep until t=500"
         in story.cause("NoLeader", evidence=Evidence(idle_servers=IdleServers(500 * SECOND))).broken_by
@@ -25,8 +25,7 @@ def test_no_candidate_is_claimed_only_if_all_requests_can_be_read() -> None:
 
 def test_a_candidate_that_has_asked_only_one_server_is_named() -> None:
     failure = Story().ask(1, 0, 4).wait(6000).in_term(1, 4).explained("NoLeader")
-    assert failure.explanation.broken_by.endswith("In term 4, S1 had asked only S0")
-    assert "in its own thread" in failure.advice
+    assert failure.explanation.broken_by.endswith("In term 4, S1 had asked only S0, and got no answer")
 
 
 @pytest.mark.parametrize(("wait_ms", "name"), [(500, "winner_does_not_lead"), (0, "")])
@@ -118,13 +117,37 @@ def test_a_check_of_terms_is_about_the_first_candidate_after_them(gap_ms: int, n
     assert story.cause("CheckFailed", evidence=Evidence(compared_terms=(2, 1))).cause == name
 
 
+def standing(every_ms: int, **reply: object) -> Story:
+    story = Story()
+    for term in range(1, 6):
+        story.wait(every_ms).ask(0, 1, term, **reply)
+    return story
+
+
+@pytest.mark.parametrize("kind", ["NoLeader", "AgreementFailed", "TermsDiffer", "TooManyRPCs"])
+def test_a_short_timeout_is_measured(kind: str) -> None:
+    story = standing(6, vote_granted="?")  # the four events of a call take 4 ms
+    failure = story.explained(kind)
+    told = failure.explanation
+    assert (told.cause, told.servers) == ("short_timeout", (0,))
+    assert "it stood again after 10 ms, in term 2" in told.broken_by
+    assert story.events[told.cause_line - 1].args["term"] == 2
+    assert failure.advice.endswith("and was 10 ms")
+
+
+def test_a_timeout_is_not_short_if_it_is_usual_or_nobody_hears_the_candidate() -> None:
+    long_ago = standing(6, vote_granted="?").wait(11_000).in_term(0, 5)
+    for story in (standing(150, vote_granted="?"), standing(6), long_ago):
+        assert story.cause("NoLeader").cause != "short_timeout"
+
+
 def test_a_leader_is_called_silent_only_if_it_was_running_and_sent_nothing() -> None:
     def led() -> Story:
         return heartbeats(Story(), 1).wait(700)
 
     failure = led().ask(1, 2, 2).explained("NotCommitted")
     assert (failure.explanation.cause, failure.explanation.servers) == ("silent_leader", (0, 1))
-    assert "heartbeat every 0.1 s" in failure.advice
+    assert "should have been about 100 ms, and was over 702 ms" in failure.advice
     lost = led()
     lost.send_append(0, 1, 1, (0, 0), ())
     for story in (lost, led().crash(0), led().in_term(0, 1)):
@@ -211,27 +234,38 @@ def refusing(story: Story, prev: tuple[int, int], count: int = 5) -> Story:
     return story
 
 
-def test_a_repeated_refusal_is_shown_with_both_sides_that_can_end_it() -> None:
+def test_a_repeated_refusal_is_shown_with_the_value_that_keeps_it_going() -> None:
     failure = refusing(Story(), (8, 1)).explained("NotCaughtUp")
     assert failure.explanation.broken_by.endswith(
         "S0 has sent S1 the same again: AppendEntries with prev_log_index 8 (refused with conflict_index=9) 5 times"
     )
-    assert "the leader must change next_index" in failure.advice
-    assert "conflict_index must lead to another request" in failure.advice
+    assert failure.advice == "conflict_index should have been at most 8, and was 9"
     assert refusing(Story(), (8, 1), 2).cause("NotCaughtUp").cause == ""
     assert refusing(Story(), (8, 1)).append(0, 1, 1, (0, 0), [(1, 11)]).cause("NotCaughtUp").cause == ""
+
+
+@pytest.mark.parametrize(
+    ("prev", "reply", "step", "server"),
+    [(8, {"conflict_index": 9}, RpcReplied, 1), (-1, {}, RpcReplied, 1), (8, {"conflict_index": 3}, RpcAnswered, 0), (8, {}, RpcAnswered, 0)],
+    ids=["useless-hint", "first-entry", "ignored-hint", "no-hint"],
+)  # fmt: skip
+def test_the_step_of_an_endless_refusal_is_on_the_side_that_can_end_it(prev, reply, step, server) -> None:
+    story = Story()
+    for _ in range(5):
+        story.wait(100).refuse(0, 1, 1, (prev, 1), **reply)
+    told = story.cause("NotCaughtUp")
+    assert (type(story.events[told.cause_line - 1]), told.servers[0]) == (step, server)
 
 
 def test_a_refusal_below_the_followers_snapshot_is_not_blamed_on_its_restart() -> None:
     failure = refusing(replicated().compacts(1, 9).restart(1), (2, 1)).explained("NotCaughtUp")
     assert failure.explanation.broken_by.endswith("S1 has a snapshot up to index 9")
-    assert "past that snapshot" in failure.advice
 
 
 def test_a_leader_that_repeats_less_than_was_acknowledged_must_go_forward() -> None:
     story = refusing(Story().append(0, 1, 1, (7, 1)).append(0, 2, 1), (3, 0))
     story.send(0, 1, "append_entries", term=1)
-    assert "must not fall below match_index + 1" in story.explained("RpcFlood").advice
+    assert story.explained("RpcFlood").advice == "prev_log_index should have been at least 7, and was 3"
 
 
 def test_a_repeated_exchange_that_contradicts_a_log_names_that_side() -> None:

@@ -29,10 +29,10 @@ def test_a_term_that_went_back_has_all_that_could_have_lowered_it() -> None:
     )
     story = Story().in_term(1, 3).restart(1)
     story.deliver(story.send(0, 1, "install_snapshot", term=3, last_included_index=9, last_included_term=1))
-    advice = story.in_term(1, 1).explained("TermWentBack", servers=(1,)).advice
-    assert advice.startswith("check each of these: ")
-    assert "after a restart" in advice
-    assert "last_included_term" in advice
+    failure = story.in_term(1, 1).explained("TermWentBack", servers=(1,))
+    assert "It restarted" in failure.explanation.broken_by
+    assert "a snapshot whose last entry has term 1" in failure.explanation.broken_by
+    assert failure.advice == "current_term should have been at least 3, and was 1"
 
 
 def test_a_second_vote_is_not_blamed_on_a_reply_without_a_term() -> None:
@@ -43,22 +43,21 @@ def test_a_second_vote_is_not_blamed_on_a_reply_without_a_term() -> None:
         failure.explanation.broken_by
         == "S1 at t=0.017s: it voted for S2 in term 2, but had voted for S0 at t=0.006s"
     )
-    assert "clear voted_for only when current_term grows" in failure.advice
-    assert "true for server 0" in failure.advice
+    assert failure.advice == "in term 2, voted_for should have stayed 0, but 2 got the vote"
 
 
 def test_a_second_vote_after_a_restart_is_about_saving_and_a_repeated_vote_is_none() -> None:
     story = Story().ask(0, 1, 2, vote_granted=True).restart(1).ask(0, 1, 2, vote_granted=True)
     assert story.cause("VotedTwice", term=2).cause != "second_vote"
-    assert "read both back" in story.ask(2, 1, 2, vote_granted=True).explained("VotedTwice", term=2).advice
+    assert "It restarted" in story.ask(2, 1, 2, vote_granted=True).cause("VotedTwice", term=2).broken_by
 
 
 def test_a_leader_that_only_heard_of_its_term_had_no_election() -> None:
     story = Story().ask(1, 0, 2, vote_granted=False).append(0, 2, 2)
     failure = story.explained("ElectionSafetyViolated", term=2)
     assert failure.explanation.cause == "leader_without_election"
-    assert "must become a follower" in failure.advice
-    assert "follower" not in Story().append(0, 2, 2).explained("ElectionSafetyViolated", term=2).advice
+    assert "A message with term 2 had arrived" in failure.explanation.broken_by
+    assert "had arrived" not in Story().append(0, 2, 2).cause("ElectionSafetyViolated", term=2).broken_by
 
 
 def test_a_leader_whose_requests_cannot_be_read_may_have_asked_for_votes() -> None:
@@ -94,14 +93,13 @@ def test_an_entry_that_is_lost_without_any_event_may_never_have_been_appended() 
     name, text, advice = lost(replicated())
     assert name == "refused_own_entry"
     assert text.endswith("But S1 had acknowledged index 2 of term 1 at t=0.009s")
-    assert "append what is new" in advice
+    assert advice == "success should have been true, and was false"
 
 
 def test_each_event_that_may_have_taken_an_entry_is_named() -> None:
     story = replicated().install(0, 1, 1, 1, 1).append(0, 1, 1, (0, 0), [(1, 11)]).restart(1)
-    _, text, advice = lost(story)
+    _, text, _ = lost(story)
     assert all(fact in text for fact in ("got a snapshot up to index 1", "ends at index 1", "restarted"))
-    assert "append what is new" not in advice
 
 
 def test_a_smaller_save_tells_which_request_cut_the_log() -> None:
@@ -177,10 +175,11 @@ def test_what_a_leader_may_have_counted_is_named() -> None:
     story = replicated(5).start(0, 13, 3, 2).append(0, 2, 2, (0, 0), [(1, 11)]).apply(0, 2, 12)
     failure = story.explained("CommittedWithoutMajority", index=2)
     assert "no other server had acknowledged it in that term" in failure.explanation.broken_by
-    assert "set match_index to 0 after each election" in failure.advice
-    assert "prev_log_index + len(entries)" in failure.advice
+    assert "an acknowledgement of term 1 from S1" in failure.explanation.broken_by
+    assert "S2 has the entries only up to index 1" in failure.explanation.broken_by
+    assert failure.advice.endswith("should have been at least 3, and was 1")
     grown = Evidence(grown_entries=GrownEntries(2, 1, 3))
-    assert "send a copy" in story.explained("CommittedWithoutMajority", index=2, evidence=grown).advice
+    assert "grown from 1 to 3" in story.cause("CommittedWithoutMajority", index=2, evidence=grown).broken_by
     assert replicated().apply(0, 2, 12).cause("CommittedWithoutMajority", index=2).cause == "own_step"
 
 
@@ -213,14 +212,14 @@ def test_an_answer_is_called_unsaved_only_without_a_save(saves: bool) -> None:
         .explained("AnsweredBeforeSaving", servers=(1,), index=1)
     )
     assert (vote.cause == "answer_before_save") is not saves
-    assert ("append the new entries" in entry.advice and "save before the reply" in entry.advice) is not saves
+    assert ("index 1 should have been saved" in entry.advice) is not saves
 
 
 def test_a_save_that_failed_is_named() -> None:
     story = Story()
     call = story.deliver(story.stand(0, 1, 1))
     story.add(SaveFailed(story.now, 1)).reply(call, term=1, vote_granted=True)
-    assert "OSError" in story.explained("AnsweredBeforeSaving", servers=(1,), term=1).advice
+    assert "OSError" in story.cause("AnsweredBeforeSaving", servers=(1,), term=1).broken_by
 
 
 @pytest.mark.parametrize(("saved", "fact"), [(None, "which it never saved"), (5, "saved one of that size")])
@@ -263,8 +262,8 @@ def test_an_old_snapshot_came_from_the_leader_or_from_the_service(is_sent: bool)
     story = Story().compacts(1, 3).apply(1, 4, 14)
     if is_sent:
         story.install(0, 1, 1, 3, 1)
-    advice = story.snapshot_applied(1, 3).explained("SnapshotWentBack", servers=(1,)).advice
-    assert ("leader's snapshot" in advice, "in snapshot()" in advice) == (is_sent, not is_sent)
+    text = story.snapshot_applied(1, 3).cause("SnapshotWentBack", servers=(1,)).broken_by
+    assert ("S0's snapshot" in text, "Its own service" in text) == (is_sent, not is_sent)
 
 
 @pytest.mark.parametrize(("size", "name"), [(7, "mixed_snapshot"), (5, "own_step")])

@@ -16,19 +16,19 @@ from raftkit.support.paths import impls_dir, suites_dir
 pytestmark = pytest.mark.slow
 
 SERVICES = {
-    "compacts_only_after_writes": ("TestRefusedCallsStormKV", "state_too_large", "after every command"),
-    "executes_duplicates": ("TestLostRepliesStormKV", "executed_again", "executed before"),
-    "forgets_its_clerks": ("TestRestartAfterSnapshotStormKV", "executed_again", "into the snapshot"),
-    "keeps_its_lock": ("TestLostRepliesStormKV", "handler_", "keep the lock"),
-    "reads_without_the_log": ("TestCutOffLeaderStormKV", "stale_read", "answer a Get only when"),
-    "registers_after_start": ("TestConcurrent3A", "handler_not_woken", "register the waiter"),
-    "remembers_only_the_newest": ("TestLateRequestsStormKV", "executed_again", "highest number"),
-    "renumbers_after_a_refusal": ("TestLostRepliesStormKV", "executed_again", "the number of the first"),
-    "restores_an_old_snapshot": ("TestLateSnapshotsStormKV", "write_missing", "only an older state"),
-    "trusts_the_index": ("TestCutOffLeaderStormKV", "never_committed", "this very request"),
+    "compacts_only_after_writes": ("TestRefusedCallsStormKV", "state_too_large", "snapshot()"),
+    "executes_duplicates": ("TestLostRepliesStormKV", "executed_again", "more than once"),
+    "forgets_its_clerks": ("TestRestartAfterSnapshotStormKV", "executed_again", "loaded a snapshot"),
+    "keeps_its_lock": ("TestLostRepliesStormKV", "handler_", "has not returned"),
+    "reads_without_the_log": ("TestCutOffLeaderStormKV", "stale_read", "only up to index"),
+    "registers_after_start": ("TestConcurrent3A", "handler_not_woken", "got that command"),
+    "remembers_only_the_newest": ("TestLateRequestsStormKV", "executed_again", "next write"),
+    "renumbers_after_a_refusal": ("TestLostRepliesStormKV", "executed_again", "commands differ"),
+    "restores_an_old_snapshot": ("TestLateSnapshotsStormKV", "write_missing", "loaded a snapshot"),
+    "trusts_the_index": ("TestCutOffLeaderStormKV", "never_committed", "never delivered"),
     "waits_for_ever": ("TestCutOffLeaderStormKV", "index_lost", "another command"),
 }
-"""By mutant: a test that convicts it, the cause, and words of the advice."""
+"""By mutant: a test that convicts it, the cause, and words of its text."""
 RAFTS = {
     "commits_alone": ("TestCutOffLeaderStormKV", "in Raft", "_advance_commit_index"),
     "forgets_its_log": ("TestCrashDuringCallsStormKV", "in Raft", None),
@@ -73,7 +73,7 @@ def test_a_wrong_service_is_blamed_and_its_call_is_followed(
     name: str, child: RunnerClient, tmp_path: Path
 ) -> None:
     """Its Raft has other timeouts than the reference, so that a seed gives another run on each."""
-    test, cause, advice = SERVICES[name]
+    test, cause, words = SERVICES[name]
     raft = (impls_dir() / "reference" / "raft.py").read_text()
     assert "(0.5, 0.8)" in raft
     (tmp_path / "raft.py").write_text(raft.replace("(0.5, 0.8)", "(0.35, 0.65)"))
@@ -84,7 +84,7 @@ def test_a_wrong_service_is_blamed_and_its_call_is_followed(
     assert failure.explanation is not None
     assert (failure.blame.layer, failure.code) == (Layer.SERVICE, None)
     assert failure.explanation.cause.startswith(cause)
-    assert advice in failure.advice
+    assert words in failure.explanation.broken_by
     assert not any("AppendEntries" in moment.text for moment in failure.explanation.moments)
     if failure.findings.operations:
         assert " was sent " in failure.explanation.moments[0].text

@@ -660,14 +660,14 @@ LEGAL = [
     ("name", "history", "kind", "summary"), ILLEGAL, ids=lambda value: getattr(value, "__name__", None)
 )
 def test_an_illegal_history_is_convicted(name, history, kind, summary):
-    """With both sides of the contradiction and where to look."""
+    """With both sides of the contradiction. An oracle knows no cause, so it gives no advice."""
     with pytest.raises(RunFailed) as caught:
         judge(ORACLES[name](), history())
     failure = caught.value.failure
     assert (failure.kind, failure.summary) == (kind, summary)
     assert "Raft §" in failure.expected
     assert failure.observed
-    assert failure.advice
+    assert not failure.advice
 
 
 @pytest.mark.parametrize("history", LEGAL, ids=lambda history: history.__name__)

@@ -59,6 +59,11 @@ def test_servers_without_a_timer_are_told() -> None:
     )
 
 
+def test_a_world_that_does_not_know_its_timers_is_not_called_idle() -> None:
+    failure = Failure(kind="NoLeader", summary="")
+    assert with_idle_threads(failure, [thread(0), thread(1)], [0, 1], 0, knows_timers=False) == failure
+
+
 def test_a_server_that_has_just_answered_tells_nothing() -> None:
     """The others do."""
     threads = [thread(0, wakes=600), thread(1, wakes=5)]

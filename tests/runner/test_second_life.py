@@ -42,21 +42,21 @@ READ = "base_index, base_term, entries = saved\n"
             IS_FREE,
             "(not self.voted_for or self.voted_for == args.candidate_id)",
             "would vote for two servers in term",
-            "test `voted_for is None`: `not voted_for` is also true for server 0",
+            "a voted_for of 0 should have counted",
             id="server-0-is-no-vote",
         ),
         pytest.param(
             READ,
             f"{READ}            self.voted_for = None\n",
             "saves its vote in term 3, and loses it at a restart",
-            "after a restart, use the saved value of voted_for: do not set it to None",
+            "after a restart, voted_for should have been ",
             id="set-to-None-after-it-was-read",
         ),
         pytest.param(
             READ,
             f"{READ}            self.voted_for = self.voted_for or None\n",
             "saves its vote in term 4, and loses it at a restart",
-            "where voted_for is saved or read back, test `voted_for is None`: the value 0 is a vote for server 0",
+            "after a restart, a voted_for of 0 should have counted",
             id="server-0-is-read-as-no-vote",
         ),
     ],
@@ -70,7 +70,7 @@ def test_a_vote_that_was_saved_and_does_not_count_is_not_called_unsaved(old, new
     assert failure is not None
     assert failure.kind == "VoteNotKept"
     assert summary in failure.summary
-    assert failure.advice == advice
+    assert failure.advice.startswith(advice)
     assert failure.explanation is not None
     assert failure.explanation.look == ""
     assert failure.explanation.moments[-1].line == failure.explanation.cause_line
@@ -81,7 +81,7 @@ def test_a_vote_that_was_saved_and_does_not_count_is_not_called_unsaved(old, new
     assert ("restarted" in reply.text) == ("restart" in failure.summary)
 
 
-def test_a_vote_that_may_be_unsaved_or_unread_gets_advice_for_both(tmp_path):
+def test_a_vote_that_may_be_unsaved_or_unread_is_not_called_unsaved(tmp_path):
     """Copies save it where the voter of the run did not. A voter that ignores its saved vote can look the same."""
     text = Path("impls/reference/raft.py").read_text()
     vote = "self.voted_for = args.candidate_id\n                "
@@ -90,7 +90,7 @@ def test_a_vote_that_may_be_unsaved_or_unread_gets_advice_for_both(tmp_path):
     failure = run(str(tmp_path / "raft.py")).failure
     assert failure is not None
     assert failure.kind == "VoteNotKept"
-    assert failure.advice.startswith("save voted_for each time it is set, and use the saved value")
+    assert failure.advice.startswith("after a restart, voted_for should have been ")
 
 
 @pytest.mark.parametrize("schedule", [1, 2])

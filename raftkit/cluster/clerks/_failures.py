@@ -16,8 +16,7 @@ def not_linearizable(found: Counterexample, history: Sequence[Operation]) -> Run
     numbers = {(each.client, each.called_ns): number for number, each in enumerate(history)}
     shown = dict.fromkeys(numbers[each.client, each.called_ns] for each in (found.blocked, *found.operations))
     failure = history_failure(found, caller="clerk")
-    advice = "follow these operations: how often was each applied, and which answer did its clerk get?"
-    return RunFailed(replace(failure, advice=advice, evidence=Evidence(operations=tuple(shown))))
+    return RunFailed(replace(failure, evidence=Evidence(operations=tuple(shown))))
 
 
 def never_returned(history: Sequence[Operation], numbers: list[int], now_ns: int, limit_ns: int) -> RunFailed:
@@ -31,7 +30,6 @@ def never_returned(history: Sequence[Operation], numbers: list[int], now_ns: int
         "and these reach each other",
         observed=f"it was called at t={seconds(first.called_ns)}; in the last {limit_ns // 2 // SECOND} s, "
         f"{pluralize(len(since), 'other call') if since else 'no other call'} returned",
-        advice="find the last request of this clerk, and what its handler waits for",
         evidence=Evidence(operations=tuple(numbers)),
     )
 
@@ -43,7 +41,6 @@ def state_too_large(server: int, size: int, limit: int, factor: int, waited_ns: 
         f"server {server} has saved {size:,} bytes of Raft state, with a limit of {limit:,}",
         expected=f"at most {factor * limit:,} bytes: the service takes a snapshot when the state nears the limit",
         observed=f"{size:,} bytes, {waited_ns // SECOND} s after the last call has returned",
-        advice="compare the size with the limit after each command, also after one that changes nothing",
         servers=[server],
     )
 
@@ -55,6 +52,5 @@ def snapshot_too_large(server: int, size: int, bound: int) -> RunFailed:
         f"server {server} has saved a snapshot of {size:,} bytes",
         expected=f"at most {bound:,} bytes for the few short keys and values of this test",
         observed=f"{size:,} bytes",
-        advice="keep one record for each clerk, not one for each request",
         servers=[server],
     )

@@ -117,8 +117,6 @@ def history_failure(found: Counterexample, caller: str = "client") -> Failure:
         expected=f"an order of the operations on {found.key} that explains all answers, and in which each operation "
         "takes effect between its call and its answer",
         observed="there is no such order",
-        advice="find these commands in the log: was one of them lost after it was applied, or did a server with an old "
-        "log apply it?",
         details="\n".join(
             [*describe_counterexample(found, caller=caller), *([""] if picture else []), *picture]
         ),

@@ -134,7 +134,6 @@ class Liveness:
         *,
         expected: str,
         observed: str,
-        advice: str,
         servers: Sequence[int] = (),
         index: int | None = None,
     ) -> RunFailed:
@@ -144,7 +143,6 @@ class Liveness:
             summary,
             expected=f"{expected} {calm}",
             observed=observed,
-            advice=advice,
             servers=servers,
             index=index,
         )
@@ -159,9 +157,6 @@ class Liveness:
             f"all faults have ended, but no server leads {self._within()}",
             expected=f"a server says that it leads, {self._within()}",
             observed=f"no server said that it leads; at the end, {terms}",
-            advice="a server that was cut off may return with a high term: all other servers must adopt this term, "
-            "even candidates; "
-            "choose a new random election timeout each time",
         )
 
     def _nothing_commits(self) -> RunFailed:
@@ -185,8 +180,6 @@ class Liveness:
             f"all faults have ended, but {what} {self._within()}",
             expected=f"a majority applies a new command, {self._within()}",
             observed=f"{led}; {then}",
-            advice="the leader must keep sending to followers that did not answer for a long time, and move next_index "
-            "back until the logs match; a server with a shorter log must not get votes",
             index=index,
         )
 
@@ -200,8 +193,6 @@ class Liveness:
                 f"server {other} has applied up to index {self._applied(other)}"
                 for other in self._group.configuration.servers
             ),
-            advice="look at what the leader sends to that server, and at the answers; if the leader has deleted the "
-            "entries, it must send its snapshot",
             servers=[server],
             index=applied + 1,
         )

@@ -125,10 +125,6 @@ class Majority:
             observed="\n".join(
                 [self._lacked(has_leader), *map(self._describe_leader, sorted(self._leaders))]
             ),
-            advice="a leader must step down if it gets no answers from a majority (CheckQuorum): without this, PreVote "
-            "does not work"
-            if self._patience_ns == self._within_ns
-            else "choose a new random election timeout each time, from a wide range",
             servers=self._servers,
         )
 

@@ -138,8 +138,6 @@ class Membership:
             f"the members do not become {wanted}",
             expected=f"a leader commits each step of the change within {seconds(within_ns)}",
             observed=last,
-            advice="a leader sends entries to all members of its configuration, new ones too, and ends a joint "
-            "configuration once it is committed",
         )
 
     def _advance(self, leader: int, members: Configuration, wanted: Configuration, command: Any) -> str:
@@ -181,7 +179,6 @@ class Membership:
                         f"server {server} does not use the expected members",
                         expected=f"get_members() gives {wanted}, within {seconds(within_ns)}",
                         observed=f"it gives {members}" if members else "the server is down or frozen",
-                        advice="take the configuration from the log, or else from the snapshot",
                         servers=[server],
                     )
                 self._cluster.sleep(RETRY_NS)

@@ -137,7 +137,6 @@ def _never_ends(read: ReadCall, within_ns: int) -> RunFailed:
         f"read_index() of server {read.server} does not return",
         expected=f"at a server with a majority, every read returns an index or None within {seconds(within_ns)}",
         observed=f"the call at t={seconds(read.began_ns)} has not returned",
-        advice="wake the waiting reads at each answer, at each commit, and when the leader steps down",
         servers=[read.server],
     )
 
@@ -153,9 +152,6 @@ def _not_served(read: ReadCall, applied: int, within_ns: int) -> RunFailed:
         expected=f"with a majority, a read is served within {seconds(within_ns)}, even if no command comes",
         observed=f"the call at t={seconds(read.began_ns)} returned {read.index}"
         + ("" if is_refused else f"; the server's service has applied only {applied} commands"),
-        advice="find the condition under which read_index() returns None"
-        if is_refused
-        else "return the commit index as the service counts: without no-ops and configurations",
         servers=[read.server],
         index=read.index,
     )

@@ -251,7 +251,6 @@ class TesterService:
                 f"server {self._server} gave its service a snapshot with the wrong index",
                 expected=f"snapshot_index={inside}, the last index inside the snapshot's bytes",
                 observed=f"snapshot_index={index}",
-                advice="save the snapshot's bytes and its last included index together, and read back both",
                 servers=[self._server],
                 index=index,
             )
@@ -273,7 +272,6 @@ class TesterService:
                 observed=f"{len(snapshot)} other bytes"
                 if snapshot
                 else "no bytes at all: the snapshot was not saved with the state, or not sent",
-                advice="save and send the bytes of a snapshot unchanged",
                 servers=[self._server],
             )
         return contents

@@ -9,7 +9,7 @@ from raftkit.explain.cause import (
     FailureContext,
     Suspect,
     at,
-    each_of,
+    due,
     who,
     with_suspects,
 )
@@ -30,11 +30,6 @@ from raftkit.trace import (
     Started,
 )
 
-EVERY_INDEX = (
-    "apply every index from last_applied + 1 on, and set last_applied only to what the service has got"
-)
-ONE_THREAD = "let one thread put snapshots and entries into apply_ch, in order"
-
 
 def _before(history: RunHistory, step: Applied | SnapshotApplied) -> tuple[int, Event | None]:
     """The last index that a service had before a step, and the event that gave it."""
@@ -50,36 +45,29 @@ def out_of_order(context: FailureContext) -> Iterator[Cause]:
     if type(step) is not Applied:
         return
     reached, previous = _before(history, step)
-    proofs = [previous] if previous else []
+    proofs, advice = [previous] if previous else [], due("the next applied index", reached + 1, step.index)
     if step.index <= reached and previous is not None:
         text = f"it applied index {step.index} again, though its service had got index {reached} at {at(previous)}"
-        advice = "when you install a snapshot, set last_applied to its last index, and drop entries that wait"
-        if type(previous) is not SnapshotApplied:
-            advice = each_of(
-                "never lower commit_index or last_applied", "raise last_applied with each applied entry"
-            )
-        yield with_suspects("applied_again", step, text, (), [advice], proofs)
+        yield with_suspects("applied_again", step, text, (), advice, proofs)
         return
     missing = reached + 1
     if late is not None and late.delay_ns is not None:
         text = f"it applied index {step.index} before index {missing}, which came {late.delay_ns / MS:.2g} ms later"
-        yield with_suspects("applied_too_early", step, text, (), [ONE_THREAD], proofs)
+        yield with_suspects("applied_too_early", step, text, (), advice, proofs)
         return
     suspects = []
     for event in reversed(history.of(step.server, history.latest(ServerCreated, step.server), step)):
         call = history.call_of(event) if type(event) is RpcDelivered else None
         if call and call.is_snapshot and (call.last or 0) >= missing:
             text = f"At {at(event)}, it got a snapshot up to index {call.last}, which its service has not got"
-            suspects.append(Suspect(event, text, ONE_THREAD))
+            suspects.append(Suspect(event, text))
             break
     if not suspects and (
         beyond := commit_beyond_request(history, step.server, step.index - 1, previous, step)
     ):
         suspects.append(beyond)
     text = f"it applied index {step.index} after index {reached}, and left out index {missing}"
-    yield with_suspects(
-        "index_skipped", step, text, suspects, [EVERY_INDEX, "" if late else ONE_THREAD], proofs
-    )
+    yield with_suspects("index_skipped", step, text, suspects, advice, proofs)
 
 
 def other_command(context: FailureContext) -> Iterator[Cause]:
@@ -108,7 +96,7 @@ def numbered_twice(context: FailureContext) -> Iterator[Cause]:
                 (event.server,),
                 f"{who(event)}: start() returned index {event.index} for {short_repr(event.command)}, but had already "
                 f"returned it for {short_repr(first.command)}",
-                "choose the index and append the entry under one lock, without releasing it in between",
+                due("the second index", f"above {first.index}", event.index),
                 event,
                 [first],
             )
@@ -126,9 +114,8 @@ def applied_again(context: FailureContext) -> Iterator[Cause]:
                 (event.server,),
                 f"{who(event)}: it applied {short_repr(event.command)} at index {event.index}. It had already applied "
                 f"this command at index {first.index}, though start() accepted the command only once",
-                "only start() may append a command: entries that are sent or received again must not be appended again",
-                event,
-                [first],
+                step=event,
+                proofs=[first],
             )
 
 
@@ -146,7 +133,7 @@ def applied_elsewhere(context: FailureContext) -> Iterator[Cause]:
                 (start.server, event.server),
                 f"{who(start)}: start() returned index {start.index} for {short_repr(start.command)}, but "
                 f"S{event.server} applied this command at index {event.index}",
-                "start() and apply_ch must both give the index of the entry; the first index is 1",
+                f"start() and apply_ch should have given the same index, and gave {start.index} and {event.index}",
                 start,
                 [event],
             )
@@ -184,13 +171,12 @@ def old_snapshot(context: FailureContext) -> Iterator[Cause]:
     for event in history.of(step.server, before=step):
         call = history.call_of(event) if type(event) is RpcDelivered else None
         if call and call.is_snapshot and call.last in (None, step.index):
-            advice = "ignore a leader's snapshot if the service has that index by the time it would get the snapshot"
-            suspects = [Suspect(event, f"S{call.source}'s snapshot had arrived at {at(event)}", advice)]
+            suspects = [Suspect(event, f"S{call.source}'s snapshot had arrived at {at(event)}")]
         elif type(event) is SnapshotTaken and event.index == step.index and not suspects:
-            advice = "in snapshot(), put nothing into apply_ch"
-            suspects = [Suspect(event, f"Its own service had made such a snapshot at {at(event)}", advice)]
+            suspects = [Suspect(event, f"Its own service had made such a snapshot at {at(event)}")]
     text = f"it gave its service a snapshot up to index {step.index}, though the service had got index {before[0]}"
-    yield with_suspects("old_snapshot_applied", step, text, suspects, (), [before[1]])
+    advice = f"the service should have stayed at index {before[0]}, and was set back to {step.index}"
+    yield with_suspects("old_snapshot_applied", step, text, suspects, advice, [before[1]])
 
 
 def mixed_snapshot(context: FailureContext) -> Iterator[Cause]:
@@ -213,10 +199,7 @@ def mixed_snapshot(context: FailureContext) -> Iterator[Cause]:
             f"{who(call.request)}: it sent S{step.server} a snapshot with last index {step.index}, but the bytes have "
             f"the size of its snapshot up to index {other.index}"
             + (f". A save had failed at {at(failed)}" if failed else ""),
-            each_of(
-                "read a snapshot and its last included index together, under one lock",
-                "if the save of a snapshot fails, the log must stay as it is" if failed else "",
-            ),
+            due("for a snapshot of this size, last_included_index", other.index, step.index),
             call.request,
             [other, step, *([failed] if failed else [])],
             rule=SNAPSHOT,

@@ -10,6 +10,7 @@ from raftkit.explain.cause import (
     FailureContext,
     Suspect,
     at,
+    due,
     no_request,
     who,
     with_suspects,
@@ -19,9 +20,6 @@ from raftkit.model.paper_rules import FOLLOWER_COMMIT
 from raftkit.support.text import listed
 from raftkit.trace import Applied, Event, RpcDelivered, RpcSent, ServerCreated
 from raftkit.trace.causality import server_of
-
-FORGET_COMMIT = "after a restart, set commit_index to the snapshot's last index, or to 0"
-FROM_REQUEST = "after a success, set match_index to the request's prev_log_index + len(entries)"
 
 
 def too_few_copies(context: FailureContext) -> Iterator[Cause]:
@@ -44,15 +42,11 @@ def too_few_copies(context: FailureContext) -> Iterator[Cause]:
     suspects = _miscounted(
         context, leader, term, index, [call for call in answered if call.target not in having]
     )
-    advice = (
-        []
-        if suspects
-        else [
-            f"count the leader once, and commit only with {history.quorum.majority} of {history.size} servers"
-        ]
+    advice = due(
+        f"the number of servers known to have index {index}",
+        f"at least {history.quorum.majority}",
+        len(having),
     )
-    if type(step) is RpcSent and not suspects:
-        advice.append("leader_commit is the leader's commit_index")
     proofs = {call.target: call.answer for call in reversed(counted) if call.answer}
     yield with_suspects("too_few_copies", step, text, suspects, advice, [*proofs.values()])
 
@@ -64,46 +58,28 @@ def _miscounted(
     history, grown = context.history, context.failure.findings.grown_entries
     restart = history.restart(leader)
     if restart and not any(type(event) is RpcSent for event in history.of(leader, restart)):
-        return [
-            Suspect(restart, f"It had restarted at {at(restart)}, and had sent nothing since", FORGET_COMMIT)
-        ]
-    elected = next(
-        (call.request for call in history.calls if (call.source, call.term) == (leader, term)), None
-    )
-    suspects: dict[str, Suspect] = {}
+        return [Suspect(restart, f"It had restarted at {at(restart)}, and had sent nothing since")]
+    suspects: dict[bool, Suspect] = {}  # the last one of an earlier term, and the last one of this term
     latest = max(others, key=lambda call: history.line(call.answer or call.request), default=None)
     for call in others:
         answer, follower = call.answer or call.request, f"S{call.target}"
         if call.term != term and call.accepted and (call.last or 0) >= index:
             fact = f"At {at(answer)}, it got an acknowledgement of term {call.term} from {follower}"
-            is_late = elected is not None and answer.at_ns > elected.at_ns
-            advice = (
-                "ignore replies to requests of an earlier term"
-                if is_late
-                else "set match_index to 0 after each election"
-            )
         elif call is not latest or call.term != term or call.accepted is None:
             continue
         elif not call.accepted:
-            fact, advice = (
-                f"At {at(answer)}, it got a refusal from {follower}",
-                "only a success may raise match_index",
-            )
+            fact = f"At {at(answer)}, it got a refusal from {follower}"
         elif grown and grown.target == call.target:
             fact = (
                 f"The list that it had sent to {follower} has grown from {grown.sent} to {grown.now} entries"
             )
-            advice = "send a copy of the entries, and not the log's own list"
         elif not call.is_heartbeat or any(
             each.index == index and each.at_ns < answer.at_ns for each in history.starts
         ):
-            fact, advice = (
-                f"At {at(answer)}, it heard that {follower} has the entries only up to index {call.last}",
-                FROM_REQUEST,
-            )
+            fact = f"At {at(answer)}, it heard that {follower} has the entries only up to index {call.last}"
         else:
             continue
-        suspects[advice] = Suspect(answer, fact, advice)
+        suspects[call.term == term] = Suspect(answer, fact)
     return list(suspects.values())
 
 
@@ -116,7 +92,8 @@ def old_term(context: FailureContext) -> Iterator[Cause]:
         and (shown := context.history.terms[leader])
     ):
         text = f"{who(step)}: in term {shown[-1].term}, it committed entry {context.index} of an earlier term"
-        yield Cause("old_term_committed", (leader,), text, step=step)
+        advice = f"commit_index should have stayed below {context.index} until a majority had a newer entry"
+        yield Cause("old_term_committed", (leader,), text, advice, step)
 
 
 def applied_unannounced(context: FailureContext) -> Iterator[Cause]:
@@ -136,9 +113,9 @@ def applied_unannounced(context: FailureContext) -> Iterator[Cause]:
 
     suspect = commit_beyond_request(history, server, index, created, step)
     if suspect is None and created and created.incarnation > 1:
-        suspect = Suspect(created, f"It had restarted at {at(created)}", FORGET_COMMIT)
+        suspect = Suspect(created, f"It had restarted at {at(created)}")
     text = f"it applied index {index}, but had accepted no AppendEntries that lets it commit so far"
-    advice = [] if suspect else ["set commit_index to min(leader_commit, index of the last new entry)"]
+    advice = due("the last applied index", f"below {index}", index)
     cause = with_suspects("commit_not_announced", step, text, [suspect] if suspect else [], advice, [])
     never_led = no_request(
         history, server, lambda call: call.is_append and (call.number("commit") or 0) >= index, created
@@ -171,21 +148,9 @@ def commit_beyond_request(
             continue
         call, got = handling.call, f"At {at(event)}, it got leader_commit={commit} in"
         if not call.is_append:
-            return Suspect(
-                event,
-                f"{got} {name_of(call)}, which does not compare the logs",
-                "commit only entries that are known to match the leader's",
-            )
+            return Suspect(event, f"{got} {name_of(call)}, which does not compare the logs")
         if handling.accepted is False:
-            return Suspect(
-                handling.last_event,
-                f"{got} an AppendEntries that it refused",
-                "use leader_commit only if the log matches at prev_log_index",
-            )
+            return Suspect(handling.last_event, f"{got} an AppendEntries that it refused")
         if call.last is not None and call.last < index:
-            return Suspect(
-                event,
-                f"{got} an AppendEntries that ends at index {call.last}",
-                "set commit_index to min(leader_commit, index of the last new entry)",
-            )
+            return Suspect(event, f"{got} an AppendEntries that ends at index {call.last}")
     return None

@@ -15,19 +15,21 @@ from raftkit.explain.cause import (
     Cause,
     FailureContext,
     at,
-    each_of,
+    due,
+    in_ms,
     no_event,
     no_request,
     who,
 )
 from raftkit.explain.from_trace.terms import obeyed_old_leader
 from raftkit.explain.from_trace.timers import TOO_LONG_NS, waiting_for_old_leader
-from raftkit.explain.from_trace.votes import first_claims
+from raftkit.explain.from_trace.votes import claims, first_claims
 from raftkit.explain.history import Call, Handling, RunHistory
 from raftkit.model import MS, SECOND, seconds
 from raftkit.model.paper_rules import ELECTION, STEP_DOWN, UP_TO_DATE
 from raftkit.support.text import listed
 from raftkit.trace import Event, FaultBegan, RpcReplied, RpcSent, ServerCrashed, Started
+from raftkit.trace.causality import server_of
 from raftkit.trace.messages import is_pre_vote
 
 WINDOW_NS = 6 * SECOND
@@ -38,9 +40,6 @@ CLOSE_NS = 30 * MS
 """Servers that stand within this time of each other stand at the same moment."""
 HEARS_NS = SECOND // 2
 """A server that heard from a leader within this time has no reason to begin an election."""
-
-TIMER = "keep the election timer running in followers and candidates, until kill() is called"
-TIMEOUT = "choose each timeout at random from 0.5 to 1 s: time.monotonic() counts in seconds"
 
 
 @dataclass(slots=True)
@@ -120,7 +119,7 @@ def leader_refuses(context: FailureContext) -> Iterator[Cause]:
             (last.source,),
             f"{who(refusal)}: its start() answered that it is not the leader, but it sent AppendEntries in term "
             f"{last.term} before and after that",
-            "on the leader, start() must append the command, and return index, term and True",
+            due("the third result of start()", "true", "false"),
             refusal,
             [first, last.request],
             [Absence(last.source, lambda event: type(event) is Started and event.accepted, first)],
@@ -138,14 +137,11 @@ def stuck_election(context: FailureContext) -> Iterator[Cause]:
 
 def _winner_does_not_lead(context: FailureContext) -> Iterator[Cause]:
     history = context.history
+    leaders = {(term, server_of(claim)) for term, claim in claims(history)}
     for each in reversed(_recent(history) or candidacies(history)[-1:]):
         votes = {call.target: call.answer for call in each.calls if call.accepted and call.answer}
         voters = {each.server, *votes}
-        if (
-            not votes
-            or not history.quorum.is_majority(voters)
-            or each.server in first_claims(history, each.term)
-        ):
+        if not votes or not history.quorum.is_majority(voters) or (each.term, each.server) in leaders:
             continue
         won = sorted(votes.values(), key=history.line)[history.quorum.majority - 2]
         later = (
@@ -163,7 +159,7 @@ def _winner_does_not_lead(context: FailureContext) -> Iterator[Cause]:
             (each.server,),
             f"{who(won)}: it had {len(voters)} of {history.size} votes in term {each.term}, its own included, but "
             "never acted as leader of that term",
-            "count the candidate's own vote, and lead as soon as more than half of all servers have voted for it",
+            f"S{each.server} should have led with {history.quorum.majority} votes, and did not lead with {len(voters)}",
             won,
             [vote for vote in votes.values() if vote is not won],
             [
@@ -207,17 +203,13 @@ def refused_votes(context: FailureContext) -> Iterator[Cause]:
         return
     for handling, theirs, own, entry in sorted(refusals, key=lambda each: -each[0].delivery.at_ns):
         call, reply = handling.call, handling.last_event
-        has_voted = any(voter == call.target and term < (call.term or 0) for voter, term in voted)
         yield Cause(
             "vote_refused",
             (call.target, call.source),
             f"{who(reply)}: it refused S{call.source} its vote in term {call.term}, and voted for no other server in "
             f"that term. S{call.source} has {log_text(theirs)}, and S{call.target} has "
             f"{'the same' if own == theirs else log_text(own)}. There were {len(refusals)} such refusals",
-            each_of(
-                "grant the vote if the candidate's last term is later, or is equal and its log is at least as long",
-                "clear voted_for in each new term" if has_voted else "a new server's voted_for must be None",
-            ),
+            due("vote_granted", "true", "false"),
             reply,
             [entry.shown] if entry else [],
             [no_request(history, call.target, _is_unreadable)],
@@ -233,7 +225,6 @@ def _unanswered(context: FailureContext) -> Iterator[Cause]:
             "vote_not_answered",
             (first.call.target,),
             f"Since {at(first.delivery)}, {len(arrived)} requests for votes have arrived, and none was answered",
-            "find the lock or call that the handler of RequestVote waits for",
             proofs=[first.delivery],
         )
 
@@ -247,38 +238,21 @@ def _no_candidate(context: FailureContext) -> Iterator[Cause]:
     during = [call for call in history.calls if start + SECOND // 2 < call.request.at_ns < end]
     start = earlier[-1].request.at_ns if earlier else 0
     text = f"From t={seconds(start)} to t={seconds(end)}, no server became a candidate in a new term"
-    advice = [TIMER, TIMEOUT]
     if any(event.kind == "clock" for event in history.all(FaultBegan)):
-        advice = ["the test changed the time of day: measure timeouts with a monotonic clock", TIMER]
+        text += ". The test had changed the clocks"
     elif sum(is_pre_vote(call.request) for call in during) >= MANY:
         text += ", though servers asked for PreVotes"
-        advice = [
-            "a server that hears no leader must grant a PreVote",
-            "with PreVotes from a majority, begin the election",
-        ]
     elif sum(call.is_ballot for call in during) >= MANY:
         text += ", though servers still asked for votes in old terms"
-        advice = [
-            "a candidate must start a new term when its timeout ends: sending a request must not restart the timer"
-        ]
     elif idle is not None and idle.until_ns is not None:
-        text, advice = f"{text}: threads sleep until t={seconds(idle.until_ns)} or later", [TIMEOUT]
+        text += f": threads sleep until t={seconds(idle.until_ns)} or later"
     elif idle is not None:
-        text, advice = f"{text}: no thread waits for an election timeout", [TIMER]
+        text += ": no thread waits for an election timeout"
     elif earlier and len((last := earlier[-1]).calls) < history.size - 1 and last.calls[-1].answer is None:
         asked = listed(f"S{call.target}" for call in last.calls)
-        text += f". In term {last.term}, S{last.server} had asked only {asked}"
-        advice = [
-            "ask each server in its own thread: if a server does not answer, call() takes up to 7 s",
-            TIMER,
-        ]
+        text += f". In term {last.term}, S{last.server} had asked only {asked}, and got no answer"
     elif earlier:
         text += f". The last one was S{earlier[-1].server}, in term {earlier[-1].term}"
-        advice.append("a timeout must not grow after a lost election")
-    else:
-        advice.append(
-            "when the timer fires, requests must be sent: look for an exception that your code catches"
-        )
     began, ended = (
         (earlier[-1].request if earlier else None),
         next((e for e in history.events if e.at_ns >= end), None),
@@ -288,7 +262,9 @@ def _no_candidate(context: FailureContext) -> Iterator[Cause]:
         "no_candidate",
         (),
         text,
-        each_of(*advice),
+        due("the time without a leader or a new candidate", "about 1 s at most", seconds(end - start))
+        if not any(call.is_append for call in during)
+        else "",
         proofs=[each.request for each in earlier[-1:]],
         absences=readable,
     )
@@ -311,12 +287,11 @@ def split_votes(context: FailureContext) -> Iterator[Cause]:
     by_term: dict[int, list[Event]] = {}
     for each in _recent(history):
         by_term.setdefault(each.term, []).append(each.request)
+    led = {term for term, _ in claims(history)}
     split = [
         requests
         for term, requests in by_term.items()
-        if len(requests) > 1
-        and requests[1].at_ns - requests[0].at_ns < CLOSE_NS
-        and not first_claims(history, term)
+        if len(requests) > 1 and requests[1].at_ns - requests[0].at_ns < CLOSE_NS and term not in led
     ]
     if len(split) >= MANY and 2 * len(split) >= len(by_term):
         yield Cause(
@@ -324,7 +299,11 @@ def split_votes(context: FailureContext) -> Iterator[Cause]:
             (),
             f"In {len(split)} of {len(by_term)} terms since t={seconds(recent_since(history))}, several servers became "
             f"candidates within {CLOSE_NS // MS} ms, and none of them won",
-            "choose a new random timeout, from a wide range, each time the timer starts",
+            due(
+                "the time between two servers' timeouts",
+                "longer than an election takes",
+                in_ms(split[-1][1].at_ns - split[-1][0].at_ns),
+            ),
             proofs=split[-1],
             rule=ELECTION,
         )
@@ -362,8 +341,7 @@ def kept_leader(context: FailureContext) -> Iterator[Cause]:
             (vote.call.target, leader),
             f"{who(vote.last_event)}: it did not vote for S{vote.call.source} in term {vote.call.term}. It stayed in "
             f"term {last.term} and still hears its leader S{leader}, which no majority has answered for 2 s",
-            "a leader that gets no answers from a majority must step down: servers that still hear this leader do not "
-            "vote for others",
+            f"S{leader} should have stepped down after one election timeout without a majority, and still leads",
             vote.last_event,
             [last.last_event],
             rule=STEP_DOWN,

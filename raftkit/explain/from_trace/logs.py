@@ -6,7 +6,7 @@ from itertools import pairwise
 
 from raftkit.explain._known_log import KnownEntry, KnownLog, follow_log, log_before
 from raftkit.explain._messages import log_text
-from raftkit.explain.cause import Cause, FailureContext, Suspect, at, with_suspects
+from raftkit.explain.cause import Cause, FailureContext, Suspect, at, due, with_suspects
 from raftkit.explain.history import Call, Handling, RunHistory
 from raftkit.model import MS
 from raftkit.support.text import short_repr
@@ -30,13 +30,6 @@ AN_ENTRY_BYTES = 8
 START_NS = 1 * MS
 """A leader saves within start(), and the trace shows start() when it has returned."""
 
-STORE = "put each accepted entry at its index: cut the log at a conflict, and append what is new"
-COMPARE = (
-    "before each vote, even a repeated one, compare the last entries of both logs: first terms, then indexes"
-)
-EMPTY = "a log without entries ends where its snapshot ends"
-MATCH = "accept entries, and heartbeats too, exactly if the log has prev_log_term at prev_log_index"
-
 
 @dataclass(frozen=True, slots=True)
 class Contradiction:
@@ -46,7 +39,7 @@ class Contradiction:
         text: What the server did.
         entry: The entry that the step denies; None if the step assumes one that the log lacks.
         indexes: The entries that it may be wrong about.
-        advice: The bugs in the step itself that fit.
+        advice: The value that the log calls for, and the one in the step.
     """
 
     name: str
@@ -54,7 +47,7 @@ class Contradiction:
     text: str
     entry: KnownEntry | None
     indexes: range
-    advice: tuple[str, ...] = ()
+    advice: str = ""
 
     def cause(self, history: RunHistory) -> Cause:
         """Return it with what happened to the log since the server had shown the entry."""
@@ -63,17 +56,9 @@ class Contradiction:
             return with_suspects(self.name, self.step, self.text, (), self.advice, ())
         verb = {RpcReplied: "had acknowledged", SnapshotApplied: "had installed a snapshot up to"}
         had = f"{verb.get(type(entry.shown), 'had')} index {entry.index} of term {entry.term} at {at(entry.shown)}"
-        suspects = list(_changes(history, server_of(self.step) or 0, entry, self.step))
-        is_unconfirmed = type(entry.shown) is RpcReplied and not suspects
-        advice = [*self.advice, STORE if is_unconfirmed else ""]
-        return with_suspects(
-            self.name,
-            self.step,
-            f"{self.text}. But S{server_of(self.step)} {had}",
-            suspects,
-            advice,
-            [entry.shown],
-        )
+        server = server_of(self.step) or 0
+        text, suspects = f"{self.text}. But S{server} {had}", _changes(history, server, entry, self.step)
+        return with_suspects(self.name, self.step, text, suspects, self.advice, [entry.shown])
 
 
 def contradicted_entry(context: FailureContext) -> Iterator[Cause]:
@@ -132,13 +117,11 @@ def contradiction(history: RunHistory, event: Event, log: KnownLog, index: int =
     entry = log.entry(event.index)
     if type(event) is Started and event.accepted and entry and entry.term != event.term:
         text = f"it accepted {short_repr(event.command)} at index {event.index} in term {event.term}"
-        advice = ("start() must append after the last entry, with current_term",)
+        advice = due("the index", f"above {entry.index}", event.index)
         return Contradiction("entry_lost", event, text, entry, _from(event.index), advice)
     if type(event) is Applied and entry and entry.command not in (None, event.command):
         text = f"it applied {short_repr(event.command)} at index {event.index}, and not {short_repr(entry.command)}"
-        return Contradiction(
-            "other_entry_applied", event, text, entry, range(event.index, event.index + 1), (STORE,)
-        )
+        return Contradiction("other_entry_applied", event, text, entry, range(event.index, event.index + 1))
     return None
 
 
@@ -146,15 +129,17 @@ def _in_ballot(call: Call, log: KnownLog, wanted: int) -> Contradiction | None:
     if call.last_entry is None or not call.is_ballot:
         return None
     (term, index), text = call.last_entry, f"it asked for votes with {log_text(call.last_entry)}"
-    advice = ("last_log_index and last_log_term are those of the last entry, or else of the snapshot",)
     if (entry := log.entry(index)) and entry.term != term:
+        advice = due("last_log_term", entry.term, term)
         return Contradiction("wrong_last_entry", call.request, text, entry, _from(0), advice)
     if log.highest and log.highest.index > index:
         lost = (log.entry(wanted) if wanted > index else None) or log.highest
-        return Contradiction("entry_lost", call.request, text, lost, _from(index + 1))
+        advice = due("last_log_index", f"at least {log.highest.index}", index)
+        return Contradiction("entry_lost", call.request, text, lost, _from(index + 1), advice)
     if log.most is not None and index > log.most:
         text += f", but by the entries that it had accepted, its log ends at index {log.most} or earlier"
-        return Contradiction("entries_kept", call.request, text, None, _from(0), (*advice, STORE))
+        advice = due("last_log_index", f"at most {log.most}", index)
+        return Contradiction("entries_kept", call.request, text, None, _from(0), advice)
     return None
 
 
@@ -172,34 +157,19 @@ def _in_request(history: RunHistory, call: Call, log: KnownLog) -> Contradiction
     else:
         claims = [(call.prev, call.number("prev_term"), "prev_log_term", "prev_log_term")]
         claims += [
-            (index, number(entry, "term"), "an entry of term", "") for index, entry in call.entries().items()
+            (index, number(entry, "term"), "an entry of term", "the entry's term")
+            for index, entry in call.entries().items()
         ]
     for index, term, what, name in claims:
         if index is None or term is None:
             continue
         text, entry = f"{sent} {what} {term} for index {index}", log.entry(index)
         if index == 0 and term > 0 and not history.has_own_indexes:
-            advice = "prev_log_term is the term of the entry at prev_log_index, and 0 for index 0"
-            return Contradiction(
-                "wrong_request", call.request, f"{text}, where no entry is", None, _from(0), (advice,)
-            )
+            text += ", where no entry is"
+            return Contradiction("wrong_request", call.request, text, None, _from(0), due(name, 0, term))
         if entry and entry.term != term:
-            advice = (
-                f"{name} is the term of the entry at that index, also if a snapshot has replaced it"
-                if name
-                else ""
-            )
-            build = (
-                "build each request from the log as it is now, with the entries from prev_log_index + 1 on"
-            )
-            return Contradiction(
-                "wrong_request",
-                call.request,
-                text,
-                entry,
-                _from(index),
-                (advice, "" if call.is_snapshot else build),
-            )
+            advice = due(name, entry.term, term)
+            return Contradiction("wrong_request", call.request, text, entry, _from(index), advice)
     for index, carried in call.entries().items():
         command, entry = field(carried, "command"), log.entry(index)
         if (
@@ -209,7 +179,7 @@ def _in_request(history: RunHistory, call: Call, log: KnownLog) -> Contradiction
             and command != entry.command
         ):
             text = f"{sent} {short_repr(command)} for index {index}, and not {short_repr(entry.command)}"
-            return Contradiction("wrong_request", call.request, text, entry, _from(index), (STORE,))
+            return Contradiction("wrong_request", call.request, text, entry, _from(index))
     return None
 
 
@@ -220,15 +190,8 @@ def _in_vote(handling: Handling, log: KnownLog, wanted: int) -> Contradiction | 
     for entry in (log.entry(wanted), log.highest):
         if entry and (entry.term, entry.index) > theirs:
             text = f"in term {call.term}, it voted for S{call.source}, which has {log_text(theirs)}"
-            indexes = range(entry.index + 1)
-            return Contradiction(
-                "vote_for_outdated_log",
-                handling.last_event,
-                text,
-                entry,
-                indexes,
-                (COMPARE, EMPTY if entry.index <= log.snapshot else ""),
-            )
+            indexes, advice = range(entry.index + 1), due("vote_granted", "false", "true")
+            return Contradiction("vote_for_outdated_log", handling.last_event, text, entry, indexes, advice)
     return None
 
 
@@ -246,15 +209,16 @@ def _in_reply(handling: Handling, log: KnownLog) -> Contradiction | None:
     what = f"an AppendEntries from S{call.source} with prev_log_index {prev} and prev_log_term {term}"
     entry = log.entry(prev)
     if handling.accepted:
+        advice = due("success", "false", "true")
         if entry and entry.term != term and prev > log.snapshot:
             return Contradiction(
-                "accepted_on_other_log", reply, f"it accepted {what}", entry, _from(0), (MATCH,)
+                "accepted_on_other_log", reply, f"it accepted {what}", entry, _from(0), advice
             )
         if log.most is not None and prev > log.most:
             text = f"it accepted {what}, but had accepted no entry after index {log.most}"
-            return Contradiction("accepted_on_other_log", reply, text, None, _from(log.most + 1), (MATCH,))
+            return Contradiction("accepted_on_other_log", reply, text, None, _from(log.most + 1), advice)
     elif handling.term == call.term and prev >= log.committed:
-        advice = ("refuse only for an earlier term, or if the log does not match at prev_log_index",)
+        advice = due("success", "true", "false")
         if prev == 0 == term:
             text = f"it refused {what}, where every log matches"
             return Contradiction("refused_own_entry", reply, text, None, range(0), advice)
@@ -275,29 +239,17 @@ def _changes(history: RunHistory, server: int, entry: KnownEntry, step: Event) -
     if restart := history.restart(server, shown, step):
         crash = history.latest(ServerCrashed, server, shown, restart)
         saves = [each for each in history.of(server, before=crash) if type(each) is Persisted]
-        if not saves or saves[-1].at_ns < entry.first.at_ns - START_NS * (type(entry.first) is Started):
-            advice = "save the log each time it changes, before the entry is sent or acknowledged"
-            yield Suspect(
-                restart, f"It saved nothing after it got the entry, and restarted at {at(restart)}", advice
-            )
-        else:
-            advice = "save the log, current_term and voted_for, and read back all three"
-            if history.all(SnapshotTaken):
-                advice = "save the log with the snapshot's last index and term, and read back all three"
-            yield Suspect(restart, f"It restarted at {at(restart)}", advice)
+        is_unsaved = not saves or saves[-1].at_ns < entry.first.at_ns - START_NS * (
+            type(entry.first) is Started
+        )
+        unsaved = "saved nothing after it got the entry, and " if is_unsaved else ""
+        yield Suspect(restart, f"It {unsaved}restarted at {at(restart)}")
     handled = [each for each in history.handled_by(server, shown, step) if not each.is_outdated]
     if installs := [each for each in handled if each.call.is_snapshot]:
         last, reply = installs[-1].call.last, installs[-1].last_event
-        advice = "keep the entries after a leader's snapshot exactly if the log has the snapshot's last entry"
-        yield Suspect(reply, f"At {at(reply)}, it got a snapshot up to index {last}", advice)
+        yield Suspect(reply, f"At {at(reply)}, it got a snapshot up to index {last}")
     elif own := history.latest(SnapshotTaken, server, shown, step):
-        advice = (
-            "in snapshot(), keep the entries after the index, and the index and term of the last deleted one"
-        )
-        yield Suspect(own, f"At {at(own)}, its service made a snapshot up to index {own.index}", advice)
-    elif type(shown) is SnapshotApplied:
-        advice = "when you install a snapshot, take its last index and term, and drop a log that does not have them"
-        yield Suspect(shown, "", advice)
+        yield Suspect(own, f"At {at(own)}, its service made a snapshot up to index {own.index}")
     yield from _cuts(history, server, entry, step, [each for each in handled if each.call.is_append])
 
 
@@ -306,7 +258,6 @@ def _cuts(
 ) -> Iterator[Suspect]:
     """Yield the first save of a smaller state, with the request that the server was handling then."""
     saves = [each for each in history.of(server, before=step) if type(each) is Persisted]
-    advice = "delete an entry only if a request has an entry of another term at that index"
     shorter = [each for each in handled if each.accepted and (each.call.last or 0) < entry.index]
     for before, save in pairwise(saves):
         is_smaller = save.state_bytes <= before.state_bytes - AN_ENTRY_BYTES
@@ -324,7 +275,6 @@ def _cuts(
                 yield Suspect(
                     save,
                     f"At {at(save)}, its saved state shrank from {before.state_bytes} to {save.state_bytes} bytes",
-                    advice,
                 )
                 return
             shorter = during
@@ -335,4 +285,4 @@ def _cuts(
             if each.accepted
             else "refused an AppendEntries, and saved a smaller state"
         )
-        yield Suspect(each.last_event, f"At {at(each.last_event)}, it {how}", advice)
+        yield Suspect(each.last_event, f"At {at(each.last_event)}, it {how}")

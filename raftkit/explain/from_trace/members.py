@@ -2,11 +2,13 @@
 
 from collections.abc import Iterator
 
-from raftkit.explain.cause import Cause, FailureContext, at, listed_servers, no_request, who
+from raftkit.explain.cause import Cause, FailureContext, at, due, listed_servers, no_event, no_request, who
+from raftkit.explain.from_trace.timers import overdue
+from raftkit.explain.from_trace.votes import first_claims
 from raftkit.explain.history import Call, Handling, RunHistory
 from raftkit.model import MS, SECOND
 from raftkit.model.evidence import ChangeEntry
-from raftkit.model.paper_rules import AVAILABLE_MEMBERS, COMMIT, MAJORITY_OF_MEMBERS, ONE_CHANGE
+from raftkit.model.paper_rules import AVAILABLE_MEMBERS, COMMIT, ELECTION, MAJORITY_OF_MEMBERS, ONE_CHANGE
 from raftkit.trace import (
     Applied,
     ChangeAnswered,
@@ -35,24 +37,12 @@ _WRONG_CHANGES = {
     ),
     "ChangeBeforeCommit": ("change_before_commit", "before it had committed an entry of term {term}"),
 }
-_KEPT_CHANGES: dict[type[Event], tuple[str, str, str]] = {
-    SnapshotApplied: (
-        "change_kept_over_snapshot",
-        "installed a snapshot",
-        "when a snapshot replaces the log, take its configuration",
-    ),
-    SnapshotTaken: (
-        "change_kept_in_snapshot",
-        "took a snapshot",
-        "a snapshot holds only configurations at or before its index",
-    ),
-    ServerCreated: (
-        "change_kept_after_restart",
-        "restarted",
-        "a configuration from the saved log may still be overwritten",
-    ),
+_KEPT_CHANGES: dict[type[Event], tuple[str, str]] = {
+    SnapshotApplied: ("change_kept_over_snapshot", "installed a snapshot"),
+    SnapshotTaken: ("change_kept_in_snapshot", "took a snapshot"),
+    ServerCreated: ("change_kept_after_restart", "restarted"),
 }
-"""What may have kept an overwritten change in force, the likeliest first, with the cause's name and its advice."""
+"""What may have kept an overwritten change in force, the likeliest first, with the cause's name."""
 
 
 def wrong_change(context: FailureContext) -> Iterator[Cause]:
@@ -82,7 +72,7 @@ def changes_without_answers(context: FailureContext) -> Iterator[Cause]:
             f"{who(begun[1])}: it began a change to {begun[1].members}, though no server had answered it since it "
             f"began the change to {begun[0].members}"
         )
-        advice = "refuse a change until the previous one is committed"
+        advice = due("the second change", "refused", "accepted")
         yield Cause(
             "change_while_open", (server,), text, advice, begun[1], [begun[0], applied], rule=ONE_CHANGE
         )
@@ -100,27 +90,22 @@ def wrong_members(context: FailureContext) -> Iterator[Cause]:
     proofs: list[Event] = [each for change in findings.changes for each in _first_sent(history, change)]
     if wrong and findings.is_change_replaced:
         since = min([since, *_shown_by(history, server, wrong[0])], key=history.line)
-        name, advice = (
-            "overwritten_change_kept",
-            "when you delete entries, go back to the last configuration before them",
-        )
+        name = "overwritten_change_kept"
         text = f"it uses the change at index {wrong[0].index} of term {wrong[0].term}, which is not in its log any more"
-        for kind, (its_name, deed, its_advice) in _KEPT_CHANGES.items():
+        for kind, (its_name, deed) in _KEPT_CHANGES.items():
             if event := history.latest(kind, server, since):
-                name, advice = its_name, its_advice
+                name = its_name
                 text += f". After it got that change, it {deed} at {at(event)}"
                 proofs.append(event)
                 break
     elif other and (restart := history.restart(server, other, since)):
-        name, advice = (
-            "members_lost_at_restart",
-            "after a restart, take the configuration from the saved log or snapshot",
-        )
+        name = "members_lost_at_restart"
         text = f"it uses {step.members}. Before its restart at {at(restart)}, it used {other.members}"
         proofs = [other, restart]
     else:
-        name, advice = "members_not_from_log", ""
+        name = "members_not_from_log"
         text = f"it uses {step.members}, and not the configuration at index {right.index} of its log"
+    advice = due("its configuration", f"that at index {right.index} of its log", step.members)
     yield Cause(name, (server,), f"{who(step)}: {text}", advice, step, proofs)
 
 
@@ -151,15 +136,9 @@ def miscounted_members(context: FailureContext) -> Iterator[Cause]:
         else f"committed index {failure.index} with"
     )
     text = f"{who(step)}: it {deed} {listed_servers(count.counted)} only"
-    name, advice = (
-        "too_few_voters",
-        "count a majority of the voters, and of the old voters while there are any",
-    )
+    name = "too_few_voters"
     if others := [each for each in count.counted if each not in count.voters]:
-        name, advice = (
-            "non_voter_counted",
-            "count only voters: no learner, and a leader only while it is a voter",
-        )
+        name = "non_voter_counted"
         text += f", and {listed_servers(others)} {'is no voter' if len(others) == 1 else 'are no voters'}"
     if report := history.latest(MembersRead, server):
         text += f". When last asked, it used {report.members}"
@@ -172,7 +151,59 @@ def miscounted_members(context: FailureContext) -> Iterator[Cause]:
         and call.target in count.counted
     }
     proofs = [history.latest(ChangeAsked, server), *answers.values()]
-    yield Cause(name, (server,), text, advice, step, [*filter(None, proofs)], rule=MAJORITY_OF_MEMBERS)
+    yield Cause(name, (server,), text, "", step, [*filter(None, proofs)], rule=MAJORITY_OF_MEMBERS)
+
+
+def disjoint_majorities(context: FailureContext) -> Iterator[Cause]:
+    """Two servers won one term with different voters. That shows no server's step to be wrong, so none is named."""
+    history, term = context.history, context.term
+    texts: list[str] = []
+    proofs: list[Event] = []
+    electorates: list[set[int]] = []
+    for server, claim in first_claims(history, term).items() if term is not None else ():
+        ballots = [
+            call for call in history.calls if call.is_ballot and (call.source, call.term) == (server, term)
+        ]
+        report = history.latest(MembersRead, server, before=claim)
+        if report is None or any(call.answer and call.accepted is None for call in ballots):
+            return
+        votes = {call.target: call.answer for call in ballots if call.accepted and call.answer}
+        electorates.append({server, *votes})
+        texts.append(
+            f"S{server} had the votes of {listed_servers({server, *votes})}, and last reported {report.members}"
+        )
+        proofs += [report, *votes.values(), claim]
+    if len(electorates) == 2 and not electorates[0] & electorates[1]:
+        text = ". ".join([f"The two leaders of term {term} have no voter in common", *texts])
+        yield Cause("disjoint_majorities", (), text, proofs=proofs, rule=ONE_CHANGE)
+
+
+def voter_does_not_stand(context: FailureContext) -> Iterator[Cause]:
+    """A server that takes itself for a voter has no leader, gives no vote, and yet sends nothing."""
+    history = context.history
+    since_ns = history.end_ns - LATELY_NS
+    for server in sorted(history.reached):
+        reports = [each for each in history.of(server) if type(each) is MembersRead]
+        report = next((each for each in reversed(reports) if each.is_new), reports[0] if reports else None)
+        if report is None or server not in report.members.voters:
+            continue
+        led = [each.last_event for each in history.handled_by(server) if _restarts_timer(each)]
+        sent = history.latest(RpcSent, server)
+        since = max([report, history.restart(server) or report, sent or report, *led[-1:]], key=history.line)
+        if since.at_ns < min(since_ns, reports[-1].at_ns) and len(report.members.voters) > 1:
+            text = (
+                f"S{server} uses {report.members}. Since {at(since)} it has heard no leader and has given no vote, "
+                "but it has not stood for election"
+            )
+            advice = overdue(server, history.end_ns - since.at_ns)
+            silent = no_event(RpcSent, server, since)
+            yield Cause(
+                "voter_does_not_stand", (server,), text, advice, None, [report, since], [silent], ELECTION
+            )
+
+
+def _restarts_timer(handling: Handling) -> bool:
+    return handling.accepted is not False if handling.call.is_vote else not handling.is_outdated
 
 
 def non_voter_blocks_election(context: FailureContext) -> Iterator[Cause]:
@@ -200,21 +231,23 @@ def non_voter_blocks_election(context: FailureContext) -> Iterator[Cause]:
         sent = [each for each in own if each.source == server and not each.is_heartbeat]
         got = [each for each in own if each.target == server and each.handlings]
         if all((each.term, each.last) <= call.last_entry for each in (*sent, *got)):
-            name, advice = (
-                "non_voter_refuses_vote",
-                "grant votes whatever your own configuration says: it may be old",
-            )
+            name, advice = "non_voter_refuses_vote", due("vote_granted", "true", "false")
             text += f", whose log is up to date. It uses {report.members}, and so takes itself for no voter"
-        elif sent and (sent[-1].term, sent[-1].last) > call.last_entry:
-            name, advice = (
-                "removed_server_does_not_stand",
-                "stand for election until your removal is committed",
-            )
+        elif sent and (sent[-1].term, sent[-1].last) > call.last_entry and _may_be_open(history, report):
+            name, advice = "removed_server_does_not_stand", ""
             text += f", which lacks its index {sent[-1].last}. It uses {report.members}, and does not stand itself"
         else:
             continue
         silent = no_request(history, server, lambda _: True, lately[0].request)
         yield Cause(name, (server,), text, advice, step, [report], [silent], AVAILABLE_MEMBERS)
+
+
+def _may_be_open(history: RunHistory, report: MembersRead) -> bool:
+    """Whether no majority of a configuration uses it yet. After that, a removed server is not needed any more."""
+    last = (history.latest(MembersRead, server) for server in report.members.servers)
+    return not report.members.is_majority(
+        {each.server for each in last if each and each.members == report.members}
+    )
 
 
 def deposed_by_non_member(context: FailureContext) -> Iterator[Cause]:
@@ -239,7 +272,7 @@ def deposed_by_non_member(context: FailureContext) -> Iterator[Cause]:
                 f"{who(step)}: it adopted term {call.term} from S{call.source}, which is none of its members, though "
                 f"S{heard.source} was leading term {heard.term}"
             )
-            advice = "ignore RequestVote while you lead, and for the shortest election timeout after you hear a leader"
+            advice = due("its term", heard.term, call.term)
             proofs = [report, heard.request]
             yield Cause(
                 "deposed_by_non_member", (server,), text, advice, step, proofs, rule=AVAILABLE_MEMBERS
@@ -283,7 +316,7 @@ def majority_not_counted(context: FailureContext) -> Iterator[Cause]:
             f"knows that a majority of them has this entry: {listed_servers({leader, *answers})}. But it has not "
             "applied it"
         )
-        advice = "count the majority among the present voters, and count again when the configuration changes"
+        advice = due(f"the last index that S{leader} applied", f"at least {start.index}", applied)
         proofs = [start, report, *answers.values()]
         yield Cause("majority_not_counted", (leader,), text, advice, since, proofs, rule=COMMIT)
 
@@ -307,15 +340,12 @@ def leader_out_of_step(context: FailureContext) -> Iterator[Cause]:
     members, text = since.members, f"S{leader} has used {since.members} since {at(since)}"
     is_committed = (last.number("commit") or 0) >= (last.last or 0)
     if leader not in (*members.voters, *members.old_voters) and is_committed:
-        advice = "a leader steps down once its own removal is committed"
+        advice = f"S{leader} should have stepped down when its removal was committed, and still leads"
         text += f", and still leads at {at(last.request)}"
         yield Cause(
             "removed_leader_stays", (leader,), text, advice, last.request, [since], rule=AVAILABLE_MEMBERS
         )
     for member in set(members.servers) - {leader}:
         silent = no_request(history, leader, lambda call, member=member: call.target == member, since)  # type: ignore[misc]
-        advice = "when the configuration changes, begin to send entries to each new member"
         left_out = f"{text}, and has sent nothing to S{member}"
-        yield Cause(
-            "member_left_out", (leader,), left_out, advice, None, [since], [silent], AVAILABLE_MEMBERS
-        )
+        yield Cause("member_left_out", (leader,), left_out, "", None, [since], [silent], AVAILABLE_MEMBERS)

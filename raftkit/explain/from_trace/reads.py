@@ -1,7 +1,7 @@
 """Thesis §6.4: which step of a read that bypasses the log was left out."""
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from raftkit.explain.cause import (
     Absence,
@@ -9,13 +9,12 @@ from raftkit.explain.cause import (
     FailureContext,
     Suspect,
     at,
-    each_of,
     listed_servers,
     no_request,
     who,
 )
 from raftkit.explain.history import Call, RunHistory
-from raftkit.model import MS, PPM, Configuration
+from raftkit.model import MS, PPM, Configuration, seconds
 from raftkit.model.paper_rules import LEASE
 from raftkit.trace import (
     Applied,
@@ -28,17 +27,12 @@ from raftkit.trace import (
     ReadEnded,
     RpcAnswered,
     RpcDelivered,
+    RpcReplied,
+    ServerCreated,
     TransferAsked,
 )
+from raftkit.trace.messages import key_of
 
-OWN_COMMIT = (
-    "let a read wait until the leader has committed an entry of its own term, and note the index after that"
-)
-NEW_ROUND = "count only answers to requests that were sent after the read arrived"
-FROM_REQUEST = "begin a lease when the request is sent, not when its answer arrives"
-WITHIN_TIMEOUT = (
-    "end a lease before the shortest election timeout, and let followers ignore candidates that long"
-)
 SOON_NS = 200 * MS
 """More than a heartbeat takes, and less than an election timeout."""
 
@@ -61,9 +55,7 @@ class _StaleRead:
 
     @property
     def members(self) -> Configuration:
-        """The configuration that the server has reported last."""
-        said = self.history.latest(MembersRead, self.ended.server)
-        return said.members if said else Configuration(self.history.quorum.members)
+        return _members(self.history, self.ended.server)
 
     def is_majority(self, answered: set[int]) -> bool:
         return self.members.is_majority({self.ended.server, *answered})
@@ -71,19 +63,30 @@ class _StaleRead:
     def is_before(self, event: Event | None) -> bool:
         return event is not None and self.history.line(event) < self.history.line(self.began)
 
-    def cause(
-        self, name: str, text: str, advice: str, *proofs: Event, absent: Absence | None = None
-    ) -> Cause:
+    def lacks_own_commit(self, sent: list[Call], moment: Event) -> bool:
+        """Whether no majority had acknowledged an entry of the term in which a leader has sent these requests."""
+        line, inherited, leader = self.history.line, sent[0].prev, sent[0].source
+        having = (call for call in sent if call.accepted and (call.last or 0) > (inherited or 0))
+        answered = {call.target for call in having if call.answer and line(call.answer) < line(moment)}
+        return inherited is not None and not _members(self.history, leader).is_majority({leader, *answered})
+
+    def cause(self, name: str, text: str, *proofs: Event, absent: Absence | None = None) -> Cause:
         return Cause(
             name,
             (self.ended.server,),
             f"{who(self.ended)}: it allowed a read at index {self.ended.index} {text}",
-            advice,
+            f"the read should have been refused or got at least index {self.missed.index}, and got {self.ended.index}",
             self.ended,
             [self.began, self.missed, *proofs],
             [absent] if absent else [],
             LEASE if name.startswith("lease") else None,
         )
+
+
+def _members(history: RunHistory, server: int) -> Configuration:
+    """The configuration that a server has reported last."""
+    said = history.latest(MembersRead, server)
+    return said.members if said else Configuration(history.quorum.members)
 
 
 def stale_read(context: FailureContext) -> Iterator[Cause]:
@@ -107,41 +110,52 @@ def stale_read(context: FailureContext) -> Iterator[Cause]:
 
 
 def _at_follower(read: _StaleRead, leading: list[Call]) -> Iterator[Cause]:
-    server = read.ended.server
-    if leader := next((call for call in leading if call.term == read.term), None):
-        text = f"as a follower of S{leader.source} in term {read.term}"
-        yield read.cause(
-            "read_at_follower",
-            f"{text}, and had sent no request since the read began at {at(read.began)}",
-            "a server that does not lead must refuse a read, or ask the leader for the index",
-            leader.request,
-            absent=no_request(read.history, server, lambda _: True, read.began, read.ended),
-        )
-        advice = "use only an index that the leader has confirmed after this read arrived"
-        yield read.cause("forwarded_read", text, advice, leader.request)
+    """The follower is named if it asked nobody, and the server that it asked if that gave the index. Else none is."""
+    history, server = read.history, read.ended.server
+    leader = next((call for call in leading if call.term == read.term), None)
+    if leader is None:
+        return
+    text = f"as a follower of S{leader.source} in term {read.term}"
+    yield read.cause(
+        "read_at_follower",
+        f"{text}, and had sent no request since the read began at {at(read.began)}",
+        leader.request,
+        absent=no_request(history, server, lambda _: True, read.began, read.ended),
+    )
+    for call in history.calls:
+        is_question = call.source == server and call.kind is None and not read.is_before(call.request)
+        reply = call.original.reply if is_question and call.answer and call.original else None
+        if reply is None or not _has_index(reply, read.ended.index):
+            continue
+        name, told = "forwarded_read", f"{text}. S{call.target} had given it this index at {at(reply)}"
+        own = [each for each in leading if each.source == call.target and each.request.at_ns <= reply.at_ns]
+        if own and read.lacks_own_commit([each for each in own if each.term == own[-1].term], reply):
+            name = "no_commit_in_term"
+            told += f", when no majority had acknowledged an entry of its term {own[-1].term}"
+        cause = read.cause(name, told, read.ended)
+        yield replace(cause, servers=(call.target, server), step=reply)
+    yield replace(read.cause("forwarded_read", text, leader.request, read.ended), servers=(), step=None)
+
+
+def _has_index(reply: RpcReplied, index: int | None) -> bool:
+    """Whether a reply is this number, or has it in a field other than its term: ``{"term": 3, "index": 7}``."""
+    fields = reply.reply if type(reply.reply) is dict else {"": reply.reply}
+    term = key_of(fields, "term")
+    return any(type(value) is int and value == index for key, value in fields.items() if key != term)
 
 
 def _at_leader(read: _StaleRead) -> Iterator[Cause]:
     first = read.sent[0]
     if read.history.line(first.request) > read.history.line(read.began):
         text = f"as leader of term {read.term}, which it did not lead yet when the read began at {at(read.began)}"
-        advice = each_of("refuse the waiting reads when a leader steps down", OWN_COMMIT)
-        yield read.cause("read_before_term", text, advice, first.request)
-    inherited = first.prev
-    acknowledged = {
-        call.target
-        for call in read.sent
-        if call.accepted and read.is_before(call.answer) and (call.last or 0) > (inherited or 0)
-    }
-    if inherited is not None and not read.is_majority(acknowledged):
+        yield read.cause("read_before_term", text, first.request)
+    if read.lacks_own_commit(read.sent, read.began):
         text = (
             f"as the new leader of term {read.term}. When the read began at {at(read.began)}, no majority had "
             "acknowledged an entry of that term, so it could not know what was committed"
         )
-        yield read.cause("no_commit_in_term", text, OWN_COMMIT, first.request)
-    text = f"as leader of term {read.term}; no later leader had sent anything"
-    advice = "return the commit index of a moment after the read arrived; last_applied may be lower"
-    yield read.cause("read_below_commit", text, advice)
+        yield read.cause("no_commit_in_term", text, first.request)
+    yield read.cause("read_below_commit", f"as leader of term {read.term}; no later leader had sent anything")
 
 
 def _at_old_leader(read: _StaleRead, successor: Call) -> Iterator[Cause]:
@@ -158,28 +172,24 @@ def _at_old_leader(read: _StaleRead, successor: Call) -> Iterator[Cause]:
         yield _by_lease(read, successor, deposed, drift_ppm)
     if refusal := next((call for call in answers if call.original and call.original.is_outdated), None):
         text = f"{deposed}. At {at(refusal.answer or read.ended)}, S{refusal.target} had answered with a later term"
-        advice = "step down at an answer with a later term, and refuse the reads that wait"
-        yield read.cause("refusal_counted", text, advice, successor.request, *_answers([refusal]))
+        yield read.cause("refusal_counted", text, successor.request, *_answers([refusal]))
     if old and read.is_majority({*fresh, *old}):
         latest = max(old.values(), key=lambda call: call.request.at_ns)
         text = (
             f"{deposed}. The answers from {listed_servers(old)} arrived during the read, but their requests were "
             f"sent before it, at {at(latest.request)} or earlier"
         )
-        advice = NEW_ROUND if drift_ppm is None else each_of(NEW_ROUND, FROM_REQUEST)
-        yield read.cause("old_answers", text, advice, successor.request, *_answers(old.values()))
+        yield read.cause("old_answers", text, successor.request, *_answers(old.values()))
     if answers and not read.is_majority({*fresh, *old}):
         text = (
             f"{deposed}. Only {listed_servers({*fresh, *old})} had answered {since}; with S{read.ended.server} "
             f"itself, that is no majority of {read.members}"
         )
-        advice = each_of("count each voter once, and no learner", "wait for more than half of the voters")
         proofs = _answers((old | fresh).values())
-        yield read.cause("too_few_answers", text, advice, successor.request, *proofs)
+        yield read.cause("too_few_answers", text, successor.request, *proofs)
     yield read.cause(
         "no_round",
         f"{deposed}. No answer or request had reached S{read.ended.server} {since}",
-        "for each read, wait until a majority has answered new heartbeats; a periodic check is not enough",
         successor.request,
         absent=Absence(
             read.ended.server,
@@ -200,44 +210,34 @@ def _by_lease(read: _StaleRead, successor: Call, deposed: str, drift_ppm: int) -
             if read.is_majority(answered):
                 break
     else:
-        return read.cause("lease", f"{deposed}. No majority had answered S{server} in that term", NEW_ROUND)
+        return read.cause("lease", f"{deposed}. No majority had answered S{server} in that term")
     assert last.answer is not None
     suspects: dict[str, Suspect] = {}
     if transfer := history.latest(TransferAsked, server, after=read.sent[0].request):
-        advice = (
-            "after a TimeoutNow, use no lease for the rest of the term: the message may arrive at any time"
-        )
-        suspects["transfer"] = Suspect(transfer, f"At {at(transfer)}, it was asked for a transfer", advice)
+        suspects["transfer"] = Suspect(transfer, f"At {at(transfer)}, it was asked for a transfer")
     for voter in sorted(answered):
         restart = history.restart(voter, last.request, successor.request)
         if restart and successor.request.at_ns - restart.at_ns < SOON_NS:
             fact = f"S{voter} had answered, and restarted at {at(restart)}"
-            advice = "after a restart, ignore candidates for the shortest election timeout"
-            suspects["restart"] = Suspect(restart, fact, advice)
+            suspects["restart"] = Suspect(restart, fact)
     answer, request = max(
         ((call.answer, call.request) for call in read.sent if call.answer), key=lambda each: each[0].at_ns
     )
     if answer.at_ns - request.at_ns > SOON_NS:
         fact = f"The latest answer arrived at {at(answer)}, for a request of {at(request)}"
-        suspects["late_answer"] = Suspect(answer, fact, FROM_REQUEST)
+        suspects["late_answer"] = Suspect(answer, fact)
     over = {event.fault for event in history.all(FaultEnded) if event.at_ns < last.request.at_ns}
     for fault in (event for event in history.all(FaultBegan) if event.fault not in over):
         if fault.kind == "freeze" and server in fault.servers:
             fact = f"S{server} was paused at {at(fault)}"
-            suspects["pause"] = Suspect(
-                fault, fact, "compare the lease with a clock at each read; count no ticks"
-            )
+            suspects["pause"] = Suspect(fault, fact)
         elif fault.kind == "clock":
             fact = f"Clocks were wrong, but their drift was within the declared {drift_ppm / PPM * 100:g}%"
-            advice = (
-                "use the monotonic clock, and shorten the lease for a slow leader and for a fast follower"
-            )
-            suspects["drift"] = Suspect(fault, fact, advice)
+            suspects["drift"] = Suspect(fault, fact)
     facts = [f"The last request that a majority answered was sent at {at(last.request)}"]
     return read.cause(
         "_".join(["lease", *suspects]),
         ". ".join([deposed, *facts, *(each.text for each in suspects.values())]),
-        each_of(*(each.advice for each in suspects.values()), "" if transfer else WITHIN_TIMEOUT),
         successor.request,
         last.answer,
         *(each.event for each in suspects.values()),
@@ -270,10 +270,35 @@ def no_entry_in_term(context: FailureContext) -> Iterator[Cause]:
             "no_entry_in_term",
             (server,),
             f"S{server} has led term {term} since {at(sent[0].request)}, and has sent no new entry in that term",
-            "let each leader begin its term with a no-op: reads wait for a commit in the leader's own term",
+            f"a read waits for a commit in term {term}: the log should have had an entry of that term, and has none",
+            _open_read(history, server),
             proofs=[sent[0].request],
             absences=[no_request(history, server, lambda call: call.carries(first_new), sent[0].request)],
         )
+
+
+def open_read(context: FailureContext) -> Iterator[Cause]:
+    """What was seen: a read has not returned, and which servers have answered since it began."""
+    history, server = context.history, context.failure.servers[0]
+    if (began := _open_read(history, server)) is None:
+        return
+    later = [call for call in history.calls if call.source == server and call.request.at_ns >= began.at_ns]
+    answers = {call.target: call.answer for call in reversed(later) if call.is_append and call.answer}
+    text = f"{who(began)}: a read began, and has not returned after {seconds(history.end_ns - began.at_ns)}. "
+    text += f"{listed_servers(answers) if answers else 'No server'} answered AppendEntries that it sent since"
+    before = max((shown.term for shown in history.terms[server] if shown.by.at_ns <= began.at_ns), default=0)
+    if newer := next((shown for shown in history.terms[server] if shown.term > before), None):
+        text += f". At {at(newer.by)}, it was in the later term {newer.term}"
+    yield Cause(
+        "read_never_ends", (server,), text, "", began, [*answers.values(), *([newer.by] if newer else [])]
+    )
+
+
+def _open_read(history: RunHistory, server: int) -> ReadBegan | None:
+    """The last read that a server has begun since its start, and has not ended."""
+    ended = {event.read for event in history.all(ReadEnded)}
+    own = reversed(history.of(server, history.latest(ServerCreated, server)))
+    return next((each for each in own if type(each) is ReadBegan and each.read not in ended), None)
 
 
 def _answers(calls: Iterable[Call]) -> list[Event]:

@@ -5,13 +5,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from raftkit.explain._messages import outcome_text
-from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, each_of
+from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, due
 from raftkit.explain.from_trace.logs import contradicted_exchange
 from raftkit.explain.history import Handling, RunHistory
 from raftkit.explain.moments._traffic import load_text, streams
 from raftkit.model import SECOND
 from raftkit.model.paper_rules import AFTER_A_SNAPSHOT, GO_BACK
-from raftkit.support.text import listed
 from raftkit.trace import Applied, Event, Restored, RpcSent, SnapshotApplied, SnapshotTaken
 from raftkit.trace.messages import places_to_retry
 
@@ -19,9 +18,6 @@ WINDOW_NS = 5 * SECOND
 """How far back from the end one looks."""
 MOST_TOLD = 2
 """Different exchanges of one loop."""
-
-
-AFTER_SUCCESS = "after a success, set next_index to prev_log_index + len(entries) + 1"
 
 
 def behind(history: RunHistory) -> list[int]:
@@ -105,15 +101,16 @@ def _loop(history: RunHistory, follower: int) -> Iterator[Cause]:
         ):
             yield from _with_snapshots(history, cause, each, is_repeated=each in stuck)
     if refusals and len(idle) >= MANY and (idle[-1].call.last or 0) < (refusals[-1].call.prev or 0):
-        yield replace(
-            cause, advice=each_of("send the entries from next_index on, and leave none out", AFTER_SUCCESS)
-        )
+        advice = due("after the accepted request, prev_log_index", idle[-1].call.last, refusals[-1].call.prev)
+        yield replace(cause, advice=advice)
     elif refusals:
         yield _with_refusals(
             history, cause, min(refusals, key=lambda each: (-counts[_exchange(each)], each.call.prev or 0))
         )
+    elif (last := stuck[-1].call).is_append and sum(bool(each.call.answer) for each in stuck) >= MANY:
+        yield replace(cause, advice=due("after these successes, prev_log_index", last.last, last.prev))
     else:
-        yield replace(cause, advice=AFTER_SUCCESS)
+        yield cause
 
 
 def _exchange(handling: Handling) -> str:
@@ -135,7 +132,11 @@ def _slow_search(since: str, refusals: Sequence[Handling]) -> Iterator[Cause]:
             (call.source, call.target),
             f"{since} {len(refusals):,} AppendEntries that were refused, for nearly every prev_log_index "
             f"from {places[-1]} to {places[0]}",
-            "let the refusal say how far the leader must go back, and go back so far (Raft §5.3, last paragraphs)",
+            due(
+                "the step back after a refusal",
+                "a whole term (Raft §5.3, last paragraphs)",
+                "about one entry",
+            ),
             proofs=[each.last_event for each in refusals[-2:]],
             rule=GO_BACK,
         )
@@ -157,7 +158,9 @@ def _with_snapshots(history: RunHistory, loop: Cause, got: Handling, *, is_repea
         text=f"{loop.text}. S{follower} got a snapshot up to index {index} at {at(got.delivery)}, but its service "
         "has never got that index",
         proofs=[*loop.proofs, got.delivery],
-        advice="install a leader's snapshot unless that index is committed here already, and give it to the service",
+        advice=due(
+            "the last index of that service", f"at least {index}", history.reached.get(follower, (0,))[0]
+        ),
         absences=[Absence(follower, reaches, history.restart(follower))],
         rule=AFTER_A_SNAPSHOT,
     )
@@ -167,56 +170,43 @@ def _with_snapshots(history: RunHistory, loop: Cause, got: Handling, *, is_repea
         loop,
         name="stuck_after_snapshot",
         text=f"{loop.text}. The service of S{follower} has index {index} already",
-        advice=each_of(
-            "after the answer to a snapshot, set match_index to last_included_index, and next_index to one more",
-            "a refusal must not send the leader back into the snapshot" if len(loop.proofs) > 1 else "",
-        ),
+        advice=f"the next request should have had the entries after index {index}, and was that snapshot again",
         proofs=[*loop.proofs, history.reached[follower][1]],
         rule=AFTER_A_SNAPSHOT,
     )
 
 
 def _with_refusals(history: RunHistory, loop: Cause, refusal: Handling) -> Cause:
-    """Say what else is known of a refusal, and name each side that can end the loop."""
-    call, prev = refusal.call, refusal.call.prev or 0
-    own = [
-        e
-        for e in history.of(call.target, before=refusal.reply)
-        if isinstance(e, SnapshotTaken | SnapshotApplied)
-    ]
-    if own and own[-1].index > prev and not history.has_own_indexes:
-        return replace(
-            loop,
-            text=f"{loop.text}. S{call.target} has a snapshot up to index {own[-1].index}",
-            advice=each_of(
-                "a follower can skip the entries that its snapshot has, and accept the rest",
-                "or the leader must move next_index past that snapshot",
-            ),
-            proofs=[*loop.proofs, own[-1]],
-        )
-    sent = [
-        each
-        for each in history.calls
-        if each.is_snapshot and (each.source, each.target, each.term) == (call.source, call.target, call.term)
-    ]
-    advice = [
-        "after a refusal, even of a heartbeat, the leader must change next_index, and no other step may undo that"
-    ]
-    advice.append("match_index must not pass what the follower has acknowledged")
-    acknowledged = [
-        each
-        for each in last_exchanges(history, call.target)
-        if each.accepted and (each.call.last or 0) > prev
-    ]
-    for each in acknowledged[-1:]:
-        text = f"{loop.text}. But S{call.target} has acknowledged index {each.call.last} at {at(each.last_event)}"
-        forward = "next_index must not fall below match_index + 1, and a retry must start from the present next_index"
-        return replace(loop, text=text, advice=forward, proofs=[*loop.proofs, each.last_event])
+    """Say what else is known of a refusal that repeats.
+
+    The step is the follower's reply if that leaves the leader no way on. Otherwise it is the leader's receipt of it.
+    """
+    call, prev, reply = refusal.call, refusal.call.prev or 0, refusal.last_event
+    by_follower = replace(loop, servers=(call.target, call.source), step=reply)
+    by_leader = replace(loop, step=call.answer)
     hints = places_to_retry(refusal.reply.reply) if refusal.reply else {}
-    if hints and min(hints.values()) > prev:
-        advice.append(f"{listed(hints)} must lead to another request than the refused one")
+    own = [e for e in history.of(call.target, before=reply) if isinstance(e, SnapshotTaken | SnapshotApplied)]
+    if own and own[-1].index > prev and not history.has_own_indexes:
+        text = f"{loop.text}. S{call.target} has a snapshot up to index {own[-1].index}"
+        side = by_leader if hints and max(hints.values()) >= own[-1].index else by_follower
+        return replace(side, text=text, proofs=[*loop.proofs, own[-1]])
+    for each in reversed(last_exchanges(history, call.target)):
+        if each.accepted and (each.call.last or 0) > prev:
+            text = f"{loop.text}. But S{call.target} has acknowledged index {each.call.last} at {at(each.last_event)}"
+            advice = due("prev_log_index", f"at least {each.call.last}", prev)
+            return replace(by_leader, text=text, advice=advice, proofs=[*loop.proofs, each.last_event])
+    way = call.source, call.target, call.term
+    sent = [
+        each for each in history.calls if each.is_snapshot and (each.source, each.target, each.term) == way
+    ]
     if sent and sent[-1].answer is None:
         text = f"{loop.text}. The last snapshot was sent at {at(sent[-1].request)}, and no answer came"
-        advice.append("send a snapshot again until there is an answer")
-        return replace(loop, text=text, advice=each_of(*advice), proofs=[*loop.proofs, sent[-1].request])
-    return replace(loop, advice=each_of(*advice))
+        return replace(by_leader, text=text, proofs=[*loop.proofs, sent[-1].request])
+    if prev <= 0:
+        return replace(by_follower, text=f"{loop.text}. No request can begin earlier")
+    if hints and min(hints.values()) > prev:
+        name = min(hints, key=hints.__getitem__)
+        return replace(by_follower, advice=due(name, f"at most {prev}", hints[name]))
+    later = min(each.call.prev or 0 for each in last_exchanges(history, call.target)[-2 * MANY :])
+    advice = due("after this refusal, prev_log_index", f"below {prev}", later) if later >= prev else ""
+    return replace(by_leader, advice=advice)

@@ -6,7 +6,7 @@ A leader accepts the entry and sends it. Followers acknowledge it. The leader co
 from collections.abc import Iterator
 from itertools import takewhile
 
-from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, each_of, no_request, who
+from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, due, no_request, who
 from raftkit.explain.from_trace.logs import contradicted_exchange
 from raftkit.explain.from_trace.repairs import behind, last_exchanges
 from raftkit.explain.history import Call, RunHistory
@@ -18,16 +18,13 @@ from raftkit.trace import Applied, Event, RpcDelivered, RpcReplied, RpcSent, Sna
 PATIENCE_NS = 100 * MS
 """What should be done at once is not done after this time."""
 
-WAKE_UP = "each time commit_index grows, call notify while you hold the lock, and apply all entries up to it"
-SEND = "with each heartbeat, send the entries from next_index on, until the follower has acknowledged them"
-
 
 def missing_stage(context: FailureContext) -> Iterator[Cause]:
     """Follow the first entry that a server lacks, and then the leader's first entry that no server has applied."""
     history = context.history
     for wrong in (each for each in history.starts if each.index < 1):
         text = f"{who(wrong)}: start() accepted a command, but returned index {wrong.index}, where no entry can be"
-        advice = "append the command to the log before you return its index: the first entry has index 1"
+        advice = due("the index", "at least 1", wrong.index)
         yield Cause("index_below_one", (wrong.server,), text, advice, wrong)
     for server in behind(history):
         yield from _not_answered(history, server)
@@ -63,8 +60,7 @@ def _not_answered(history: RunHistory, server: int) -> Iterator[Cause]:
             "request_not_answered",
             (server,),
             f"S{server} has answered none of the {len(waiting)} AppendEntries that it got since {at(first.delivery)}",
-            "find out whether this handler waits for a lock or a call, or has a loop that never ends",
-            first.delivery,
+            step=first.delivery,
         )
 
 
@@ -76,13 +72,9 @@ def _not_applied(history: RunHistory, server: int, index: int) -> Iterator[Cause
         if call is None or not call.is_append or (call.number("commit") or 0) < index:
             continue
         if type(event) is RpcSent:
-            text, advice = f"it told S{call.target} that index {index} is committed", [WAKE_UP]
+            text = f"it told S{call.target} that index {index} is committed"
         elif type(event) is RpcReplied and handling and handling.accepted and (call.last or 0) >= index:
             text = f"it accepted an AppendEntries that says that index {index} is committed"
-            advice = [
-                "a follower must raise commit_index to min(leader_commit, index of the last new entry)",
-                WAKE_UP,
-            ]
         else:
             continue
         if handling:
@@ -96,7 +88,7 @@ def _not_applied(history: RunHistory, server: int, index: int) -> Iterator[Cause
                 "not_applied",
                 (server,),
                 f"{who(event)}: {text}, but it has not applied this entry{never}",
-                each_of(*advice),
+                due(f"the last index that S{server} applied", f"at least {index}", index - 1),
                 event,
                 absences=[absence],
             )
@@ -125,7 +117,7 @@ def _not_brought(history: RunHistory, server: int, index: int) -> Iterator[Cause
 
     if (last.last or 0) >= index:
         absence = no_request(history, last.source, announces, first.request)
-        advice = "put the leader's current commit_index into each AppendEntries"
+        advice = due("leader_commit", f"at least {index}", last.number("commit"))
         yield Cause(
             "commit_not_sent",
             servers,
@@ -140,7 +132,8 @@ def _not_brought(history: RunHistory, server: int, index: int) -> Iterator[Cause
             history, last.source, lambda call: call.target == server and call.carries(index), first.request
         )
         text += f" has this entry, and S{server} has acknowledged only index {last.last}"
-        yield Cause("entry_not_sent", servers, text, SEND, last.request, [applied], [absence])
+        advice = due("the last index in the request", f"at least {index}", last.last)
+        yield Cause("entry_not_sent", servers, text, advice, last.request, [applied], [absence])
 
 
 def _not_sent(history: RunHistory, start: Started, reign: list[Call]) -> Iterator[Cause]:
@@ -152,7 +145,7 @@ def _not_sent(history: RunHistory, start: Started, reign: list[Call]) -> Iterato
             "entry_not_sent",
             (start.server,),
             f"{text}, but none of its {len(later):,} requests since then has an entry at that index",
-            each_of("start() must append the entry", SEND),
+            due("the last index in a request", f"at least {start.index}", later[-1].last),
             start,
             [later[-1].request],
             [
@@ -194,10 +187,7 @@ def _not_committed(history: RunHistory, start: Started, reign: list[Call]) -> It
         (leader,),
         f"{who(enough)}: a majority had acknowledged index {index} of its term {start.term}. {having} have it, but "
         f"S{leader} has neither applied it nor said that it is committed",
-        each_of(
-            "after a success, set match_index to the request's prev_log_index + len(entries)",
-            f"commit when {majority} of {history.size} servers have the entry, the leader included",
-        ),
+        due("leader_commit", f"at least {index}", later[-1].number("commit")) if later else "",
         enough,
         [start, *(call.request for call in later[-1:])],
         [

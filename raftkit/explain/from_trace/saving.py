@@ -3,14 +3,13 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from raftkit.explain._known_log import log_before
 from raftkit.explain._messages import name_of
 from raftkit.explain.cause import (
     Cause,
     FailureContext,
     Suspect,
     at,
-    each_of,
+    due,
     no_event,
     who,
     with_suspects,
@@ -18,8 +17,6 @@ from raftkit.explain.cause import (
 from raftkit.explain.history import Handling, RunHistory
 from raftkit.trace import Applied, Event, Persisted, Restored, SaveFailed, SnapshotApplied, SnapshotTaken
 from raftkit.trace.messages import number
-
-LET_IT_RAISE = "do not catch the OSError of a save: a server must not go on as if it had saved"
 
 
 def unsaved_answer(context: FailureContext) -> Iterator[Cause]:
@@ -30,13 +27,7 @@ def unsaved_answer(context: FailureContext) -> Iterator[Cause]:
         if index is None:
             for each in accepted:
                 if each.call.is_ballot and failure.term in (None, each.call.term):
-                    yield _unsaved(
-                        history,
-                        each,
-                        each.delivery,
-                        "its vote",
-                        "record the vote, and save it before the reply",
-                    )
+                    yield _unsaved(history, each, each.delivery, "its vote")
             continue
         for each in reversed(accepted):  # the last entry at the index counts
             if each.call.is_append and (each.call.last or 0) >= index:
@@ -64,21 +55,16 @@ def _unsaved_entry(
         if answer := next(
             (each for each in later if each.call.is_append and (each.call.last or 0) >= index), None
         ):
-            own = log_before(history, server, first.delivery).entry(index)
-            store = "replace a conflicting entry" if own and own.term != term else "append the new entries"
-            advice = each_of(
-                f"{store} before you answer with success",
-                "save before the reply, also if another thread has appended",
-            )
-            yield _unsaved(history, answer, first.delivery, f"index {index}", advice)
+            yield _unsaved(history, answer, first.delivery, f"index {index}")
             return
 
 
-def _unsaved(history: RunHistory, handling: Handling, arrival: Event, what: str, advice: str) -> Cause:
+def _unsaved(history: RunHistory, handling: Handling, arrival: Event, what: str) -> Cause:
     call, reply = handling.call, handling.last_event
     text = f"{who(reply)}: it answered {name_of(call)} from S{call.source} before it had saved {what}"
     if failed := history.latest(SaveFailed, call.target, arrival, reply):
-        text, advice = f"{text}. Its save had failed with an OSError at {at(failed)}", LET_IT_RAISE
+        text += f". Its save had failed with an OSError at {at(failed)}"
+    advice = f"at the reply, {what} should have been saved, and nothing was saved since the request"
     proofs = [arrival, *([failed] if failed else [])]
     absence = no_event(Persisted, call.target, arrival, reply)
     return Cause("answer_before_save", (call.target, call.source), text, advice, reply, proofs, [absence])
@@ -115,12 +101,9 @@ def wrong_first_index(context: FailureContext) -> Iterator[Cause]:
     had = f"with a snapshot up to index {kept}" if restored else "without a snapshot"
     text = f"it applied index {step.index} first after its restart at {at(restart)}, {had}"
     suspects = list(_lost_snapshot(history, server, restart, kept)) if step.index > kept else []
-    advice = ["after a restart, set last_applied to the snapshot's last index, or to 0"]
-    if suspects or restored:
-        advice = [
-            *([] if suspects else advice),
-            "save the log together with its own snapshot, in one call under the lock",
-        ]
+    advice = due("the first index after the restart", kept + 1, step.index)
+    if suspects:
+        advice = due("the last index of the saved snapshot", f"at least {step.index - 1}", kept)
     cause = with_suspects("wrong_index_after_restart", step, text, suspects, advice, [restart])
     yield replace(
         cause, absences=[no_event(kind, server, restart, step) for kind in (Applied, SnapshotApplied)]
@@ -139,11 +122,8 @@ def _lost_snapshot(history: RunHistory, server: int, restart: Event, kept: int) 
     sizes = [event.snapshot_bytes for event in before if type(event) is Persisted]
     text = f"At {at(newest)}, it had a snapshot up to index {newest.index}"
     if newest.bytes in sizes:
-        advice = "never replace the saved snapshot by an older one, or by none"
-        yield Suspect(newest, f"{text}, and it saved one of that size", advice)
+        yield Suspect(newest, f"{text}, and it saved one of that size")
         return
-    yield Suspect(
-        newest, f"{text}, which it never saved", "save a snapshot before the log is saved without its entries"
-    )
+    yield Suspect(newest, f"{text}, which it never saved")
     if failed := history.latest(SaveFailed, server, snapshots[0], restart):
-        yield Suspect(failed, f"At {at(failed)}, a save failed with an OSError", LET_IT_RAISE)
+        yield Suspect(failed, f"At {at(failed)}, a save failed with an OSError")

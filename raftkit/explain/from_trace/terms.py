@@ -3,12 +3,10 @@
 from collections.abc import Iterator
 
 from raftkit.explain._messages import name_of
-from raftkit.explain.cause import MANY, Cause, FailureContext, Suspect, at, who, with_suspects
+from raftkit.explain.cause import MANY, Cause, FailureContext, Suspect, at, due, who, with_suspects
 from raftkit.model.paper_rules import TERMS
 from raftkit.trace import RpcDelivered, RpcSent
 from raftkit.trace.causality import server_of
-
-READ_BACK = "save current_term at each change, and read it back after a restart"
 
 
 def obeyed_old_leader(context: FailureContext) -> Iterator[Cause]:
@@ -29,7 +27,7 @@ def obeyed_old_leader(context: FailureContext) -> Iterator[Cause]:
                 (call.target, call.source),
                 f"{who(reply)}: it accepted an AppendEntries of term {call.term} from S{call.source}, though it "
                 f"had been in term {own.term} since {at(own.by)}",
-                "test the term first, and refuse a message of an earlier term",
+                due("success", "false", "true"),
                 reply,
                 [own.by],
                 rule=TERMS,
@@ -55,7 +53,7 @@ def hidden_term(context: FailureContext) -> Iterator[Cause]:
                 (call.target, call.source),
                 f"{who(handling.last_event)}: it refused {name_of(call)} of term {call.term} from S{call.source}. It "
                 f"had been in term {own.term} since {at(own.by)}, but its reply says term {handling.term}",
-                "put your own current_term into each reply, also before an early return",
+                due("the term in the reply", f"at least {own.term}", handling.term),
                 handling.last_event,
                 [own.by],
                 rule=TERMS,
@@ -83,7 +81,7 @@ def ignored_term(context: FailureContext) -> Iterator[Cause]:
                 (call.source, call.target),
                 f"{who(call.answer)}: it got a reply with term {call.original.term} from S{call.target}, but has sent "
                 f"it {len(later):,} more requests of term {call.term}",
-                "become a follower if a reply has a later term",
+                due("after that reply, current_term", call.original.term, call.term),
                 later[0],
                 [call.answer],
                 rule=TERMS,
@@ -107,18 +105,16 @@ def term_went_back(context: FailureContext) -> Iterator[Cause]:
         return
     suspects = []
     if restart := history.restart(server, highest.by):
-        suspects.append(Suspect(restart, f"It restarted at {at(restart)}", READ_BACK))
+        suspects.append(Suspect(restart, f"It restarted at {at(restart)}"))
     for event in reversed(history.of(server, highest.by, last)):
         call = history.call_of(event) if type(event) is RpcDelivered else None
         if call and call.number("included_term") == now.term != call.term:
             text = f"At {at(event)}, it got a snapshot whose last entry has term {now.term}"
-            suspects.append(Suspect(event, text, "do not assign last_included_term to current_term"))
+            suspects.append(Suspect(event, text))
             break
         if history.term_heard(event) == now.term:
-            text = f"At {at(event)}, it got a message of term {now.term}"
-            suspects.append(
-                Suspect(event, text, "adopt a message's term only if it is later than current_term")
-            )
+            suspects.append(Suspect(event, f"At {at(event)}, it got a message of term {now.term}"))
             break
     text = f"it was in term {now.term}, but had been in term {highest.term} at {at(highest.by)}"
-    yield with_suspects("term_went_back", last, text, suspects, (), [highest.by])
+    advice = due("current_term", f"at least {highest.term}", now.term)
+    yield with_suspects("term_went_back", last, text, suspects, advice, [highest.by])

@@ -3,32 +3,29 @@
 from collections.abc import Iterator
 from textwrap import indent
 
-from raftkit.explain.cause import Cause, FailureContext, at, no_event, who
+from raftkit.explain.cause import Cause, FailureContext, at, due, no_event, who
 from raftkit.explain.history import RunHistory
-from raftkit.model import SECOND, Failure, seconds
-from raftkit.model.failure_kinds import rule_of
-from raftkit.model.paper_rules import GO_CODE, RELEASE
+from raftkit.model import MS, SECOND, Failure, seconds
+from raftkit.model.paper_rules import RELEASE
 from raftkit.trace import (
+    Event,
     FaultBegan,
     FaultEnded,
     LockOverCall,
     Raised,
+    RpcFailed,
     ServerCrashed,
-    SnapshotApplied,
-    SnapshotTaken,
 )
 from raftkit.trace.causality import server_of
 
 LONG_NS = SECOND
 """A lock that is held so long over calls stops a server."""
 
-_TOO_SHORT = "check where this index comes from: the list is too short for it"
-_AFTER_A_SNAPSHOT = "check that the log has this index: after a snapshot, the log no longer begins at index 1"
+AT_ONCE_NS = MS
+"""An exception within this time after a failed call comes from the code that handles its result."""
+
 _APPLY = "write apply_ch.put(ApplyMsg(command_valid=True, command=c, command_index=i))"
-_BY_KIND = {
-    "NeverAwaited": "write `await` before this call; in a thread, call time.sleep instead",
-    "IndexError": _TOO_SHORT,
-}
+_AWAIT = "write `await` before this call; in a thread, call time.sleep instead"
 _ON_MISUSE = {
     "LocalPeer": 'write reply = peers[i].call("request_vote", args): the handler\'s name, and one argument',
     "the persister saves bytes": "write persister.save_raft_state(pickle.dumps(state))",
@@ -36,15 +33,8 @@ _ON_MISUSE = {
     "LocalApplyChannel": _APPLY,
     "apply_ch.put takes": _APPLY,
     "ApplyMsg.__init__": _APPLY,
-    "'NoneType'": "find out what is None in this line: call() returns None if a message was lost",
 }
-"""By the message of an AttributeError or a TypeError."""
-_ON_PANICS = {
-    "out of range": _TOO_SHORT,
-    "nil pointer dereference": "find out what is nil in this line",
-    "concurrent map": "take the lock wherever this map is used",
-}
-"""By what Go says when it ends a program."""
+"""How raftkit's interface is used, by the message of an AttributeError or a TypeError."""
 
 
 def last_step(context: FailureContext) -> Iterator[Cause]:
@@ -55,24 +45,26 @@ def last_step(context: FailureContext) -> Iterator[Cause]:
 
 
 def exception(context: FailureContext) -> Iterator[Cause]:
-    """The server whose code raised, and what usually leads to such an exception."""
+    """The server whose code raised. Only a misused interface has advice: the trace does not show other reasons."""
     failure, history = context.failure, context.history
     if failure.servers and failure.where is not None:
         server = failure.servers[0]
         step = history.latest(Raised, server) or next(reversed(history.of(server)), None)
         text = f"S{server} at t={seconds(failure.where.at_ns)}"
-        yield Cause("exception", (server,), text, _advice_on(failure, history), step, is_bare=True)
+        yield Cause("exception", (server,), text, misuse(failure, history, step), step, is_bare=True)
 
 
-def _advice_on(failure: Failure, history: RunHistory) -> str:
-    by_message = _ON_MISUSE if failure.kind in ("AttributeError", "TypeError") else {}
-    by_message = _ON_PANICS if rule_of(failure.kind) is GO_CODE else by_message
-    advice = next(
-        (text for words, text in by_message.items() if words in failure.summary),
-        _BY_KIND.get(failure.kind, ""),
-    )
-    has_snapshots = bool(history.all(SnapshotTaken)) or bool(history.all(SnapshotApplied))
-    return _AFTER_A_SNAPSHOT if advice == _TOO_SHORT and has_snapshots else advice
+def misuse(failure: Failure, history: RunHistory, raised: Event | None) -> str:
+    """Return how the part of raftkit's interface is used that an exception is about; else nothing."""
+    if failure.kind not in ("AttributeError", "TypeError"):
+        return _AWAIT if failure.kind == "NeverAwaited" else ""
+    if raised and "'NoneType'" in failure.summary:
+        for event in reversed(history.events[: history.line(raised)]):
+            if event.at_ns < raised.at_ns - AT_ONCE_NS:
+                break
+            if type(event) is RpcFailed and event.source == server_of(raised):
+                return f"call() returns None if no reply comes, as it did for the request to S{event.target}"
+    return next((text for words, text in _ON_MISUSE.items() if words in failure.summary), "")
 
 
 def deadlock(context: FailureContext) -> Iterator[Cause]:
@@ -87,7 +79,7 @@ def deadlock(context: FailureContext) -> Iterator[Cause]:
         )
     else:
         text = f"S{server} at t={seconds(left_ns)}: a thread took a lock, and ended without releasing it"
-        yield Cause("lock_not_released", (server,), text, failure.advice, step, rule=RELEASE)
+        yield Cause("lock_not_released", (server,), text, "", step, rule=RELEASE)
 
 
 def lock_over_call(context: FailureContext) -> Iterator[Cause]:
@@ -99,7 +91,7 @@ def lock_over_call(context: FailureContext) -> Iterator[Cause]:
             (longest.server,),
             f"S{longest.server} until {at(longest)}: a thread held a lock while it waited for {longest.over}; other "
             f"threads waited {seconds(longest.waited_ns)} for this lock",
-            "release the lock before call(), and take it again to handle the reply",
+            due("during call(), the lock", "free", "held"),
             longest,
             headline=f"server {longest.server} held a lock during a call",
             thread=f"server {longest.server}, thread {longest.holder!r} held {longest.lock} while it waited for "
@@ -126,7 +118,6 @@ def ended_threads(context: FailureContext) -> Iterator[Cause]:
     text = (
         f"S{server}: its threads in {' and '.join(ended.functions)} have ended, though kill() was not called"
     )
-    advice = "find the `return` or `break` that ends these threads: only kill() may end them"
     if thaws:
-        text, advice = f"{text}. It was paused until {at(thaws[-1])}", f"{advice}, even if they wake up late"
-    yield Cause("threads_ended", (server,), text, advice, absences=[no_event(ServerCrashed, server, created)])
+        text += f". It was paused until {at(thaws[-1])}"
+    yield Cause("threads_ended", (server,), text, absences=[no_event(ServerCrashed, server, created)])

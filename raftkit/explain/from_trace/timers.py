@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterator
 from itertools import pairwise
-from statistics import median
+from statistics import median, median_low
 
 from raftkit.explain.cause import (
     MANY,
@@ -10,13 +10,14 @@ from raftkit.explain.cause import (
     Cause,
     FailureContext,
     at,
-    each_of,
+    due,
+    in_ms,
     no_event,
     no_request,
     who,
 )
 from raftkit.explain.history import Call, Handling, RunHistory
-from raftkit.model import MS, SECOND
+from raftkit.model import MS, SECOND, seconds
 from raftkit.model.paper_rules import ELECTION
 from raftkit.trace import (
     Event,
@@ -41,25 +42,27 @@ TOO_LONG_NS = 2 * SECOND
 ENDED = 3
 """After so many usual pauses without a heartbeat, heartbeats have ended."""
 
-LONGER = "choose each election timeout anew, at random from 0.5 to 1 s"
-
 
 def _interruptions(history: RunHistory) -> Iterator[tuple[Call, Handling]]:
     """Yield the first request of each term's first candidate, with its last reply to the leader of the term before."""
     if any(call.kind is None or (call.is_vote and not call.is_ballot) for call in history.calls):
         return  # a PreVote, or a leader's wish that another server takes over, has rules of its own
     newest = -1
-    for call in history.calls:
-        if call.is_ballot and call.term is not None and call.term > newest:
-            before, newest = newest, call.term
-            for event in reversed(history.of(call.source, before=call.request)):
-                handling = history.handling_of(event) if type(event) is RpcReplied else None
-                if type(event) is ServerCreated or (handling and handling.call.is_vote and handling.accepted):
-                    break
-                if handling and not handling.call.is_vote and handling.term == handling.call.term:
-                    if before <= (handling.term or 0) < call.term:
-                        yield call, handling
-                    break
+    heard: dict[int, Handling] = {}  # by server, unless its timer has begun anew for another reason
+    for event in history.events:
+        if type(event) is ServerCreated:
+            heard.pop(event.server, None)
+        elif type(event) is RpcReplied and (handling := history.handling_of(event)):
+            if handling.call.is_vote and handling.accepted:
+                heard.pop(event.target, None)
+            elif not handling.call.is_vote and handling.term == handling.call.term:
+                heard[event.target] = handling
+        elif type(event) is RpcSent and (call := history.call_of(event)) and call.is_ballot:
+            if call.term is None or call.term <= newest:
+                continue
+            if (last := heard.get(call.source)) and newest <= (last.term or 0) < call.term:
+                yield call, last
+            newest = call.term
 
 
 def _usual_pause(history: RunHistory) -> float | None:
@@ -88,30 +91,77 @@ def _candidate_after(ballot: Call, heard: Handling) -> str:
         else "a request"
     )
     return (
-        f"{who(ballot.request)}: it became a candidate in term {ballot.term}, {round(_gap(ballot, heard) / MS)} ms "
+        f"{who(ballot.request)}: it became a candidate in term {ballot.term}, {in_ms(_gap(ballot, heard))} "
         f"after {what} from its leader S{heard.call.source}"
     )
 
 
 def _too_early(ballot: Call, heard: Handling, more: str = "") -> Cause:
-    even = "even if you refuse it" if heard.accepted is False else "heartbeats too"
     return Cause(
         "early_candidate",
         (ballot.source, heard.call.source),
         _candidate_after(ballot, heard) + more,
-        each_of(f"each AppendEntries of the current term must restart the election timer, {even}", LONGER),
+        _longer(f"from that request to the timeout of S{ballot.source}", _gap(ballot, heard)),
         ballot.request,
         [heard.last_event],
         rule=ELECTION,
     )
 
 
+def _longer(span: str, ns: int) -> str:
+    return due(f"the time {span}", "several pauses between heartbeats", in_ms(ns))
+
+
+def overdue(server: int, waited_ns: int) -> str:
+    """Return the advice for a server whose election timer does not fire."""
+    return f"S{server} should have stood after one election timeout, and has waited {seconds(waited_ns)}"
+
+
+def _too_soon_ns(history: RunHistory) -> float:
+    """No timeout may end before the next heartbeat is due."""
+    return min(TOO_SOON_NS, _usual_pause(history) or TOO_SOON_NS)
+
+
 def _early(history: RunHistory) -> list[tuple[Call, Handling]]:
     """The candidates that did not wait until the next heartbeat was due; those after an accepted request last."""
-    limit = min(TOO_SOON_NS, _usual_pause(history) or TOO_SOON_NS)
+    limit = _too_soon_ns(history)
     return sorted(
         (each for each in _interruptions(history) if _gap(*each) < limit),
         key=lambda each: bool(each[1].accepted),
+    )
+
+
+def short_timeout(context: FailureContext) -> Iterator[Cause]:
+    """Most candidates that stood again did not wait as long as a heartbeat takes, up to the last seconds.
+
+    A candidate that no server hears disturbs nobody, so it does not count.
+    """
+    history = context.history
+    if any(fault.kind == "clock" for fault in history.all(FaultBegan)):
+        return
+    stood: dict[int, Call] = {}
+    again: list[tuple[int, Call, Call]] = []
+    for call in history.calls:
+        before = stood.get(call.source)
+        if call.is_ballot and (before is None or (call.term or 0) > (before.term or 0)):
+            stood[call.source] = call
+            if before and call.handlings and not history.restart(call.source, before.request, call.request):
+                again.append((call.request.at_ns - before.request.at_ns, before, call))
+    limit = _too_soon_ns(history)
+    short = [each for each in again if each[0] < limit]
+    if len(short) < max(MANY, len(again) / 2) or short[-1][2].request.at_ns < history.end_ns - WINDOW_NS:
+        return
+    usual_ns = median_low(each[0] for each in short)
+    gap_ns, before, call = next(each for each in short if each[0] <= usual_ns)
+    yield Cause(
+        "short_timeout",
+        (call.source,),
+        f"{who(call.request)}: it stood again after {in_ms(gap_ns)}, in term {call.term}. Candidates stood again "
+        f"within {in_ms(limit)} {len(short):,} times",
+        _longer(f"between two elections of S{call.source}", gap_ns),
+        call.request,
+        [before.request],
+        rule=ELECTION,
     )
 
 
@@ -136,6 +186,7 @@ def needless_term(context: FailureContext) -> Iterator[Cause]:
     history, terms = context.history, context.failure.findings.compared_terms
     if len(set(terms)) < 2:
         return
+    yield from short_timeout(context)
     ballot = next((call for call in history.calls if call.is_ballot and (call.term or 0) > min(terms)), None)
     if ballot is None:
         return
@@ -144,9 +195,10 @@ def needless_term(context: FailureContext) -> Iterator[Cause]:
             yield _too_early(ballot, heard)
     created = history.latest(ServerCreated, ballot.source, before=ballot.request)
     if created and (waited_ns := ballot.request.at_ns - created.at_ns) < SHORT_NS:
-        text = f"{who(ballot.request)}: it became a candidate only {round(waited_ns / MS)} ms after its start"
+        text = f"{who(ballot.request)}: it became a candidate only {in_ms(waited_ns)} after its start"
+        advice = _longer(f"from the start of S{ballot.source} to its timeout", waited_ns)
         yield Cause(
-            "early_candidate", (ballot.source,), text, LONGER, ballot.request, [created], rule=ELECTION
+            "early_candidate", (ballot.source,), text, advice, ballot.request, [created], rule=ELECTION
         )
 
 
@@ -170,14 +222,14 @@ def silent_leader(context: FailureContext) -> Iterator[Cause]:
         if not history.quorum.is_majority({leader, *answering}):
             continue  # a leader may end its heartbeats if no majority answers
         text = f"{_candidate_after(ballot, heard)}. S{leader} was running, but had sent it nothing since"
-        text += f". Heartbeats come about every {round(usual_ns / MS)} ms" if usual_ns else ""
-        advice = [LONGER]
+        text += f". Heartbeats come about every {in_ms(usual_ns)}" if usual_ns else ""
+        advice = _longer(f"from that request to the timeout of S{ballot.source}", gap_ns)
         if gap_ns >= RARE_NS and (usual_ns is None or usual_ns >= RARE_NS or gap_ns >= ENDED * usual_ns):
-            advice = ["a leader must send each follower a heartbeat every 0.1 s, for as long as it leads"]
-            if any(not call.answer and call.request.at_ns >= heard.call.request.at_ns for call in sent):
-                advice.append(
-                    "send to each follower in its own thread: call() takes up to 7 s if no reply comes"
-                )
+            advice = due(
+                f"the pause between heartbeats of S{leader}", "about 100 ms", f"over {in_ms(gap_ns)}"
+            )
+            if waits := [call for call in sent[-1:] if not call.answer]:
+                text += f". Its last request, to S{waits[0].target}, got no answer"
         span = heard.call.request, ballot.request
         absences = [
             no_request(history, leader, _is_to(ballot.source), *span),
@@ -188,7 +240,7 @@ def silent_leader(context: FailureContext) -> Iterator[Cause]:
             "silent_leader",
             (leader, ballot.source),
             text,
-            each_of(*advice),
+            advice,
             ballot.request,
             [heard.last_event],
             absences,
@@ -225,7 +277,7 @@ def waiting_for_old_leader(context: FailureContext) -> Iterator[Cause]:
                 (server, first.call.source),
                 f"Since {at(first.last_event)}, S{server} has refused {len(refusals)} AppendEntries of the old term "
                 f"{first.call.term}. It has heard no other leader, and has not become a candidate",
-                "restart the election timer only for a leader of the current term, or when you grant a vote",
+                overdue(server, moments[-1] - moments[0]),
                 proofs=[first.last_event, refusals[-1].last_event],
                 absences=[no_event(RpcSent, server, first.last_event)],
                 rule=ELECTION,

@@ -3,17 +3,22 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from raftkit.explain.cause import Cause, FailureContext, Suspect, at, no_request, who, with_suspects
+from raftkit.explain.cause import (
+    Cause,
+    FailureContext,
+    Suspect,
+    at,
+    due,
+    in_ms,
+    no_request,
+    who,
+    with_suspects,
+)
 from raftkit.explain.history import Call, RunHistory
-from raftkit.model import MS, CopyReply, Failure
-from raftkit.trace import Event, Persisted, RpcSent, Started, StateRead
+from raftkit.model import CopyReply, Failure
+from raftkit.trace import Event, Persisted, RpcSent, StateRead
 from raftkit.trace.causality import server_of
 from raftkit.trace.messages import is_pre_vote
-
-KEEP_VOTE = "clear voted_for only when current_term grows, and not when the role changes"
-SET_VOTE = "test and set voted_for before each vote"
-KEEP_TERM = "never lower current_term"
-COUNT = "count only votes that were granted in this term, and lead only with more than half of all servers"
 
 
 def second_vote(context: FailureContext) -> Iterator[Cause]:
@@ -30,11 +35,8 @@ def second_vote(context: FailureContext) -> Iterator[Cause]:
         if chosen != candidate:
             whom, earlier = ("itself" if each == voter else f"S{each}" for each in (candidate, chosen))
             text = f"it voted for {whom} in term {term}, but had voted for {earlier} at {at(first)}"
-            suspects = list(_between_votes(history, voter, first, vote, term or 0))
-            is_zero = (
-                "test `voted_for is None`: `not voted_for` is also true for server 0" if chosen == 0 else ""
-            )
-            advice = [is_zero] if suspects else [SET_VOTE, KEEP_VOTE, is_zero, KEEP_TERM * (chosen == voter)]
+            suspects = _between_votes(history, voter, first, vote, term or 0)
+            advice = f"in term {term}, voted_for should have stayed {chosen}, but {candidate} got the vote"
             yield with_suspects("second_vote", vote, text, suspects, advice, [first])
 
 
@@ -43,29 +45,31 @@ def _between_votes(
 ) -> Iterator[Suspect]:
     between = history.of(voter, first, second)
     if restart := history.restart(voter, first, second):
-        advice = "save current_term and voted_for at each change, and read both back"
-        yield Suspect(restart, f"It restarted at {at(restart)}", advice)
+        yield Suspect(restart, f"It restarted at {at(restart)}")
     handling = history.handling_of(second)
     if handling and history.line(handling.delivery) < history.line(first):
-        advice = "test and set voted_for under one lock, and do not release the lock in between"
-        yield Suspect(handling.delivery, "The second request had arrived before the first vote", advice)
+        yield Suspect(handling.delivery, "The second request had arrived before the first vote")
     for shown in history.terms[voter]:
         if shown.term < term and type(shown.by) is StateRead and any(shown.by is event for event in between):
-            yield Suspect(shown.by, f"At {at(shown.by)}, it was in term {shown.term}", KEEP_TERM)
+            yield Suspect(shown.by, f"At {at(shown.by)}, it was in term {shown.term}")
             break
     for event in reversed(between):
         if type(event) is RpcSent and is_pre_vote(event):
-            yield Suspect(event, f"It began a PreVote at {at(event)}", f"{KEEP_VOTE} or a PreVote begins")
+            yield Suspect(event, f"It began a PreVote at {at(event)}")
             break
+
+
+def claims(history: RunHistory) -> Iterator[tuple[int | None, Event]]:
+    """Yield each event in which a server acts as a leader, after its term."""
+    yield from ((call.term, call.request) for call in history.calls if call.is_append)
+    yield from ((event.term, event) for event in history.starts)
+    yield from ((event.term, event) for event in history.all(StateRead) if event.leader)
 
 
 def first_claims(history: RunHistory, term: int) -> dict[int, Event]:
     """Return by server the first event in which it acts as the leader of a term."""
-    claims: list[Event] = [call.request for call in history.calls if call.is_append and call.term == term]
-    claims += [event for event in history.starts if event.term == term]
-    claims += [event for event in history.all(StateRead) if event.leader and event.term == term]
     first: dict[int, Event] = {}
-    for claim in sorted(claims, key=history.line):
+    for claim in sorted((claim for led, claim in claims(history) if led == term), key=history.line):
         first.setdefault(server_of(claim) or 0, claim)
     return first
 
@@ -87,15 +91,12 @@ def leader_without_votes(context: FailureContext) -> Iterator[Cause]:
 
 def _never_asked(history: RunHistory, server: int, term: int, claim: Event, text: str) -> Cause:
     before = history.of(server, before=claim)
-    suspects, advice = [], ["begin each election with no votes but the candidate's own", COUNT]
+    suspects = []
     if news := next((event for event in before if history.term_heard(event) == term), None):
-        gap = f"{(claim.at_ns - news.at_ns) / MS:,.1f} ms"
-        stop = "a server that adopts a later term must become a follower"
-        suspects = [Suspect(news, f"A message with term {term} had arrived {gap} earlier", stop)]
-        advice = [
-            "test role and term under the lock, each time before a thread takes office, appends or builds a request"
-        ]
+        gap = in_ms(claim.at_ns - news.at_ns)
+        suspects = [Suspect(news, f"A message with term {term} had arrived {gap} earlier")]
     text += ", but had not asked for votes in that term"
+    advice = f"in term {term}, S{server} should have been a follower, and acted as leader"
     cause = with_suspects("leader_without_election", claim, text, suspects, advice, [])
 
     def asks(call: Call) -> bool | None:
@@ -119,32 +120,20 @@ def _too_few_votes(
     voters = [voter for voter, _ in votes]
     if history.quorum.is_majority({server, *voters}) or any(call.accepted is None for call, _ in came):
         return
-    suspects = {}
+    suspects = {}  # the last one of each kind
     for call, answer in came:
         if not call.accepted:
-            fact, advice = (
-                f"A refusal from S{call.target} had arrived",
-                "count a reply only if it grants the vote",
-            )
+            suspects["refusal"] = Suspect(answer, f"A refusal from S{call.target} had arrived")
         elif call.term != term:
             fact = f"The vote of S{call.target} from the earlier term {call.term} had arrived late"
-            advice = "ignore a vote if current_term has changed since you asked for it"
-        elif voters.count(call.target) > 1:
-            fact, advice = (
-                f"The vote of S{call.target} had arrived {voters.count(call.target)} times",
-                "count each voter once",
-            )
-        else:
-            continue
-        suspects[advice] = Suspect(answer, fact, advice)
-    more = [] if suspects else [COUNT]
-    if isinstance(claim, StateRead | Started):
-        more.append(
-            f"{'start()' if type(claim) is Started else 'get_state()'} must not take a candidate for a leader"
-        )
-    text += f" with {len({server, *voters})} of {history.size} votes, its own included"
+            suspects["late"] = Suspect(answer, fact)
+        elif (times := voters.count(call.target)) > 1:
+            suspects["repeated"] = Suspect(answer, f"The vote of S{call.target} had arrived {times} times")
+    count = len({server, *voters})
+    text += f" with {count} of {history.size} votes, its own included"
+    advice = due(f"the number of its voters in term {term}", f"at least {history.quorum.majority}", count)
     yield with_suspects(
-        "too_few_votes", claim, text, [*suspects.values()], more, [stood, *(a for _, a in votes)]
+        "too_few_votes", claim, text, suspects.values(), advice, [stood, *(a for _, a in votes)]
     )
 
 

@@ -4,6 +4,7 @@ from dataclasses import replace
 
 from raftkit.explain.by_kind import NO_CAUSE, find_cause
 from raftkit.explain.cause import Cause, FailureContext, at
+from raftkit.explain.from_trace.threads import misuse
 from raftkit.explain.moments._servers import step_of
 from raftkit.explain.service._operations import ClerkOperation, operations_of, reached
 from raftkit.explain.service._waiting import stuck_call
@@ -52,10 +53,8 @@ def follow(context: FailureContext) -> tuple[Cause, list[ExplanationStep]]:
     elif blocked.returned is None:
         cause = stuck_call(blocked)
     else:
-        others = [each for each in shown if each is not blocked and each.called.value]
-        causes = wrong_answer(blocked, shown, list(operations.values()))
-        cause, write = next(causes, (NO_CAUSE, blocked if blocked.called.value or not others else others[-1]))
-        followed = list(dict.fromkeys((write, blocked)))
+        cause, followed = wrong_answer(blocked, shown, list(operations.values()))
+        followed = list(dict.fromkeys(followed))
     moments = _story(context, cause, followed, list(operations.values()))
     return _in_raft(context, cause) if failure.blame.layer is Layer.RAFT else cause, moments
 
@@ -115,7 +114,7 @@ def _of_server(context: FailureContext) -> Cause:
     failure, history = context.failure, context.history
     if has_trait(failure.kind, Trait.SAFETY):
         text = "the service has made a correct Raft break this rule"
-        return Cause("raft_misused", (), text, SERVICE_DUTIES.look, rule=SERVICE_DUTIES)
+        return Cause("raft_misused", (), text, rule=SERVICE_DUTIES)
     if not failure.servers:
         return NO_CAUSE
     server = failure.servers[0]
@@ -123,10 +122,7 @@ def _of_server(context: FailureContext) -> Cause:
         return _state_too_large(context, server)
     if raised := history.latest(Raised, server):
         text = f"{machine_name(server, history.size)} at {at(raised)}"
-        exception = failure.findings.exception
-        is_lost = server >= history.size and exception is not None and "'NoneType'" in exception.message
-        advice = "call() returns None if a message was lost: try the next server then" if is_lost else ""
-        return Cause("exception", (server,), text, advice, raised, is_bare=True)
+        return Cause("exception", (server,), text, misuse(failure, history, raised), raised, is_bare=True)
     return NO_CAUSE
 
 
@@ -142,8 +138,4 @@ def _state_too_large(context: FailureContext, server: int) -> Cause:
         if taken
         else "has never called snapshot()"
     )
-    got = [each for each in history.of(server, taken) if type(each) is Applied]
-    advice = "compare the size of Raft's state with the limit after every command, also after one that changes nothing"
-    if len(got) < LAST_STEPS:  # the service has had no reason for another snapshot
-        advice = "see what Raft still saves: entries that are not committed, or that a snapshot covers"
-    return Cause("state_too_large", (server,), text, advice, proofs=[saved, *filter(None, [taken])])
+    return Cause("state_too_large", (server,), text, proofs=[saved, *filter(None, [taken])])

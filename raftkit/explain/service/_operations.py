@@ -152,7 +152,7 @@ class ClerkOperation:
         if not self.returned and self.requests and (last := self.requests[-1]).delivery and not last.reply:
             say(last.delivery, f"{self.clerk} → S{last.server}  its last request arrived, and has no reply")
         if self.returned:
-            say(self.returned, f"{self} returned {_result_text(self.returned.result)}".rstrip())
+            say(self.returned, f"{self} returned {result_text(self.returned.result)}".rstrip())
         return [
             ExplanationStep(text=text, at_ns=event.at_ns, line=line, is_about_message=hasattr(event, "call"))
             for line, (event, text) in sorted(told.items())
@@ -243,7 +243,8 @@ def indexes_text(indexes: Sequence[int]) -> str:
     return f"index{'es' * (len(indexes) > 1)} {listed(map(str, indexes))}" if indexes else "no index"
 
 
-def _result_text(result: object) -> str:
+def result_text(result: object) -> str:
+    """What a call has returned."""
     match result:
         case [value, version, error]:
             return f"{value_text(value)}, version {version}" if error == "OK" else value_text(error)

@@ -2,7 +2,7 @@
 
 import re
 
-from raftkit.explain.cause import Cause, at, each_of
+from raftkit.explain.cause import Cause, at
 from raftkit.explain.history import RunHistory
 from raftkit.explain.service._operations import (
     ClerkOperation,
@@ -17,8 +17,6 @@ from raftkit.trace import Applied, ServerCrashed, Started
 
 LONG_NS = 2 * SECOND
 """What has not changed for so long before the end is stuck."""
-
-_APPLY_LOOP = "the loop over apply_ch must not end, keep the lock, or wait for a handler"
 
 
 def stuck_call(operation: ClerkOperation) -> Cause:
@@ -35,9 +33,7 @@ def stuck_call(operation: ClerkOperation) -> Cause:
         return Cause("", (), "")
     last = (requests[-1].end if requests else None) or operation.called
     text = f"{operation.clerk} has sent no request since {at(last)}, and waits for no reply"
-    return Cause(
-        "clerk_stopped", (), text, "a clerk must try the next server after each failure, for ever", last
-    )
+    return Cause("clerk_stopped", (), text, step=last)
 
 
 def _in_handler(operation: ClerkOperation, request: ClerkRequest) -> Cause:
@@ -56,26 +52,25 @@ def _in_handler(operation: ClerkOperation, request: ClerkRequest) -> Cause:
     start = next(fitting, None)
     got = (each for each in since if type(each) is Applied)
     taken = next((each for each in got if start and each.index == start.index), None)
-    name, advice = "handler_waits", ["let a handler give up after a timeout, so that the clerk tries again"]
+    name = "handler_waits"
     if not starts:
         text += ". No call of start() has succeeded on that server since then"
-        name, advice = "handler_blocked", ["find what the handler waits for", _APPLY_LOOP]
+        name = "handler_blocked"
     elif start:
         text += f". S{server} started {'it' if is_write else 'a command with its key'} at index {start.index}"
         if taken is None:
             text += _progress_text(history, server)
-            advice = [*advice, _APPLY_LOOP]
         elif taken.command == start.command:
             text += f", and its service got that command at {at(taken)}"
-            advice = ["register the waiter before the result can arrive", *advice]
             if not history.latest(Applied, server, taken):
-                advice = [_APPLY_LOOP, *advice]
+                text += ". It has taken no command since"
             elif is_write:
                 name = "handler_not_woken"
         else:
             text += ", but another command was committed there"
-            name, advice = "index_lost", ["wake the handler when its index gets another command", *advice]
-    return Cause(name, (server,), text, each_of(*advice), proofs=[*filter(None, (start, taken))])
+            name = "index_lost"
+    advice = f"the handler should have answered at {at(taken)}, and still waits" if taken else ""
+    return Cause(name, (server,), text, advice, proofs=[*filter(None, (start, taken))])
 
 
 def _retries(operation: ClerkOperation, recent: list[ClerkRequest]) -> Cause:
@@ -86,17 +81,21 @@ def _retries(operation: ClerkOperation, recent: list[ClerkRequest]) -> Cause:
     accepted = [each for each in history.starts if each.at_ns >= first.at_ns]
     if len(recent) > history.size and len({each.server for each in recent}) == 1:
         name = "one_server" if any(each.delivery for each in recent) else "unreachable_server"
-        return Cause(name, (), text, "try the next server after each failure, also after a lost message")
+        return Cause(
+            name,
+            (),
+            text,
+            f"{operation.clerk} should have tried other servers, and asked only S{recent[0].server}",
+        )
     if not accepted:
         return Cause("nothing_started", (), f"{text}. No call of start() was accepted in that time")
     last = accepted[-1]
     if (reached(history, last.server) or 0) < accepted[0].index:
         text += f". S{last.server} started index {last.index}{_progress_text(history, last.server)}"
-        return Cause("nothing_applied", (last.server,), text, _APPLY_LOOP)
+        return Cause("nothing_applied", (last.server,), text)
     if operation.commits:
         text += f". It was committed at {indexes_text(list(operation.commits))}"
-    advice = "answer the handler that waits for an index, even if its command is a repeated one"
-    return Cause("endless_retries", (), text, advice if operation.commits else "")
+    return Cause("endless_retries", (), text)
 
 
 def _progress_text(history: RunHistory, server: int) -> str:

@@ -152,7 +152,7 @@ def _entries_not_saved(success: Success) -> Failure:
         observed=f"server {success.follower} answered server {success.leader} with success at "
         f"t={seconds(success.at_ns)}. A copy of server {success.follower}, started from the state that was saved "
         f"at that time, refuses the entries after index {success.index}",
-        advice="save after you add the entries to the log, and before the reply",
+        advice=f"at the reply, the saved log should have had index {success.index}, but a restart does not find it",
         servers=(success.follower, success.leader),
         index=success.index,
     )

@@ -138,14 +138,23 @@ def _forgotten_vote(
     return _vote_not_saved(vote)
 
 
+_ZERO = "a voted_for of 0 should have counted as a vote for server 0, and counted as no vote"
+
+
+def _after_restart(vote: Vote) -> str:
+    return f"after a restart, voted_for should have been {vote.candidate}, but {vote.rival} got the vote"
+
+
 def _votes_twice(vote: Vote, *, is_about_zero: bool) -> Failure:
     """``is_about_zero``: it keeps a vote for the rival."""
     voter, rival = f"server {vote.voter}", f"server {vote.rival}"
     seen = f"{_voted(vote)}. Then {rival} asked a copy of {voter}, and the copy voted for {rival} too"
-    advice = "vote only if voted_for is None or this candidate; set voted_for to None only in a new term"
+    advice = (
+        f"in term {vote.term}, voted_for should have stayed {vote.candidate}, but {vote.rival} got the vote"
+    )
     if is_about_zero:
         seen += f". A vote for {rival} is kept, but a vote for server 0 is not"
-        advice = "test `voted_for is None`: `not voted_for` is also true for server 0"
+        advice = _ZERO
     return Failure(
         kind="VoteNotKept",
         summary=f"{voter} would vote for two servers in term {vote.term}",
@@ -166,10 +175,10 @@ def _vote_not_read(vote: Vote, *, is_about_zero: bool) -> Failure:
         f"{_voted(vote)}, and saved this vote. A copy of {voter}, started from the saved state, votes for {rival} in "
         "the same term"
     )
-    advice = "after a restart, use the saved value of voted_for: do not set it to None"
+    advice = _after_restart(vote)
     if is_about_zero:
         seen += f". A vote for {rival} is not lost at a restart"
-        advice = "where voted_for is saved or read back, test `voted_for is None`: the value 0 is a vote for server 0"
+        advice = f"after a restart, {_ZERO}"
     return Failure(
         kind="VoteNotKept",
         summary=f"{voter} saves its vote in term {vote.term}, and loses it at a restart",
@@ -190,7 +199,7 @@ def _vote_not_saved(vote: Vote) -> Failure:
         expected="voted_for and current_term are saved before the reply (Raft §5.1, Figure 2)",
         observed=f"{_voted(vote)}. A copy of server {vote.voter}, started from the state that was saved at that time, "
         f"votes for server {vote.rival} in the same term",
-        advice="save each time voted_for is set, not only when current_term changes",
+        advice=f"at the reply, the saved voted_for should have been {vote.candidate}, but the vote was not saved",
         servers=(vote.voter, vote.candidate, vote.rival),
         term=vote.term,
         evidence=Evidence(second_vote=SecondVote(vote.at_ns, after_restart=True)),
@@ -203,7 +212,7 @@ def _vote_lost(vote: Vote) -> Failure:
         kind="VoteNotKept",
         summary=f"server {vote.voter} loses its vote of term {vote.term} at a restart",
         variant="lost",
-        advice="save voted_for each time it is set, and use the saved value after a restart: do not set it to None",
+        advice=_after_restart(vote),
     )
 
 

@@ -51,9 +51,6 @@ class CheckTerms(Step):
 
     def run(self, context: Context) -> None:
         term, least = context.group.check_terms(), context.number(self.at_least)
-        advice = (
-            "start in term 0, and let a candidate increment its term before it asks for votes (Raft §5.2)"
-        )
         if (term, least) == (0, 1) and context.run_state.edition.allows_term_zero:
             context.run_state.on_remark(
                 Remark(
@@ -61,7 +58,7 @@ class CheckTerms(Step):
                     summary="the first leader has term 0",
                     expected="a term of at least 1 (Raft, Figure 2)",
                     observed="the tests of this lab's edition allow this; from 2020 on, it is an error",
-                    advice=advice,
+                    advice="the first term with a leader should have been at least 1, and was 0",
                     at_ns=context.cluster.now_ns,
                 )
             )
@@ -71,7 +68,6 @@ class CheckTerms(Step):
                 f"the servers agree on term {term}",
                 expected=f"a term of at least {least}",
                 observed=f"term {term}",
-                advice=advice,
             )
         context.save(self.save, term)
         if self.save:
@@ -99,7 +95,6 @@ class CheckNotCommitted(ExcusableStep):
                 f"index {index} is committed, but must not be",
                 expected="no server has applied an entry at this index",
                 observed=f"{count} of {context.n} servers applied command {show(command)}",
-                advice="commit an entry only when a majority of ALL servers has it (Raft §5.3)",
                 unless=self.excuse,
                 index=index,
             )
@@ -130,7 +125,6 @@ class CheckCommitted(Step):
                 observed=f"{count} servers applied command {show(found)}"
                 if count
                 else "no server applied an entry at this index",
-                advice="maybe the entry was committed too late: the step before this one waits only for a limited time",
                 index=index,
             )
 

@@ -103,7 +103,6 @@ class Agree(Step):
                 f"command {show(command)} got index {index}",
                 expected=f"index {show(allowed)}",
                 observed=f"index {index}",
-                advice="each command must take exactly one log entry, and the first index is 1",
                 index=index,
             )
         context.save(self.save, index)
@@ -207,7 +206,6 @@ class StartStep(ExcusableStep):
                 if wanted
                 else "the server does not lead, and refuses the command",
                 observed=said if answer.term is None else f"{said}, in term {answer.term}",
-                advice="start() must return immediately, and say whether this server thinks that it leads (Raft §5.3)",
                 unless=self.excuse,
                 servers=(answer.server,),
             )
@@ -220,7 +218,6 @@ class StartStep(ExcusableStep):
                 f"{asked} gave index {answer.index}",
                 expected=f"index {show(allowed)}",
                 observed=f"index {answer.index}, in term {answer.term}",
-                advice="start() must return the index that the command will have if it is committed",
                 unless=self.excuse,
                 servers=(answer.server,),
                 index=answer.index,
@@ -278,7 +275,6 @@ class WaitCommitted(ExcusableStep):
                 f"index {index} has a different command than expected",
                 expected=f"command {show(wanted)}",
                 observed=f"command {show(found)}",
-                advice="keep the entries that the leader has added: only the leader of a later term may replace them",
                 unless=self.excuse,
                 index=index,
             )

@@ -137,7 +137,6 @@ class Attempts(Step):
             expected=f"at least one of {times} attempts reaches its end; the pause between them is "
             f"{self.pause.words(context.n)}",
             observed="; ".join(given_up),
-            advice="without failures, the leader must not change: send several heartbeats within each election timeout",
         )
 
     def words(self, n: int | None) -> str:

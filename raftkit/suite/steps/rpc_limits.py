@@ -30,7 +30,7 @@ class _CheckTraffic(Step):
                 f"`{self.name}` needs `at_least` or `at_most`", advice=f"{self.name}: {{at_most: 100}}"
             )
 
-    def _judge(self, context: Context, count: int, what: str, advice: str) -> None:
+    def _judge(self, context: Context, count: int, what: str) -> None:
         used, least = count - context.number(self.since), context.number(self.at_least)
         most = None if self.at_most is None else context.number(self.at_most)
         if most is not None and used > most:
@@ -39,7 +39,6 @@ class _CheckTraffic(Step):
                 f"{used:,} {what} were sent",
                 expected=f"at most {most:,}",
                 observed=f"{used:,}",
-                advice=advice,
             )
         if used < least:
             raise context.fail(
@@ -63,8 +62,7 @@ class CheckRpcs(_CheckTraffic):
     step `let: {old_count: rpcs}` at that point, and write `since: old_count` in this check."""
 
     def run(self, context: Context) -> None:
-        advice = "send fewer heartbeats, and do not send an entry again before the reply can arrive"
-        self._judge(context, context.cluster.rpcs_received(), "RPCs", advice)
+        self._judge(context, context.cluster.rpcs_received(), "RPCs")
 
     def words(self, n: int | None) -> str:
         return self._words("RPCs", n)
@@ -77,10 +75,7 @@ class CheckBytes(_CheckTraffic):
     step `let: {old_count: bytes_sent}` at that point, and write `since: old_count` in this check."""
 
     def run(self, context: Context) -> None:
-        advice = (
-            "send each command to each follower only once: begin with the entry at next_index (Raft §5.3)"
-        )
-        self._judge(context, context.cluster.bytes_sent(), "Bytes", advice)
+        self._judge(context, context.cluster.bytes_sent(), "Bytes")
 
     def words(self, n: int | None) -> str:
         return self._words("bytes", n)
@@ -102,7 +97,6 @@ class CheckSavedState(Step):
                 f"a server's persisted Raft state takes {size:,} bytes",
                 expected=f"less than {bound:,} bytes",
                 observed=f"{size:,} bytes",
-                advice="snapshot(index, ...) must remove all entries up to index, and save the shorter log (Raft §7)",
             )
 
     def words(self, n: int | None) -> str:

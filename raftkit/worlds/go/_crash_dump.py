@@ -151,7 +151,6 @@ def died(code: int, dump: CrashDump, limits: Limits) -> RunFailed:
         variant=dump.what.removeprefix("panic: ") or describe_exit_code(code),
         expected="no panic or fatal error that ends the process",
         observed=f"{kind} in {_function(dump.stack)}" if dump.place else kind,
-        advice="in the stack, look first at the top line from your own file",
         details=dump.stack,
         verdict=Verdict.CRASHED,
         servers=[] if dump.server is None else [dump.server],
