@@ -1,9 +1,8 @@
-"""Reads what a test has printed: the lines of Go's testing, of the course's tester and of raftkit. All is untrusted."""
+"""Reads what a test has printed, to describe how it ended. All is untrusted; ``notes.py`` has what decides."""
 
 import mmap
 import re
-from dataclasses import dataclass, field
-from itertools import islice
+from dataclasses import dataclass
 from pathlib import Path
 
 from raftkit.worlds.go import with_virtual_times
@@ -15,12 +14,10 @@ FIRST_BYTES, LAST_BYTES = 1 << 16, 1 << 20
 """How much of a test's own output is read for its verdict."""
 DUMP_BYTES = 1 << 25
 """How much of Go's stacks is read: enough for tens of thousands of goroutines."""
-MOST_NOTICES = 1000
 MARK = "\x16"
 """Before each line that is testing's own, when it speaks to a program."""
 _FRAMES = str.maketrans("", "", "\x0e\x0f")
 """Around what t.Log and t.Fatal print."""
-_END = rf"^{MARK}--- (?P<says>PASS|FAIL|SKIP): {{test}} \("
 _LOGGED = (
     rb"(?P<place>\S{1,200}\.go:\d{1,9}): (?P<text>[^\n\x0e]{0,100000}(?:\n {8}[^\n\x0e]{0,100000}){0,5})"
 )
@@ -36,20 +33,16 @@ _COMPLAINTS = (
 _HEADING = re.compile(r"^Test(?P<part> \(\w+\))?: (?P<title>.{1,300}?) ?\.\.\.", re.MULTILINE)
 _PART_IN_TITLE = re.compile(r" \(\d[A-Z]\b[^()]*\)")
 _NUMBERS = re.compile(
-    r"^ +\.\.\. Passed -- +(?:time +)?[\d.]+s? +(?:#peers +)?(?P<servers>\d{1,9}) +(?:#RPCs +)?(?P<rpcs>\d{1,18})"
+    r"  \.\.\. Passed -- +(?:time +)?[\d.]+s? +(?:#peers +)?(?P<servers>\d{1,9}) +(?:#RPCs +)?(?P<rpcs>\d{1,18})"
     r"(?: +(?P<bytes>\d{1,18}) +(?P<commits>\d{1,18})| +(?:#Ops +)?\d+)$",
     re.MULTILINE,
 )
 """Only Raft's testers of 2020 to 2024 print bytes and commits."""
 _OWN = re.compile(r"^(?:=== |--- |PASS$|FAIL$|goroutine )")
-_ASKED = b"SIGQUIT: quit\n"
-"""How the stacks begin that a process is asked for: wherever its last line had come to."""
-_CRASHES = (b"\npanic: ", b"\nfatal error: ")
-_NOTICE = re.compile(rb"\nraftkit: ([a-z -]{1,30}): ([^\n]{1,500})")
+_DUMP_MARKS = (b"SIGQUIT: quit\n", b"panic: ", b"fatal error: ")
+"""How Go's runtime begins its last words, wherever the lab's last line had come to."""
 _GAVE_UP = b"info: linearizability check timed out"
 RACE = "WARNING: DATA RACE"
-UNFINISHED_SEARCH, NEEDS_REAL, SPINNING = "unfinished search", "needs --real", "spinning"
-"""The notices of a test program; ``build_tests`` says what they mean."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,17 +60,15 @@ class GoTestOutput:
     """What a test has printed.
 
     Attributes:
-        says: ``PASS``, ``FAIL``, ``SKIP``; empty when the test came to no end.
         title: How the lab's tester calls the test; may be empty.
         complaint: Why it failed, as t.Fatal said it first; may be empty.
         place: File and line of that complaint.
         lines: The last lines that the test printed itself, before any dump.
         dump: The panic and the stacks with which the process ended, if it did.
         race: The first report of Go's race detector.
-        notices: The first text of each kind of notice.
+        search_gave_up: Whether the tester says so of a search for linearizability. In real time, no note does.
     """
 
-    says: str = ""
     title: str = ""
     complaint: str = ""
     place: str = ""
@@ -85,23 +76,25 @@ class GoTestOutput:
     dump: str = ""
     race: str = ""
     numbers: Numbers = Numbers()
-    notices: dict[str, str] = field(default_factory=dict)
+    search_gave_up: bool = False
 
 
-def read_output(file: Path, test: str) -> GoTestOutput:
-    """Read the output of one test. Memory does not grow with the file."""
+def read_output(file: Path, *, has_stacks: bool = True, has_races: bool = True) -> GoTestOutput:
+    """Read the output of one test. Memory does not grow with the file.
+
+    Where Go cannot have printed stacks or races, what looks like them is the lab's own text.
+    """
     if not file.stat().st_size:
         return GoTestOutput()
     with open(file, "rb") as opened, mmap.mmap(opened.fileno(), 0, access=mmap.ACCESS_READ) as data:
-        end = _end_of_own_output(data)
+        end = _end_of_own_output(data) if has_stacks else len(data)
         text = with_virtual_times(_excerpt(data, end, FIRST_BYTES, LAST_BYTES)).translate(_FRAMES)
-        dump = _decode(data[end : end + DUMP_BYTES]).lstrip("\n")
-        race = _decode(data[at : at + FIRST_BYTES]) if (at := data.find(RACE.encode())) >= 0 else ""
-        notices, (complaint, place) = _notices(data), _complaint(data)
-    ends = re.findall(_END.format(test=re.escape(test)), f"{text}\n{dump}", re.MULTILINE)
+        dump = _decode(data[end : end + DUMP_BYTES])
+        at = data.find(RACE.encode()) if has_races else -1
+        race = _decode(data[at : at + FIRST_BYTES]) if at >= 0 else ""
+        search_gave_up, (complaint, place) = data.find(_GAVE_UP) >= 0, _complaint(data)
     numbers = _NUMBERS.search(text)
     return GoTestOutput(
-        says=ends[-1] if ends else "",
         title=_title(text),
         complaint=complaint,
         place=place,
@@ -109,7 +102,7 @@ def read_output(file: Path, test: str) -> GoTestOutput:
         dump=dump,
         race=race,
         numbers=Numbers(*map(int, numbers.groups("0"))) if numbers else Numbers(),
-        notices=notices,
+        search_gave_up=search_gave_up,
     )
 
 
@@ -131,8 +124,13 @@ def without_dump(text: str) -> str:
 
 def _end_of_own_output(data: mmap.mmap) -> int:
     """Where Go's runtime began to write. A lab may print ``panic:`` itself, so the last one counts."""
-    starts = [data.rfind(mark) for mark in (_ASKED, *_CRASHES)]
-    return max(starts) if max(starts) >= 0 else len(data)
+    last = len(data)
+    while (last := max(data.rfind(mark, 0, last) for mark in _DUMP_MARKS)) >= 0:
+        if data[last - 2 : last] != b"\n\t":  # Go indents a panic that has followed another
+            # The message itself may have such words, as in "panic: fatal error: no leader".
+            line = max(data.rfind(b"\n", 0, last) + 1, last - LONGEST_LINE)
+            return min(at for mark in _DUMP_MARKS if 0 <= (at := data.find(mark, line)) <= last)
+    return len(data)
 
 
 def _excerpt(data: mmap.mmap, end: int, first: int, last: int) -> str:
@@ -159,15 +157,6 @@ def _complaint(data: mmap.mmap) -> tuple[str, str]:
     return "", ""
 
 
-def _notices(data: mmap.mmap) -> dict[str, str]:
-    found: dict[str, str] = {}
-    for kind, text in [each.groups() for each in islice(_NOTICE.finditer(data), MOST_NOTICES)]:
-        found.setdefault(_decode(kind), _decode(text))
-    if data.find(_GAVE_UP) >= 0:
-        found.setdefault(UNFINISHED_SEARCH, "the search reached the tester's time limit")
-    return found
-
-
 def _title(text: str) -> str:
     """Raft's tester names a test once. Those of the services may name each stage, and put the part behind it."""
     headings = list(_HEADING.finditer(text))
@@ -177,6 +166,6 @@ def _title(text: str) -> str:
 
 def _last_lines(text: str) -> str:
     """The test's own lines, without those of testing."""
-    lines = (line.removeprefix(MARK) for line in text.split("\n"))
+    lines = text.replace(MARK, "\n").split("\n")
     own = [line[:SHOWN_CHARACTERS] for line in lines if line.strip() and not _OWN.match(line)]
     return "\n".join(own[-SHOWN_LINES:])

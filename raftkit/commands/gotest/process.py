@@ -8,11 +8,12 @@ import signal
 import subprocess
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from hashlib import sha256
 from pathlib import Path
 
 from raftkit.commands.gotest.build import DAEMONS, ClockMode
+from raftkit.commands.gotest.notes import NOTES_BYTES, Note, read_notes
 from raftkit.model import SECOND, Clock, Limits
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runner.isolation import SharedWatchdog
@@ -45,6 +46,7 @@ class ProcessResult:
         output: The file with all that it printed; untrusted.
         lab_ns: How long it took on its own clock.
         cpu_seconds: Processor time of it and its children.
+        notes: What it has told raftkit, by kinds.
     """
 
     code: int
@@ -53,6 +55,16 @@ class ProcessResult:
     lab_ns: int
     wall_seconds: float
     cpu_seconds: float
+    notes: dict[str, list[str]] = field(default_factory=dict)
+
+    def note(self, kind: Note) -> str:
+        """The first note of a kind; empty if there is none."""
+        return self.notes.get(kind, [""])[0]
+
+    @property
+    def has_stacks(self) -> bool:
+        """Whether Go may have printed the goroutines: it was asked to, or it has exited with 2, as after a panic."""
+        return bool(self.strike) or self.code == 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,7 +101,12 @@ class GoTestProgram:
             RunCancelled: ``should_stop`` has returned True.
         """
         output = folder / "output"
-        with open(folder / "clock", "w+b") as clock, open(output, "ab") as printed:
+        with (
+            open(folder / "clock", "w+b") as clock,
+            open(folder / "notes", "w+b", 0) as notes,
+            open(output, "ab") as printed,
+        ):
+            notes.write(bytes(NOTES_BYTES))  # a hole in the file would end the process on a full disk
             clock.truncate(resource.getpagesize())
             began = (
                 time.monotonic()
@@ -101,8 +118,9 @@ class GoTestProgram:
                 stderr=printed,
                 bufsize=0,
                 cwd=self._place(folder),
-                env=self._environment(clock.fileno()) | {"TMPDIR": str(folder)},
-                pass_fds=(clock.fileno(),),
+                env=self._environment(clock.fileno())
+                | {"TMPDIR": str(folder), "RAFTKIT_NOTES": str(notes.fileno())},
+                pass_fds=(clock.fileno(), notes.fileno()),
                 preexec_fn=_born,
             )
             try:
@@ -123,6 +141,7 @@ class GoTestProgram:
                 lab_ns=_lab_ns(clock.fileno()) if self.way is ClockMode.VIRTUAL else round(wall * SECOND),
                 wall_seconds=wall,
                 cpu_seconds=cpu_seconds,
+                notes=read_notes(notes.fileno()),
             )
 
     def _watch(self, pid: int, clock: int, printed: int, should_stop: Callable[[], bool]) -> str:

@@ -10,6 +10,7 @@ from tempfile import TemporaryDirectory
 from raftkit.commands.gotest.build import Package
 from raftkit.commands.gotest.go_test_output import readable_output
 from raftkit.commands.gotest.labs import is_service, labs_beside
+from raftkit.commands.gotest.notes import Note
 from raftkit.commands.gotest.process import GoTestProgram
 from raftkit.course.go.text import declared_tests
 from raftkit.course.names import name_among
@@ -19,7 +20,6 @@ from raftkit.model import SECOND, Limits
 LISTING = Limits(test_ns=30 * SECOND, cpu_seconds=30.0)
 LISTED_BYTES = 1 << 21
 LAST_WORDS = 2_000
-_NAME = re.compile(r"^Test\w*$", re.MULTILINE)
 _PART = re.compile(r"\d[A-Z]$")
 _OTHER_EDITION = {"raft": {"2": "3", "3": "2"}, "kvraft": {"3": "4", "4": "3"}}
 """The number of a lab before 2024, and since then. The parts of kvraft1 have other letters, too, and no second name."""
@@ -41,7 +41,7 @@ def list_tests(program: GoTestProgram) -> list[str]:
             found=text[-LAST_WORDS:].strip() or "nothing",
             wanted="every init function must end, and so must TestMain",
         )
-    return list(dict.fromkeys(_NAME.findall(text)))
+    return told.notes.get(Note.TEST, [])
 
 
 def part_of(test: str) -> str:

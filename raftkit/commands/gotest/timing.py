@@ -31,6 +31,10 @@ FIRST_SCHEDULE = 3
 _WRAPPED = re.compile(
     r"(?<![\w.])(?:time\.(Sleep|Since)|runtime\.(ReadMemStats))\("
 )  # how a tester waits and measures
+_CALL = re.compile(
+    r"\*ClientEnd\) Call\((?P<method>[a-zA-Z]\w*) string, [^,\n]+, (?P<reply>[a-zA-Z]\w*) .*\{(?=\s*\n)"
+)
+"""In labrpc: ``func (e *ClientEnd) Call(svcMeth string, args interface{}, reply interface{}) bool {``."""
 _WAITS = re.compile(r"\b(?:Sleep|After)\(")  # time.Sleep(d), time.After(d)
 
 
@@ -83,6 +87,8 @@ def _in_tester(text: str, code: str, file: Path) -> Iterator[Insertion]:
 def _in_network(code: str, has_daemons: bool) -> Iterator[Insertion]:
     for head in _methods(code, r"Network\.[pP]rocessReq"):
         yield head.end(), f"{TIMING}.Travel();"
+    for call in _CALL.finditer(code):
+        yield call.end(), f"defer {TIMING}.Answered({call['method']}, {call['reply']});"
     for reply in re.finditer(r":= <-\w+\.replyCh(?=[ \t\r]*\n)", code):
         yield reply.end(), f"; {TIMING}.Travel()"
     if not has_daemons:  # there, the tester's own calls come this way, too; see sockrpc.go

@@ -61,10 +61,11 @@ class GoTestWorker:
             prefix="run-", dir=self.program.path.parent, ignore_cleanup_errors=True
         ) as scratch:
             ended = self.program.run_test(test, task.seed, Path(scratch), self.should_stop)
-            output, histories = read_output(ended.output, test), _histories(Path(scratch))
+            output = read_output(ended.output, has_stacks=ended.has_stacks, has_races=task.mode.race)
+            histories = _histories(Path(scratch))
             output = replace(output, lines=_renamed(output.lines, histories))
             ending = judge(test, ended, output, task.limits, self.package.root)
-            remarks = remarks_on(output, ended.lab_ns)
+            remarks = remarks_on(ended, output)
             if ending is None and remarks and task.mode.fail_on_remarks:
                 remark = remarks[0]
                 failure = Failure(kind=remark.kind, summary=remark.summary, observed=remark.observed)

@@ -39,12 +39,11 @@ def test_of_a_long_output_the_two_ends_are_kept(tmp_path: Path) -> None:
     assert "\n... 2,951,434 bytes left out ...\n" in text
 
 
-def test_notices_the_complaint_and_the_panic_are_found_in_a_long_output(tmp_path: Path) -> None:
-    """Neither is near an end: much is logged after a notice, and thousands of goroutines follow a panic."""
+def test_the_complaint_and_the_panic_are_found_in_a_long_output(tmp_path: Path) -> None:
+    """Neither is near an end: much is logged after a complaint, and thousands of goroutines follow a panic."""
     logged, stacks = "a line\n" * 400_000, "goroutine 9 [sleep]:\n" * 200_000
-    text = f"{logged}raftkit: unfinished search: too long\n    x_test.go:7: wrong value\n{logged}last\npanic: test timed out\n{stacks}"
-    output = read_output(written(tmp_path, text), "TestX")
-    assert output.notices == {"unfinished search": "too long"}
+    text = f"{logged}    x_test.go:7: wrong value\n{logged}last\npanic: test timed out\n{stacks}"
+    output = read_output(written(tmp_path, text))
     assert (output.complaint, output.place) == ("wrong value", "x_test.go:7")
     assert output.lines.endswith("a line\nlast")
     assert output.dump.startswith("panic: test timed out")
@@ -60,7 +59,7 @@ def test_an_output_without_end_has_an_end(tmp_path: Path, monkeypatch: pytest.Mo
     )
     (scratch := tmp_path / "run").mkdir()
     ended = program.run_test("TestSpeaks2A", 1, scratch)
-    ending = judge("TestSpeaks2A", ended, read_output(ended.output, "TestSpeaks2A"), Limits(), package.root)
+    ending = judge("TestSpeaks2A", ended, read_output(ended.output), Limits(), package.root)
     assert ending is not None
     assert (ending.verdict, ending.failure.kind) == (Verdict.FAILED, "OutputLimitExceeded")
     assert "all work and no play" in ending.failure.details
@@ -72,9 +71,23 @@ def test_stacks_may_begin_in_the_middle_of_a_line(tmp_path: Path) -> None:
         written(
             tmp_path, "first\nall work and noSIGQUIT: quit\nPC=0x47 m=0\n\ngoroutine 7 [running]:\nrax 0x1\n"
         ),
-        "TestX",
     )
     assert words.lines == "first\nall work and no"
+
+
+@pytest.mark.parametrize(
+    ("own", "dump"),
+    [
+        ("panic: not really\nno line break", "panic: real\n"),
+        ("", "panic: first [recovered]\n\tpanic: second\n"),
+        ("a line\n", "panic: fatal error: no leader\n"),
+        ("\t", "fatal error: concurrent map writes\n"),
+    ],
+)
+def test_a_panic_is_told_from_what_the_lab_printed(tmp_path: Path, own: str, dump: str) -> None:
+    file = written(tmp_path, own + dump)
+    assert read_output(file).dump == dump
+    assert read_output(file, has_stacks=False).dump == ""
 
 
 @pytest.mark.parametrize(
@@ -86,7 +99,7 @@ def test_stacks_may_begin_in_the_middle_of_a_line(tmp_path: Path) -> None:
     ],
 )
 def test_the_numbers_of_each_edition_are_read(tmp_path: Path, line: str, numbers: Numbers) -> None:
-    assert read_output(written(tmp_path, f"  ... Passed --{line}\n"), "TestX").numbers == numbers
+    assert read_output(written(tmp_path, f"  ... Passed --{line}\n")).numbers == numbers
 
 
 def test_a_complaint_that_the_tester_prints_itself_is_read(tmp_path: Path) -> None:
@@ -94,7 +107,7 @@ def test_a_complaint_that_the_tester_prints_itself_is_read(tmp_path: Path) -> No
     text = (
         "Fatal: one(10) failed\n        /lab/src/raft1/test.go:290\n        /lab/src/raft1/raft_test.go:80\n"
     )
-    output = read_output(written(tmp_path, text), "TestX")
+    output = read_output(written(tmp_path, text))
     assert (output.complaint, output.place) == ("one(10) failed", "test.go:290")
 
 
@@ -107,7 +120,7 @@ def test_a_complaint_that_the_tester_prints_itself_is_read(tmp_path: Path) -> No
     ],
 )
 def test_the_title_is_the_heading_of_the_whole_test(tmp_path: Path, headings: list[str], title: str) -> None:
-    assert read_output(written(tmp_path, "\n".join(headings)), "TestX").title == title
+    assert read_output(written(tmp_path, "\n".join(headings))).title == title
 
 
 @pytest.mark.parametrize("seed", range(5))
@@ -148,18 +161,27 @@ def test_any_output_gets_a_verdict_with_short_texts(tmp_path: Path, seed: int) -
         file = written(tmp_path, "".join(chance.choices(pieces, k=chance.randrange(30))))
         strike = chance.choice(["", "", "idle", "time", "cpu"])
         ended = process.ProcessResult(
-            code=1, strike=strike, output=file, lab_ns=0, wall_seconds=0, cpu_seconds=0
+            code=chance.choice([1, 2]),
+            strike=strike,
+            output=file,
+            lab_ns=0,
+            wall_seconds=0,
+            cpu_seconds=0,
+            notes={"end": [chance.choice(["", "FAIL", "TIMEOUT"])]},
         )
-        ending = judge("TestX", ended, read_output(file, "TestX"), Limits(), tmp_path)
+        ending = judge("TestX", ended, read_output(file), Limits(), tmp_path)
         assert ending is not None
         assert ending.verdict.is_failure
         assert len(str(ending.signature(0))) < 2000
 
 
 def test_a_test_that_needs_real_time_is_not_applicable(tmp_path: Path) -> None:
-    file = written(tmp_path, "\nraftkit: needs --real: one heap\n\x16--- FAIL: TestX (1.00s)\n")
-    ended = process.ProcessResult(code=1, strike="", output=file, lab_ns=0, wall_seconds=0, cpu_seconds=0)
-    ending = judge("TestX", ended, read_output(file, "TestX"), Limits(), tmp_path)
+    file = written(tmp_path, "")
+    notes = {"needs --real": ["one heap"], "end": ["FAIL"]}
+    ended = process.ProcessResult(
+        code=1, strike="", output=file, lab_ns=0, wall_seconds=0, cpu_seconds=0, notes=notes
+    )
+    ending = judge("TestX", ended, read_output(file), Limits(), tmp_path)
     assert ending is not None
     assert (ending.verdict, ending.failure.summary) == (
         Verdict.NOT_APPLICABLE,
@@ -171,7 +193,7 @@ def test_a_test_that_needs_real_time_is_not_applicable(tmp_path: Path) -> None:
 def test_a_complaint_of_several_lines_keeps_the_ends_of_its_values(tmp_path: Path) -> None:
     value = "x" * 100
     text = f"\n\x0f    a_test.go:3: wanted:\n        {value}1\n        got\n        {value}2\x0e\n        other\n"
-    complaint = read_output(written(tmp_path, text), "TestX").complaint
+    complaint = read_output(written(tmp_path, text)).complaint
     assert complaint == f"wanted: …{value[:59]}1 got …{value[:59]}2"
 
 

@@ -31,7 +31,7 @@ class Service:
     def run(self, test: str, seed: int = 1) -> tuple[str, Ending | None]:
         ended = self.program.run_test(test, seed, Path(tempfile.mkdtemp(dir=self.root.parent)))
         return ended.output.read_text(), judge(
-            test, ended, read_output(ended.output, test), LIMITS, self.root
+            test, ended, read_output(ended.output, has_stacks=ended.has_stacks), LIMITS, self.root
         )
 
     def figures(self, test: str, seed: int = 1) -> dict[str, int]:

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"testing"
 	"unsafe"
 )
 
@@ -54,6 +55,7 @@ func (c *Cmd) Start() error {
 	main := Programs[filepath.Base(c.Args[0])]
 	if main == nil {
 		reason := "in virtual time, raftkit cannot start " + filepath.Base(c.Args[0])
+		testing.RaftkitNote("needs --real", reason)
 		os.Stdout.WriteString("\nraftkit: needs --real: " + reason + "\n")
 		return errors.New(reason)
 	}

@@ -33,8 +33,11 @@ func init() {
 	}()
 }
 
-// report prints a line for raftkit; build.py lists them.
-func report(kind, text string) { os.Stdout.WriteString("\nraftkit: " + kind + ": " + text + "\n") }
+// report makes a note for raftkit, and prints it for people; notes.py lists the kinds.
+func report(kind, text string) {
+	testing.RaftkitNote(kind, text)
+	os.Stdout.WriteString("\nraftkit: " + kind + ": " + text + "\n")
+}
 
 // -- Messages
 

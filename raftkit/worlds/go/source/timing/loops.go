@@ -29,6 +29,8 @@ const (
 // processor time, so it is done once for a place.
 var spinners = map[string]bool{}
 
+var onClerkTurn = func(place string, turns int, began time.Duration) {}
+
 // now reads the clock without counting as one of the program's own readings.
 func now() time.Duration { return time.Duration(runtime.RaftkitNow()) }
 
@@ -39,6 +41,7 @@ func between(low, high time.Duration) time.Duration {
 // A Loop is one execution of a for statement that does not count to a bound.
 type Loop struct {
 	turns      int
+	began      time.Duration
 	turnBegan  time.Duration
 	shortTurns int           // in a row
 	spinBegan  time.Duration // when the first of these began
@@ -50,8 +53,15 @@ type Loop struct {
 // Turn begins each turn of a loop in the student's code.
 func (l *Loop) Turn(place string) {
 	took := l.turn(place)
+	if runtime.RaftkitLabel() != nil {
+		return
+	}
 	// Only a clerk's code runs in the tester's goroutines. Without a leader, it would send thousands of requests.
-	if runtime.RaftkitLabel() == nil && l.turns > freeTries && shortTurn <= took && took < retryTime {
+	if l.turns == 1 {
+		l.began = now()
+	}
+	onClerkTurn(place, l.turns, l.began)
+	if l.turns > freeTries && shortTurn <= took && took < retryTime {
 		l.sleep(between(retryTime/2, 3*retryTime/2) - took)
 	}
 }
