@@ -19,11 +19,11 @@ SIZE = {"width": 1400, "height": 1040}
 
 
 def failure_text(folder: Path) -> str:
-    """Run the reference with one wrong line in a folder; return the command, and its output up to the failure's end."""
+    """Run the reference with one wrong line in a folder; return the command, and its output without real times."""
     (folder / "my_raft.py").write_text((ROOT / "impls/reference/raft.py").read_text().replace(RIGHT, WRONG))
     command = [sys.executable, "-m", *COMMAND.split()]
     output = subprocess.run(command, cwd=folder, check=False, capture_output=True, text=True).stdout
-    return f"$ {COMMAND}\n" + "\n\n".join(output.split("\n\n")[:2]) + "\n"
+    return f"$ {COMMAND}\n" + output.rpartition("  ")[0] + "\n"
 
 
 def main() -> None:

@@ -23,7 +23,7 @@ def export(
             metavar="RUN|FILE|-",
             autocompletion=complete_runs,
             help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), a trace, or - for "
-            "standard input. Default: the first failure of the last run.",
+            "standard input. Default: the first defect of the last run.",
         ),
     ] = None,
     shiviz: Annotated[

@@ -16,7 +16,7 @@ def logs(
             metavar="RUN|FILE|-",
             autocompletion=complete_runs,
             help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), a trace, a log, or - for "
-            "standard input. Default: the first failure of the last run.",
+            "standard input. Default: the first defect of the last run.",
         ),
     ] = None,
     columns: Annotated[

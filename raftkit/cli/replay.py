@@ -26,7 +26,7 @@ def replay(
             metavar="RUN",
             autocompletion=complete_runs,
             help="A run ('last' or the beginning of its id), a test of a run (<run>/<test>-<seed>), or a "
-            "failure's folder. Default: the first failure of the last run.",
+            "failure's folder. Default: the first defect of the last run.",
             show_default=False,
         ),
     ] = "last",

@@ -20,7 +20,7 @@ def shrink(
             metavar="RUN",
             autocompletion=complete_runs,
             help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), or a failure's folder. "
-            "Default: the first failure of the last run.",
+            "Default: the first defect of the last run.",
         ),
     ] = None,
     test: Annotated[

@@ -17,7 +17,7 @@ def timeline(
             metavar="RUN|FILE",
             autocompletion=complete_runs,
             help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), or a trace. Default: the "
-            "first failure of the last run.",
+            "first defect of the last run.",
             show_default=False,
         ),
     ] = "last",

@@ -16,7 +16,7 @@ def why(
             metavar="RUN",
             autocompletion=complete_runs,
             help="A run ('last' or its id), a test of the last run (TestBackup2B), or a test of any run "
-            "(<run>/<test>-<seed>). Default: the first failure of the last run.",
+            "(<run>/<test>-<seed>). Default: the first defect of the last run.",
             show_default=False,
         ),
     ] = "last",

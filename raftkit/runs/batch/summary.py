@@ -177,6 +177,8 @@ def _defect_lines(
             rows += [("more", f"raftkit why {folder}")]
         elif not group.verdict.is_inconclusive:
             rows += [("smaller", f"raftkit shrink {folder}")]
+    elif kept and progress.is_kept:
+        rows += [("more", "`raftkit why` shows it in full")]
     watched = watched_lines(progress.folder / kept.folder, 9, width, detail) if kept else []
     return [
         shorten(title, width * detail.prose),
