@@ -15,10 +15,13 @@ from raftkit.oracles import describe_fact
 from raftkit.runner.request import HELD_OVER_PUT, MEMORY_LIMIT
 from raftkit.support.option_values import size_text
 from raftkit.support.paths import is_raftkit_file
+from raftkit.support.text import pluralize
 from raftkit.worlds import GrownList, StuckThread
 
 MOST_THREADS = 20
 """Threads that are shown; what goes wrong once goes wrong again and again."""
+_OF_ONE_GOROUTINE = re.compile(r"\([^()\n]*0x[^()\n]*\)$| in goroutine \d+$", re.MULTILINE)
+"""What differs in Go's stacks of one place: arguments, as in ``ticker(0xc0000e0)``, and the creator's number."""
 MOST_NAMED = 3
 """Threads that are named in a sentence."""
 NO_CIRCLE = "no circle"
@@ -302,15 +305,17 @@ def internal_error(error: Exception) -> Failure:
 
 
 def with_threads(failure: Failure, threads: Iterable[StuckThread]) -> Failure:
-    """Put into the failure's details what each thread waits for, and its stack. Equal threads are listed once."""
-    alike: dict[StuckThread, list[StuckThread]] = {}
+    """Put into the failure's details what each thread waits for, and its stack. Equal stacks are listed once."""
+    alike: dict[tuple[int, str, str], list[StuckThread]] = {}
     for thread in threads:
-        alike.setdefault(structs.replace(thread, asked_ns=0), []).append(thread)
+        place = _OF_ONE_GOROUTINE.sub("", thread.stack) or thread.name
+        alike.setdefault((thread.server, thread.waits_for, place), []).append(thread)
     lines: list[str] = []
     thread_lines = []
     for first, *others in list(alike.values())[:MOST_THREADS]:
-        more = f"; {len(others)} more threads do the same" if others else ""
-        began = f" (this call began at t={seconds(first.asked_ns)}{more})" if first.asked_ns >= 0 else ""
+        notes = [f"this call began at t={seconds(first.asked_ns)}"] if first.asked_ns >= 0 else []
+        notes += [f"{pluralize(len(others), 'more thread')} with this stack"] if others else []
+        began = f" ({'; '.join(notes)})" if notes else ""
         thread_lines.append(len(lines))
         lines += (
             f"server {first.server}, thread {first.name!r} waits for {first.waits_for}{began}".splitlines()

@@ -17,3 +17,13 @@ def test_a_circle_is_told_and_both_end_a_trace_as_they_always_have() -> None:
     assert circle.observed == "'ticker' waits for 'GetState', 'GetState' waits for 'ticker'"
     assert traced_reason(circle) == traced_reason(deadlock([TICKER, ASKER])) == f"Deadlock: {circle.summary}"
     assert circle.summary == "threads of server 0 wait for each other forever"
+
+
+def test_goroutines_at_one_line_are_counted() -> None:
+    stack = "raft.(*Raft).vote(0xc00, 0x{0})\n    raft.go:{1}\ncreated by raft.Make in goroutine {0}\n    raft.go:9"
+    waiting = [
+        StuckThread(0, f"goroutine {n}", "a lock", stack.format(n, 85 if n else 58)) for n in range(25)
+    ]
+    failure = deadlock(waiting)
+    assert len(failure.thread_lines) == 2
+    assert "'goroutine 1' waits for a lock (23 more threads with this stack)" in failure.details
