@@ -117,7 +117,7 @@ def go_files(file: Path, root: Path) -> list[Path]:
         OSError: A folder cannot be read.
     """
     files = sorted(path for path in root.rglob("*") if path.suffix in BUILT)
-    inside = (path for path in files if not path.name.endswith("_test.go"))
+    inside = (path for path in files if not path.name.endswith("_test.go") and path.is_file())
     module = [root / "go.mod"] if (root / "go.mod").is_file() else []
     return list(dict.fromkeys([file, *module, *inside]))[:MOST_FILES]
 

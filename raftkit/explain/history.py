@@ -25,7 +25,16 @@ from raftkit.trace import (
     messages,
 )
 from raftkit.trace.causality import server_of
-from raftkit.trace.messages import MessageKind, entry_range, flag, key_of, kind_of, number, parse_vote_request
+from raftkit.trace.messages import (
+    MessageKind,
+    command_key,
+    entry_range,
+    flag,
+    key_of,
+    kind_of,
+    number,
+    parse_vote_request,
+)
 from raftkit.trace.terms import TermEvidence, term_evidence
 
 SHOWN = 5
@@ -350,7 +359,7 @@ class RunHistory:
             if (call.prev or 0) < 0:
                 return True
             for index, entry in call.entries().items():
-                if (key := key_of(entry, "command")) is not None:
+                if (key := command_key(entry)) is not None:
                     if entry[key] in _NO_COMMAND:
                         return True
                     commands[index].append(entry[key])

@@ -26,11 +26,13 @@ class Implementation:
         named: As the user named it.
         spec: The same, absolute.
         files: SHA-256 of its files, Python or Go, by their names; the file itself comes first.
+        go: The version of Go that builds it, as ``go1.22.12``. With another, a seed gives another run.
     """
 
     named: str
     spec: str
     files: dict[str, str] = field(default_factory=dict)
+    go: str = ""
 
     @property
     def digest(self) -> str:
@@ -101,7 +103,31 @@ def implementation(named: str, spec: str) -> Implementation:
             files[str(file.relative_to(folder))] = hashlib.sha256(file.read_bytes()).hexdigest()
         except OSError:
             continue
-    return Implementation(named=named, spec=spec, files=files)
+    go = _go_version(folder) if location.language.is_package else ""
+    return Implementation(named=named, spec=spec, files=files, go=go)
+
+
+def _go_version(root: Path) -> str:
+    from raftkit.worlds.go import toolchain_for  # slow to import, and only a lab needs it
+
+    try:
+        return toolchain_for(root).version
+    except ContractError:  # a build says so
+        return ""
+
+
+def use_recorded_go(tested: Implementation, spec: str = "") -> list[str]:
+    """Let this process build with the Go of an earlier run; if that is missing, return a sentence on it.
+
+    Args:
+        spec: Another implementation that is to run in its place.
+    """
+    if not tested.go or implementation("", spec or tested.spec).go in ("", tested.go):
+        return []
+    from raftkit.worlds.go import use_version
+
+    note = f"that run was built with {tested.go}, which is not on PATH; with another Go, a seed may differ"
+    return [] if use_version(tested.go) else [note]
 
 
 def recipe(tested: Implementation, suite: str, seed: int, limits: Limits, mode: RunMode) -> Recipe:

@@ -5,7 +5,7 @@ from random import Random
 
 import pytest
 
-from raftkit.course.go import text
+from raftkit.course.go import constraints, text
 from raftkit.course.go.course_files import is_course_file, set_persister_aside, with_imported
 
 
@@ -83,3 +83,27 @@ def test_imports_are_followed_only_inside_the_module(tmp_path: Path) -> None:
 def test_the_files_of_the_course_are_those_of_all_editions() -> None:
     paths = ["raft/config.go", "tester1/group.go", "raft1/server.go", "kvraft1/test.go", "kvraft1/server.go"]
     assert [is_course_file(path) for path in paths] == [True, True, True, True, False]
+
+
+@pytest.mark.parametrize(
+    ("head", "is_built"),
+    [
+        ("//go:build ignore\n", False),
+        ("//go:build !race\n", True),
+        ("//go:build unix && !(old || debug)\n", True),
+        ("//go:build old || (go1.18 && !!race)\n", False),
+        ("// +build old gc\n// +build !race,unix\n", True),
+        ("// +build gc\n// +build old\n", False),
+        ("//go:build gc\n// +build old\n", True),
+        ("// go:build ignore\n", True),
+    ],
+)
+def test_a_constraint_counts_before_the_package_clause(head: str, is_built: bool, tmp_path: Path) -> None:
+    (tmp_path / "a.go").write_text(f"{head}\npackage raft\n//go:build ignore\n")
+    assert bool(text.built_files(tmp_path)) == is_built
+
+
+def test_any_constraint_has_an_answer() -> None:
+    for seed in range(300):
+        line = "".join(Random(seed).choices(["(", ")", "!", "&&", "||", " ", "gc", "old"], k=20))
+        assert constraints.is_built(f"//go:build {line}") in (True, False), seed

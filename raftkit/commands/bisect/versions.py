@@ -5,6 +5,7 @@ import posixpath
 import subprocess
 import tarfile
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from raftkit.errors import ContractError
@@ -35,7 +36,7 @@ def version(named: str, folder: Path, tests: Sequence[Test] = ()) -> Implementat
     inside = _path_inside(revision, path)
     _lay_out(revision, posixpath.dirname(inside), folder)
     found = load_implementation(name_for(str(folder / inside), tests))
-    return Implementation(named=relative_path(str(folder / inside)), spec=found.spec, files=found.files)
+    return replace(found, named=relative_path(str(folder / inside)))
 
 
 def _path_inside(revision: str, path: str) -> str:

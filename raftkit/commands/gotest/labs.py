@@ -6,7 +6,7 @@ from pathlib import Path
 from raftkit.commands.gotest.build import Package
 from raftkit.contract import go_labs, go_module, locate
 from raftkit.course.editions import LABS, folders_of, shared_name
-from raftkit.course.go.text import files_of_tests
+from raftkit.course.go.text import files_of_tests, source_files
 from raftkit.errors import ContractError
 
 MAPREDUCE = ("mr", "mrapps", "mapreduce")
@@ -69,7 +69,7 @@ def labs_beside(package: Package) -> dict[str, Package]:
 def _service_at(path: Path) -> Package | None:
     """The package in a folder without a Raft. If it has no tests, the lab that it is part of: ``shardkv1/shardgrp``."""
     folder = (path.parent if os.path.isfile(path) and path.suffix == ".go" else path).resolve()
-    if not os.path.isdir(folder) or not (files := sorted(folder.glob("*.go"))) or go_labs(folder):
+    if not os.path.isdir(folder) or not (files := source_files(folder)) or go_labs(folder):
         return None
     try:
         package = Package(folder, *go_module(files[0]))

@@ -7,7 +7,7 @@ raftkit's files in the place of both (``source/``), and links each server's ``ma
 from pathlib import Path
 
 from raftkit.course.editions import folders_of
-from raftkit.course.go.text import files_of_tests, package_clause
+from raftkit.course.go.text import files_of_tests, package_clause, source_files
 from raftkit.worlds.go import Replacements
 
 SOURCE = Path(__file__).with_name("source")
@@ -31,7 +31,7 @@ def put_in_one_process(
     sockrpc = sockets_of(root) or root / folders_of("sockrpc")[-1]
     exec_path = f'"{module}/raftkit_exec"'
     seen.put(root / "raftkit_exec" / "exec.go", (SOURCE / "exec.go").read_text("utf-8"))
-    for file in sorted(sockrpc.parent.glob("*.go")):
+    for file in source_files(sockrpc.parent):
         if '"os/exec"' in (text := seen.read(file)):
             seen.put(file, text.replace('"os/exec"', exec_path))
 

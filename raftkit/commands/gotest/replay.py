@@ -18,7 +18,7 @@ from raftkit.report.failure_layout import relative_path
 from raftkit.report.lab_output import ending, heading
 from raftkit.report.reported_result import next_line
 from raftkit.runner.child.client import never_cancel
-from raftkit.runner.recipe import load_failure
+from raftkit.runner.recipe import load_failure, use_recorded_go
 from raftkit.runs.batch.session import say
 from raftkit.runs.batch.task import StressTask
 from raftkit.runs.options import gotest_options, one_test_limits
@@ -51,6 +51,7 @@ def replay_gotest(folder: Path, impl: str | None) -> int:
         impl or tested.spec, impls=impls_dir(), lab=name if impl and names_a_lab(name) else ""
     )
     named = os.path.relpath(package.folder)
+    changes += (other_go := use_recorded_go(tested, str(package.folder)))
     say([(sanitize_line(f"raftkit: {named}   {kept.id}, seed {kept.seed}"), "bold")])
     say((f"note: {sanitize_line(change)}", "") for change in changes)
     with closing(ScratchFolder()) as scratch:
@@ -81,7 +82,7 @@ def replay_gotest(folder: Path, impl: str | None) -> int:
         (folder / REPLAY_FILE).write_text(now, "utf-8")
         difference += [f"more: {shlex.join(['raftkit', 'logs', relative_path(str(folder / REPLAY_FILE))])}"]
     say((sanitize_line(line), "") for line in difference)
-    if changes and result.verdict is Verdict.PASSED and kept.verdict != Verdict.PASSED:
+    if changes and not other_go and result.verdict is Verdict.PASSED and kept.verdict != Verdict.PASSED:
         again = [
             "gotest",
             test,

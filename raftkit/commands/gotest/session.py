@@ -37,6 +37,7 @@ from raftkit.support.option_values import draw_seed
 from raftkit.support.paths import impls_dir
 from raftkit.support.processes.scratch_folder import ScratchFolder
 from raftkit.support.text import sanitize_line
+from raftkit.worlds.go import setting_notes, toolchain_for
 
 
 def run_gotest(options: GoTestOptions) -> int:
@@ -76,6 +77,7 @@ def run_gotest(options: GoTestOptions) -> int:
 def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> GoTestProgram:
     """Build a package's tests for the limits and the mode of a run."""
     way = way_of(run.mode)
+    say((f"warning: {sanitize_line(note)}", "yellow") for note in setting_notes(toolchain_for(package.root)))
     with closing(open_screen()) as screen:
         screen.live(
             lambda: f"building {sanitize_line(package.folder.name)}; the first build may take a minute"

@@ -13,6 +13,7 @@ from raftkit.commands.grade.execution.counted_runs import CountedRuns, counted_r
 from raftkit.commands.grade.execution.evidence import (
     evidence_folder,
     failure_of,
+    go_version_of,
     localize_signature,
     own_failure,
     own_paths,
@@ -166,7 +167,7 @@ class Grader:
             verdict=line.verdict,
             unjudged=line.unjudged,
             broke=line.broke and localize_signature(line.broke, prepared.folder),
-            repeat="" if line.verdict is Verdict.PASSED else self._repeat(prepared, test, line.seed),
+            repeat="" if line.verdict is Verdict.PASSED else self._repeat(prepared, test, line.seed, folder),
             failure=failure and own_failure(failure, prepared.folder, prepared.implementation),
             trace=str(folder.relative_to(self._folder)) if failure else "",
             lab_seconds=line.lab_seconds,
@@ -176,10 +177,12 @@ class Grader:
             is_claim=line.claim is not None,
         )
 
-    def _repeat(self, prepared: UnpackedSubmission, test: GradedTest, seed: int) -> str:
+    def _repeat(self, prepared: UnpackedSubmission, test: GradedTest, seed: int, folder: Path) -> str:
         """Return the command for a student, who has the submission and perhaps the suite, and needs no isolation."""
         options = run_options(self._rubric.limits, replace(self._mode, isolate=False))
-        return repeat_command([command(test)], prepared.implementation, seed, options)
+        repeat = repeat_command([command(test)], prepared.implementation, seed, options)
+        go = go_version_of(folder) if prepared.implementation.endswith(".go") else ""
+        return f"env GOTOOLCHAIN={go} {repeat}" if go else repeat  # the student's Go may be another
 
 
 def refusal(prepared: UnpackedSubmission, journal: GradingJournal) -> str:

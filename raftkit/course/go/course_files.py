@@ -10,10 +10,10 @@ from pathlib import Path
 from raftkit.course.editions import EDITIONS, folders_of, is_package
 from raftkit.course.go.text import (
     NEXT_DECLARATION,
-    built_files,
     declarations,
     imported_folders,
     imported_paths,
+    package_files,
 )
 
 TESTER_PACKAGES = ("labrpc", "labgob", "tester", "kvtest")
@@ -29,10 +29,10 @@ def is_harness(text: str) -> bool:
     return not known.isdisjoint(declarations(text)) and not _has_part_of_raft(text)
 
 
-def is_service_harness(text: str) -> bool:
-    """Whether a file is one that the course's tester has in a package above Raft."""
-    is_for_tests = is_harness(text) or ("testing" in imported_paths(text) and not _has_part_of_raft(text))
-    return is_for_tests and _OF_SERVICE.isdisjoint(declarations(text))
+def is_for_tests(text: str) -> bool:
+    """Whether a file above Raft seems to be the tester's: it imports ``testing``, and has no part of a service."""
+    is_own = _has_part_of_raft(text) or not _OF_SERVICE.isdisjoint(declarations(text))
+    return not is_own and ("testing" in imported_paths(text) or is_harness(text))
 
 
 def _has_part_of_raft(text: str) -> bool:
@@ -56,7 +56,7 @@ def with_imported(
         for folder in imported_folders(file, read(file), root, module):
             if folder not in folders and not is_package(folder, *but):
                 folders.add(folder)
-                files += built_files(folder)
+                files += package_files(folder)
 
 
 def harness_in(said: str, texts: Mapping[Path, str], root: Path, module: str) -> dict[Path, str]:

@@ -11,6 +11,8 @@ from functools import lru_cache
 from os.path import isdir, isfile, normpath
 from pathlib import Path
 
+from raftkit.course.go.constraints import is_built
+
 LARGEST_BYTES = 1 << 20
 """The rest of a longer file is ignored. A finished raft.go has about 30 KB."""
 # Strings are matched, too, because "http://x" has no comment. What is never closed ends with its line or file.
@@ -43,14 +45,30 @@ def read_text(file: Path) -> str:
         return ""
 
 
+def source_files(folder: Path, pattern: str = "*.go") -> list[Path]:
+    """Return the files that Go looks at: neither ``_old.go``, nor an editor's ``.#raft.go``, nor a dangling link."""
+    return sorted(file for file in folder.glob(pattern) if file.name[0] not in "._" and isfile(file))
+
+
+def package_files(folder: Path) -> list[Path]:
+    """Return the files of a package without its tests, whatever their build constraints are."""
+    return [file for file in source_files(folder) if not file.name.endswith("_test.go")]
+
+
 def built_files(folder: Path) -> list[Path]:
-    """Return the files of a package, without its tests."""
-    return sorted(file for file in folder.glob("*.go") if not file.name.endswith("_test.go"))
+    """Return those that Go builds without further tags."""
+    return list(filter(_is_built, package_files(folder)))
 
 
 def files_of_tests(folder: Path) -> list[Path]:
     """Return the files with a package's tests."""
-    return sorted(file for file in folder.glob("*_test.go") if file.is_file())
+    return list(filter(_is_built, source_files(folder, "*_test.go")))
+
+
+def _is_built(file: Path) -> bool:
+    text = read_text(file)
+    clause = _PACKAGE.search(text)
+    return is_built(text[: clause.start() if clause else 0])
 
 
 @lru_cache(maxsize=64)  # each run locates its lab several times

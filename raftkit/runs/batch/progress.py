@@ -9,6 +9,7 @@ import msgspec
 
 from raftkit.report.json_report import SCHEMA_VERSION
 from raftkit.report.totals import RunVerdict
+from raftkit.runner.recipe import use_recorded_go
 from raftkit.runs.batch.defects import BatchDefects
 from raftkit.runs.batch.failure_groups import Group, Tally
 from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, JournalReader
@@ -192,6 +193,8 @@ def resume_run(folder: Path, jobs: int, **changes: Any) -> RunProgress:
         spec, **{name: value for name, value in changes.items() if value is not None}
     )
     for version in spec.versions:
+        for note in use_recorded_go(version):
+            raise StressError(f"{note}\n  try: install that version, or begin a new run, without --resume")
         if changed := changed_files(version):
             raise StressError(
                 f"{', '.join(changed)} changed since that run began, so the earlier results are about different code\n"

@@ -30,7 +30,7 @@ def write_failure_folder(folder: Path, record: ReportedResult, recipe: Recipe) -
     """
     folder = Path(os.path.abspath(folder))
     folder.mkdir(parents=True, exist_ok=True)
-    _write_script(folder / SCRIPT_FILE, record, _needed_files(folder, recipe))
+    _write_script(folder / SCRIPT_FILE, record, _needed_files(folder, recipe), recipe.implementation.go)
     if (
         recipe.suite and Path(recipe.suite) != folder / SUITE_COPY
     ):  # a drawn suite is written there before it runs
@@ -59,7 +59,7 @@ def _needed_files(folder: Path, recipe: Recipe) -> list[Path]:
     return [file for file in files if not any(file.is_relative_to(path) for path in own)]
 
 
-def _write_script(path: Path, record: ReportedResult, needed: Sequence[Path] = ()) -> None:
+def _write_script(path: Path, record: ReportedResult, needed: Sequence[Path] = (), go: str = "") -> None:
     """Write the command as a script. If the folder has been moved, the script prints the command to use."""
     tests = "".join(f" && [ -e {_place(file)} ]" for file in ([path, *needed] if needed else []))
     lines = [
@@ -72,6 +72,7 @@ def _write_script(path: Path, record: ReportedResult, needed: Sequence[Path] = (
         f"    exit {Exit.USAGE.value}",
         "fi",
         f'PATH="$PATH":{shlex.quote(str(Path(sys.executable).parent))}',
+        *([f"export GOTOOLCHAIN={shlex.quote(go)}"] if go else []),
         f'exec {record.repeat} "$@"',
     ]
     path.write_bytes("".join(f"{line}\n" for line in lines).encode("utf-8", "surrogateescape"))

@@ -22,6 +22,7 @@ from raftkit.runner.recipe import (
     implementation,
     load_failure,
     text_digest,
+    use_recorded_go,
 )
 from raftkit.runner.request import RunRequest
 from raftkit.runs.past.history import TRACE_FILE, SavedRun
@@ -39,12 +40,14 @@ class ReplayPlan:
         named: The implementation, as the user named it.
         request: The run, without a trace.
         changes: What is not as it was, one sentence each.
+        has_other_go: Whether the Go of that run is missing. Then a pass proves nothing.
     """
 
     kept: SavedFailure
     named: str
     request: RunRequest
     changes: list[str]
+    has_other_go: bool = False
 
     @property
     def about(self) -> RunInfo:
@@ -77,6 +80,7 @@ def plan_replay(run: SavedRun, *, named: str = "", spec: str = "") -> ReplayPlan
     else:
         tested = recipe.implementation
         changes = changes_since(tested)
+    changes += (other_go := use_recorded_go(recipe.implementation, spec))
     request = RunRequest(
         suite=str(_suite(recipe, folder, changes)),
         test=kept.id,
@@ -85,7 +89,9 @@ def plan_replay(run: SavedRun, *, named: str = "", spec: str = "") -> ReplayPlan
         limits=recipe.limits,
         mode=recipe.mode,
     )
-    return ReplayPlan(kept=kept, named=tested.named, request=request, changes=changes)
+    return ReplayPlan(
+        kept=kept, named=tested.named, request=request, changes=changes, has_other_go=bool(other_go)
+    )
 
 
 def replayable_recipe(kept: SavedFailure, folder: Path) -> Recipe:
@@ -173,7 +179,12 @@ class Replay(ReplayPlan):
     def passes_now(self) -> bool:
         """Whether a test that did not pass has passed after a change."""
         had_passed = self.kept.verdict == Verdict.PASSED.value
-        return bool(self.changes) and self.result.verdict is Verdict.PASSED and not had_passed
+        return (
+            bool(self.changes)
+            and not self.has_other_go
+            and self.result.verdict is Verdict.PASSED
+            and not had_passed
+        )
 
     @property
     def is_judged_earlier(self) -> bool:
@@ -224,6 +235,7 @@ def replay(
         trace=trace,
         parting=first_difference(trace, failure.kept.trace_digest, result),
         changes=failure.changes,
+        has_other_go=failure.has_other_go,
     )
 
 

@@ -5,24 +5,17 @@ run; through an overlay, so that nothing is written beside it. It speaks the bou
 watched and checked like any world in a process.
 """
 
-from raftkit.worlds.go._build import (
-    build,
-    build_notes,
-    build_progress,
-    build_watched,
-    compile_library,
-    refusal,
-    run_go,
-)
+from raftkit.worlds.go._build import build, build_notes, build_watched, compile_library
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times
+from raftkit.worlds.go._go_command import build_progress, run_go
 from raftkit.worlds.go._isolated_process import IsolatedGoProcess
-from raftkit.worlds.go._modules import put_in_module, required_modules
-from raftkit.worlds.go._overlay import needed_release, write_module
 from raftkit.worlds.go._patched_stdlib import check_toolchain, patch_virtual_time
 from raftkit.worlds.go._process import GoProcess, environment
+from raftkit.worlds.go._refusals import refusal
 from raftkit.worlds.go._replacements import Replacements
-from raftkit.worlds.go._toolchain import Toolchain, find_toolchain
+from raftkit.worlds.go._survey import Survey
+from raftkit.worlds.go._toolchain import Toolchain, find_toolchain, setting_notes, toolchain_for, use_version
 from raftkit.worlds.go._unsent_fields import unsent_fields
 from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
 from raftkit.worlds.go._world import GoWorld, WatchedGoWorld
@@ -33,6 +26,7 @@ __all__ = [
     "Goroutine",
     "IsolatedGoProcess",
     "Replacements",
+    "Survey",
     "Toolchain",
     "WatchedGoWorld",
     "build",
@@ -43,16 +37,15 @@ __all__ = [
     "compile_library",
     "environment",
     "find_toolchain",
-    "needed_release",
     "own_goroutines",
     "patch_virtual_time",
-    "put_in_module",
     "refusal",
-    "required_modules",
     "run_go",
+    "setting_notes",
+    "toolchain_for",
     "unsent_fields",
     "unusable_for_snapshots",
     "unusable_method",
+    "use_version",
     "with_virtual_times",
-    "write_module",
 ]

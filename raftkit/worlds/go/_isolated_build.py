@@ -22,7 +22,7 @@ from raftkit.course.go.text import LARGEST_BYTES
 from raftkit.errors import ContractError
 from raftkit.support.paths import impls_dir
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES
-from raftkit.worlds.go._modules import module_cache, required_modules
+from raftkit.worlds.go._modules import RequiredModule
 from raftkit.worlds.go._toolchain import FIXED_SETTINGS, Toolchain
 from raftkit.worlds.sandbox import Command, SpawnRequest, die_with_parent, run_command
 
@@ -34,26 +34,34 @@ FOLDER_BYTES = 1 << 30
 OBJECTS = "objects"
 ACTION_PREFIX = "{{printf `%.20s` .BuildID}}"
 """For ``go list -export``: a build ID begins with 15 bytes of the name of its cache entry, in base64."""
-_PACKAGE = re.compile(r"[a-z][a-z0-9]*(?:/[a-z0-9]+)*")
+_PACKAGE = re.compile(r"[a-z][a-z0-9]*(?:/[a-z0-9]+)*")  # math/rand/v2; never an option or a pattern
 
 
 def refuse_outside_files(root: Path) -> None:
-    """Refuse a lab that names files outside its module: raftkit reads some of a lab's files before the sandbox does.
+    """Refuse a lab with links out of its module: raftkit reads some of a lab's files before the sandbox does.
 
     Raises:
-        ContractError: A source file is such a link, or go.mod names such a folder.
+        ContractError: A source file is such a link.
     """
     for file in root.rglob("*"):
         is_source = file.suffix in BUILT or file.name == "go.mod"
-        if is_source and file.is_symlink() and not _is_inside(file, root):
+        if is_source and file.is_symlink() and not is_inside(file, root):
             raise _outside(root, file, f"a link {file.relative_to(root)} that leads out of {root.name}/")
-    for module in required_modules(root):
-        is_downloaded = not module.is_local and _is_inside(module.folder, module_cache())
-        if not (is_downloaded or _is_inside(module.folder, root)):
+
+
+def refuse_outside_modules(modules: list[RequiredModule], root: Path, cache: Path) -> None:
+    """Refuse a lab that needs a module which is neither inside it nor in Go's cache.
+
+    Raises:
+        ContractError: It does.
+    """
+    for module in modules:
+        if not (module.is_in(cache) or is_inside(module.folder, root)):
             raise _outside(root, root / "go.mod", f"the module {module.path} is not in {root.name}/")
 
 
-def _is_inside(path: Path, folder: Path) -> bool:
+def is_inside(path: Path, folder: Path) -> bool:
+    """Whether a path leads into a folder, with all links followed."""
     return Path(os.path.realpath(path)).is_relative_to(folder.resolve())
 
 
@@ -68,9 +76,20 @@ def _outside(root: Path, file: Path, found: str) -> ContractError:
 
 
 def run_go_isolated(
-    toolchain: Toolchain, arguments: Sequence[str], root: Path, folder: Path, seconds: float
+    toolchain: Toolchain,
+    arguments: Sequence[str],
+    root: Path,
+    folder: Path,
+    seconds: float,
+    reads: Sequence[Path] = (),
+    more: dict[str, str] | None = None,
 ) -> tuple[int, str, str]:
-    """Run ``go`` in a lab's module; it writes only in ``folder``. Return its exit code, stderr and stdout."""
+    """Run ``go`` in a lab's module; it writes only in ``folder``. Return its exit code, stderr and stdout.
+
+    Args:
+        reads: The folders that it may read besides the module and Go.
+        more: Environment variables.
+    """
     settings = FIXED_SETTINGS | {
         "GOROOT": str(toolchain.root),  # without /proc, Go cannot find itself
         "GOCACHE": str(folder / OBJECTS),
@@ -97,8 +116,8 @@ def run_go_isolated(
         hidden=[str(impls_dir()), os.path.abspath(".raftkit")],
         memory_bytes=RESERVED_BYTES + STEP_BYTES,
         cpu_seconds=STEP_CPU_SECONDS,
-        tools=[*tools, *(str(module.folder) for module in required_modules(root))],
-        command=Command(list(arguments), settings, str(folder), FILE_BYTES, is_build=True),
+        tools=[*tools, *(str(path) for path in reads if path.is_dir())],
+        command=Command(list(arguments), settings | (more or {}), str(folder), FILE_BYTES, is_build=True),
     )
     return run_command(order, given=b"", seconds=seconds, folder_bytes=FOLDER_BYTES)
 

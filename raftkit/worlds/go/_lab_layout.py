@@ -9,6 +9,7 @@ from raftkit.course.go.text import find_make, imports_of
 from raftkit.errors import ContractError
 
 WANTED = "func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg)"
+OWN_TESTS = "`raftkit gotest` runs the lab as it is, with its own tests"
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,11 +44,17 @@ def read_shape(location: Location, texts: dict[Path, str], module: str) -> LabLa
                 _path(made[1], name, imports, location.module)
                 for name in ("ClientEnd", "Persister", "ApplyMsg")
             ]
-            has_three = sum(bool(each.strip()) for each in made[1].split(",")) == 3
+            # `a, b int` are two parameters, `f func(int, int)` is one, and `voters ...int` may be left out.
+            parameters = [each for each in re.sub(r"\([^()]*\)", "", made[1]).split(",") if each.strip()]
+            has_three, has_more = len(parameters) == 3, sum("..." not in each for each in parameters) > 4
             needed = (
                 found[::2] if has_three and "Persister" not in made[1] and "..." not in made[1] else found
             )
-            if location.module == found[0] or not all(path.startswith(f"{module}/") for path in needed):
+            if (
+                has_more
+                or location.module == found[0]
+                or not all(path.startswith(f"{module}/") for path in needed)
+            ):
                 raise _not_the_labs(file, " ".join(made[0].split()))
             return LabLayout(*found)
     raise _not_the_labs(location.path, f"no func Make in {location.path.parent.name}/")
@@ -67,6 +74,6 @@ def _not_the_labs(file: Path, found: str) -> ContractError:
         where=str(file),
         found=found,
         wanted=WANTED,
-        advice="ClientEnd, Persister and ApplyMsg may be in other packages of the same module, such as "
-        "raftapi.ApplyMsg and tester.Persister",
+        advice="keep the lab's parameters; their types may be in other packages, as in raftapi.ApplyMsg. "
+        f"{OWN_TESTS}",
     )

@@ -1,7 +1,8 @@
-"""The modules that a lab requires, from where they lie on this machine: nothing is downloaded.
+"""The modules that a lab uses, from where they lie on this machine: nothing is downloaded.
 
-Each is looked for where the lab's go.mod replaces it by a folder, in the module cache, and in ``vendor/``. The build is
-told to take the folder, and sees a bare ``go.mod`` there, so that Go asks for no checksum and no further module.
+Go names them (``_survey.py``). But Go refuses some labs whose modules are all there: one without ``go.sum``, one with a
+``vendor/`` that was filled by hand, or a library that Debian has installed. Their modules are searched for here.
+The build is told to take each folder, and sees a bare ``go.mod`` there, so that Go asks for no checksum and no more.
 """
 
 import json
@@ -10,24 +11,22 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import partial
-from itertools import islice
 from pathlib import Path
 
-from raftkit.course.go.text import map_imports, read_text
+from raftkit.course.go.text import map_imports, read_text, source_files
 from raftkit.worlds.go._replacements import Replacements
-from raftkit.worlds.go._toolchain import Toolchain
+from raftkit.worlds.go._toolchain import Toolchain, go_line
 
 MOST_FILES = 2_000
 """The course's module has about a hundred."""
 MOST_MODULES = 200
 """A lab requires one or two; what is beyond is left out, and the compiler says what it misses."""
-_BLOCK = re.compile(r"^(require|replace)[ \t]*\(([^)]*)\)", re.MULTILINE)
-_LINE = re.compile(r"^(require|replace)[ \t]+([^(\n][^\n]*)$", re.MULTILINE)
-_COMMENT = re.compile(r"//[^\n]*")
-_GO = re.compile(r"^go[ \t]+(\d+\.\d+)", re.MULTILINE)
-_PATH = re.compile(r"[\w.~/-]+")
-_VERSION = re.compile(r"v\d[\w.+-]*")
-WITHOUT_GO_LINE = "1.21"
+_BLOCK = re.compile(r"^(require|replace)[ \t]*\(([^)]*)\)", re.MULTILINE)  # require ( ... )
+_LINE = re.compile(r"^(require|replace)[ \t]+([^(\n][^\n]*)$", re.MULTILINE)  # require a.org/b v1.0.0
+_GO = re.compile(
+    r"^go[ \t]+(\d+\.\d+)", re.MULTILINE
+)  # without a third number, which only refuses older releases
+_MODULE = re.compile(r"[\w.~/-]+ v\d[\w.+-]*")  # a.org/b v1.0.0; anything else could add lines to our go.mod
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,77 +35,68 @@ class RequiredModule:
 
     Attributes:
         path: What it is imported by.
-        is_local: Whether it is a folder of the student's, which may change.
+        go: Its version of the language; empty if it names none.
     """
 
     path: str
-    version: str
+    go: str
     folder: Path
-    is_local: bool
+
+    def is_in(self, cache: Path) -> bool:
+        """Whether Go has downloaded it. Then it never changes."""
+        return "@" in self.folder.name and Path(os.path.realpath(self.folder)).is_relative_to(cache.resolve())
 
 
-def required_modules(root: Path) -> list[RequiredModule]:
-    """Find what a module requires, and what that requires; what does not lie on this machine is left out."""
-    text = read_text(root / "go.mod")
-    replaced = dict(_replacements(text, root))
-    waiting, found = list(_requirements(text)), dict[str, RequiredModule]()
+def add_missing_modules(named: list[RequiredModule], root: Path, cache: Path) -> list[RequiredModule]:
+    """Return the modules that Go has named, and those others of a go.mod and their own that lie on this machine."""
+    text, found = read_text(root / "go.mod"), {module.path: module for module in named}
+    replaced = {
+        words[0]: words[words.index("=>") + 1 :] for words in _directives(text, "replace") if "=>" in words
+    }
+    waiting = list(_requirements(text))
     while waiting and len(found) < MOST_MODULES:
         path, version = waiting.pop(0)
-        if path in found:
-            continue
-        local = replaced.get(path)
-        folder = next((each for each in _places(root, path, version, local) if each.is_dir()), None)
-        if folder is not None:
-            found[path] = RequiredModule(path, version, folder, is_local=folder == local)
-            waiting += _requirements(read_text(folder / "go.mod"))
+        places = () if path in found else _places(root, cache, path, replaced.get(path) or [path, version])
+        if folder := next(filter(os.path.isdir, places), None):
+            own = read_text(folder / "go.mod")
+            found[path] = RequiredModule(path, "".join(_GO.findall(own)[:1]), folder)
+            waiting += _requirements(own)
     return list(found.values())
 
 
-def write_requirements(seen: Replacements, root: Path) -> str:
-    """Let the build see a lab's modules; return the lines for its go.mod."""
-    lines = []
-    for module in required_modules(root):
-        go = _GO.search(read_text(module.folder / "go.mod"))
-        seen.put(module.folder / "go.mod", f"module {module.path}\n\ngo {go[1] if go else WITHOUT_GO_LINE}\n")
-        lines += [
-            f"require {module.path} {module.version}",
-            f"replace {module.path} => {json.dumps(str(module.folder))}",
-        ]
-    return "\n".join(lines)
-
-
-def _places(root: Path, path: str, version: str, local: Path | None) -> Iterator[Path]:
-    if local is not None:
-        yield local
+def _places(root: Path, cache: Path, path: str, source: list[str]) -> list[Path]:
+    """Where a module may be. Its source is a folder, or a module and a version."""
+    vendored = root / "vendor" / path
+    if len(source) == 1:
+        return [(root / source[0]).resolve(), vendored]
     # The cache's folders spell a capital letter as ! and the small one.
-    spelt = re.sub(r"[A-Z]", lambda letter: f"!{letter[0].lower()}", f"{path}@{version}")
-    yield module_cache() / spelt
-    yield root / "vendor" / path
+    return [vendored, cache / re.sub(r"[A-Z]", lambda letter: f"!{letter[0].lower()}", "@".join(source))]
 
 
-def module_cache() -> Path:
-    """The folder into which the user's Go downloads modules."""
-    if named := os.environ.get("GOMODCACHE"):
-        return Path(named)
-    first = os.environ.get("GOPATH", "").split(os.pathsep)[0]
-    return (Path(first) if first else Path.home() / "go") / "pkg" / "mod"
+def write_module(
+    seen: Replacements, root: Path, name: str, modules: list[RequiredModule], folder: Path
+) -> Path:
+    """Write a go.mod for the build into a folder, and let the build see the modules."""
+    lines = [f"module {name}", f"go {go_line(root)}"]
+    for module in modules:
+        go = ".".join((module.go or "1.21").split(".")[:2])
+        seen.put(module.folder / "go.mod", f"module {module.path}\n\ngo {go}\n")
+        # The version only has to fit the path: v2.0.0 for a.org/b/v2 and gopkg.in/b.v2.
+        major = re.search(r"(?:/|^gopkg\.in/.*\.)v(\d+)$", module.path)
+        lines += [f"require {module.path} v{major[1] if major else 0}.0.0"]
+        lines += [f"replace {module.path} => {json.dumps(str(module.folder))}"]
+    (folder / "go.mod").write_text("\n".join(lines) + "\n", encoding="utf-8")
+    return folder / "go.mod"
 
 
 def _requirements(text: str) -> Iterator[tuple[str, str]]:
     for words in _directives(text, "require"):
-        if len(words) == 2 and _PATH.fullmatch(words[0]) and _VERSION.fullmatch(words[1]):
+        if _MODULE.fullmatch(" ".join(words)):
             yield words[0], words[1]
 
 
-def _replacements(text: str, root: Path) -> Iterator[tuple[str, Path]]:
-    """Those by folders; one by another version or module is not followed."""
-    for words in _directives(text, "replace"):
-        if "=>" in words and words[-1].startswith((".", "/")):
-            yield words[0], (root / words[-1]).resolve()
-
-
 def _directives(text: str, kind: str) -> Iterator[list[str]]:
-    text = _COMMENT.sub("", text)
+    text = re.sub(r"//.*", "", text)
     lines = [line for block in _BLOCK.finditer(text) if block[1] == kind for line in block[2].splitlines()]
     lines += [line[2] for line in _LINE.finditer(text) if line[1] == kind]
     for line in lines:
@@ -125,7 +115,7 @@ def put_in_module(seen: Replacements, root: Path, module: str, toolchain: Toolch
     for nested in root.rglob("go.mod"):  # of a package that was put beside the lab's, as in a GOPATH
         seen.hide(nested)
     library = toolchain.root / "src"
-    for file in islice(sorted(root.rglob("*.go")), MOST_FILES):
+    for file in source_files(root, "**/*.go")[:MOST_FILES]:
         text = seen.read(file)
         mapped = map_imports(text, partial(_in_module, root, module, library, file.parent))
         if mapped != text:

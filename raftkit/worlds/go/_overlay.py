@@ -9,30 +9,26 @@ import msgspec
 
 from raftkit.contract import Location, go_parts
 from raftkit.course.go.course_files import is_harness, set_persister_aside
-from raftkit.course.go.text import built_files, declarations, package_name, read_text
+from raftkit.course.go.text import declarations, package_files, package_name
 from raftkit.model import Clock, OptionalParts
 from raftkit.worlds.go._lab_layout import LabLayout, read_shape
-from raftkit.worlds.go._modules import put_in_module, write_requirements
 from raftkit.worlds.go._patched_stdlib import SOURCE, patch_real_time, patch_virtual_time
 from raftkit.worlds.go._replacements import Replacements
-from raftkit.worlds.go._toolchain import Toolchain
+from raftkit.worlds.go._survey import Survey
 
 DRIVER = "raftkit_world"
 """The package that is added to the student's module."""
 RECORDER = f"{DRIVER}/recorder"
 """Another, in the build of a watched world."""
-OLDEST_GO = (1, 21)
-"""Our driver's Go. From 1.22 on loop variables mean something else: a student's line is never raised that far."""
 # Lines of our driver that a lab without these parts could not compile.
 _WITH_PERSISTER = re.compile(r"^.*// only with a persister$", re.MULTILINE)
 _WITH_CHANGES = re.compile(r"^.*// only with changes of members$", re.MULTILINE)
-_GO_LINE = re.compile(r"^go\s+(\d+)\.(\d+)\S*", re.MULTILINE)  # go 1.22.3
 
 
 def write_overlay(
-    location: Location, clock: Clock, toolchain: Toolchain, folder: Path, left_out: Collection[Path] = ()
+    location: Location, clock: Clock, survey: Survey, left_out: Collection[Path] = ()
 ) -> tuple[Replacements, Path]:
-    """Write what the build sees into a folder; return the replacements and the go.mod.
+    """Write what the build sees into the survey's folder; return the replacements and the go.mod.
 
     Files that are ``left_out`` are not seen, nor are those of a harness that is known.
 
@@ -41,13 +37,14 @@ def write_overlay(
     """
     root, package = location.roots[0], location.path.parent
     module = module_of(location)
-    seen = Replacements(folder)
+    toolchain = survey.toolchain
+    seen, mod = survey.overlay(survey.folder)
+    seen.ignored.update(survey.ignored)
     if clock is Clock.REAL:
         patch_real_time(seen, toolchain)
     else:
         patch_virtual_time(seen, toolchain)
-    put_in_module(seen, root, module, toolchain)
-    texts = {file: seen.read(file) for file in built_files(package)}
+    texts = {file: seen.read(file) for file in package_files(package)}
     shape = read_shape(location, texts, module)
     _put_driver(seen, root, shape, location, module)
     put_package(seen, root / shape.peers.removeprefix(f"{module}/"), "labrpc.go")
@@ -63,7 +60,7 @@ def write_overlay(
         put_package(seen, tester, "persister.go", "annotations.go")
         if shape.peers == shape.persister == shape.messages:  # no lab: an adapter for a library
             put_package(seen, tester, "adapter.go", "memory.go", "messages.go", "parts.go", "service.go")
-    return seen, write_module(seen, root, module, folder)
+    return seen, mod
 
 
 def _put_driver(seen: Replacements, root: Path, shape: LabLayout, location: Location, module: str) -> None:
@@ -87,7 +84,7 @@ def import_paths(shape: LabLayout, package: str) -> dict[str, str]:
 
 def put_package(seen: Replacements, folder: Path, *ours: str) -> None:
     """Let there be nothing in a package but files of ours."""
-    for file in built_files(folder):
+    for file in package_files(folder):
         seen.hide(file)
     for each in ours:
         seen.put(folder / each, our_source(f"lab/{each}", package_name(folder)))
@@ -107,26 +104,6 @@ def module_of(location: Location) -> str:
     return location.module.removesuffix(f"/{inside}")
 
 
-def write_module(seen: Replacements, root: Path, module: str, folder: Path) -> Path:
-    """Write a go.mod for the build into a folder: name, Go, and those requirements that lie on this machine."""
-    mod = folder / "go.mod"
-    requirements = write_requirements(seen, root)
-    mod.write_text(f"module {module}\n\ngo {_go_line(root)}\n\n{requirements}\n", encoding="utf-8")
-    return mod
-
-
 def sources() -> list[Path]:
     """All files of ours that a world follows from."""
     return [*sorted(Path(__file__).parent.glob("*.py")), *sorted(SOURCE.rglob("*.go"))]
-
-
-def needed_release(root: Path) -> tuple[int, int]:
-    """The oldest release of Go that a module's go line allows."""
-    found = _GO_LINE.search(read_text(root / "go.mod"))
-    return (int(found[1]), int(found[2])) if found else OLDEST_GO
-
-
-def _go_line(root: Path) -> str:
-    """The version of the language: the student's, or ours when that is older."""
-    found = _GO_LINE.search(read_text(root / "go.mod"))
-    return found[0].split()[1] if found and needed_release(root) >= OLDEST_GO else "{}.{}".format(*OLDEST_GO)

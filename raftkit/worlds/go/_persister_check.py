@@ -5,7 +5,7 @@ from pathlib import Path
 
 from raftkit.contract import Location
 from raftkit.course.go.course_files import with_imported
-from raftkit.course.go.text import built_files, declaring_file, package_clause, read_text
+from raftkit.course.go.text import declaring_file, package_clause, package_files, read_text
 from raftkit.worlds.go._isolated_build import run_helper
 from raftkit.worlds.go._overlay import module_of
 from raftkit.worlds.go._patched_stdlib import SOURCE
@@ -26,11 +26,14 @@ DIFFERENCES = {
 """By the word that our program writes: nothing that a student's file prints is ever shown."""
 
 
-def find_persister(location: Location) -> Path | None:
+def find_persister(location: Location, ignored: list[Path]) -> Path | None:
     """Find the file that declares the lab's Persister: in the package itself, or in one that it imports."""
     root = location.roots[0]
-    files = with_imported(built_files(location.path.parent), root, module_of(location), read_text)
-    return declaring_file((file for file in files if file.resolve().is_relative_to(root)), "type Persister")
+    files = with_imported(package_files(location.path.parent), root, module_of(location), read_text)
+    return declaring_file(
+        (file for file in files if file not in ignored and file.resolve().is_relative_to(root)),
+        "type Persister",
+    )
 
 
 def put_comparison(seen: Replacements, persister: Path, root: Path) -> None:

@@ -21,6 +21,8 @@ class Replacements:
         self._folder = folder
         self._seen: dict[str, str] = {}
         self._originals: dict[str, Path] = {}
+        self.ignored: set[Path] = set()
+        """The files that Go leaves out by itself."""
 
     def put(self, path: Path, text: str) -> None:
         """Let a text stand at a path."""
@@ -34,9 +36,16 @@ class Replacements:
         self._seen[str(path)] = ""
 
     def read(self, path: Path) -> str:
-        """Return what the build sees at a path; empty if the file is hidden."""
-        file = self._seen.get(str(path), path)
+        """Return what the build sees at a path; empty if the file is hidden or ignored."""
+        file = self._seen.get(str(path), "" if path in self.ignored else path)
         return Path(file).read_text(encoding="utf-8", errors="replace") if file else ""
+
+    def replaced(self, root: Path) -> list[Path]:
+        """Return the Go files of a module that the build does not see as they are."""
+        paths = map(Path, self._seen)
+        return [
+            path for path in paths if path.suffix == ".go" and root in path.parents and os.path.isfile(path)
+        ]
 
     def added_to(self, folder: Path) -> list[Path]:
         """Return the Go files that the build sees in a folder, and that are not on the disk."""

@@ -2,13 +2,20 @@
 
 import json
 import re
+from collections.abc import Collection
 from pathlib import Path
 
 from raftkit.contract import DataModel, Location
 from raftkit.course.editions import folders_of
-from raftkit.course.go.course_files import TESTER_PACKAGES, is_service_harness, with_imported
+from raftkit.course.go.course_files import (
+    TESTER_PACKAGES,
+    is_course_file,
+    is_for_tests,
+    is_harness,
+    with_imported,
+)
 from raftkit.course.go.functions import find_function
-from raftkit.course.go.text import bare_code, built_files, imports_of, package_name
+from raftkit.course.go.text import bare_code, imports_of, package_files, package_name
 from raftkit.errors import ContractError
 from raftkit.model import Clock
 from raftkit.worlds.go._lab_layout import LabLayout, read_shape
@@ -18,8 +25,13 @@ from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go.loop_turns import LOOPS, TIMING, in_own_file, own_files_variable, with_calls
 
 
-def put_service(seen: Replacements, location: Location, clock: Clock) -> None:
+def put_service(
+    seen: Replacements, location: Location, clock: Clock, kept: Collection[Path] = ()
+) -> list[Path]:
     """Add a service to what the build of its Raft sees.
+
+    Files that import ``testing`` are hidden, unless they are ``kept``. Return those that may be needed all the same,
+    because they are not known to be the tester's: the course's ``shardcfg.go`` has types beside a check for tests.
 
     Raises:
         ContractError: Its Raft cannot be observed, or cannot be replaced by raftkit's.
@@ -27,9 +39,9 @@ def put_service(seen: Replacements, location: Location, clock: Clock) -> None:
     service = location.service
     assert service is not None
     root, module, raft = location.roots[0], module_of(location), location.path.parent
-    raft_files = [file for file in built_files(raft) if seen.read(file)]
+    raft_files = [file for file in package_files(raft) if seen.read(file)]
     shape = read_shape(location, {file: seen.read(file) for file in raft_files}, module)
-    files = _own_files(seen, service.code.path.parent, root, module)
+    files, doubtful = _own_files(seen, service.code.path.parent, root, module, kept)
     service_files = [file for file in files if file.parent != raft]
     code = "\n".join(bare_code(seen.read(file)) for file in service_files)
     imports = {name: path for file in service_files for name, path in imports_of(seen.read(file)).items()}
@@ -51,17 +63,23 @@ def put_service(seen: Replacements, location: Location, clock: Clock) -> None:
     seen.put(root / DRIVER / "facts.go", f"package main\n\n{facts}\n")
     if clock is Clock.VIRTUAL:
         _let_loops_take_time(seen, root, module, files)
+    return doubtful
 
 
-def _own_files(seen: Replacements, package: Path, root: Path, module: str) -> list[Path]:
-    """Hide the course's files in a package and in those that it imports; return the student's."""
-    files = []
-    for file in with_imported(built_files(package), root, module, seen.read, but=TESTER_PACKAGES):
-        if not (text := seen.read(file)) or file.name[0] in "._" or is_service_harness(text):
+def _own_files(
+    seen: Replacements, package: Path, root: Path, module: str, kept: Collection[Path]
+) -> tuple[list[Path], list[Path]]:
+    """Hide the tester's files in a package and in those that it imports; return the others, and the doubtful ones."""
+    files, doubtful = [], []
+    for file in with_imported(package_files(package), root, module, seen.read, but=TESTER_PACKAGES):
+        text = seen.read(file)
+        if file not in kept and is_for_tests(text):
             seen.hide(file)
-        else:
+            if not (is_harness(text) or is_course_file(file.relative_to(root).as_posix())):
+                doubtful.append(file)
+        elif text:
             files.append(file)
-    return files
+    return files, doubtful
 
 
 def _asks_before_installing(seen: Replacements, raft_files: list[Path], service_code: str) -> bool:
@@ -117,7 +135,7 @@ def _put_tester(
 def _put_group(seen: Replacements, server: Path) -> None:
     """Declare the number of the service's group, if the course's hidden file did."""
     package = server.parent
-    code = "\n".join(bare_code(seen.read(file)) for file in built_files(package))
+    code = "\n".join(bare_code(seen.read(file)) for file in package_files(package))
     if not re.search(r"^(?:const|var)?\s*Gid\b[ \t\w.]*=", code, re.MULTILINE):  # const Gid = tester.GRP0
         seen.put(package / "raftkit_group.go", f"package {package_name(package)}\n\nconst Gid = 0\n")
 

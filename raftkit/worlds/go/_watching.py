@@ -5,7 +5,7 @@ from pathlib import Path
 import msgspec
 
 from raftkit.contract import Location
-from raftkit.course.go.text import built_files
+from raftkit.course.go.text import package_files
 from raftkit.errors import ContractError
 from raftkit.model import Clock, Limits
 from raftkit.worlds.go._isolated_build import run_helper
@@ -34,9 +34,7 @@ def put_watched_package(
         ContractError: The rewriter cannot read the package.
     """
     root, package, module = location.roots[0], location.path.parent, module_of(location)
-    own = [
-        file for file in built_files(package) if seen.read(file) and file.name[0] not in "._"
-    ]  # as Go does
+    own = [file for file in package_files(package) if seen.read(file)]
     ours = seen.added_to(package)
     request = {
         "module": module,

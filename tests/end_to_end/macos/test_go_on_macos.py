@@ -14,7 +14,7 @@ from raftkit.cli.doctor import CONTAINER_COMMAND
 from raftkit.commands.gotest import ClockMode, build_tests, find_package
 from raftkit.contract import locate
 from raftkit.model import Clock
-from raftkit.worlds.go import _build, _toolchain, find_toolchain
+from raftkit.worlds.go import _build, _go_command, _toolchain, find_toolchain
 
 pytestmark = needs_go
 
@@ -28,12 +28,17 @@ def test_a_world_and_the_labs_own_tests_build_for_macos(
     cpu: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Also the tester of 2026 in one process; and the real clock for one processor, as it needs a library of its own."""
-    environment = _build._environment() | {"GOOS": "darwin", "GOARCH": cpu}
-    monkeypatch.setattr(_build, "_environment", lambda: environment)
+    environment = _go_command._environment() | {"GOOS": "darwin", "GOARCH": cpu}
+    monkeypatch.setattr(_go_command, "_environment", lambda: environment)
     programs = []
     for clock in Clock if cpu == "arm64" else [Clock.VIRTUAL]:
         (folder := tmp_path / clock.name).mkdir()
-        _build._compile(locate(str(LAB)), clock, find_toolchain(), folder, folder / "world")
+        _build._compile(
+            locate(str(LAB)),
+            clock,
+            _build.survey_of(locate(str(LAB)), find_toolchain(), folder),
+            folder / "world",
+        )
         programs.append(folder / "world")
     for lab in (LAB, ROOT / "tests" / "commands" / "gotest" / "process_lab"):
         (folder := tmp_path / lab.name).mkdir()

@@ -12,7 +12,7 @@ from variants import copy_lab, needs_go
 from raftkit.contract import locate
 from raftkit.errors import ContractError
 from raftkit.model import Clock, Result, Verdict
-from raftkit.worlds.go import _build, build
+from raftkit.worlds.go import _build, build, build_progress
 
 pytestmark = [pytest.mark.slow, needs_go]
 
@@ -221,10 +221,10 @@ def test_two_workers_build_a_lab_once(tmp_path: Path, monkeypatch: pytest.Monkey
     """The second one waits, and its progress shows that it does not hang."""
     built = []
 
-    def compile_slowly(_location, _clock, _toolchain, _folder, program: Path, **_: object) -> list[str]:
+    def compile_slowly(_location, _clock, _survey, program: Path) -> list[str]:
         built.append(program)
-        before = _build.build_progress()
-        while len(built) == 1 and _build.build_progress() == before:
+        before = build_progress()
+        while len(built) == 1 and build_progress() == before:
             time.sleep(0.01)
         program.touch()
         return []

@@ -15,7 +15,7 @@ from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.errors import ContractError
 from raftkit.model import Failure, Limits, Result, RunMode, Verdict
 from raftkit.report.source_listing import with_paths
-from raftkit.runner.recipe import implementation, recipe
+from raftkit.runner.recipe import Recipe, implementation, recipe
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.run_folder import case_folder, remove_run_folder, repeat_test, write_run_folder
 from raftkit.support.paths import RESULT_FILE
@@ -29,6 +29,7 @@ class _Kept(msgspec.Struct):
 
     failure: Failure | None = None
     verdict: Verdict = Verdict.FAILED
+    recipe: Recipe | None = None
 
 
 def evidence_folder(grading: Path, key: str) -> Path:
@@ -92,6 +93,12 @@ class EvidenceKeeper:
 def failure_of(folder: Path) -> Failure | None:
     """The evidence that was left in a folder; None when there is none that is whole."""
     return _kept(folder).failure
+
+
+def go_version_of(folder: Path) -> str:
+    """The version of Go that built the run in a folder; empty if that is not known."""
+    run = _kept(folder).recipe
+    return run.implementation.go if run else ""
 
 
 def _kept(folder: Path) -> _Kept:

@@ -103,6 +103,9 @@ def _own_files(specs: Iterable[str], files_of: Callable[[Path], Iterator[Path]])
         location = locate(spec)
         if location.language.is_package and files_of is not all_files:
             yield from map(str, location.language.sources(location.path, location.roots[0]))
+            # Go reads these to find a lab's modules.
+            lists = (location.roots[0] / name for name in ("go.sum", "vendor/modules.txt"))
+            yield from (str(file) for file in lists if file.is_file())
             continue
         yield str(location.path)
         for root in location.roots:

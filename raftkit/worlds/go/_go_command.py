@@ -1,0 +1,153 @@
+"""Runs Go's commands without isolation, with raftkit's settings and in raftkit's cache."""
+
+import fcntl
+import os
+import signal
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
+from shutil import which
+from typing import IO, Any
+
+from raftkit.errors import ContractError
+from raftkit.support.processes.group import lift_address_limit
+from raftkit.worlds.go._toolchain import FIXED_SETTINGS, without_goroot
+from raftkit.worlds.sandbox import die_with_parent, startup_progress
+
+BUILD_SECONDS = 900.0
+"""How long a build may take: the first builds Go's own library as well, on a machine that may be busy."""
+LISTEN_SECONDS = 0.2
+"""How often a wait counts as progress: far more often than any idle limit."""
+LONGEST_WORDS = 8_000
+"""Characters of what the compiler says."""
+
+_waits = 0
+
+
+def build_progress() -> int:
+    """A number that grows while a caller waits for a build."""
+    return _waits + startup_progress()
+
+
+def cache() -> Path:
+    """The folder of what has been built; made when it is not there."""
+    base = os.environ.get("XDG_CACHE_HOME") or os.path.join(os.path.expanduser("~"), ".cache")
+    folder = Path(base) / "raftkit" / "go"
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+    except OSError as error:
+        raise ContractError(
+            "raftkit cannot make its folder for built programs",
+            where=str(folder),
+            found=error.strerror or str(error),
+            wanted="a cache folder in which raftkit can write",
+            advice="set XDG_CACHE_HOME to another folder",
+        ) from None
+    return folder.resolve()  # the sandbox follows no links
+
+
+@contextmanager
+def locked(file: Path) -> Iterator[None]:
+    """Wait until no other process builds the same lab. The lock ends with the process that holds it."""
+    global _waits
+    with file.open("w") as lock:
+        while True:
+            try:
+                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
+                _waits += 1  # a blocking call would look like a hung runner
+                time.sleep(LISTEN_SECONDS)
+                continue
+            except OSError:
+                pass  # a file system without locks: at worst, the lab is built twice
+            break
+        yield
+
+
+def run_go(command: list[str], folder: Path, *, with_c: bool = False) -> tuple[int, str]:
+    """Run a command of Go's that builds something; return its exit code and what it said, untrusted.
+
+    Args:
+        command: The command, its program first.
+        with_c: Whether it may call a C compiler.
+    """
+    with tempfile.TemporaryFile() as words:
+        code = _run(command, folder, _with_c(command[0]) if with_c else {}, words, words)
+        words.seek(0)
+        return code, words.read(LONGEST_WORDS * 4).decode("utf-8", "replace").strip()[:LONGEST_WORDS]
+
+
+def ask_go(command: list[str], folder: Path, settings: dict[str, str]) -> str:
+    """Run a command of Go's that answers a question; return what it printed, without its complaints."""
+    with tempfile.TemporaryFile() as answer:
+        _run(command, folder, settings, answer, subprocess.DEVNULL)
+        answer.seek(0)
+        return os.fsdecode(answer.read())
+
+
+def _run(
+    command: list[str], folder: Path, settings: dict[str, str], out: IO[bytes], err: IO[bytes] | int
+) -> int:
+    # Go believes PWD if that leads to the same folder. Through a symbolic link, no path of the overlay would match.
+    environment = _environment() | {"PWD": str(folder)} | settings
+    start = partial(subprocess.Popen, cwd=folder, env=environment, preexec_fn=_born, start_new_session=True)
+    return _wait(start(command, stdin=subprocess.DEVNULL, stdout=out, stderr=err))
+
+
+def object_cache() -> Path:
+    """The folder in which Go keeps the packages that it has compiled."""
+    return Path(_environment()["GOCACHE"])
+
+
+def _wait(running: subprocess.Popen[Any]) -> int:
+    global _waits
+    try:
+        for _ in range(int(BUILD_SECONDS / LISTEN_SECONDS)):
+            try:
+                return running.wait(LISTEN_SECONDS)
+            except subprocess.TimeoutExpired:
+                _waits += 1
+    finally:
+        if running.poll() is None:
+            os.killpg(running.pid, signal.SIGKILL)
+            running.wait()
+    return 1
+
+
+def _environment() -> dict[str, str]:
+    """The user's, without what would change the build or fetch anything.
+
+    A build runs no code of the lab's. It reads what the user may read: an assembly file can include any file.
+    """
+    kept = {name: value for name, value in without_goroot().items() if not name.startswith("CGO_")}
+    return {
+        "GOCACHE": str(cache() / "objects"),
+        "GOTMPDIR": str(cache()),  # what a killed build leaves is removed from there
+        **kept,
+        **FIXED_SETTINGS,
+        # The user's is read as plain folders: Go lets nothing in it be replaced.
+        "GOMODCACHE": str(cache() / "modules"),
+    }
+
+
+def _with_c(go: str) -> dict[str, str]:
+    """What lets Go call a C compiler: the one that it names, else one that is here.
+
+    Conda's Go names a compiler that is in a package of its own, which few people have.
+    """
+    asked = subprocess.run(
+        [go, "env", "CC"], env=_environment(), stdin=subprocess.DEVNULL, capture_output=True, text=True
+    )
+    named = asked.stdout.strip() or "gcc"
+    here = next((each for each in (named, "gcc", "clang") if which(each.split()[0])), named)
+    return {"CGO_ENABLED": "1", "CC": here}
+
+
+def _born() -> None:
+    """In the compiler's process: end with the parent, and lift the runner child's limit on address space."""
+    die_with_parent(signal.SIGKILL)
+    lift_address_limit()
