@@ -67,13 +67,13 @@ def _row(row: Totals, width: int) -> str:
     passed = f"{row.passed}/{row.tests - row.not_applicable}"
     return (
         f"{sanitize_line(shown_part(row.name)):<{width}}  {passed:>9}  {row.lab_seconds:9.1f}"
-        f"  {row.wall_seconds:7.2f}  {row.cpu_seconds:7.2f}  {_word(row.verdict, row)}"
+        f"  {row.wall_seconds:7.2f}  {row.cpu_seconds:7.2f}  {verdict_word(row.verdict, row.passed)}"
     )
 
 
-def _word(verdict: RunVerdict, counts: Totals) -> str:
+def verdict_word(verdict: RunVerdict, passed: int) -> str:
     """Tests that were all not applicable have not failed, but they have not passed either."""
-    return WORDS[RunVerdict.EMPTY if verdict is RunVerdict.PASSED and not counts.passed else verdict]
+    return WORDS[RunVerdict.EMPTY if verdict is RunVerdict.PASSED and not passed else verdict]
 
 
 def last_line(
@@ -100,7 +100,7 @@ def last_line(
     counts += [f"{whole.not_applicable} not applicable"] if whole.not_applicable else []
     counts += [f"not applicable: {parts}"] if parts else []
     return (
-        f"{_word(verdict, whole)}  {', '.join(counts)}  {sanitize_line(implementation)}  {seeds}"
+        f"{verdict_word(verdict, whole.passed)}  {', '.join(counts)}  {sanitize_line(implementation)}  {seeds}"
         f"  {whole.lab_seconds:.1f} s virtual, {wall_seconds:.1f} s real, {cpu_seconds:.1f} s CPU"
     )
 

@@ -65,4 +65,4 @@ class Bisect:
             return RunVerdict.FAILED
         if any(test.broke and not (test.fixed or test.still) for test in found.tests.values()):
             return RunVerdict.FAILED
-        return RunVerdict.INCONCLUSIVE if found.all.open else RunVerdict.PASSED
+        return RunVerdict.INCONCLUSIVE if found.all.open or self.progress.troubles else RunVerdict.PASSED

@@ -11,7 +11,7 @@ from raftkit.commands.bisect.run import Bisect
 from raftkit.commands.bisect.summary import bisect_ending
 from raftkit.commands.bisect.versions import VERSIONS_FOLDER, version
 from raftkit.commands.stress.result_writer import ResultWriter
-from raftkit.commands.stress.session import exit_code, first_lines, matching_tests
+from raftkit.commands.stress.session import first_lines, matching_tests
 from raftkit.commands.stress.watch_groups import watch_folders
 from raftkit.commands.stress.worker import StressWorker
 from raftkit.course.name_filter import NameFilter
@@ -78,8 +78,9 @@ def _run(options: BisectOptions, pool: Pool[StressTask], stack: ExitStack) -> in
     if not progress.was_interrupted:
         blamed = [kind.folder for kind in compared.compared().kinds.values() if compared.blame(kind)]
         watch_folders(progress, blamed[:GROUPS_IN_SUMMARY], options.jobs)
+    write_report(progress, lambda: bisect_report(compared), options.json)
     say(bisect_ending(compared))
-    return exit_code(compared.verdict, loop, write_report(lambda: bisect_report(compared), options.json))
+    return loop.exit_code(compared.verdict)
 
 
 def _begin(options: BisectOptions, jobs: int, stack: ExitStack) -> Bisect | None:

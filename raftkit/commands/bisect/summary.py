@@ -46,7 +46,8 @@ def bisect_ending(bisect: Bisect) -> Iterator[Line]:
     yield _sentence(found.all.compared), "bold"
     verdict = bisect.verdict
     word = _WORDS.get(verdict) or (found.all.compared.change.value.upper() if found.all.fixed else "SAME")
-    yield from last_lines(progress, word, f"{old} → {new}", {"WORSE": "bold red"}.get(word, "bold green"))
+    styles = {RunVerdict.PASSED: "bold green", RunVerdict.FAILED: "bold red"}
+    yield from last_lines(progress, word, f"{old} → {new}", styles.get(verdict, "bold yellow"))
 
 
 def _table(found: Comparison) -> Iterator[Line]:

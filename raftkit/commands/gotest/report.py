@@ -73,7 +73,7 @@ class OneSeedView:
         progress = self._progress
         steps = [text for text, _ in left_lines(progress)]
         steps += [HOW_TO_READ_ON] if any(group.kept for group in progress.tally.groups) else []
-        steps += [next_step] if progress.verdict is RunVerdict.PASSED else []
+        steps += [next_step] if progress.verdict is RunVerdict.PASSED and progress.tally.all.passed else []
         seeds = progress.spec.seeds_text
         self._console.summary(progress.verdict, self._results, seeds, progress.seconds, "\n".join(steps))
 

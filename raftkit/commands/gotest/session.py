@@ -22,7 +22,6 @@ from raftkit.course.editions import shared_name
 from raftkit.model import Clock, Result
 from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import open_screen, print_error
-from raftkit.report.totals import EXITS, RunVerdict
 from raftkit.runner.recipe import Recipe, implementation
 from raftkit.runs.batch.cores_and_signals import cores, interrupt_on_signals
 from raftkit.runs.batch.loop import StopCondition, StressLoop
@@ -158,16 +157,11 @@ def _run(options: GoTestOptions, package: Package, program: GoTestProgram, progr
             loop.run(progress.planner.chunks(lambda _: CHUNK_CPU_SECONDS))  # one run in each: seed after seed
     except KeyboardInterrupt:
         progress.interrupt()
-    progress.write_run(progress.verdict)
-    trouble = loop.trouble
     try:
         if json is not None:
             json.write(progress.verdict)
     except OSError as error:
-        trouble = trouble or f"{options.json} could not be written: {error.strerror}"
-    say([(f"error: {sanitize_line(trouble)}", "bold yellow")] if trouble else [])
+        progress.troubles.append(f"error: {options.json} could not be written: {error.strerror}")
+    progress.write_run(progress.verdict)
     view.summary(next_step(options, package, spec))
-    if view.is_broken:
-        return Exit.INTERRUPTED
-    is_lost = loop.trouble or (trouble and progress.verdict is RunVerdict.PASSED)
-    return Exit.FAULT if is_lost else EXITS[progress.verdict]
+    return Exit.INTERRUPTED if view.is_broken else loop.exit_code(progress.verdict)

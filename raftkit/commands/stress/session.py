@@ -21,7 +21,7 @@ from raftkit.course.name_filter import NameFilter
 from raftkit.model import USUAL_MODE, Limits, RunMode
 from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import open_screen, print_error, print_text
-from raftkit.report.totals import EXITS, RunVerdict
+from raftkit.report.totals import RunVerdict
 from raftkit.runner.recipe import Implementation
 from raftkit.runner.subject import name_for
 from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
@@ -43,7 +43,7 @@ from raftkit.runs.batch.task import StressTask
 from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.suite.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, ChaosOptions
 from raftkit.support.files import check_writable
-from raftkit.support.text import pluralize, sanitize_line, sanitize_lines
+from raftkit.support.text import pluralize, sanitize_line
 
 USUAL_RUNS = 100
 
@@ -246,24 +246,15 @@ def _warnings(spec: BatchSpec) -> tuple[str, ...]:
 
 
 def finish(progress: RunProgress, loop: StressLoop, json: Path | None) -> int:
-    """Print the summary, write the reports, and return the exit code."""
+    """Write the reports, print the summary, and return the exit code."""
+    if changed := ", ".join(loop.changed):
+        progress.troubles.append(f"warning: {changed} changed during the run, so the run was stopped")
+    write_report(progress, lambda: stress_report(progress), json)
     progress.write_run(progress.verdict)
     harder = next_step(progress.spec, progress.done) if progress.verdict is RunVerdict.PASSED else ""
     say(summary_lines(progress, open_screen().width, harder))
     draw_pictures(progress)
-    if changed := ", ".join(loop.changed):
-        say([(f"warning: {changed} changed during the run, so the run was stopped", "yellow")])
-    return exit_code(
-        progress.verdict, loop, write_report(lambda: stress_report(progress), json) and not changed
-    )
-
-
-def exit_code(verdict: RunVerdict, loop: StressLoop, is_complete: bool) -> int:
-    """Print what went wrong in the loop, if anything, and return the exit code. An incomplete pass is a fault."""
-    if loop.trouble:
-        say([(f"error: {sanitize_lines(loop.trouble)}", "bold yellow")])
-    code = EXITS[verdict]
-    return Exit.FAULT if loop.trouble or (code == Exit.PASSED and not is_complete) else code
+    return loop.exit_code(progress.verdict)
 
 
 def draw_pictures(progress: RunProgress) -> None:

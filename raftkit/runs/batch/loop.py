@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Protocol
 
-from raftkit.report.totals import RunVerdict
+from raftkit.model.exit_codes import Exit
+from raftkit.report.totals import EXITS, RunVerdict
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runs.batch.cores_and_signals import defer_interrupt
 from raftkit.runs.batch.dask import ClusterError
@@ -111,8 +112,13 @@ class StressLoop:
                 pass
             except (OSError, ClusterError) as error:
                 self.trouble = str(error)
+                self._progress.troubles.append(f"error: {error}")
             self._write()
             self._view.show(self._progress)
+
+    def exit_code(self, verdict: RunVerdict) -> Exit:
+        """An error of the machine goes before the failures that were found until then."""
+        return Exit.FAULT if self.trouble else EXITS[verdict]
 
     def close(self) -> None:
         """Close the view and the pool, and remove the folders of runs that were cut off."""

@@ -36,6 +36,8 @@ class RunProgress:
         """Runs of seeds' neighbours, of all versions."""
         self.began = time.monotonic()
         self.was_interrupted = False
+        self.troubles: list[str] = []
+        """What has ended the run early or lost its results, in lines for people. Such a run has not passed."""
         self.is_stopping = False
         """Whether no further run begins."""
         self.before = 0
@@ -139,7 +141,7 @@ class RunProgress:
             return RunVerdict.FAILED
         if not self.done:
             return RunVerdict.EMPTY
-        inconclusive = any(count.vacuous or count.errors for count in whole)
+        inconclusive = self.troubles or any(count.vacuous or count.errors for count in whole)
         return RunVerdict.INCONCLUSIVE if inconclusive else RunVerdict.PASSED
 
     def find_defects(self) -> BatchDefects:

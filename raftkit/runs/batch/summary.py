@@ -10,13 +10,12 @@ import msgspec
 
 from raftkit.explain.server_names import short_headline
 from raftkit.model import Blame
-from raftkit.report.console import WORDS
+from raftkit.report.console import verdict_word
 from raftkit.report.defects import Defect
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.last_screen import closing_lines
 from raftkit.report.short_failure import Detail
 from raftkit.report.source_listing import line_style
-from raftkit.report.totals import RunVerdict
 from raftkit.runs.batch.counts import Line, counts_table
 from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, BatchDefects
 from raftkit.runs.batch.failure_groups import Group
@@ -27,7 +26,14 @@ from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.statistics import sentence
 from raftkit.runs.past.text import blame_in, watched_lines
 from raftkit.support.paths import RUNS
-from raftkit.support.text import format_count, format_duration, pluralize, sanitize_line, shorten
+from raftkit.support.text import (
+    format_count,
+    format_duration,
+    pluralize,
+    sanitize_line,
+    sanitize_lines,
+    shorten,
+)
 
 
 def failure_title(broke: FailureSignature, blame: Blame | None = None) -> str:
@@ -89,7 +95,7 @@ def progress_text(progress: RunProgress) -> str:
     return ", ".join(parts)
 
 
-_STYLES = {RunVerdict.PASSED: "bold green", RunVerdict.FAILED: "bold red"}
+_STYLES = {"PASS": "bold green", "FAIL": "bold red"}
 
 
 def summary_lines(progress: RunProgress, width: int | None = None, next_step: str = "") -> Iterator[Line]:
@@ -100,8 +106,9 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
         yield "", ""
     verdict = progress.verdict
     names = sanitize_line(progress.spec.titles[0])
-    *lines, last = last_lines(progress, WORDS[verdict], names, _STYLES.get(verdict, "bold yellow"))
-    lines += [(next_step, "")] if verdict is RunVerdict.PASSED and next_step else []
+    word = verdict_word(verdict, tally.all.passed)
+    *lines, last = last_lines(progress, word, names, _STYLES.get(word, "bold yellow"))
+    lines += [(next_step, "")] if word == "PASS" and next_step else []
     rate = [(sentence(tally.all.rate), "bold")]
     notes = [
         (text, "yellow")
@@ -135,7 +142,8 @@ def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iter
 
 
 def left_lines(progress: RunProgress) -> Iterator[Line]:
-    """Yield how to go on, if a run is not complete."""
+    """Yield what went wrong, and how to go on, if a run is not complete."""
+    yield from ((sanitize_lines(text), "bold yellow") for text in progress.troubles)
     left = 0 if progress.planner.size is None else progress.planner.size - progress.done
     if left and len(progress.spec.versions) == 1 and progress.is_kept:
         yield (

@@ -78,6 +78,8 @@ def _first(run: SavedRun, report: RunReport) -> str:
 def _verdict(run: SavedRun, report: RunReport) -> str:
     if report.verdict == "incomplete":
         return "RUNNING" if is_under_way(run) else "KILLED"
+    if report.verdict == "passed" and not report.passed:  # no test was applicable
+        return "EMPTY"
     return {"passed": "PASS", "failed": "FAIL"}.get(report.verdict, sanitize_line(report.verdict).upper())
 
 
