@@ -6,7 +6,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.options import parse_option, whole_number
-from raftkit.suite.chaos import (
+from raftkit.runs.chaos import (
     LEAST_SERVERS,
     MOST_SERVERS,
     NEMESES,

@@ -9,7 +9,7 @@ from typer.main import get_command
 from raftkit.cli.commands import make_app
 from raftkit.cli.help_text import arguments, grouped, meaning, options, usage
 from raftkit.cli.help_text import name as name_of
-from raftkit.suite.chaos import NEMESES
+from raftkit.runs.chaos import NEMESES
 
 PAGE = Path(__file__).parents[2] / "docs" / "commands.md"
 _HEAD = """\

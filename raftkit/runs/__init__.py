@@ -1,1 +1,1 @@
-"""What outlasts one run: ``past/`` finds and repeats stored runs, and ``batch/`` makes many runs."""
+"""More than one run: ``past/`` repeats stored runs, ``batch/`` makes many, and ``chaos/`` draws their suites."""

@@ -22,15 +22,15 @@ COMMANDS = ("stress", "bisect", "shrink", "when_decided", "explore", "gotest", "
 ROOMS_UPWARDS = (
     *("model", "errors", "support", "course"),
     *("contract", "simulator", "trace", "trace/meanings", "oracles", "linearizability", "explain", "report"),
-    *("worlds", "cluster", "suite", "suite/chaos", "runner"),
-    *("runs", "runs/past", "runs/batch", "pytest_plugin"),
+    *("worlds", "cluster", "suite", "runner"),
+    *("runs", "runs/chaos", "runs/past", "runs/batch", "pytest_plugin"),
     *("commands", *(f"commands/{command}" for command in COMMANDS), "cli"),
 )
 """Each may import those before it."""
 BLIND = {
     "oracles": {"contract", "simulator"},  # they read events and nothing else
     "linearizability": {"contract", "simulator", "trace/meanings", "oracles"},
-    "suite/chaos": {"cluster", "suite"},  # it writes text
+    "runs/chaos": {"cluster", "suite", "runner"},  # it writes text
     "explain": {"contract", "simulator"},
     "report": {"contract", "simulator"},
     **{f"commands/{command}": {"pytest_plugin"} for command in COMMANDS},
@@ -51,7 +51,7 @@ WITHOUT_REAL_TIME = (
     "oracles",
     "linearizability",
     "suite",
-    "suite/chaos",
+    "runs/chaos",
 )
 """Rooms in which everything follows from the seed."""
 IN_REAL_TIME = ("worlds/sandbox/", "worlds/go/", "worlds/program/")

@@ -23,8 +23,8 @@ from raftkit.runner.recipe import Implementation
 from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.subjects import load_implementation, name_tests
+from raftkit.runs.chaos import ChaosOptions
 from raftkit.suite import find_tests, suites_dir
-from raftkit.suite.chaos import ChaosOptions
 
 
 def command_of(line: str) -> str:

@@ -49,7 +49,7 @@ def test_one_test_imports_nothing_of_other_commands(tmp_path):
         f"raftkit.{name}"
         for name in (
             "commands.grade",
-            "suite.chaos",
+            "runs.chaos",
             "commands.stress",
             "commands.gotest",
             "cli.doctor",

@@ -7,7 +7,7 @@ from pathlib import Path
 from raftkit.model import CHAOS, Result
 from raftkit.runner.recipe import SUITE_COPY
 from raftkit.runs.batch.spec import PlannedTest
-from raftkit.suite.chaos import TEST, ChaosOptions, draw_suite
+from raftkit.runs.chaos import TEST, ChaosOptions, draw_suite
 
 COST = 40.0
 """A drawn scenario takes about 0.6 seconds of processor time, an ordinary test of the lab 0.015."""

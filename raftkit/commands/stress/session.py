@@ -40,8 +40,8 @@ from raftkit.runs.batch.spec import BatchSpec, PlannedTest, StressError, load_sp
 from raftkit.runs.batch.subjects import load_implementation, name_of_raft, name_tests
 from raftkit.runs.batch.summary import resume_command, summary_lines
 from raftkit.runs.batch.task import StressTask
+from raftkit.runs.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, ChaosOptions
 from raftkit.suite import Test, find_tests, suites_dir
-from raftkit.suite.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, ChaosOptions
 from raftkit.support.files import check_writable
 from raftkit.support.text import pluralize, sanitize_line
 

@@ -8,8 +8,8 @@ from threading import get_ident
 
 from raftkit.commands.zoo.mutants import Mutant, ZooError
 from raftkit.model import MEMBERS, READS, USUAL_MODE, OracleSet, RunMode
+from raftkit.runs.chaos import ChaosOptions, draw_suite
 from raftkit.suite import Test, find_tests, load_suite, suites_dir
-from raftkit.suite.chaos import ChaosOptions, draw_suite
 
 LAB_PARTS = ("2A", "2B", "2C", "2D")
 LIBRARY = "library"

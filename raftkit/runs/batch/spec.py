@@ -16,8 +16,8 @@ from raftkit.errors import RaftkitError
 from raftkit.model import Clock, Limits, RunMode
 from raftkit.runner.recipe import Implementation
 from raftkit.runs.batch.seeds import Seeds
+from raftkit.runs.chaos import ChaosOptions
 from raftkit.runs.past.store import STRESS_FILE
-from raftkit.suite.chaos import ChaosOptions
 from raftkit.support.files import AtomicFile
 
 ASKED_FILE = STRESS_FILE

@@ -13,9 +13,9 @@ from raftkit.commands.shrink.passes import CUTS, is_smaller
 from raftkit.commands.shrink.size import NETWORKS, SERVICES, duration_text, faults_of, servers_of, steps_of
 from raftkit.commands.shrink.suite_tree import Quoted, Tree, nodes, suite_text, the_test, tree_of
 from raftkit.model import SCHEDULE
+from raftkit.runs.chaos import ChaosOptions, draw_suite
 from raftkit.suite import load_suite
 from raftkit.suite._model import NetworkKind, ServiceKind
-from raftkit.suite.chaos import ChaosOptions, draw_suite
 from raftkit.suite.yaml_document import parse_document, read_bytes
 
 pytestmark = pytest.mark.slow

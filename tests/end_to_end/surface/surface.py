@@ -21,7 +21,7 @@ from raftkit.commands.zoo import COLUMNS
 from raftkit.contract import PAPER_FIELDS, PAPER_METHODS, TOPICS
 from raftkit.model.exit_codes import Exit
 from raftkit.pytest_plugin.options import add_options
-from raftkit.suite.chaos import NEMESES, SERVICES, WORKLOADS
+from raftkit.runs.chaos import NEMESES, SERVICES, WORKLOADS
 from raftkit.suite.expressions import FUNCTIONS, NAMES
 
 ROOT = Path(raftkit.__file__).parents[1]

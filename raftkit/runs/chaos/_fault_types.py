@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from random import Random
 
 from raftkit.model import Quorum
-from raftkit.suite.chaos._scenario import DurationRange, FaultSpec
+from raftkit.runs.chaos._scenario import DurationRange, FaultSpec
 
 Fields = tuple[tuple[str, str], ...]
 Draw = Callable[[Random, int], tuple[FaultSpec, ...]]

@@ -12,8 +12,8 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from random import Random
 
-from raftkit.suite.chaos._fault_types import NEMESES
-from raftkit.suite.chaos._scenario import (
+from raftkit.runs.chaos._fault_types import NEMESES
+from raftkit.runs.chaos._scenario import (
     OPTIONAL_PARTS,
     SERVICES,
     WORKLOADS,
@@ -24,7 +24,7 @@ from raftkit.suite.chaos._scenario import (
     Scenario,
     WorkloadSpec,
 )
-from raftkit.suite.chaos._to_yaml import suite_text
+from raftkit.runs.chaos._to_yaml import suite_text
 
 SIZES = ((2, 1), (3, 6), (4, 3), (5, 6), (6, 2), (7, 2))
 """Sizes of clusters, with weights: odd ones are what people run, even ones have majorities of their own kind."""

@@ -6,8 +6,8 @@ from textwrap import indent
 
 import raftkit
 from raftkit.model import CHAOS
-from raftkit.suite.chaos._fault_types import NEMESES
-from raftkit.suite.chaos._scenario import (
+from raftkit.runs.chaos._fault_types import NEMESES
+from raftkit.runs.chaos._scenario import (
     WORKLOADS,
     ChaosOptions,
     DurationRange,

@@ -13,7 +13,7 @@ from raftkit.cli.commands import run
 from raftkit.commands.stress.session import StressOptions
 from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.spec import load_spec
-from raftkit.suite.chaos import ChaosOptions, HarshSeeds, draw_suite
+from raftkit.runs.chaos import ChaosOptions, HarshSeeds, draw_suite
 
 pytestmark = pytest.mark.slow
 

@@ -10,8 +10,7 @@ import pytest
 from raftkit.model import USUAL_MODE, Limits, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
-from raftkit.suite import describe_test, load_suite
-from raftkit.suite.chaos import (
+from raftkit.runs.chaos import (
     NEMESES,
     SERVICES,
     WORKLOADS,
@@ -20,6 +19,7 @@ from raftkit.suite.chaos import (
     draw_scenario,
     draw_suite,
 )
+from raftkit.suite import describe_test, load_suite
 
 SEEDS = range(300)
 REFERENCE = Path(__file__).parents[3] / "impls" / "reference"

@@ -5,9 +5,9 @@ suites treats it like any other. The package knows how suites are written, and n
 The same options and the same seed give the same text, byte for byte.
 """
 
-from raftkit.suite.chaos._fault_types import NEED_A_PERSISTER, NEMESES
-from raftkit.suite.chaos._generate import draw_scenario, draw_suite
-from raftkit.suite.chaos._scenario import (
+from raftkit.runs.chaos._fault_types import NEED_A_PERSISTER, NEMESES
+from raftkit.runs.chaos._generate import draw_scenario, draw_suite
+from raftkit.runs.chaos._scenario import (
     LEAST_SERVERS,
     MOST_SERVERS,
     NO_PARTS,
@@ -17,7 +17,7 @@ from raftkit.suite.chaos._scenario import (
     ChaosOptions,
     HarshSeeds,
 )
-from raftkit.suite.chaos._to_yaml import TEST, suite_text
+from raftkit.runs.chaos._to_yaml import TEST, suite_text
 
 __all__ = [
     "LEAST_SERVERS",
