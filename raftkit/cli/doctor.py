@@ -3,6 +3,7 @@
 import importlib.util
 import os
 import platform
+import shlex
 import shutil
 import sys
 import sysconfig
@@ -214,11 +215,15 @@ def _go() -> list[DoctorLine]:
         check_toolchain(toolchain)
     except ContractError as error:
         return [DoctorLine("Go labs", FindingStatus.MISSING, error.message, error.advice or error.wanted)]
-    found = DoctorLine("Go labs", FindingStatus.OK, f"{toolchain.version} ({toolchain.go})")
+    found = [DoctorLine("Go labs", FindingStatus.OK, f"{toolchain.version} ({toolchain.go})")]
+    if shutil.which("go") is None:
+        where = "not on PATH; raftkit does not need that, but your shell does"
+        command = f'# For go and gofmt:\nexport PATH="$PATH":{shlex.quote(os.path.dirname(toolchain.go))}'
+        found += [DoctorLine("go, gofmt", FindingStatus.MISSING, where, command=command)]
     if sys.platform != "darwin":
-        return [found]
+        return found
     caveat = "Go labs build for macOS, but have never been run on a Mac"
-    return [found, DoctorLine("macOS", FindingStatus.UNTRIED, caveat, command=CONTAINER_COMMAND)]
+    return [*found, DoctorLine("macOS", FindingStatus.UNTRIED, caveat, command=CONTAINER_COMMAND)]
 
 
 def _developers() -> list[DoctorLine]:

@@ -7,6 +7,7 @@ from raftkit.contract._other_raft import GO_ADAPTER, other_raft
 from raftkit.contract._walk import walk
 from raftkit.course.editions import folders_of, is_package
 from raftkit.course.go import text
+from raftkit.course.go.command import go_command
 from raftkit.course.go.course_files import TESTER_PACKAGES, with_imported
 from raftkit.course.go.functions import heads
 from raftkit.errors import ContractError
@@ -105,8 +106,8 @@ def go_module(file: Path) -> tuple[Path, str]:
         where=str(file),
         found="no go.mod in the folders above the package, and no folder labrpc/ beside the package",
         wanted="the lab's layout: src/go.mod, src/raft, src/labrpc, src/labgob",
-        advice="give the path of the package in the lab's own folders, or run `go mod init 6.824` in the folder "
-        f"above raft/. If your Raft is not a lab of the course, {GO_ADAPTER}",
+        advice=f"give the path of the package in the lab's own folders, or run {go_command('mod init 6.824')} in the "
+        f"folder above raft/. If your Raft is not a lab of the course, {GO_ADAPTER}",
     )
 
 

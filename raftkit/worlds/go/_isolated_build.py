@@ -18,6 +18,7 @@ from functools import partial
 from pathlib import Path
 
 from raftkit.contract import BUILT
+from raftkit.course.go.command import go_command
 from raftkit.course.go.text import LARGEST_BYTES
 from raftkit.errors import ContractError
 from raftkit.support.paths import impls_dir
@@ -71,7 +72,7 @@ def _outside(root: Path, file: Path, found: str) -> ContractError:
         where=str(file),
         found=found,
         wanted=f"all source files in {root.name}/ or in Go's module cache",
-        advice="copy the files into the module, or run `go mod vendor`",
+        advice=f"copy the files into the module, or run {go_command('mod vendor')}",
     )
 
 

@@ -4,6 +4,7 @@ import re
 from pathlib import Path
 
 from raftkit.contract import GO_ADAPTER, all_mismatches, go_module
+from raftkit.course.go.command import go_command
 from raftkit.course.go.text import declarations, read_text, structs, without_comments
 from raftkit.errors import ContractError
 from raftkit.worlds.go._lab_layout import OWN_TESTS
@@ -90,12 +91,14 @@ def with_mismatches(package: Path, *errors: ContractError, is_about_interface: b
 
 def _how_to_get_packages(package: Path) -> str:
     root, _ = go_module(package / "raft.go")
-    if (root / "vendor" / "modules.txt").is_file():
-        return "run `go mod vendor` in the lab's folder first"
-    if any((folder / "go.work").is_file() for folder in root.parents):
-        return "run `go mod download` in the lab's folder first; go.work counts if Go accepts it, and not in isolation"
+    is_vendored = (root / "vendor" / "modules.txt").is_file()
+    advice = (
+        f"run {go_command('mod vendor' if is_vendored else 'mod download')} in the folder with go.mod first"
+    )
+    if not is_vendored and any((folder / "go.work").is_file() for folder in root.parents):
+        return f"{advice}; go.work counts if Go accepts it, and not in isolation"
     if (root / "go.mod").is_file():
-        return "run `go mod download` or `go mod vendor` in the lab's folder first"
+        return advice
     return (
         "this lab has no go.mod, so put the source of each missing package beside the lab's packages, "
         f"as in a GOPATH ({root.name}/github.com/OWNER/NAME)"
@@ -121,6 +124,6 @@ def refusal(package: Path, said: str, advice: str = "") -> ContractError:
         f"{package.name}/ does not compile",
         where=str(package),
         found=said or "the compiler was stopped",
-        wanted="a package that `go build` can compile",
+        wanted="a package that Go can compile",
         advice=advice,
     )

@@ -1,5 +1,7 @@
 """Modules that a lab's tests need come from this machine, wherever they lie; nothing is downloaded."""
 
+import re
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -61,11 +63,15 @@ def test_required_modules_are_found(place: str, tmp_path: Path, monkeypatch: pyt
 
 
 def test_a_module_that_is_not_here_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """With the command that fetches it."""
+    """With the command that fetches it, which works although no Go is on PATH."""
+    monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.setenv("GOMODCACHE", str(tmp_path / "cache"))
     lab = make_package(tmp_path / "lab", TESTS, f"os os/signal testing time {CHECKER}")
     (lab / "src" / "go.mod").write_text(GO_MOD)
     done = gotest(lab, "2A")
     assert done.returncode == 4
     assert CHECKER in done.stderr
-    assert "go mod download" in done.stderr
+    (go,) = re.findall(r"run `(\S+) mod download`", done.stderr)
+    assert subprocess.run([go, "version"], capture_output=True, check=True).stdout.startswith(b"go version")
+    monkeypatch.setenv("PATH", str(Path(go).parent))
+    assert "run `go mod download`" in gotest(lab, "2A").stderr
