@@ -131,7 +131,7 @@ def test_a_clerk_that_retries_for_ever_is_shown_with_its_calls(tmp_path: Path) -
     found = results(root / "service", "-j", "1", "--test-limit", "30s")
     retries, waits = (found[test]["failure"] for test in ("TestRetries", "TestWaits"))
     counts = re.search(
-        r"the loop at service/client.go:16 has made (\d+) turns in 30 s, with these calls: "
+        r"the loop at service/client.go:16 has made (\d+) turns in 30 s; among its calls: "
         r'(\d+) × Server.Get \(Err "ErrWrongLeader"\), (\d+) × Server.Get \(Err "ErrWrongGroup"\)$',
         retries["observed"],
     )

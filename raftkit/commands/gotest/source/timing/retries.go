@@ -65,7 +65,7 @@ func noteRetries() {
 		return
 	}
 	text := fmt.Sprintf("%s has made %d turns in %.0f s", longest.place, longest.turns, (now() - longest.began).Seconds())
-	separator := ", with these calls:"
+	separator := "; among its calls:" // another loop may have been followed at first
 	for _, each := range longest.answers {
 		if each.count > 0 {
 			text += fmt.Sprintf("%s %d × %.60s (Err %.40q)", separator, each.count, each.method, each.err)
