@@ -1,8 +1,10 @@
 """Tally, progress, rows and texts: counts, groups, what is kept, what is said."""
 
 import io
+import json
 
 import pytest
+from msgspec import structs
 from stress_fakes import asked, entry
 
 from raftkit.commands.stress.json_report import stress_report
@@ -10,12 +12,14 @@ from raftkit.model import NotJudged, Verdict
 from raftkit.report.folding import fit
 from raftkit.report.totals import RunVerdict
 from raftkit.runs.batch.failure_groups import Tally
+from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import JOURNAL_FILE, Journal
 from raftkit.runs.batch.live_view import PlainView, rows
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.subjects import name_tests
 from raftkit.runs.batch.summary import summary_lines
+from raftkit.runs.past.history import SavedRun
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.text import format_duration
 
@@ -123,6 +127,24 @@ def test_the_ending_has_the_rate_the_groups_and_a_seed_of_each(progress):
     assert "repeat   raftkit test Test0 --impl v0.py --seed 103" in text
     assert "1 of 10 failed: a failure rate of 10 %, between 0.25 % and 45 % at 95 % confidence" in text
     assert "30 runs left; to continue: raftkit stress --resume" in text
+
+
+def test_groups_with_one_line_are_one_defect_and_why_begins_with_it(progress):
+    """The group without a cause is the largest."""
+    code = {"file": "raft.py", "line": 7, "function": "f"}
+    put(progress, *(entry(seed, Verdict.FAILED, folder=f"Test0-{seed}") for seed in (100, 101, 102)))
+    for seed, kind in ((103, "One"), (104, "Other")):
+        (folder := progress.folder / f"Test1-{seed}").mkdir()
+        (folder / "result.json").write_text(
+            json.dumps({"failure": {"kind": kind, "summary": "x", "code": code}})
+        )
+        failed = entry(seed, Verdict.FAILED, "Test1", folder=folder.name)
+        put(progress, structs.replace(failed, broke=FailureSignature(kind=kind, summary="x")))
+    progress.write_run(progress.verdict)
+    lines = [line for line, _ in summary_lines(progress)]
+    assert lines[lines.index("start with 1") + 1] == "    2 ×  One: x"
+    assert "2 defects, 2 failed tests" in lines
+    assert SavedRun(progress.folder).selected_test == "Test1-103"
 
 
 def test_a_narrow_screen_gets_no_broken_rows(progress):

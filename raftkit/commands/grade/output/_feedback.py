@@ -1,6 +1,7 @@
 """A test's grade in words, for the student: how many runs passed, and one failure with how to repeat it."""
 
 from raftkit.commands.grade.gradebook import RunGrade, StudentGrade, TestGrade
+from raftkit.course.names import rename_tests
 from raftkit.model import Result
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.reported_result import ReportedResult
@@ -21,7 +22,7 @@ def test_feedback(test: TestGrade) -> str:
         lines.append(f"{test.unjudged} more runs could not be judged, and do not count")
     if failed := test.first_failure:
         lines.append(failure(test, failed))
-    return "\n".join(lines)
+    return rename_tests("\n".join(lines))
 
 
 def failure(test: TestGrade, run: RunGrade) -> str:

@@ -11,6 +11,7 @@ from markupsafe import Markup
 
 import raftkit
 from raftkit.commands.grade.gradebook import StudentGrade, TestGrade
+from raftkit.course.names import rename_tests
 from raftkit.explain.server_names import short_server_names
 from raftkit.model import Failure, seconds
 from raftkit.report.failure_layout import noticed_elsewhere
@@ -115,4 +116,5 @@ def _environment() -> Environment:
 
 def _cleaned(value: Any) -> Any:
     """What any ``{{ ... }}`` of a template puts on the page; escaping comes after it."""
-    return sanitize_lines(value) if isinstance(value, str) and not isinstance(value, Markup) else value
+    is_text = isinstance(value, str) and not isinstance(value, Markup)
+    return rename_tests(sanitize_lines(value)) if is_text else value

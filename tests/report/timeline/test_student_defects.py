@@ -1,0 +1,44 @@
+"""A student's report has the defects of ``raftkit test``, in the names of the rubric."""
+
+from pathlib import Path
+
+import pytest
+from example_classes import failed, graded, student
+
+from raftkit.commands.grade import TestGrade
+from raftkit.commands.grade.output.pages._failure_groups import student_problems
+from raftkit.commands.grade.output.pages._student import write_student_page
+from raftkit.course import names
+from raftkit.model import Code, Failure
+from raftkit.runs.batch.failure_signature import FailureSignature
+
+
+def failing(name: str, kind: str, line: int = 0) -> TestGrade:
+    failure = Failure(
+        kind=kind, summary="x", code=Code(file="raft.py", line=line, function="f") if line else None
+    )
+    return graded(name, "2C", 0.0, 10.0, (failed(1, FailureSignature.of(failure), failure=failure),))
+
+
+ANN = student(
+    "Ann",
+    "ann",
+    failing("TestPersist12C", "A"),
+    failing("TestPersist22C", "B", 7),
+    failing("TestPersist32C", "C", 7),
+)
+
+
+def test_failures_at_one_line_are_one_problem_and_come_before_one_without_a_cause() -> None:
+    assert [[*each.tests] for each in student_problems(ANN)] == [
+        ["TestPersist22C", "TestPersist32C"],
+        ["TestPersist12C"],
+    ]
+
+
+def test_the_page_has_the_chosen_names(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(names, "_chosen", names.PRESENT_NAMING)
+    write_student_page(ANN, "Lab 3", tmp_path)
+    page = (tmp_path / "students/ann/report.html").read_text()
+    assert "raftkit test TestPersist13C " in page
+    assert "TestPersist12C" not in page
