@@ -1,12 +1,13 @@
 """The two ways to explain a failure.
 
-``from_trace`` runs for every failure. ``from_watched_run`` follows if the run can be watched, and a wrong step that it
-finds replaces the cause from the trace.
+``from_trace`` runs for every failure. ``from_watched_run`` follows if the run can be watched. What it finds replaces
+the cause from the trace only if it leads to the failure; ``watched/conclusion.py`` has the order.
 """
 
 from collections.abc import Sequence
 from dataclasses import replace
 from heapq import merge
+from typing import TYPE_CHECKING
 
 from raftkit.explain._messages import duplicate_text
 from raftkit.explain._subject import context_of
@@ -30,18 +31,14 @@ from raftkit.explain.moments._standstill import standstill
 from raftkit.explain.moments._traffic import busiest, followers
 from raftkit.explain.server_names import with_clerks
 from raftkit.explain.service import follow
-from raftkit.explain.watched.blame import first_finding
-from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Place, TraceMark
-from raftkit.explain.watched.lines import code_of
-from raftkit.explain.watched.own_step import own_step
-from raftkit.explain.watched.records import Recording
-from raftkit.explain.watched.server_states import states_of
-from raftkit.explain.watched.states import ServerState
+from raftkit.explain.unwritten import PLACEHOLDER, RESTORE, missed_duties
 from raftkit.model import BareCause, Explanation, ExplanationStep, Failure, Layer
 from raftkit.model.failure_kinds import Trait, has_trait, is_overdue, rule_of
 from raftkit.trace import Event
+
+if TYPE_CHECKING:
+    from raftkit.explain.watched.records import Recording
+    from raftkit.explain.watched.states import ServerState
 
 __all__ = ["follows_service", "from_trace", "from_watched_run", "go_text", "lacks_candidates", "result_in_go"]
 
@@ -59,7 +56,7 @@ def from_trace(failure: Failure, events: Sequence[Event]) -> Failure:
         summary, details = (with_clerks(text, history.size) for text in (failure.summary, failure.details))
         failure = replace(failure, summary=summary, details=details)
     else:
-        cause = find_cause(context)
+        cause = _cause_of(context)
         moments = [*who_uses_what(history), *_moments(context, cause)]
         keys = key_lines(context, cause, moments)
     rule, step = cause.rule or rule_of(failure.kind), cause.step
@@ -89,41 +86,16 @@ def from_trace(failure: Failure, events: Sequence[Event]) -> Failure:
 
 
 def from_watched_run(
-    failure: Failure, events: Sequence[Event], recording: Recording
-) -> tuple[Failure, list[ServerState]]:
+    failure: Failure, events: Sequence[Event], recording: "Recording"
+) -> tuple[Failure, list["ServerState"]]:
     """Return the failure with the cause and the line that a watched run shows, and the servers' states."""
+    # A run that passes loads this file, and has no need of the rules.
+    from raftkit.explain.watched.conclusion import with_wrong_step
+    from raftkit.explain.watched.history import History
+    from raftkit.explain.watched.server_states import states_of
+
     history = History(recording, events)
-    states = states_of(history)
-    if finding := first_finding(history, failure):
-        breach, known = finding.breach, failure.explanation or Explanation(source="", rule="")
-        explanation = replace(
-            known,
-            source=breach.rule.source,
-            rule=breach.rule.text,
-            broken_by=finding.text,
-            cause=breach.name.lower(),
-            servers=(finding.at.server,),
-            look="",
-            cause_line=max(finding.step.place.line, 1),
-            key_lines=tuple(sorted({*_key_lines(history, finding.step.place), *known.evidence[-1:]})),
-            bare_cause=None,
-        )
-        code = code_of(history, finding.step, breach.about or finding.step.value)
-        is_known = (
-            breach is Breach.LOCK_HELD and failure.kind == "Deadlock"
-        )  # the world knows what it waits for
-        advice = (is_known and failure.advice) or breach.advice
-        return replace(failure, explanation=explanation, advice=advice, code=code), states
-    own = own_step(history, failure)
-    return replace(failure, code=code_of(history, own.step, own.about) if own else None), states
-
-
-def _key_lines(history: History, place: Place) -> set[int]:
-    """The lines of the trace for a step, and for the call that its thread was handling."""
-    got = place if place in place.life.received else place.life.last_received(place)
-    call = got.call if isinstance(got, TraceMark) else None
-    messages = (each for each in (*history.emitted, *history.received) if call and each.call is call)
-    return {max(place.line, 1), *(each.line for each in messages if each.at_ns <= place.at_ns)}
+    return with_wrong_step(failure, history), states_of(history)
 
 
 def follows_service(failure: Failure) -> bool:
@@ -139,6 +111,14 @@ def follows_service(failure: Failure) -> bool:
 def lacks_candidates(failure: Failure, events: Sequence[Event]) -> bool:
     """Whether a leader or an agreement did not come in time, after seconds without a new candidate."""
     return is_overdue(failure.kind) and has_long_pause(RunHistory(events))
+
+
+def _cause_of(context: FailureContext) -> Cause:
+    """What a finder proves; or else what has never happened, which says less about a function that is written."""
+    cause = find_cause(context)
+    missed = (each for duty, each in missed_duties(context.history, context.failure) if duty.name != RESTORE)
+    is_placeholder = any(each.term == PLACEHOLDER for each in context.history.starts[:1])
+    return cause if cause.name and not is_placeholder else next(missed, cause)
 
 
 def _bare(context: FailureContext, cause: Cause) -> BareCause | None:

@@ -1,5 +1,6 @@
 """A run as explanations read it: each call with its deliveries, replies and answer, and each server's own events."""
 
+import re
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Sequence
@@ -406,8 +407,10 @@ def _paper_call(request: RpcSent) -> PaperCall | None:
 def _prefixed(args: Any, meaning: str) -> int | None:
     if (value := number(args, meaning)) is not None or type(args) is not dict:
         return value
-    ending = meaning.replace("_", "")
-    values = (each for key, each in args.items() if messages.normalize_name(key).endswith(ending))
+    ending = (
+        meaning.replace("_", "").replace("included", "included?") + "$"
+    )  # many labs write LastIncludeIndex
+    values = (each for key, each in args.items() if re.search(ending, messages.normalize_name(key)))
     return next((each for each in values if type(each) is int), None)
 
 

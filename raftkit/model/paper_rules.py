@@ -36,6 +36,12 @@ REPLICATION = PaperRule(
     "follower refuses, and the leader goes back in its log until both logs match. When a majority of the "
     "servers has an entry, the leader commits it, and the next AppendEntries tells the followers.",
 )
+STATE = PaperRule(
+    "Raft Figure 2 (State)",
+    "last_applied and commit_index lie between the snapshot and the end of the log. After each election, a leader has "
+    "a next_index for each server, from 1 to one past its last entry, and a match_index that begins at 0.",
+    "",
+)
 COMMIT = PaperRule(
     "Raft §5.3, §5.4.2, Figure 8",
     "A leader commits an entry when it knows that a majority of the servers has the entry. It counts servers "

@@ -1,31 +1,56 @@
 """Chooses the finding that explains a failure."""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
-from itertools import islice
+from collections.abc import Collection, Iterator, Sequence
+from itertools import chain, islice
 
-from raftkit.explain.by_kind import HARMS, harm_of
-from raftkit.explain.watched.breaches import Breach, Harm
+from raftkit.explain.by_kind import HARMS, Harm, harm_of
+from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import STALL_NS, Finding
 from raftkit.explain.watched.history import History
+from raftkit.explain.watched.life import TraceMark, Write
 from raftkit.explain.watched.rules import NOT_BELOW_A_SERVICE, RULES, WHEN_MEMBERS_CHANGE, WITHOUT_TERM
-from raftkit.explain.watched.variables import Field
+from raftkit.explain.watched.variables import OF_THE_LOG, Field
 from raftkit.model import SECOND, Failure
+from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait
-from raftkit.trace import Event, StepBegan, TestBegan
+from raftkit.trace import Event, StepBegan
 from raftkit.trace.causality import past, server_of
 
 LATELY_NS = 5 * SECOND
 """A check may follow the steps that it judges, so delays count in this time even if they precede the last step."""
 MOST_FINDINGS = 2000
 """How many findings of one rule are read."""
+_LASTING = frozenset(
+    {Breach.NOT_RESTORED, Breach.NOT_SAVED, Breach.TERM_LOWERED, Breach.WRONG_REPLY_TERM, Breach.WRONG_ANSWER}
+)
+"""These can break another term than the one in which they are taken."""
+_OF_ENTRIES = frozenset(
+    {Breach.MISMATCH_ACCEPTED, Breach.ENTRY_DELETED, Breach.ENTRIES_NOT_STORED, Breach.OLD_TERM_COMMITTED}
+    | {
+        Breach.COMMITTED_BY_FEW,
+        Breach.VOTE_FOR_OLD_LOG,
+        Breach.OLD_TERM_ACCEPTED,
+        Breach.SECOND_VOTE,
+        Breach.VOTE_CLEARED,
+    }
+)
+"""These harm only the entries that exist when they are taken. A wrong start of the log shifts later ones, too."""
+_OF_ELECTIONS = (paper.ONE_VOTE, paper.MAJORITY_OF_VOTES, paper.TERMS)
+"""A later election undoes the breach of these rules, so one that is long ago explains no standstill."""
 
 
-def first_finding(history: History, failure: Failure) -> Finding | None:
-    """Return the first forbidden step in the causal past of a failure; or else the step whose delays explain it."""
+def wrong_steps(
+    history: History, failure: Failure, inputs: Collection[str]
+) -> tuple[Finding | None, list[Finding]]:
+    """Return the finding that explains a failure, and the first forbidden step of each other kind.
+
+    It is the first forbidden step that leads to the failure, or else the step whose delays explain it. ``inputs`` are
+    the names that a crash depends on.
+    """
     harm, events = harm_of(failure), history.events
     rules = RULES if Field.TERM in history.layout.paths else WITHOUT_TERM
-    if any(type(event) is TestBegan and event.voters for event in events[:1]):
+    if history.trace.changes_members:
         rules = WHEN_MEMBERS_CHANGE
     if failure.blame:
         rules = tuple(rule for rule in rules if rule not in NOT_BELOW_A_SERVICE)
@@ -40,11 +65,46 @@ def first_finding(history: History, failure: Failure) -> Finding | None:
         if (each.delay_ns is None or each.harm & harm & Harm.THREADS)
         and each.at.line <= lines.get(each.at.server, -1)
     ]
-    if forbidden:
-        return min(forbidden, key=lambda each: each.at.position)
+    forbidden.sort(key=lambda each: each.at.position)
     step_ns = next((each.at_ns for each in reversed(events) if type(each) is StepBegan), 0)
     since_ns = min(step_ns, events[-1].at_ns - LATELY_NS)
-    return next((each for findings in by_rule for each in _lasting(findings, since_ns)), None)
+    leading = (each for each in forbidden if _leads_to(history, each, failure, inputs, since_ns))
+    lasting = (each for findings in by_rule for each in _lasting(findings, since_ns))
+    first = next(chain(leading, lasting), None)
+    others = {
+        each.breach: each for each in reversed(forbidden) if first is None or each.breach is not first.breach
+    }
+    return first, sorted(others.values(), key=lambda each: each.at.position)
+
+
+def _leads_to(
+    history: History, finding: Finding, failure: Failure, inputs: Collection[str], since_ns: int
+) -> bool:
+    """Whether a step in the causal past of a failure concerns what has failed. Almost all of a run is in that past."""
+    place, step = finding.at, finding.step
+    call = place.call if isinstance(place, TraceMark) else None
+    if has_trait(failure.kind, Trait.RAISED):
+        variables = (
+            (step.place.variable,)
+            if isinstance(step.place, Write)
+            else getattr(step, "variables", OF_THE_LOG)
+        )
+        servers = (
+            {place.server, call.target} if call and finding.breach is Breach.WRONG_REQUEST else {place.server}
+        )
+        is_used = not inputs or any(history.name(each) in inputs for each in variables)
+        return not servers.isdisjoint(failure.servers[:1] or servers) and is_used
+    if failure.term is not None and harm_of(failure) is Harm.VOTES:
+        before = place.life.state_at(place.position - 1).term
+        return failure.term in (before, place.state.term, call and call.term) or finding.breach in _LASTING
+    if failure.index is not None and has_trait(failure.kind, Trait.SAFETY) and finding.breach in _OF_ENTRIES:
+        states = (life.state_at(place.position) for life in history.lives)
+        return any(each.log is None or each.log.last + 1 >= failure.index for each in states)
+    return (
+        has_trait(failure.kind, Trait.SAFETY)
+        or place.at_ns >= since_ns
+        or finding.breach.rule not in _OF_ELECTIONS
+    )
 
 
 def _last_lines(events: Sequence[Event], failure: Failure) -> dict[int, int]:

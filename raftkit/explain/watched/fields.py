@@ -3,6 +3,7 @@
 import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import replace
 from statistics import fmean
 from typing import Any
 
@@ -34,6 +35,7 @@ from raftkit.trace import ServerCreated, Started
 from raftkit.trace.messages import normalize_name
 
 _SNAPSHOT = "includ|snap|base|offset|first|start|compact|dummy|trim|trunc"
+"""Words in the names of the log's start: ``lastIncludedIndex``, ``snapIdx``, ``logOffset``."""
 _NAMES = {
     Field.TERM: rf"^(?!.*({_SNAPSHOT}|last|vote)).*(term|epoch)$",
     Field.VOTE: r"vote(?!s|.*(count|num|cnt|granted|receiv|term|time))[^.]*$",
@@ -45,6 +47,7 @@ _NAMES = {
     Field.NEXT: r"next[^.]*$",
     Field.MATCH: r"(match|replicated|acked)[^.]*$",
 }
+"""Names only propose a field; the trace decides. ``votedFor`` fits the vote, and ``voteCount`` does not."""
 _ANY_NAME = re.compile("|".join(_NAMES.values()))
 
 
@@ -179,7 +182,7 @@ class FieldReading:
             and (is_started or re.search(r"(logs?|entries)(\[\d\])?$", normalize_name(path)))
             for has_dummy in [self._has_dummy(path)]
             for source in [*self._candidates(Field.BASE, int), path, ""]
-            for shift in ((0, 1) if has_dummy else (1, 0))
+            for shift in ((0, 1, -1) if has_dummy else (1, 0, 2))
             for later in after_a_snapshot(source, shift, has_dummy)[: None if snapshots else 1]
         ]
 
@@ -192,6 +195,7 @@ class FieldReading:
         has_moved = any((log := best.read(each.values)) and log.base > 0 for each in self._samples)
         if share(best, slack=1) < (AGREEMENT if has_moved or not snapshots else ALMOST_ALL):
             return None
+        best = replace(best, is_read_later=self._holds_later(best, snapshots))
         self.paths[Field.LOG] = best.path
         if best.source not in ("", best.path):
             self.paths[Field.BASE] = best.source
@@ -200,6 +204,18 @@ class FieldReading:
         if path := next(terms, None):
             self.paths[Field.BASE_TERM] = path
         return best
+
+    def _holds_later(self, numbering: LogPositions, snapshots: Collection[int]) -> bool:
+        """Whether a numbering is still right after a snapshot.
+
+        A bug spoils one sort of event, such as the index that ``start`` returns. A wrong reading contradicts all.
+        """
+        sorts: dict[object, list[bool]] = defaultdict(list)
+        for each in self._samples:
+            log = numbering.read(each.values)
+            if log and log.base > 0 and (fact := log_agrees(each, log, snapshots, 0)) is not None:
+                sorts[type(each.event), each.call and each.call.kind].append(fact > 0)
+        return len(sorts) < 2 or any(fmean(facts) >= AGREEMENT for facts in sorts.values())
 
     def _is_base(self, numbering: LogPositions, path: str) -> bool:
         """Whether a field is the snapshot's last index whenever there is a snapshot."""

@@ -2,8 +2,10 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from enum import Enum, auto
 
-from raftkit.explain.watched.breaches import Breach, Harm
+from raftkit.explain.by_kind import Harm
+from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.life import Place, TraceMark
 from raftkit.explain.watched.variables import Field, State
 from raftkit.model import LATE_INDEX_NS, MS
@@ -15,22 +17,43 @@ ONCE_NS = STALL_NS // 3
 """What a single refusal counts towards that."""
 
 
+class Fault(Enum):
+    """What is wrong about a step. That decides which line is blamed."""
+
+    STEP = auto()
+    """That it is taken. If the statement only does what its caller says, the call is blamed."""
+    EXACT = auto()
+    """That very statement."""
+    VALUE = auto()
+    """The value that it writes. The statement that has computed the value is blamed."""
+    DECISION = auto()
+    """That a condition has let it run. That condition is blamed."""
+    DROPPED = auto()
+    """That an earlier message was not sent. The case of a ``select`` that was taken in its place is blamed."""
+    CRASH = auto()
+    """Nothing is known to be wrong: the code stopped there."""
+
+
 @dataclass(frozen=True, slots=True)
 class Taken:
     """The statement at a place took the step.
 
     Attributes:
-        value: The names under which a wrong value may have been put into a message, as a regular expression. The
-            line that did so is blamed instead.
+        value: The names under which a wrong value may have been put into a message, as a regular expression; or its
+            position among the results that the statement returns. The line that has computed it is blamed instead.
         also: Other statements to show, such as the one where the step has its effect.
-        is_exact: Whether this statement is to blame even if it only does what its caller says.
+        passed: Of a condition: the statements that it has kept from running, if they would have written a number.
+        count: How many servers had voted, or had the entry. A counter above this was raised wrongly.
+        lines: Site and line of each frame of a crash. A statement may have several lines.
     """
 
     place: Place
-    value: str = ""
-    also: tuple[tuple[int, ...], ...] = ()
-    has_raised: bool = False
-    is_exact: bool = False
+    value: str | int = ""
+    fault: Fault = Fault.STEP
+    also: tuple[int, ...] = ()
+    passed: tuple[int, ...] = ()
+    count: int | None = None
+    lines: tuple[tuple[int, int], ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,15 +89,19 @@ class Finding:
     """A wrong step.
 
     Attributes:
+        due: What the value or the answer should have been, and what it is. It is shown as the advice.
         delay_ns: For a step that only delays: for how long.
         only: What it can break in this run, if that is not what its kind can.
+        about: A regular expression for the words of its topic, if they are not those of its kind.
     """
 
     breach: Breach
     text: str
+    due: str
     step: Taken | Omitted
     delay_ns: int | None = None
     only: Harm | None = None
+    about: str = ""
 
     @property
     def harm(self) -> Harm:
@@ -85,6 +112,11 @@ class Finding:
         """Where it begins. A wrong answer begins with its request, so it precedes the writes that it leads to."""
         place = self.step.place
         return place.request if isinstance(place, TraceMark) and place.request else place
+
+
+def should(what: str, due: object, actual: object) -> str:
+    """Return ``commitIndex should be at most 4, but is 7``."""
+    return f"{what} should be {due}, but is {actual}"
 
 
 def never(place: Place, is_done: Callable[[State], bool]) -> int:

@@ -2,17 +2,19 @@
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from operator import attrgetter
 from typing import Any, NamedTuple
 
 from raftkit.explain.history import VOTE, PaperCall, RunHistory
-from raftkit.explain.watched.life import Life, Place, TraceMark, Writes
+from raftkit.explain.watched.life import Life, Place, TraceMark, Write, Writes
 from raftkit.explain.watched.log import Log
+from raftkit.explain.watched.program import Program
 from raftkit.explain.watched.records import Recording
 from raftkit.explain.watched.replay import find_layout, read_lives
-from raftkit.explain.watched.variables import LEADER, State
+from raftkit.explain.watched.variables import LEADER, Field, State
 from raftkit.model import Quorum
-from raftkit.trace import Event, Restored, RpcReplied, ServerCreated, Started
+from raftkit.trace import Event, Restored, RpcReplied, ServerCreated, SnapshotTaken, Started
 from raftkit.trace.messages import MessageKind
 
 MOST_ENTRIES = 1_000_000
@@ -37,6 +39,7 @@ class History:
 
     def __init__(self, recording: Recording, events: Sequence[Event]) -> None:
         self.recording, self.events = recording, events
+        self.program = Program(recording)
         self.trace = RunHistory(events)
         calls = {call.request.call: call for call in self.trace.calls if isinstance(call, PaperCall)}
         self.layout = find_layout(recording, events, calls)
@@ -44,6 +47,7 @@ class History:
         self.lives = read_lives(recording, events, calls, self.layout)
         self.quorum = Quorum(tuple(sorted({each.server for each in events if type(each) is ServerCreated})))
         self.changes = sorted((each for life in self.lives for each in life.changes), key=_POSITION)
+        self.unread_cut = self._forget_unread_logs()
         self.received = sorted((each for life in self.lives for each in life.received), key=_POSITION)
         self.emitted = sorted((each for life in self.lives for each in life.emitted), key=_POSITION)
         started = [each for each in events if type(each) is Started and each.accepted]
@@ -67,6 +71,27 @@ class History:
         self._committed: dict[int, tuple[int | None, int]] = {}
         for change in self.changes:
             self._note(change)
+
+    def _forget_unread_logs(self) -> tuple[Write, int] | None:
+        """Drop the logs from the first cut for a snapshot that no field follows, and return it with that index.
+
+        From then on, a position says nothing of an entry's index.
+        """
+        for at, change in enumerate(() if Field.BASE in self.layout.paths else self.changes):
+            old, new, write = change.before.log, change.after.log, change.write_of(Field.LOG)
+            is_cut = old and new and old.base == new.base and new.last < old.last
+            got = write.life.last_received(write) if is_cut else None
+            if got and old and type(got.event) is SnapshotTaken and got.event.index > old.base:
+                for later in self.changes[at:]:
+                    later.before, later.after = (
+                        replace(later.before, log=None),
+                        replace(later.after, log=None),
+                    )
+                for life in self.lives:
+                    if life.born and life.born.position > change.position:
+                        life.first = replace(life.first, log=None)
+                return write, got.event.index
+        return None
 
     def _note(self, change: Writes) -> None:
         log, old, write = change.after.log, change.before.log or _EMPTY, change.writes[-1]

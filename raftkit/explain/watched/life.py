@@ -121,6 +121,7 @@ class Life:
         end_ns: When it crashed, or when the record ends.
         born: Where its constructor returned, with the variables ``first``.
         untraced: Its last output that the trace does not show, such as the panic that ended its process.
+        fields: By the last name of any field: its last recorded value.
         turns: Each turn of its threads, with its position.
         parents: By thread: the thread that started it, and the position where it did.
     """
@@ -135,6 +136,7 @@ class Life:
     writes: dict[Field, list[Write]] = field(default_factory=lambda: defaultdict(list))
     received: list[TraceMark] = field(default_factory=list)
     emitted: list[TraceMark] = field(default_factory=list)
+    fields: dict[str, Any] = field(default_factory=dict)
     turns: list[tuple[int, Turn]] = field(default_factory=list)
     parents: dict[int, tuple[int, int]] = field(default_factory=dict)
 

@@ -18,6 +18,9 @@ class Entries:
     runs: Runs = ()
     first_index: int | None = None
 
+    def __len__(self) -> int:
+        return self.runs[-1][0] + 1 if self.runs else 0
+
     def changed(self, change: EntriesChanged) -> "Entries":
         """Return the sequence after a change."""
         runs = list(self.runs[: bisect_left(self.runs, (change.kept - 1,)) + 1] if change.kept > 0 else ())

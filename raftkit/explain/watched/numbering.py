@@ -18,6 +18,7 @@ class LogPositions:
             carry their indexes, and empty if the count begins at 0.
         has_dummy: Whether position 0 of a new log is no entry.
         later_shift: What is added to that number once there is a snapshot, in the place of ``shift``.
+        is_read_later: False if no numbering agrees with the trace once there is a snapshot.
         keeps_dummy: Whether position 0 stands for the snapshot, once there is one.
     """
 
@@ -27,10 +28,14 @@ class LogPositions:
     has_dummy: bool = False
     later_shift: int = 0
     keeps_dummy: bool = False
+    is_read_later: bool = True
 
     def read(self, values: Mapping[str, Any], base_term: object = None) -> Log | None:
         """Return the log, given the values of all fields; None if they do not tell where it begins."""
-        entries = values.get(self.path) or Entries()  # a recorder cannot tell what an empty list is for
+        entries = values.get(self.path)
+        entries = (
+            Entries() if entries in (None, {}) else entries
+        )  # a recorder cannot tell what an empty list is for
         if type(entries) is not Entries:
             return None
         origin = entries.first_index if self.source == self.path else values.get(self.source, 0)
@@ -39,7 +44,7 @@ class LogPositions:
         is_new = origin + self.shift <= (not self.has_dummy)
         first = origin + (self.shift if is_new else self.later_shift)
         is_dummy = self.has_dummy if is_new else self.keeps_dummy
-        if is_dummy and not entries.runs:
+        if (is_dummy and not entries.runs) or not (is_new or self.is_read_later):
             return None
         base = first if is_dummy else first - 1
         if type(base_term) is not int:
@@ -50,9 +55,15 @@ class LogPositions:
 
 
 def after_a_snapshot(source: str, shift: int, has_dummy: bool) -> list[tuple[int, bool]]:
-    """Return how a log may be numbered after a snapshot: as before, or with a dummy entry gained or lost."""
+    """Return how a log may be numbered after a snapshot, the likeliest first.
+
+    It may go on as before, or gain or lose a dummy entry. If the field is named after the snapshot, it still is the
+    snapshot's index then. And ``lastIncludedIndex`` may have been -1 for "no snapshot", so that its shift ends.
+    """
     is_the_snapshots = re.search("includ|snap|base", normalize_name(source))
-    return [
+    ways = [
         (shift, has_dummy),
         (shift + (1 if has_dummy else -1) if is_the_snapshots else shift, not has_dummy),
     ]
+    began_below_zero = is_the_snapshots and shift == (1 if has_dummy else 2)
+    return [*ways, (0, True), (1, False)] if began_below_zero else ways

@@ -4,25 +4,34 @@ That step is an exception, a loop, a request too many, or what an oracle has con
 change of members, or a read.
 """
 
+import re
 from collections.abc import Callable
 from typing import NamedTuple
 
-from raftkit.explain.watched.finding import Taken
+from raftkit.explain.unwritten import NO_ENTRIES
+from raftkit.explain.watched.breaches import TIMER
+from raftkit.explain.watched.finding import Fault, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life, Place
-from raftkit.explain.watched.lines import Program
+from raftkit.explain.watched.lines.execution import Execution
+from raftkit.explain.watched.program import mentions
+from raftkit.explain.watched.rules.answers import SUCCESS
+from raftkit.explain.watched.rules.requests import ENTRIES
+from raftkit.explain.watched.rules.votes import GRANTED
 from raftkit.explain.watched.variables import LEADER, Field, State
 from raftkit.model import Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
 from raftkit.model.stack_text import stack_frames
-from raftkit.trace import Raised, ReadEnded, RpcSent
+from raftkit.trace import Raised, ReadEnded, RpcReplied, RpcSent
 
-INDEXES = "^(next|match)"
-"""The fields whose last writes are shown with an exception: they are where most wrong indexes come from."""
+SHORT_TIMEOUT = "short_timeout"
+DRAWS = "^(uniform|random|randint|randrange|intn|int(31|63)n?|float64)$"
+"""Python's and Go's functions for random numbers."""
 MAJORITIES = "major|quorum|vote|match|count"
 READS = "read|lease|confirm|major|quorum|commit"
 CHANGES = "chang|member|config|commit"
+"""Words of the conditions that allow an election or a commit, a read, and a change: ``if self._is_majority(acks)``."""
 
 
 class OwnStep(NamedTuple):
@@ -65,14 +74,39 @@ def own_step(history: History, failure: Failure) -> OwnStep | None:
     if has_trait(failure.kind, Trait.SAFETY) and (write := _WRITES.get(rule_of(failure.kind))):
         return _convicted_write(lives, failure, write)
     step = _last_step(history, lives[-1], failure)
-    return OwnStep(step, INDEXES) if step else None
+    return OwnStep(step, "") if step else _step_of_cause(history, failure)
+
+
+def _step_of_cause(history: History, failure: Failure) -> OwnStep | None:
+    """The statement that caused the event which the trace has proved wrong, or else the one at which a thread waits."""
+    known = failure.explanation
+    if known and known.cause == NO_ENTRIES:
+        sent = (each for each in reversed(history.emitted) if type(each.event) is RpcSent)
+        return next((OwnStep(Taken(each, ENTRIES), "entries") for each in sent), None)
+    if known is None or not known.cause or not known.servers:
+        return None
+    place = next((each for each in history.emitted if each.line == known.cause_line and each.stack), None)
+    if known.cause == SHORT_TIMEOUT and place:
+        return _drawn_timeout(history, place)
+    if place and type(place.event) is RpcReplied and not known.bare_cause:
+        return OwnStep(Taken(place, f"{SUCCESS}|{GRANTED}"), "term|prev|last|vote|member|log")
+    life = next((each for each in reversed(history.lives) if each.server == known.servers[0]), None)
+    step = _stopped(history, life, failure) if life and failure.kind == "ReadNeverEnds" else None
+    return OwnStep(step, READS) if step else None
+
+
+def _drawn_timeout(history: History, place: Place) -> OwnStep | None:
+    """The last statement of a server that has drawn a random number: a Raft does that only for its timeouts."""
+    execution = Execution(history.recording, place.life)
+    drawn = next((each for each in execution.recent(place, None) if mentions(DRAWS, each.site.calls)), None)
+    return OwnStep(Taken(execution.place_of(drawn), fault=Fault.EXACT), TIMER) if drawn else None
 
 
 def _last_read(history: History, life: Life) -> OwnStep | None:
     ends = (each for each in reversed(history.events) if type(each) is ReadEnded)
     last = next((each for each in ends if each.server == life.server), None)
     place = next((each for each in reversed(life.emitted) if each.event is last), None)
-    return OwnStep(Taken(place, is_exact=True), READS) if place else None
+    return OwnStep(Taken(place, fault=Fault.EXACT), READS) if place else None
 
 
 def _convicted_write(lives: list[Life], failure: Failure, wanted: _ConvictedWrite) -> OwnStep | None:
@@ -90,13 +124,38 @@ def _last_step(history: History, life: Life, failure: Failure) -> Taken | None:
         each for each in reversed(life.emitted) if type(each.event) is (RpcSent if is_flood else Raised)
     )
     if last := next(wanted, None):
-        return Taken(last, has_raised=not is_flood)
-    if not has_trait(failure.kind, Trait.RAISED) and failure.kind != "BusyLoop":
+        lines = tuple(_own_frames(history, failure))
+        return Taken(last) if is_flood else Taken(last, fault=Fault.CRASH, lines=lines)
+    is_stopped = has_trait(failure.kind, Trait.RAISED) or failure.kind in ("BusyLoop", "Deadlock")
+    return _stopped(history, life, failure) if is_stopped else None
+
+
+def blocked_send(history: History, failure: Failure) -> Taken | None:
+    """Return where the first thread of a failure waits, if it waits to send. An idle thread waits to receive."""
+    step = _stopped(history, history.lives[-1], failure)
+    return (
+        step
+        if step
+        and re.search(r"\w\s*<-|\.put\(", history.program.text(history.program.sites[step.place.stack[0]]))
+        else None
+    )
+
+
+def _own_frames(history: History, failure: Failure) -> list[tuple[int, int]]:
+    """Site and line of each frame in the failure's first stack, from the inside."""
+    found: list[tuple[int, int]] = []
+    for frame in stack_frames(failure.details, failure.thread_lines):
+        if frame.thread > 1 or not frame.is_caller:
+            break
+        if (site := history.program.site_at(frame.file, int(frame.line))) is not None:
+            found.insert(0 if frame.function else len(found), (site, int(frame.line)))
+    return found
+
+
+def _stopped(history: History, life: Life, failure: Failure) -> Taken | None:
+    if not (frames := _own_frames(history, failure)):
         return None
-    program = Program(history.recording)
-    frames = (each for each in stack_frames(failure.details) if each.is_caller and not each.function)
-    stack = tuple(site for each in frames if (site := program.site_at(each.file, int(each.line))) is not None)
-    place = life.untraced
+    place, stack = life.untraced, tuple(site for site, _ in frames)
     if place is None or place.stack[:1] != stack[:1]:  # the process has ended before it could tell
         place = Place(life, -1, END, life.end_ns, len(history.events), stack)
-    return Taken(place, has_raised=True) if stack else None
+    return Taken(place, fault=Fault.CRASH, lines=tuple(frames))

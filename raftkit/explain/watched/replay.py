@@ -179,6 +179,8 @@ def read_lives(
             key, _Replay(Life(*key, min(ends.get(key, end_ns), end_ns)))
         )
         life = replay.life
+        if isinstance(record, Changed | EntriesChanged):
+            life.fields[record.path.rpartition(".")[2]] = getattr(record, "value", record)
         if isinstance(record, Turn):
             replay.settle(layout, unfinished)
             life.turns.append((position, turn))

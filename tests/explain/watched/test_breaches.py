@@ -133,6 +133,13 @@ BUGS = {
         "TestShortStorm",
         seed=2,
     ),
+    Breach.SNAPSHOT_OVERTAKEN: Bug(
+        "self._snapshot_to_apply = ApplyMsg(",
+        "self.last_applied = index; self._lost = ApplyMsg(",
+        "TestSnapshot",
+    ),
+    Breach.OUT_OF_RANGE: Bug("[self.log.last_index + 1] * len", "[self.log.last_index + 2] * len"),
+    Breach.NEVER_MADE: Bug("self._is_busy = [False] * len(self._peers)", "assert not self._is_busy[0]"),
     Breach.NOT_APPLIED: Bug("self.last_applied < self.commit_index", "self.last_applied > self.commit_index"),
     Breach.WRONG_COMPACTION: Bug(
         "self.log = self.log.compacted(index)\n", "self.log = self.log.compacted(index - 1)\n", "TestSnapshot"
@@ -193,6 +200,7 @@ def test_the_cause_is_named_and_the_code_leads_to_the_edit(breach: Breach, tmp_p
     bug = BUGS[breach]
     failure = watch(edited(tmp_path, *bug.given, (bug.old, bug.new)), bug.test, tmp_path, bug.seed).blamed()
     assert failure.explanation.cause == breach.name.lower(), failure.explanation.broken_by
+    assert bool(failure.advice) == (breach is not Breach.SWALLOWED_ERROR)
     function, line = bug.place()
     assert failure.code.function == function or line in [each.line for each in failure.code.lines], (
         failure.code

@@ -18,7 +18,12 @@ def blamed(mutant: str, test: str, folder: Path):
     ("mutant", "test", "marked", "shown"),
     [
         ("reads_without_a_round", "reads::TestReadAtOldLeader", "return index", "return True"),
-        ("reads_by_the_logs_index", "reads::TestReadWithoutWrites", "else self.commit_index", "step 2"),
+        (
+            "reads_by_the_logs_index",
+            "reads::TestReadWithoutWrites",
+            "else self.commit_index",
+            "super().read_index()",
+        ),
         ("counts_its_learners", "members::TestLearnersDoNotCountMembers", "self._commit(index)", ".learners"),
         (
             "changes_before_it_commits",

@@ -1,6 +1,5 @@
 """From a wrong step to lines of source: the line to blame, and the lines that its values and conditions come from."""
 
-from raftkit.explain.watched.lines.listing import code_of
-from raftkit.explain.watched.lines.program import Program
+from raftkit.explain.watched.lines.listing import Origin, origin_of
 
-__all__ = ["Program", "code_of"]
+__all__ = ["Origin", "origin_of"]

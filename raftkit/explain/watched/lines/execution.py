@@ -10,24 +10,29 @@ from raftkit.explain.watched.records import Ran, Recording, Scalar, Site, Turn
 
 DEEPEST = 20
 """How many calls of a stack are read."""
+DEFERRED = 8
+"""How many statements may lie between a handler's last one and its reply, as those of a deferred ``persist`` do."""
 LONGEST = 3000
-"""How many statements are read in one direction."""
+"""How many statements are read in one direction. A handler runs a few dozen; this bounds a loop that never ends."""
 
 
 @dataclass(frozen=True, slots=True)
 class Statement:
-    """One execution of a site. ``ran`` is None if the run ended before the statement did."""
+    """One execution of a site. ``ran`` is None if its values are not known.
+
+    Attributes:
+        depth: How many of the implementation's functions are under way, from 1.
+        batch: Equal for statements with no other record between them.
+    """
 
     number: int
     site: Site
     thread: int
     position: int
     at_ns: int
+    depth: int
+    batch: int = -1
     ran: Ran | None = None
-
-    @property
-    def depth(self) -> int:
-        return self.ran.depth if self.ran else 0
 
     @property
     def values(self) -> tuple[tuple[str, Scalar], ...]:
@@ -41,14 +46,18 @@ class Execution:
         self._records, self._sites, self.life = recording.records, recording.sites, life
 
     def _of_turn(self, start: int, turn: Turn) -> Iterator[Statement]:
+        batch = start
         for position in range(start + 1, len(self._records)):
             record = self._records[position]
             if type(record) is Turn:
                 return
             if type(record) is Ran:
+                site = self._sites[record.site]
                 yield Statement(
-                    record.site, self._sites[record.site], turn.thread, position, turn.at_ns, record
+                    record.site, site, turn.thread, position, turn.at_ns, record.depth, batch, record
                 )
+            else:
+                batch = position
 
     def _turn_at(self, position: int) -> int:
         return bisect_right(self.life.turns, position, key=lambda each: each[0]) - 1
@@ -81,16 +90,24 @@ class Execution:
         stack = tuple(each.number for each in (statement, *self.callers_of(statement)))
         return Place(self.life, statement.thread, statement.position - 1, statement.at_ns, 0, stack)
 
-    def unrecorded(self, number: int, place: Place) -> Statement:
+    def unrecorded(self, number: int, place: Place, depth: int = 1) -> Statement:
         """Return a statement without values."""
-        return Statement(number, self._sites[number], place.thread, place.position, -1)
+        return Statement(number, self._sites[number], place.thread, place.position, -1, depth)
 
-    def stack(self, place: Place) -> list[Statement]:
-        """Return the statements of a place's stack, with their values where they have ended."""
-        near = [*islice(self._before(place.position, place.thread), 8)][::-1] if place.stack else []
-        later = self.under_way(place.position, place.thread) if place.stack else []
+    def stack(self, place: Place, *, has_ended: bool) -> list[Statement]:
+        """Return the statements of a place's stack, with their values where they have ended.
+
+        A reply follows the last statement of its handler, and that statement's deferred calls. Other places lie
+        inside their statements.
+        """
+        has_values = has_ended and bool(place.stack)
+        near = [*islice(self._before(place.position, place.thread), DEFERRED)][::-1] if has_values else []
+        later = self.under_way(place.position, place.thread) if has_values else []
         ended = {each.number: each for each in (*near, *reversed(later))}
-        return [ended.get(number) or self.unrecorded(number, place) for number in place.stack[:DEEPEST]]
+        return [
+            ended.get(number) or self.unrecorded(number, place, len(place.stack) - at)
+            for at, number in enumerate(place.stack[:DEEPEST])
+        ]
 
     def recent(self, place: Place, thread: int | None) -> list[Statement]:
         """Return the last statements before a place, the latest first; after the constructor, none of its own."""

@@ -1,81 +1,192 @@
 """Chooses the lines that are shown, and writes their values beside them."""
 
 import re
+from collections.abc import Iterator
+from functools import cached_property
 
-from raftkit.explain.watched.finding import Omitted, Taken
+from raftkit.explain.watched.finding import Fault, Omitted, Taken
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Life, Write
+from raftkit.explain.watched.life import Life, TraceMark, Write
 from raftkit.explain.watched.lines.execution import Execution, Statement
+from raftkit.explain.watched.lines.flow import Flow, Use
 from raftkit.explain.watched.lines.omitted import WAITS, instead_of
-from raftkit.explain.watched.lines.program import Program, mentions
-from raftkit.explain.watched.lines.slice import Link
-from raftkit.explain.watched.lines.taken import slice_of_taken
+from raftkit.explain.watched.lines.taken import path_to_origin, reasons_of
 from raftkit.explain.watched.log import Entries
+from raftkit.explain.watched.program import LONGEST_LINE, mentions
 from raftkit.explain.watched.records import SiteKind
 from raftkit.explain.watched.variables import Field
-from raftkit.model import Code, SourceLine
+from raftkit.model import Code, CodeBasis, SourceLine
+from raftkit.trace import Applied, SnapshotApplied
 
 MOST_LINES = 7
+"""With the cause and the list of defects, more do not fit on a screen of 24 lines."""
 LINES_OF_A_STATEMENT = 3
-LONGEST_LINE = 200
 MOST_VALUES = 4
 _GO = {"True": "true", "False": "false", "None": "nil"}
+_TIMES = WAITS + "|uniform|randint|intn"
+"""Calls whose constants are shown, too: ``time.Sleep(heartbeat)`` says nothing without the value of ``heartbeat``."""
 
 
-def code_of(history: History, step: Taken | Omitted, about: str) -> Code | None:
-    """Return the line to blame for a step, among the lines that explain it."""
-    program, life = Program(history.recording), step.place.life
-    execution = Execution(history.recording, life)
-    taken = step if isinstance(step, Taken) else instead_of(history, program, execution, step, about)
-    found = taken and slice_of_taken(program, execution, taken, about)
-    if not found:
+def origin_of(history: History, step: Taken | Omitted, about: str) -> "Origin | None":
+    """Return the statement to blame for a step. ``about`` is a regular expression for the words of its topic."""
+    execution = Execution(history.recording, step.place.life)
+    taken = step if isinstance(step, Taken) else instead_of(history, execution, step, about)
+    if taken is None:
         return None
-    blamed, links = (
-        found[0],
-        sorted(found[1].links.values(), key=lambda link: (link is not found[0], link.cost)),
-    )
-    shown: dict[tuple[str, int], SourceLine] = {}
-    stack, began = found[1].stack, dict[str, tuple[int, int]]()
-    for link in links:
-        site, numbers = link.statement.site, _lines(link)
-        new = [(site.file, number, site.function) for number in numbers if (site.file, number) not in shown]
-        if mentions(WAITS + "|uniform|randint|intn", site.calls):
-            constants = filter(None, (program.definition(name, site.file) for name in site.reads))
-            new += [(file, number, "") for file, number in constants if (file, number) not in shown][:2]
-        if len(shown) + len(new) > MOST_LINES:
-            continue
+    flow = Flow(history.program, execution, taken.place, has_ended=taken.fault is not Fault.CRASH)
+    variables = (taken.place.variable,) if isinstance(taken.place, Write) else getattr(step, "variables", ())
+    path = path_to_origin(flow, taken, about, history.name(variables[0]) if variables else "")
+    return Origin(flow, execution, taken, path, about) if path else None
+
+
+class Origin:
+    """The statement to blame, and how it led to the step."""
+
+    def __init__(self, flow: Flow, execution: Execution, step: Taken, path: list[Use], about: str) -> None:
+        self._flow, self._execution, self._path, self._about = flow, execution, path, about
+        self.step, self.use = step, path[-1]
+
+    def _asked(self) -> list[Use]:
+        """The statement; and for a ``panic`` or a ``raise``, which reads nothing itself, the condition around it."""
+        is_assertion = self.step.fault is Fault.CRASH and re.match(
+            r"\s*(panic|raise|log\.(Fatal|Panic)\w*)\b", self.use.text
+        )
+        return [self.use, *self._flow.conditions(self.use)[: bool(is_assertion)]]
+
+    @property
+    def built_in(self) -> str:
+        """The function that has put the step's value into its message."""
+        return self._path[:2][-1].site.function
+
+    @property
+    def sites(self) -> set[int]:
+        """The statements on the way from the step to this one."""
+        return {each.statement.number for each in self._path}
+
+    @cached_property
+    def inputs(self) -> set[str]:
+        """The names of all fields and variables that its value depends on."""
+        uses = [
+            each
+            for use in self._asked()
+            for each in (use, *(source for _, source in self._flow.sources(use)))
+        ]
+        return {name for each in uses for name in each.reads}
+
+    @property
+    def remark(self) -> str:
+        """A sentence for the cause, if no statement has set the field of a message that is wrong."""
+        place, value = self.step.place, self.step.value
+        is_reply = isinstance(place, TraceMark) and place.request is not None
+        is_unset = is_reply and value == "^term$" and len(self._path) == 1
+        return (
+            ". No statement that ran has set that field"
+            if is_unset and self.use.site.file.endswith(".go")
+            else ""
+        )
+
+    def _related(self) -> Iterator[Use]:
+        """Yield the statements to show, the most telling first."""
+        flow, use, step = self._flow, self.use, self.step
+        program = flow.program
+        is_crash = step.fault is Fault.CRASH
+        is_call = isinstance(step.place, TraceMark) and step.place.sent is not None and len(self._path) > 1
+        yield from (use, *self._path[is_call:2], *reversed(self._path[is_call:]))
+        yield from (flow.use(self._execution.unrecorded(number, step.place), 0) for number in step.also)
+        yield (use := self._asked()[-1])
+        for steps, each in flow.sources(use, with_slots=is_crash):
+            is_getter = each.site.kind is SiteKind.RETURN and not program.is_decided(each.site)
+            is_the_value = steps == 1 and len(use.reads) == 1
+            if (
+                (is_the_value or not is_getter)
+                and steps <= (4 if is_crash else 2)
+                and not self._is_routine(each)
+            ):
+                yield each
+        for test in self._tests(use):
+            yield test
+            for reason in reasons_of(flow, test, self._about)[-1:]:
+                yield reason
+                yield from (each for steps, each in flow.sources(reason) if steps == 1 and each.line)
+        caller = flow.caller(use)
         if (
-            site.function in stack
-        ):  # sources of values, then callers before callees, then what these have asked
-            began[site.function] = 1, -stack.index(site.function)
-        began.setdefault(site.function, (2 * (site.kind is SiteKind.RETURN), link.statement.position))
-        for file, number, function in new:
-            text = "".join(program.sources.get(file, [])[number - 1 : number])[:LONGEST_LINE]
-            values = _values(life, link.statement) if function and number == numbers[0] else ""
-            values = (
-                re.sub(r"\b(True|False|None)\b", lambda word: _GO[word[0]], values)
-                if file.endswith(".go")
-                else values
-            )
-            shown[file, number] = SourceLine(
-                file=file, line=number, function=function, text=text, values=values
-            )
-    lines = sorted(
-        shown.values(),
-        key=lambda each: (began.get(each.function, (0, 0)), each.function, each.file, each.line),
-    )
-    site = blamed.statement.site
-    return Code(file=site.file, line=_lines(blamed)[0], function=site.function, lines=tuple(lines))
+            caller
+            and caller.statement.thread == use.statement.thread
+            and use.statement is self._path[0].statement
+        ):
+            yield from (caller, *self._tests(caller)[:1])
 
+    def _tests(self, use: Use) -> list[Use]:
+        """The two nearest conditions on the topic that have let a statement run."""
+        tests = (*self._flow.conditions(use), *self._flow.guards(use))
+        return [each for each in tests if self._flow.program.is_about(each.site, self._about)][:2]
 
-def _lines(link: Link) -> range:
-    site = link.statement.site
-    if link.part and site.last_line - site.line >= LINES_OF_A_STATEMENT - 1 and link.part.line > site.line:
-        return range(link.part.line, link.part.line + 1)
-    is_whole = site.last_line - site.line < LINES_OF_A_STATEMENT or site.kind is SiteKind.CONDITION
-    return range(
-        site.line, min(site.last_line if is_whole else site.line, site.line + LINES_OF_A_STATEMENT - 1) + 1
-    )
+    def _is_routine(self, use: Use) -> bool:
+        """Whether a statement only tells that the server is alive, hands over a whole message, or is ``min``."""
+        return (
+            mentions("^(killed|isdead|dead|call|min|max)$", [*use.reads, use.site.function]) or not use.reads
+        )
+
+    def code(self, headline: str, extra: tuple["Origin", ...] = ()) -> Code:
+        """Return the excerpt. ``extra`` are the statements, of any server, at which the step has shown."""
+        shown: dict[tuple[str, int], tuple[tuple[int, int], SourceLine]] = {}
+        related = [(self, each) for each in self._related()]
+        related[1:1] = [(other, each) for other in extra for each in (other._path[0], other.use)]
+        for origin, use in related:
+            new = {(line.file, line.line): line for line in origin._lines(use)}
+            if len(shown.keys() | new.keys()) <= MOST_LINES:
+                shown = {key: (origin._order(use, extra), line) for key, line in new.items()} | shown
+        began: dict[str, tuple[int, int]] = {}
+        for order, line in shown.values():
+            began[line.function] = min(order, began.get(line.function, order))
+        lines = sorted(
+            (line for _, line in shown.values()),
+            key=lambda e: (began[e.function], e.function, e.file, e.line),
+        )
+        site, basis = self.use.site, CodeBasis.CRASH if self.step.fault is Fault.CRASH else CodeBasis.RULE
+        return Code(
+            file=site.file,
+            line=self._numbers(self.use)[0],
+            function=site.function,
+            lines=tuple(lines),
+            basis=basis,
+            headline=headline,
+        )
+
+    def _order(self, use: Use, extra: tuple["Origin", ...]) -> tuple[int, int]:
+        """Callers come before their callees, and the statements at which the step has shown come last."""
+        return self in extra, use.statement.depth
+
+    def _numbers(self, use: Use) -> range:
+        site = use.site
+        if line := dict(self.step.lines).get(use.statement.number, 0):
+            return range(line, line + 1)
+        if use.line > site.line:
+            return range(use.line, use.line + 1)
+        is_whole = site.last_line - site.line < LINES_OF_A_STATEMENT or site.kind is SiteKind.CONDITION
+        return range(
+            site.line, min(site.last_line if is_whole else 0, site.line + LINES_OF_A_STATEMENT - 1) + 1
+        ) or (range(site.line, site.line + 1))
+
+    def _lines(self, use: Use) -> Iterator[SourceLine]:
+        program, site, numbers = self._flow.program, use.site, self._numbers(use)
+        place = self.step.place
+        is_sent_on = site.file.endswith(".go") and isinstance(
+            getattr(place, "event", None), Applied | SnapshotApplied
+        )
+        # A goroutine goes on to its next entry before the trace shows that the service has taken this one.
+        values = "" if is_sent_on else _values(place.life, use.statement)
+        if isinstance(place, Write) and use.statement is self._path[0].statement:
+            values = _change(place)  # its statement may write several fields
+        if site.file.endswith(".go"):
+            values = re.sub(r"\b(True|False|None)\b", lambda word: _GO[word[0]], values)
+        for number in numbers:
+            yield program.line(site.file, number, site.function, values if number == numbers[0] else "")
+        if mentions(_TIMES, site.calls):
+            constants = filter(
+                None, (program.definition(name, site.file) for name in re.findall(r"\w+", use.text))
+            )
+            yield from [program.line(file, number, "") for file, number in constants][:2]
 
 
 def _values(life: Life, statement: Statement) -> str:
@@ -104,9 +215,7 @@ def _values(life: Life, statement: Statement) -> str:
 def _change(write: Write) -> str:
     old, new = write.old, write.new
     if isinstance(new, Entries):
-        counts = [
-            each.runs[-1][0] + 1 if isinstance(each, Entries) and each.runs else 0 for each in (old, new)
-        ]
+        counts = [len(each) if isinstance(each, Entries) else 0 for each in (old, new)]
         return f"length {counts[0]} → {counts[1]}"
     if isinstance(new, dict):
         changed = [peer for peer in new if write.concerns(peer)]

@@ -9,17 +9,18 @@ from collections.abc import Iterator, Sequence
 from itertools import islice, pairwise, takewhile
 from typing import NamedTuple
 
-from raftkit.explain.watched.finding import Omitted, Taken
+from raftkit.explain.watched.finding import Fault, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Place, TraceMark, Write
 from raftkit.explain.watched.lines.execution import LONGEST, Execution, Statement
-from raftkit.explain.watched.lines.program import Program, mentions
+from raftkit.explain.watched.program import Program, mentions
 from raftkit.explain.watched.records import Site, SiteKind
 from raftkit.explain.watched.variables import Field
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import RpcDelivered, RpcReplied, RpcSent, Started
 
 WAITS = "^(sleep|wait|after|reset|newtimer|newticker)$"
+"""Calls that let time pass, in Python and in Go."""
 MOST_KEPT = 2
 """How many statements are shown of those that a condition has kept from running."""
 
@@ -30,21 +31,23 @@ class Blocked(NamedTuple):
     condition: Statement
     kept: list[int]
 
-    def as_step(self, execution: Execution) -> Taken:
+    def as_step(self, execution: Execution, step: Omitted) -> Taken:
         """Return the condition as the step to blame."""
-        also = tuple((number,) for number in self.kept[:MOST_KEPT])
-        return Taken(execution.place_of(self.condition), also=also)
+        kept = tuple(self.kept[:MOST_KEPT])
+        is_number = not {Field.COMMIT, Field.MATCH, Field.NEXT}.isdisjoint(step.variables)
+        return Taken(execution.place_of(self.condition), also=kept, passed=kept if is_number else ())
 
 
-def instead_of(
-    history: History, program: Program, execution: Execution, step: Omitted, about: str
-) -> Taken | None:
+def instead_of(history: History, execution: Execution, step: Omitted, about: str) -> Taken | None:
     """Return the step that was taken in the place of the omitted one."""
-    place, targets = step.place, _targets(history, program, step)
+    program = history.program
+    place, targets = step.place, targets_of(history, step)
     distances = program.leading_to(targets)
     is_send = isinstance(place, TraceMark) and type(place.event) is RpcSent
     own = [] if is_send else _handling(execution, place)
-    ran = next((each for each in reversed(own) if each.number in targets), None)
+    # Sending may move a next index again, so its first write is the one that answers the reply.
+    in_order = own if step.variables == (Field.NEXT,) else reversed(own)
+    ran = next((each for each in in_order if each.number in targets), None)
     later = [each for each in own if ran is None or each.position > ran.position]
     if isinstance(place, Write) and not step.within_ns:  # the step belongs right behind the write
         near = {program.sites[number].function for number in place.stack[:1]}
@@ -53,17 +56,18 @@ def instead_of(
     if blocked and (
         ran is None or (blocked.kept[0] in targets and blocked.condition.site.function == ran.site.function)
     ):
-        return blocked.as_step(execution)
+        return blocked.as_step(execution, step)
     if ran and step.otherwise:
-        return Taken(step.otherwise, also=((ran.number,),), is_exact=_is_direct(history, place))
+        return Taken(step.otherwise, fault=_fault_at(history, place), also=(ran.number,))
     if ran:
+        fault = Fault.VALUE if step.variables and Field.LOG not in step.variables else Fault.STEP
         writes = [
             each
             for variable in step.variables
             for each in own
             if program.sets_own(each.site, history.name(variable))
         ]
-        return Taken(execution.place_of(ran), also=tuple((each.number,) for each in writes[-1:]))
+        return Taken(execution.place_of(ran), fault=fault, also=tuple(each.number for each in writes[-1:]))
     since_ns = place.at_ns + (LATE_INDEX_NS // 2 if is_send else 0)  # what its reply leads to is no heartbeat
     anywhere = (
         each for each in execution.after(place.position, None, place.life.end_ns) if each.at_ns >= since_ns
@@ -76,23 +80,25 @@ def instead_of(
     ]
     in_time = [each for each in others if each.at_ns < place.at_ns + step.within_ns]
     if blocked := _blocked(program, distances, in_time):
-        return blocked.as_step(execution)
+        return blocked.as_step(execution, step)
     leading = {program.sites[number].function for number in distances}
     waits = (each for each in others if each.site.function in leading and mentions(WAITS, each.site.calls))
     last = next(waits, None) if step.may_sleep else None
     last = last or _last_related(program, step, own, in_time, about)
     if last is None:
-        return (
-            Taken(place, is_exact=bool(step.variables) or _is_direct(history, place))
-            if isinstance(place, Write)
-            else None
-        )
-    return Taken(execution.place_of(last), is_exact=True)
+        fault = Fault.EXACT if step.variables else _fault_at(history, place)
+        return Taken(place, fault=fault) if isinstance(place, Write) else None
+    if mentions(
+        "^wait$", last.site.calls
+    ):  # the thread has woken up, and its condition has sent it back to wait
+        last = next((each for each in in_time if each.number == last.site.parent), last)
+    return Taken(execution.place_of(last), fault=Fault.EXACT)
 
 
-def _is_direct(history: History, place: Place) -> bool:
-    """Whether a write is to a field of the server itself, so that its function could have taken the step, too."""
-    return isinstance(place, Write) and "." not in history.layout.paths[place.variable]
+def _fault_at(history: History, place: Place) -> Fault:
+    """A function that writes a field of the server itself could have taken the step, too. A log's method could not."""
+    is_direct = isinstance(place, Write) and "." not in history.layout.paths[place.variable]
+    return Fault.EXACT if is_direct else Fault.STEP
 
 
 def _last_related(
@@ -132,8 +138,9 @@ def _is_deed(program: Program, statement: Statement) -> bool:
     )
 
 
-def _targets(history: History, program: Program, step: Omitted) -> set[int]:
-    """The statements that would take the step."""
+def targets_of(history: History, step: Omitted) -> set[int]:
+    """Return the statements that would take a step."""
+    program = history.program
     sites = list(enumerate(program.sites))
     if isinstance(step.what, str):
         emitted = [each for each in history.emitted if each.stack]
@@ -150,6 +157,8 @@ def _targets(history: History, program: Program, step: Omitted) -> set[int]:
         if each.stack and each.life.born and each.position > each.life.born.position
     }
     targets = seen | {number for number, site in sites if any(program.sets_own(site, name) for name in names)}
+    if step.place is step.place.life.born and not step.within_ns:  # a first value may stand in a literal
+        return {number for number, site in sites if any(part.name in names for part in site.assigns)}
     distances = program.leading_to(targets)
     for distance in (0, 1):  # the value may be an argument of a function that sets the field
         near = (number for number, each in distances.items() if each == distance)

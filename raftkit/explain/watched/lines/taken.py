@@ -1,102 +1,185 @@
 """Finds the line to blame for a step that was taken: the one that made its value, or that decided for it."""
 
 import re
-from itertools import islice
+from collections.abc import Iterator
+from dataclasses import replace
 
-from raftkit.explain.watched.finding import Taken
-from raftkit.explain.watched.life import TraceMark, Write
-from raftkit.explain.watched.lines.execution import LONGEST, Execution, Statement
-from raftkit.explain.watched.lines.program import Program, mentions
-from raftkit.explain.watched.lines.slice import Link, Slice
-from raftkit.explain.watched.records import Assignment, SiteKind
+from raftkit.explain.watched.finding import Fault, Taken
+from raftkit.explain.watched.life import Write
+from raftkit.explain.watched.lines.flow import FARTHEST, Flow, Use
+from raftkit.explain.watched.program import mentions, split_at_commas
+from raftkit.explain.watched.records import SiteKind
 from raftkit.explain.watched.variables import Field
-from raftkit.trace import RpcSent
+from raftkit.trace.messages import normalize_name
 
-RECENT = 80
-"""How many statements back a thread that has got no message may have decided."""
-
-
-def slice_of_taken(
-    program: Program, execution: Execution, step: Taken, about: str
-) -> tuple[Link, Slice] | None:
-    """Return the line to blame, and its slice."""
-    place, life = step.place, step.place.life
-    event = place.event if isinstance(place, TraceMark) else None
-    got = place.request if isinstance(place, TraceMark) and place.request else life.last_received(place)
-    stack, earlier = execution.stack(place), execution.recent(place, place.thread)
-    if (spawn := life.parents.get(place.thread)) and (not stack or (type(event) is RpcSent and got is None)):
-        stack += execution.under_way(spawn[1], spawn[0])  # a thread that only sends what its parent has built
-    if not stack:
-        return None
-    found = Slice(
-        program, about, stack, is_stopped=stack[0].site.kind is SiteKind.CONDITION and not step.has_raised
-    )
-    statement, part = _source(step.value, [*stack, *earlier]) or (stack[0], None)
-    found.add(statement, 0, part)
-    if statement in stack:
-        callers = stack[stack.index(statement) + 1 :]
-        while callers and part is None and not step.is_exact and _is_told(program, statement, step):
-            statement = callers.pop(0)
-            found.add(statement, 0)
-        found.add_callers(statement, callers)
-    elif type(event) is RpcSent:
-        earlier = earlier[earlier.index(statement) + 1 :]
-        found.add_callers(statement, execution.callers_of(statement)[:1])
-    else:
-        found.add(stack[0], 0.5)
-    for other in step.also:
-        for depth, number in enumerate(other[:2]):
-            found.add(execution.unrecorded(number, place), depth + 0.1)
-    recent = min((each.position for each in earlier[:RECENT]), default=0)
-    found.follow(earlier, got.position if got and type(event) is not RpcSent else recent)
-    for writer in found.follow_fields(execution.recent(place, None)):
-        found.add_callers(writer, execution.callers_of(writer)[:1])
-    link = found.links[statement.number]
-    is_final = step.is_exact or (link.part is None and not step.also)
-    return link if is_final else _origin(program, [*found.links.values()], link, about), found
+CALLERS = 3
+"""How far up a decision is looked for. A role is set two calls below it: ``becomeLeader``, then ``setRole``."""
+SHORT_NAME = 3
+"""A name of up to so many letters, such as ``n`` or ``idx``, has no meaning of its own."""
+_COMPUTES = re.compile(r"\w\)?\s*[-+]\s*\w|\.\w+\.\w")
+"""A value that a helper makes itself, such as ``index + 1`` or ``rf.log.base``."""
+_NO_VALUES = frozenset({"true", "false", "nil", "int", "int32", "int64", "append", "list"})
+"""Constants and conversions, which recorders list among the names that an expression reads."""
 
 
-def _source(value: str, statements: list[Statement]) -> tuple[Statement, Assignment | None] | None:
-    """The last statement that has set a field of this name."""
-    for each in islice(statements, LONGEST if value else 0):
+def path_to_origin(flow: Flow, step: Taken, about: str, written: str) -> list[Use]:
+    """Return the statements from a step back to the one to blame. ``written`` is the field that the step writes."""
+    path = flow.stack[:1]
+    if not path or step.fault in (Fault.EXACT, Fault.CRASH):
+        return path
+    if step.fault is Fault.DROPPED and (rival := _rival(flow, path[0])):
+        return [*path, rival]
+    if path[0].site.kind is SiteKind.CONDITION and not step.value and step.fault is not Fault.DECISION:
+        return [*path, *reasons_of(flow, path[0], about, step.passed)]
+    if part := _part(flow, step, written):
+        path += [part] if step.fault is Fault.DECISION else [part, *_copies(flow, part, written, step.value)]
+        is_chosen = not _variables(path[-1], written) or path[-1].site.kind is SiteKind.CONDITION
+        if _is_flag(path[-1]) and not is_chosen:
+            return [*path, *reasons_of(flow, path[-1], about)]
+        if step.fault is not Fault.DECISION and not (is_chosen and _is_choice(path[-1])):
+            return path
+    start = path[-1] if part and path[-1].site.kind is not SiteKind.CONDITION else path[0]
+    if (part or step.fault is Fault.DECISION) and (decision := _decision(flow, start, about)):
+        return [*path, *decision, *_miscount(flow, decision, step.count)]
+    if not part or (step.fault is Fault.DECISION and not step.value):
+        path = path[:1]
+        for caller in flow.stack[1:]:
+            if not _is_told(flow, path[-1], step):
+                break
+            path.append(caller)
+    return path
+
+
+def _part(flow: Flow, step: Taken, written: str) -> Use | None:
+    """The expression that has given the step its value."""
+    first = flow.stack[0]
+    if isinstance(step.value, int):
+        results = split_at_commas(first.text.strip().removeprefix("return").strip(" ()"))
+        is_readable = first.site.kind is SiteKind.RETURN and len(results) > max(step.value, 1)
+        return flow.expression(first, results[step.value]) if is_readable else None
+    if step.fault is Fault.VALUE and not step.value:
+        return next(
+            (flow.use(first.statement, first.at, p) for p in first.site.assigns if p.name == written), None
+        )
+    statements = [
+        *((use.statement, use.at) for use in flow.stack),
+        *zip(flow.earlier, range(1, 1 << 30), strict=False),
+    ]
+    for each, at in statements if step.value else ():
         for part in each.site.assigns:
-            if not part.is_local and mentions(value, [part.name]):
-                return each, part
+            if not part.is_local and mentions(step.value, [part.name]):
+                return flow.use(each, at, part)
     return None
 
 
-def _is_told(program: Program, statement: Statement, step: Taken) -> bool:
-    """Whether a statement only does what its caller has decided, or fails on what its caller has passed."""
-    site, place = statement.site, step.place
-    if step.has_raised:
-        return bool(program.parameters(site) & set(site.reads)) and not program.is_decided(site)
-    if site.kind is SiteKind.CONDITION:
-        return False
-    computes = re.search(r"\w\)?\s*[-+]\s*\w|\.\w+\.\w", program.text(site).partition("=")[2])
-    return not program.is_decided(site) and (
-        not computes or (isinstance(place, Write) and place.variable is Field.LOG)
+def _variables(use: Use, written: str) -> list[str]:
+    """What an expression takes its value from. ``max(match[peer], index)`` takes it from ``index``."""
+    ignored = {*_NO_VALUES, *re.findall(r"\[(\w+)\]", use.text)}
+    ignored |= {written, "max"} if written and "max(" in use.text else set()
+    return [name for name in use.reads if name not in ignored and not (name.isupper() and len(name) > 1)]
+
+
+def _copies(flow: Flow, use: Use, written: str, field: str | int = "") -> Iterator[Use]:
+    """Yield the statements through which a value has come unchanged, up to the one that has computed it.
+
+    A message's field that gets a variable of another meaning, as in ``LeaderCommit: last``, is wrong by that choice.
+    """
+    names = _variables(use, written)
+    if isinstance(field, str) and field and len(names) == 1 and len(names[0]) > SHORT_NAME:
+        fields = (normalize_name(part.name) for part in use.site.assigns if mentions(field, [part.name]))
+        words = re.findall("[a-z]+", re.sub("([A-Z])", r" \1", names[0]).lower())
+        if not any(word[:SHORT_NAME] in each for each in fields for word in words):
+            return
+    for _ in range(FARTHEST):
+        names = _variables(use, written)
+        if len(names) != 1 or names[0] in use.site.calls:
+            return
+        name = re.escape(names[0])
+        is_changed = re.search(rf"[-+*/%]\s*\b{name}\b|\b{name}\s*[-+*/%\[.]", use.text)
+        if is_changed or (source := flow.source(use, names[0])) is None:
+            return
+        yield (use := source)
+
+
+def _is_flag(use: Use) -> bool:
+    """Whether a statement computes or returns true or false."""
+    names = {"return", *(part.name for part in use.site.assigns)}
+    return any(
+        type(value) is bool and text.rpartition(".")[2] in names for text, value in use.statement.values
     )
 
 
-def _origin(program: Program, links: list[Link], link: Link, about: str) -> Link:
-    """Go from a copy to its value, from a constant to its condition, and from a test into its function."""
-    others = [each for each in links if each is not link]
-    site = link.statement.site
-    if site.kind is SiteKind.CONDITION and len(site.calls) == 1 and not link.statement.values:
-        asked = [each for each in others if each.statement.site.function == site.calls[0]]
-        computed = [
-            each
-            for each in asked
-            if each.statement.site.reads and program.is_about(each.statement.site, about + "|term")
-        ]
-        return max(computed, key=lambda each: each.statement.position, default=link)
-    if link.part is None:
-        return link
-    reads = set(link.part.reads) - {"true", "false"}
-    for other in others:
-        is_near = other.statement.site.function == link.statement.site.function
-        if is_near and other.part and other.part.is_local and reads == {other.part.name}:
-            return _origin(program, others, other, about)
-    conditions = [each for each in others if each.statement.site.kind is SiteKind.CONDITION and not reads]
-    on_topic = [each for each in conditions if program.is_about(each.statement.site, about)]
-    return min(on_topic, key=lambda each: each.cost, default=link)
+def _is_choice(use: Use) -> bool:
+    """Whether a constant or a loop's variable is right in general, so that a condition has wrongly chosen it."""
+    return use.site.kind is SiteKind.CONDITION or bool(
+        re.search(r"\b(true|false)\b", use.text, re.IGNORECASE)
+    )
+
+
+def _decision(flow: Flow, use: Use, about: str) -> list[Use]:
+    """The way to the nearest condition on the topic that has let a statement run; empty if there is none."""
+    callers: list[Use] = []
+    for _ in range(CALLERS + 1):
+        for condition in (*flow.conditions(use), *flow.guards(use)):
+            reasons = reasons_of(flow, condition, about)
+            if reasons or flow.program.is_about(condition.site, about):
+                return [*callers, condition, *reasons]
+        if (caller := flow.caller(use)) is None:
+            break
+        callers.append(use := caller)
+    return []
+
+
+def reasons_of(
+    flow: Flow, use: Use, about: str, passed: tuple[int, ...] = (), depth: int = CALLERS
+) -> list[Use]:
+    """Return the way from a test to the flag or the function that has decided it, as long as that is on the topic.
+
+    ``passed`` are statements that the test has kept from running. If they would have used a number that it compares,
+    as in ``if n > commit: commit = n``, then that number is wrong, and the test is not.
+    """
+    used = {name for number in passed for name in flow.program.sites[number].reads}
+    for text, value in use.statement.values[-2:]:  # the operands of the comparison that has decided
+        number = flow.source(use, text) if text in used and type(value) is int else None
+        if number and number.site.kind is not SiteKind.CONDITION:
+            return [number, *_copies(flow, number, "")]
+    flags = {name: each for name in use.reads if (each := flow.source(use, name)) and _is_flag(each)}
+    last = next(
+        (text for text, value in use.statement.values[::-1] if value is False and text in flags), None
+    )
+    for name, flag in sorted(flags.items(), key=lambda each: each[0] != last) if depth else ():
+        if not _variables(flag, ""):  # `return true`, or `ok = true`
+            near = [*flow.conditions(flag), *flow.guards(flag)][:1]
+            if mentions(about, [name]) or (near and flow.program.is_about(near[0].site, about + "|term")):
+                return [flag, *near]
+        elif (deeper := reasons_of(flow, flag, about, depth=depth - 1)) or name == last:
+            return [flag, *deeper]
+        elif flow.program.is_about(flag.site, about) or (name in use.site.calls and mentions(about, [name])):
+            return [flag]
+    return []
+
+
+def _miscount(flow: Flow, decision: list[Use], count: int | None) -> list[Use]:
+    """The increment of a counter that is too high, and the condition that has allowed it."""
+    for use in decision if count is not None else ():
+        for name in use.reads:
+            raised = flow.source(use, name)
+            value = raised and dict(raised.statement.values).get(name)
+            if raised and name in raised.reads and type(value) is int and value > (count or 0):
+                return [raised, *flow.conditions(raised)[:1]]
+    return []
+
+
+def _rival(flow: Flow, send: Use) -> Use | None:
+    """The other case of the same ``select`` that was taken last, such as a timeout."""
+    rivals = flow.program.other_cases(send.statement.number)
+    taken = (flow.use(each, at) for at, each in enumerate(flow.earlier, 1) if each.number in rivals)
+    return next((replace(each, reads=()) for each in taken), None)
+
+
+def _is_told(flow: Flow, use: Use, step: Taken) -> bool:
+    """Whether a statement only does what its caller has decided."""
+    if use.site.kind is SiteKind.CONDITION or flow.program.is_decided(use.site):
+        return False
+    is_of_log = isinstance(step.place, Write) and step.place.variable is Field.LOG
+    return is_of_log or not _COMPUTES.search(use.text.partition("=")[2])

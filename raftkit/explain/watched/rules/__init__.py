@@ -21,7 +21,7 @@ from raftkit.explain.watched.rules import (
 
 WHEN_MEMBERS_CHANGE = (threads.held_locks, threads.swallowed_errors)
 """The other rules assume that every server is a voter, or that every entry is a command."""
-NOT_BELOW_A_SERVICE = (applying.order, applying.due, tester.answers)
+NOT_BELOW_A_SERVICE = (applying.order, applying.due, tester.answers, tester.indexes_in_snapshots)
 """Below a key/value service, the trace shows when the service took a message or an answer, not when Raft gave it."""
 WITHOUT_TERM = (
     threads.held_locks,
@@ -29,6 +29,7 @@ WITHOUT_TERM = (
     saving.lost_at_restart,
     saving.lost_snapshots,
     logs.snapshots,
+    tester.indexes_in_snapshots,
 )
 """The rules that can judge a server whose term was not found."""
 RULES: tuple[Callable[[History], Iterator[Finding]], ...] = (
@@ -37,6 +38,7 @@ RULES: tuple[Callable[[History], Iterator[Finding]], ...] = (
     logs.entries,
     logs.due_compactions,
     requests.contradictions,
+    requests.after_unread_cut,
     elections.new_terms,
     elections.unelected_leaders,
     votes.votes,

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from raftkit.explain.history import APPEND, SNAPSHOT, PaperCall
 from raftkit.explain.watched.breaches import LOGS, Breach
-from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Finding, Omitted, Taken, never
+from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Finding, Omitted, Taken, never, should
 from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import Life
 from raftkit.explain.watched.log import Log
@@ -12,6 +12,7 @@ from raftkit.explain.watched.variables import OF_THE_LOG, Field, State
 from raftkit.model import LATE_INDEX_NS
 
 SUCCESS = "success|^ok$|accept"
+"""The names of the field by which a reply accepts."""
 
 
 def to_entries(history: History) -> Iterator[Finding]:
@@ -30,16 +31,32 @@ def to_entries(history: History) -> Iterator[Finding]:
         if not reply.is_yes:
             if matches == {True} and (place.state.term or 0) <= call.term:
                 text = f"{did}, although its own term is {term}, and its log matches: {follows}"
-                yield Finding(Breach.ENTRIES_REFUSED, text, step, ONCE_NS)
+                yield Finding(
+                    Breach.ENTRIES_REFUSED, text, should("the reply", "a success", "a refusal"), step, ONCE_NS
+                )
         elif call.acknowledged(reply.fields) < call.reach:
             continue  # the reply says itself how far the logs agree
         elif term > call.term and _has_effect(history, reply):
             yield Finding(
-                Breach.OLD_TERM_ACCEPTED, f"{did}, although its own term was {term}", step, only=LOGS
+                Breach.OLD_TERM_ACCEPTED,
+                f"{did}, although its own term was {term}",
+                should(f"the reply to term {call.term}", f"a refusal with term {term}", "a success"),
+                step,
+                only=LOGS,
+                about="^(current|cur)?term$",
             )
         elif matches == {False} and _has_effect(history, reply):
             text = f"{did}, although {follows}, and its own log {log.at(call.index)}"
-            yield Finding(Breach.MISMATCH_ACCEPTED, text, step)
+            yield Finding(
+                Breach.MISMATCH_ACCEPTED,
+                text,
+                should(
+                    "the reply",
+                    f"a refusal unless index {call.index} has term {call.index_term}",
+                    "a success",
+                ),
+                step,
+            )
         elif False not in matches and term <= call.term >= (place.state.term or 0):
             yield from _not_stored(reply, did)
 
@@ -82,7 +99,12 @@ def _not_stored(reply: Reply, did: str) -> Iterator[Finding]:
     for index, (term, _) in reply.call.brought.items():
         if (log := logs[-1]) and not any(each is None or each.has(index, term) for each in logs):
             text = f"{did}, with an entry of term {term} for index {index}, but afterwards its log {log.at(index)}"
-            yield Finding(Breach.ENTRIES_NOT_STORED, text, Omitted(reply.request, (Field.LOG,)))
+            yield Finding(
+                Breach.ENTRIES_NOT_STORED,
+                text,
+                f"before that success, the log should have term {term} at index {index}, but it {log.at(index)}",
+                Omitted(reply.request, (Field.LOG,)),
+            )
             return
 
 
@@ -100,7 +122,11 @@ def to_snapshots(history: History) -> Iterator[Finding]:
                 f"{call.index} with term {call.index_term}, and its own log {log.at(call.index)}"
             )
             yield Finding(
-                Breach.SNAPSHOT_IGNORED, text, Omitted(reply.request, OF_THE_LOG, within_ns=STALL_NS), delay
+                Breach.SNAPSHOT_IGNORED,
+                text,
+                f"the log should now begin after index {call.index}, but begins after index {log.base}",
+                Omitted(reply.request, OF_THE_LOG, within_ns=STALL_NS),
+                delay,
             )
 
 

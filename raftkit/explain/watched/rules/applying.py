@@ -6,7 +6,7 @@ from itertools import pairwise
 
 from raftkit.explain.history import SNAPSHOT
 from raftkit.explain.watched.breaches import APPLYING, Breach
-from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken
+from raftkit.explain.watched.finding import STALL_NS, Fault, Finding, Omitted, Taken, should
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life, TraceMark
 from raftkit.explain.watched.variables import Field
@@ -30,7 +30,12 @@ def order(history: History) -> Iterator[Finding]:
                     f"{place.who} gave its service a snapshot up to index {event.index} {place.when}, after "
                     f"index {reached}"
                 )
-                yield Finding(Breach.OLD_SNAPSHOT_APPLIED, text, _accepting(history, place, event.index))
+                yield Finding(
+                    Breach.OLD_SNAPSHOT_APPLIED,
+                    text,
+                    should("the index of that snapshot", f"at least {reached}", event.index),
+                    _accepting(history, place, event.index),
+                )
             reached, jump = event.index, place if isinstance(event, SnapshotApplied) else None
 
 
@@ -43,7 +48,7 @@ def _accepting(history: History, place: TraceMark, index: int) -> Taken:
     ]
     for reply in reversed(replies):
         if reply.request.position < place.position and (reply.request.state.applied or 0) > index:
-            return Taken(reply.place, "snapshot|^data$")
+            return Taken(reply.place, "snapshot|^data$", Fault.DECISION)
     return Taken(place, "^snapshotindex$")
 
 
@@ -59,9 +64,16 @@ def _entry(
         if jump and event.index <= reached and counts.isdisjoint({None, reached}):
             text += f". {history.name(Field.APPLIED)} has not followed the snapshot that the service got {jump.when}"
             yield Finding(
-                Breach.SNAPSHOT_NOT_COUNTED, text, Omitted(jump, (Field.APPLIED,), "snap|includ|base")
+                Breach.SNAPSHOT_NOT_COUNTED,
+                text,
+                f"after that snapshot, {history.name(Field.APPLIED)} should be {reached}, but never is",
+                Omitted(jump, (Field.APPLIED,), "snap|includ|base"),
             )
-        yield Finding(Breach.WRONG_APPLY, text, Taken(place, "index$"))
+        yield from _skipped(history, place, event.index, reached, text)
+        step = Taken(place, "index$", Fault.DROPPED if event.index > reached else Fault.VALUE)
+        yield Finding(
+            Breach.WRONG_APPLY, text, should("the next index for the service", reached + 1, event.index), step
+        )
     elif (
         log
         and state.commit is not None
@@ -69,12 +81,45 @@ def _entry(
         and not history.is_committed(event.index, place.position)
     ):
         text = f"{did}, but its {history.name(Field.COMMIT)} is {state.commit}"
-        yield Finding(Breach.WRONG_APPLY, text, Taken(place, "index$"))
+        yield Finding(
+            Breach.WRONG_APPLY,
+            text,
+            should("an applied index", f"at most {state.commit}", event.index),
+            Taken(place, "index$"),
+        )
     elif (
         log and (term := log.term_at(event.index)) and history.is_misplaced(event.command, event.index, term)
     ):
         text = f"{did} with another command than start() has accepted for that index in term {term}"
-        yield Finding(Breach.WRONG_APPLY, text, Taken(place, "command$|cmd$"))
+        yield Finding(
+            Breach.WRONG_APPLY,
+            text,
+            f"the command for index {event.index} should be that of the entry at this index",
+            Taken(place, "command$|cmd$"),
+        )
+
+
+def _skipped(history: History, place: TraceMark, index: int, reached: int, text: str) -> Iterator[Finding]:
+    """Yield the write that has moved the last applied index past entries which the service has not got."""
+    life, name = place.life, history.name(Field.APPLIED)
+    write = life.last_write(Field.APPLIED, place.position, lambda each: each.new == index - 1)
+    if write is None or index <= reached or life.born is None or (log := write.state.log) is None:
+        return
+    if write.position < life.born.position and index - 1 > (life.first.log or log).base:
+        text += f". It restarted {life.born.when} with {name} = {write.new}, and a restarted service knows nothing"
+        due = should(f"after a restart, {name}", reached, write.new)
+        yield Finding(Breach.WRONG_APPLY, text, due, Taken(write, fault=Fault.EXACT))
+    elif write.position > life.born.position and log.base == index - 1:
+        text += (
+            f". It had counted a snapshot up to index {log.base} as applied {write.when}, which the "
+            "service has not got"
+        )
+        program = history.program
+        built = (n for n, site in enumerate(program.sites) if program.is_about(site, "^snapshotvalid$"))
+        due = f"the service should get that snapshot before index {index}"
+        yield Finding(
+            Breach.SNAPSHOT_OVERTAKEN, text, due, Taken(write, fault=Fault.EXACT, also=tuple(built)[:1])
+        )
 
 
 def counters(history: History) -> Iterator[Finding]:
@@ -99,7 +144,15 @@ def counters(history: History) -> Iterator[Finding]:
                 f"{change.before.applied} to {change.after.applied}",
             )
             text = f"{write.who} lowered {history.name(Field.APPLIED)} from {values} {write.when}"
-            yield Finding(Breach.WRONG_APPLY, text, Taken(write), only=APPLYING)
+            yield Finding(
+                Breach.WRONG_APPLY,
+                text,
+                should(
+                    history.name(Field.APPLIED), f"at least {change.before.applied}", change.after.applied
+                ),
+                Taken(write, fault=Fault.VALUE),
+                only=APPLYING,
+            )
 
 
 def _repeats(life: Life, first: int, last: int) -> bool | None:
@@ -131,5 +184,11 @@ def due(history: History) -> Iterator[Finding]:
                 if counted and counted.position > write.position and counted.new >= index:
                     text += f", although it has set {history.name(Field.APPLIED)} to {counted.new}"
                     step = replace(step, place=counted, within_ns=0)
-                yield Finding(Breach.NOT_APPLIED, text, step, life.end_ns - write.at_ns)
+                yield Finding(
+                    Breach.NOT_APPLIED,
+                    text,
+                    f"the service should get index {reached + 1} next, but gets nothing",
+                    step,
+                    life.end_ns - write.at_ns,
+                )
                 break

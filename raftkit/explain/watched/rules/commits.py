@@ -4,9 +4,9 @@ from collections.abc import Iterator
 
 from raftkit.explain.history import APPEND, SNAPSHOT, VOTE, PaperCall
 from raftkit.explain.watched.breaches import APPLYING, Breach
-from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken, named, never
+from raftkit.explain.watched.finding import STALL_NS, Fault, Finding, Omitted, Taken, named, never, should
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Life, Place, TraceMark, Write
+from raftkit.explain.watched.life import END, Life, Place, TraceMark, Write
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.variables import Field, State
 from raftkit.trace.messages import number
@@ -20,8 +20,21 @@ def matches(history: History) -> Iterator[Finding]:
             for peer, index in (write.new or {}).items() if write.variable is Field.MATCH else ():
                 is_kept = write.concerns(peer) and (change.after.match or {}).get(peer) == index
                 if is_kept and (why := _unfounded(history, write, change.after, peer)):
-                    text = f"{write.who} set {name}[{peer}] to {index} {write.when}, but {why}{_reply(write)}"
-                    yield Finding(Breach.WRONG_MATCH, text, Taken(write))
+                    yield wrong_match(write, f"{name}[{peer}]", index, why)
+
+
+def wrong_match(write: Write, slot: str, index: int, why: str) -> Finding:
+    """Return the finding for a match index that is too high, with what the reply at hand shows."""
+    text, got = f"{write.who} set {slot} to {index} {write.when}, but {why}", write.life.last_received(write)
+    value, decision = Taken(write, fault=Fault.VALUE), Taken(write, fault=Fault.DECISION)
+    if got is None or (call := got.answered) is None or call.kind is VOTE:
+        return Finding(Breach.WRONG_MATCH, text, should(slot, "an index that was acknowledged", index), value)
+    if call.term != write.state.term or call.verdict(call.reply) is False:
+        what = "is a refusal" if call.term == write.state.term else f"answers a request of term {call.term}"
+        text += f". The reply {what}; {write.who} is in term {write.state.term}"
+        return Finding(Breach.WRONG_MATCH, text, f"that reply should leave {slot} as it is", decision)
+    text += f". The reply answers a request that ends at index {call.reach}"
+    return Finding(Breach.WRONG_MATCH, text, should(slot, call.reach, index), value)
 
 
 def _unfounded(history: History, place: Place, state: State, peer: int) -> str:
@@ -35,17 +48,6 @@ def _unfounded(history: History, place: Place, state: State, peer: int) -> str:
     if theirs is None or peer in history.holders(index, term, place.position):
         return ""
     return f"S{peer} has never had that entry of term {term}: its log {theirs.at(index)}"
-
-
-def _reply(write: Write) -> str:
-    got = write.life.last_received(write)
-    if got is None or (call := got.answered) is None or call.kind is VOTE:
-        return ""
-    if call.term != write.state.term:
-        return f". The reply answers a request of term {call.term}; {write.who} is in term {write.state.term}"
-    if call.verdict(call.reply) is False:
-        return ". The reply is a refusal"
-    return f". The reply answers a request that ends at index {call.reach}"
 
 
 def commits(history: History) -> Iterator[Finding]:
@@ -69,21 +71,48 @@ def commits(history: History) -> Iterator[Finding]:
 
 
 def _by_follower(history: History, write: Write, log: Log, index: int, did: str) -> Iterator[Finding]:
+    name = history.name(Field.COMMIT)
     breach, known = Breach.FOLLOWER_COMMITTED, history.committed_term(index, write.position)
-    if not history.is_committed(index, write.position):
-        yield Finding(breach, f"{did} it does not lead, and no leader has committed that index", Taken(write))
+    got = write.life.last_received(write)
+    if got and got.answered and not history.is_committed(index, write.position):
+        text = (
+            f"{did} it handles a reply of term {got.answered.term}, and does not lead term {write.state.term}"
+        )
+        due = f"only a leader should change {name} for a reply"
+        yield Finding(Breach.ACTED_AS_LEADER, text, due, Taken(write), only=breach.harm)
+    elif not history.is_committed(index, write.position):
+        yield Finding(
+            breach,
+            f"{did} it does not lead, and no leader has committed that index",
+            should(name, "at most what a leader has committed", index),
+            Taken(write, fault=Fault.VALUE),
+        )
     elif index > log.last:
-        yield Finding(breach, f"{did} its log ends at index {log.last}", Taken(write), only=APPLYING)
+        yield Finding(
+            breach,
+            f"{did} its log ends at index {log.last}",
+            should(name, f"at most {log.last}", index),
+            Taken(write, fault=Fault.VALUE),
+            only=APPLYING,
+        )
     elif known not in (None, log.term_at(index)):
         yield Finding(
-            breach, f"{did} its log {log.at(index)}, and the committed entry has term {known}", Taken(write)
+            breach,
+            f"{did} its log {log.at(index)}, and the committed entry has term {known}",
+            should(name, f"below {index} until that entry is replaced", index),
+            Taken(write, fault=Fault.VALUE),
         )
 
 
 def _by_leader(history: History, write: Write, log: Log, index: int, did: str) -> Iterator[Finding]:
-    state, term = write.state, log.term_at(index)
+    state, term, name = write.state, log.term_at(index), history.name(Field.COMMIT)
     if term is None:
-        yield Finding(Breach.COMMITTED_BY_FEW, f"{did} its log ends at index {log.last}", Taken(write))
+        yield Finding(
+            Breach.COMMITTED_BY_FEW,
+            f"{did} its log ends at index {log.last}",
+            should(name, f"at most {log.last}", index),
+            Taken(write, fault=Fault.VALUE),
+        )
     elif not history.quorum.is_majority(holders := history.holders(index, term, write.position)):
         text = f"{did} only {named(holders)} of {history.quorum.size} servers had that entry"
         elected = write.life.last_write(Field.ROLE, write.position)
@@ -95,11 +124,27 @@ def _by_leader(history: History, write: Write, log: Log, index: int, did: str) -
                 and (elected.state.match or {}).get(peer) == match
             ):
                 text += f". {history.name(Field.MATCH)}[{peer}] has been {match} since its election {elected.when}"
-                yield Finding(Breach.WRONG_MATCH, text, Omitted(elected, (Field.MATCH,), "^0$"))
-        yield Finding(Breach.COMMITTED_BY_FEW, text, Taken(write))
+                yield Finding(
+                    Breach.WRONG_MATCH,
+                    text,
+                    should(f"after an election, {history.name(Field.MATCH)}[{peer}]", 0, match),
+                    Omitted(elected, (Field.MATCH,), "^0$"),
+                )
+        yield Finding(
+            Breach.COMMITTED_BY_FEW,
+            text,
+            f"index {index} should be committed once {history.quorum.size // 2 + 1} servers have it, "
+            f"but {len(holders)} had it",
+            Taken(write, fault=Fault.VALUE, count=len(holders)),
+        )
     elif term != state.term:
         text = f"{did} that entry is of term {term}, and it leads term {state.term}"
-        yield Finding(Breach.OLD_TERM_COMMITTED, text, Taken(write))
+        yield Finding(
+            Breach.OLD_TERM_COMMITTED,
+            text,
+            f"index {index} should be committed only together with an entry of term {state.term}",
+            Taken(write, fault=Fault.DECISION),
+        )
 
 
 def acknowledgements(history: History) -> Iterator[tuple[TraceMark, PaperCall, int]]:
@@ -143,12 +188,24 @@ def _stalled(
             text = (
                 f"S{peer} acknowledged index {index} {reply.when}, but {got.who} did not raise {name} to it"
             )
-            return Finding(Breach.MATCH_NOT_RAISED, text, Omitted(reply, (Field.MATCH,)), delay)
+            return Finding(
+                Breach.MATCH_NOT_RAISED,
+                text,
+                should(name, index, (reply.life.state_at(END).match or {}).get(peer, 0)),
+                Omitted(reply, (Field.MATCH,)),
+                delay,
+            )
     text = (
         f"{got.who} knew {got.when} that {named({got.server, *replies})} of {history.quorum.size} servers have "
         f"index {index}, which is of its own term {got.state.term}, and did not commit it"
     )
-    return Finding(Breach.MAJORITY_IGNORED, text, Omitted(got, (Field.COMMIT,), within_ns=STALL_NS), delay)
+    return Finding(
+        Breach.MAJORITY_IGNORED,
+        text,
+        should(history.name(Field.COMMIT), index, f"still {got.state.commit}"),
+        Omitted(got, (Field.COMMIT,), within_ns=STALL_NS),
+        delay,
+    )
 
 
 def due_on_followers(history: History) -> Iterator[Finding]:
@@ -164,4 +221,10 @@ def due_on_followers(history: History) -> Iterator[Finding]:
                 f"{place.who} accepted {place.named} {place.when}, by which index {index} is committed, "
                 f"but did not raise {history.name(Field.COMMIT)} to it"
             )
-            yield Finding(Breach.COMMIT_IGNORED, text, Omitted(request, (Field.COMMIT,)), delay)
+            yield Finding(
+                Breach.COMMIT_IGNORED,
+                text,
+                should(history.name(Field.COMMIT), index, f"still {place.state.commit}"),
+                Omitted(request, (Field.COMMIT,)),
+                delay,
+            )

@@ -1,10 +1,12 @@
 """Terms and roles (Figure 2: the rules for all servers, and for candidates)."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 
+from raftkit.explain.by_kind import SAFETY
 from raftkit.explain.history import APPEND, SNAPSHOT, VOTE
-from raftkit.explain.watched.breaches import SAFETY, Breach
-from raftkit.explain.watched.finding import ONCE_NS, Finding, Omitted, Taken, named, never
+from raftkit.explain.watched.breaches import Breach
+from raftkit.explain.watched.finding import ONCE_NS, Fault, Finding, Omitted, Taken, named, never, should
 from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import Life, Place, TraceMark
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER, Field
@@ -20,7 +22,12 @@ def new_terms(history: History) -> Iterator[Finding]:
         if old is not None and new is not None and new < old:
             write = change.write_of(Field.TERM)
             text = f"{write.who} lowered {history.name(Field.TERM)} from {old} to {new} {write.when}"
-            yield Finding(Breach.TERM_LOWERED, text, Taken(write))
+            yield Finding(
+                Breach.TERM_LOWERED,
+                text,
+                should(history.name(Field.TERM), f"at least {old}", new),
+                Taken(write, fault=Fault.DECISION),
+            )
         elif old is not None and new is not None and new > old and change.after.role == FOLLOWER:
             write = change.write_of(Field.TERM)
             got = write.life.last_received(write)
@@ -31,7 +38,13 @@ def new_terms(history: History) -> Iterator[Finding]:
                         f"{write.who} got term {told} in a message, and set {history.name(Field.TERM)} to "
                         f"{new} {write.when}"
                     )
-                    yield Finding(Breach.TERM_IGNORED, text, Taken(write, is_exact=True), only=SAFETY)
+                    yield Finding(
+                        Breach.TERM_IGNORED,
+                        text,
+                        should(history.name(Field.TERM), told, new),
+                        Taken(write, fault=Fault.VALUE),
+                        only=SAFETY,
+                    )
 
 
 def _has_seen(place: Place, term: int) -> bool:
@@ -66,18 +79,41 @@ def _unelected(history: History, act: TraceMark, term: int) -> Iterator[Finding]
     took = next((each for each in changes if each.before.role != LEADER == each.after.role), None)
     if roles and roles[0] and LEADER not in roles:
         text = f"{act.who} acted as the leader of term {term} {act.when}, but it is a {roles[0]} in that term"
-        yield Finding(Breach.ACTED_AS_LEADER, text, Taken(act, "^term$" if act.call else ""))
+        yield Finding(
+            Breach.ACTED_AS_LEADER,
+            text,
+            f"only the leader of term {term} should do that; {act.who} is a {roles[0]} by then",
+            Taken(act, "^term$" if act.call else ""),
+        )
+    elif (
+        (began := life.last_write(Field.TERM, act.position, lambda each: each.new == term))
+        and took
+        and began.thread == took.writes[-1].thread
+        and began.at_ns == took.writes[-1].at_ns
+        and history.quorum.is_majority(history.voters(act.server, began.old or 0, began.position))
+    ):
+        text = f"{began.who} won term {began.old}, and changed its term to {term} as it became the leader {began.when}"
+        due = should(f"the term of {began.who} as the leader", began.old, term)
+        yield Finding(Breach.ELECTED_BY_FEW, text, due, Taken(began, fault=Fault.EXACT))
     elif took and took.after.term == term:
         write = took.write_of(Field.ROLE)
+        voters, miscounted = history.voters(act.server, term, write.position), _miscounted(write, term)
         text = (
-            f"{write.who} became the leader of term {term} {write.when}, but only "
-            f"{named(history.voters(act.server, term, write.position))} of {history.quorum.size} servers had "
-            f"voted for it in that term{_miscounted(write, term)}"
+            f"{write.who} became the leader of term {term} {write.when}, but only {named(voters)} of "
+            f"{history.quorum.size} servers had voted for it in that term{miscounted}"
         )
-        yield Finding(Breach.ELECTED_BY_FEW, text, Taken(write))
-    elif took and (began := life.last_write(Field.TERM, act.position, lambda each: each.new == term)):
+        due = f"{write.who} should lead with {history.quorum.size // 2 + 1} votes of term {term}, but has {len(voters)}"
+        due = f"that reply should not count as a vote of term {term}" if miscounted else due
+        step = Taken(write, fault=Fault.DECISION, count=None if miscounted else len(voters))
+        yield Finding(Breach.ELECTED_BY_FEW, text, due, step, about="grant" if miscounted else "")
+    elif took and began:
         text = f"{began.who} moved to term {term} {began.when}, and stayed the leader without an election"
-        yield Finding(Breach.STAYED_LEADER, text, Omitted(began, (Field.ROLE,), "follow|cand"))
+        yield Finding(
+            Breach.STAYED_LEADER,
+            text,
+            should(f"in term {term}, {began.who}", "a follower", "still the leader"),
+            Omitted(began, (Field.ROLE,), "follow|cand"),
+        )
 
 
 def _miscounted(place: Place, term: int) -> str:
@@ -105,23 +141,34 @@ def due_leaders(history: History) -> Iterator[Finding]:
                 f"{history.quorum.size} servers, and did not become the leader"
             )
             yield Finding(
-                Breach.WIN_IGNORED, text, Omitted(got, (Field.ROLE,), "lead", within_ns=delay), delay
+                Breach.WIN_IGNORED,
+                text,
+                should(f"with {len(voters)} votes, {got.who}", "the leader", "still a candidate"),
+                Omitted(got, (Field.ROLE,), "lead", within_ns=delay),
+                delay,
             )
 
 
 def terms_in_requests(history: History) -> Iterator[Finding]:
     """A server adopts the term of a leader and follows it, and tells a leader of an earlier term its own."""
     for reply in history.replies(VOTE, APPEND, SNAPSHOT):
-        place, told = reply.place, number(reply.fields, "term")
-        terms = {state.term for state in place.life.states_between(reply.request, place)}
-        if told and told > 0 and terms.isdisjoint({told, None}) and told != reply.call.term:
-            text = (
-                f"{place.who} answered {place.named} {place.when} with term {told}, but its term is "
-                f"{place.state.term}"
-            )
-            yield Finding(Breach.WRONG_REPLY_TERM, text, Taken(place, "^term$"), only=SAFETY)
+        if (wrong := wrong_reply_term(reply)) and (told := number(reply.fields, "term")):
+            # A term that is too low deposes no leader, so it can only delay.
+            is_high = told > (reply.place.state.term or 0)
+            yield replace(wrong, only=SAFETY) if is_high else replace(wrong, delay_ns=ONCE_NS)
         elif reply.call.kind is not VOTE:
             yield from _followed(reply)
+
+
+def wrong_reply_term(reply: Reply) -> Finding | None:
+    """Return the finding for a reply whose term is neither its server's nor that of the request."""
+    place, told = reply.place, number(reply.fields, "term")
+    terms = {state.term for state in place.life.states_between(reply.request, place)}
+    if told is None or told == reply.call.term or not terms.isdisjoint({told, None}):
+        return None
+    text = f"{place.who} answered {place.named} {place.when} with term {told}, but its term is {place.state.term}"
+    due = should("the term in the reply", place.state.term, told)
+    return Finding(Breach.WRONG_REPLY_TERM, text, due, Taken(place, "^term$"))
 
 
 def _followed(reply: Reply) -> Iterator[Finding]:
@@ -132,19 +179,32 @@ def _followed(reply: Reply) -> Iterator[Finding]:
     did = f"{place.who} answered {place.named} {place.when}"
     if state.term < call.term and never(place, lambda later: later.term != state.term):
         text, step = f"{did}, and stayed in term {state.term}", Omitted(request, (Field.TERM,))
+        adopt = should(f"the term of {place.who}", call.term, f"still {state.term}")
         if reply.is_yes and call.brought:
-            yield Finding(Breach.TERM_IGNORED, text, step, only=SAFETY)
-        yield Finding(Breach.TERM_IGNORED, text, step, ONCE_NS)
+            yield Finding(Breach.TERM_IGNORED, text, adopt, step, only=SAFETY)
+        yield Finding(Breach.TERM_IGNORED, text, adopt, step, ONCE_NS)
     elif told is not None and told <= call.term < before:
         text = f"{did} with term {told}, although its own term is {state.term}"
-        yield Finding(Breach.WRONG_REPLY_TERM, text, Taken(place, "^term$"), ONCE_NS)
+        yield Finding(
+            Breach.WRONG_REPLY_TERM,
+            text,
+            should("the term in the reply", state.term, told),
+            Taken(place, "^term$"),
+            ONCE_NS,
+        )
     elif (
         state.term == call.term
         and state.role == CANDIDATE
         and never(place, lambda later: later.role != CANDIDATE)
     ):
         step = Omitted(request, (Field.ROLE,), "follow")
-        yield Finding(Breach.STAYED_CANDIDATE, f"{did}, and stayed a candidate in that term", step, ONCE_NS)
+        yield Finding(
+            Breach.STAYED_CANDIDATE,
+            f"{did}, and stayed a candidate in that term",
+            should(f"after that request, {place.who}", "a follower", "still a candidate"),
+            step,
+            ONCE_NS,
+        )
 
 
 def terms_in_replies(history: History) -> Iterator[Finding]:
@@ -161,4 +221,10 @@ def terms_in_replies(history: History) -> Iterator[Finding]:
                 f"{got.who} got a reply with term {told} from S{call.target} {got.when}, "
                 f"and stayed the leader of term {call.term}"
             )
-            yield Finding(Breach.TERM_IGNORED, text, Omitted(got, (Field.TERM,)), ONCE_NS)
+            yield Finding(
+                Breach.TERM_IGNORED,
+                text,
+                should(history.name(Field.TERM), told, f"still {call.term}"),
+                Omitted(got, (Field.TERM,)),
+                ONCE_NS,
+            )

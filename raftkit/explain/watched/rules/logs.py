@@ -4,9 +4,10 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import dropwhile, pairwise
 
+from raftkit.explain.by_kind import Harm
 from raftkit.explain.history import APPEND
-from raftkit.explain.watched.breaches import SAVES, Breach, Harm
-from raftkit.explain.watched.finding import Finding, Omitted, Taken, never
+from raftkit.explain.watched.breaches import SAVES, Breach
+from raftkit.explain.watched.finding import Fault, Finding, Omitted, Taken, never, should
 from raftkit.explain.watched.history import MOST_ENTRIES, History
 from raftkit.explain.watched.life import TraceMark, Write, Writes
 from raftkit.explain.watched.log import Entries, Log
@@ -31,16 +32,36 @@ def snapshots(history: History) -> Iterator[Finding]:
         did = f"{write.who} moved the start of its log from index {old.base} to {new.base} {write.when}"
         term = history.committed_term(new.base, change.position)
         if new.base < old.base:
-            yield Finding(Breach.WRONG_COMPACTION, f"{did}, backwards", Taken(write, is_exact=True))
+            yield Finding(
+                Breach.WRONG_COMPACTION,
+                f"{did}, backwards",
+                should("the start of the log", f"at index {old.base} or later", f"at index {new.base}"),
+                Taken(write, fault=Fault.EXACT),
+            )
         elif new.base not in history.snapshots:
-            yield Finding(Breach.WRONG_COMPACTION, f"{did}, but no snapshot ends there", Taken(write))
+            yield Finding(
+                Breach.WRONG_COMPACTION,
+                f"{did}, but no snapshot ends there",
+                should("the start of the log", "the index of a snapshot", new.base),
+                Taken(write, fault=Fault.VALUE),
+            )
         elif new.last > max(old.last, new.base):
             text = f"{did}, and its entries moved, too: its last index grew from {old.last} to {new.last}"
-            yield Finding(Breach.WRONG_COMPACTION, text, _step(change, Field.LOG))
+            yield Finding(
+                Breach.WRONG_COMPACTION,
+                text,
+                should("the last index", max(old.last, new.base), new.last),
+                _step(change, Field.LOG),
+            )
         elif term is not None and new.base_term not in (None, term):
             text = f"{did}, and has {new.base_term} as the term of that entry. Its term is {term}"
             source = Field.BASE_TERM if Field.BASE_TERM in history.layout.paths else Field.LOG
-            yield Finding(Breach.WRONG_SNAPSHOT_TERM, text, _step(change, source, "term$"))
+            yield Finding(
+                Breach.WRONG_SNAPSHOT_TERM,
+                text,
+                should(f"the term of index {new.base}", term, new.base_term),
+                _step(change, source, "term$"),
+            )
 
 
 def due_compactions(history: History) -> Iterator[Finding]:
@@ -48,7 +69,13 @@ def due_compactions(history: History) -> Iterator[Finding]:
     for got in history.received:
         if type(got.event) is SnapshotTaken and _never_compacted(got, got.event.index):
             text = f"{got.who} got a snapshot up to index {got.event.index} {got.when}, and did not shorten its log"
-            yield Finding(Breach.WRONG_COMPACTION, text, Omitted(got, OF_THE_LOG), only=Harm.COMPACTION)
+            yield Finding(
+                Breach.WRONG_COMPACTION,
+                text,
+                f"the log should now begin after index {got.event.index}",
+                Omitted(got, OF_THE_LOG),
+                only=Harm.COMPACTION,
+            )
     for change, old, new in _changes(history):
         write = change.write_of(Field.BASE, Field.LOG)
         soon = write.life.emitted_between(write.at_ns - LATE_INDEX_NS, write.at_ns + LATE_INDEX_NS)
@@ -57,7 +84,13 @@ def due_compactions(history: History) -> Iterator[Finding]:
             text = f"{write.who} shortened its log up to index {new.base} {write.when}, and saved no snapshot with it"
             save = next((each for each in saves if each.position > write.position), None)
             step = _called_from(history, save, write) if save else Omitted(write, SAVES, function=SAVES)
-            yield Finding(Breach.SNAPSHOT_NOT_SAVED, text, step, only=Harm.COMPACTION)
+            yield Finding(
+                Breach.SNAPSHOT_NOT_SAVED,
+                text,
+                f"the save that shortens the log should include the snapshot up to index {new.base}",
+                step,
+                only=Harm.COMPACTION,
+            )
 
 
 def _called_from(history: History, save: TraceMark, write: Write) -> Taken:
@@ -65,7 +98,7 @@ def _called_from(history: History, save: TraceMark, write: Write) -> Taken:
     sites = history.recording.sites
     writers = {sites[number].function for number in write.stack}
     stack = tuple(dropwhile(lambda number: sites[number].function not in writers, save.stack))
-    return Taken(replace(save, stack=stack or save.stack), is_exact=True)
+    return Taken(replace(save, stack=stack or save.stack), fault=Fault.EXACT)
 
 
 def _never_compacted(got: TraceMark, index: int) -> int:
@@ -92,32 +125,52 @@ def entries(history: History) -> Iterator[Finding]:
             and new.base == old.base < got.event.index
             and new.last < old.last
         ):
-            text = (
-                f"{write.who} cut its log for a snapshot up to index {got.event.index} {write.when}, but the "
-                f"log still begins after index {old.base}"
-            )
-            yield Finding(Breach.WRONG_COMPACTION, text, Omitted(write, (Field.BASE,)))
+            name = history.name(Field.BASE)
+            text = f"{write.who} cut its log for a snapshot up to index {got.event.index} {write.when}"
+            due = should(name, got.event.index, f"still {old.base}")
+            step = Omitted(write, (Field.BASE,))
+            yield Finding(Breach.WRONG_COMPACTION, f"{text}, and did not change {name}", due, step)
         elif needed := _needed(history, change, old, new, leads):
             cut = _shortest(change)
             text = f"{cut.who} deleted index {needed[0]} from its log {cut.when}{_occasion(cut)}. {needed[1]}"
-            yield Finding(Breach.ENTRY_DELETED, text, Taken(cut, is_exact=new.base != old.base))
+            yield Finding(
+                Breach.ENTRY_DELETED,
+                text,
+                f"the log should still have index {needed[0]}, but it {new.at(needed[0])}",
+                Taken(cut, fault=Fault.STEP if new.base == old.base else Fault.EXACT),
+            )
         for (index, term), (_, lower) in pairwise(new.runs):
             if lower < term and old.term_at(index + 1) == lower and old.term_at(index) != term:
                 text = (
                     f"{write.who} replaced index {index} by an entry of term {term} {write.when}{_occasion(write)}, "
                     f"and kept its old entry of term {lower} behind it"
                 )
-                yield Finding(Breach.ENTRIES_NOT_STORED, text, Taken(write))
+                yield Finding(
+                    Breach.ENTRIES_NOT_STORED,
+                    text,
+                    f"the log should end at index {index}, or go on with the leader's entries",
+                    Taken(write),
+                )
         for index, term in new.lacking_in(old):
             did = f"{write.who} put an entry of term {term} at index {index} {write.when}"
             if leads and term != change.after.term:
                 text = f"{did}, but it leads term {change.after.term}"
-                yield Finding(Breach.WRONG_ENTRY, text, Taken(write, "term$"))
+                yield Finding(
+                    Breach.WRONG_ENTRY,
+                    text,
+                    should("the term of that entry", change.after.term, term),
+                    Taken(write, "term$"),
+                )
                 break
             may_lead = history.leads(write) or history.has_won(write, change.after)
             if not may_lead and history.holders(index, term, change.position) <= {write.server}:
                 text = f"{did}{_occasion(write)}. It does not lead, and no other server has had such an entry"
-                yield Finding(Breach.WRONG_ENTRY, text, Taken(write))
+                yield Finding(
+                    Breach.WRONG_ENTRY,
+                    text,
+                    "a follower should have only its leader's entries, each at the leader's index",
+                    Taken(write),
+                )
                 break
 
 

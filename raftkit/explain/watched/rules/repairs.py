@@ -5,9 +5,9 @@ from collections.abc import Iterator
 
 from raftkit.explain.history import APPEND, SNAPSHOT, PaperCall
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken, never
+from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken, never, should
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Life, TraceMark
+from raftkit.explain.watched.life import END, Life, TraceMark
 from raftkit.explain.watched.rules.commits import acknowledgements
 from raftkit.explain.watched.rules.requests import PREV_INDEX
 from raftkit.explain.watched.variables import Field
@@ -72,12 +72,21 @@ def _streak(history: History, streak: list[tuple[TraceMark, PaperCall]]) -> Find
         if hints and all(hint <= lowest + 1 if is_compacted else hint > lowest for hint in hints.values()):
             key, hint = next(iter(hints.items()))
             text += f". Its refusal asks for index {hint}, which does not help"
-            return Finding(Breach.USELESS_HINT, text, Taken(reply, f"^{normalize_name(key)}$"), delay)
+            return Finding(
+                Breach.USELESS_HINT,
+                text,
+                should(key, f"above {log.base}" if is_compacted else f"at most {lowest}", hint),
+                Taken(reply, f"^{normalize_name(key)}$"),
+                delay,
+            )
+    due = f"after such a refusal, the next request should follow an index below {lowest}"
+    if reply and (log := reply.state.log) and lowest < log.base:
+        due = f"a request should follow index {log.base} or a later one, or be accepted from there on"
     requests = (each for each in got.life.emitted if each.position > got.position and each.sent)
     again = next((each for each in requests if each.sent and each.sent.target == peer), None)
     if again and again.sent and again.sent.index >= lowest >= (again.state.next or {}).get(peer, lowest + 1):
-        return Finding(Breach.REFUSALS_REPEAT, text, Taken(again, PREV_INDEX), delay)
-    return Finding(Breach.REFUSALS_REPEAT, text, Omitted(got, (Field.NEXT,)), delay)
+        return Finding(Breach.REFUSALS_REPEAT, text, due, Taken(again, PREV_INDEX), delay)
+    return Finding(Breach.REFUSALS_REPEAT, text, due, Omitted(got, (Field.NEXT,)), delay)
 
 
 def successes(history: History) -> Iterator[Finding]:
@@ -93,7 +102,13 @@ def successes(history: History) -> Iterator[Finding]:
             text = (
                 f"S{peer} acknowledged index {index} {got.when}, but {got.who} did not move {name} beyond it"
             )
-            yield Finding(Breach.NEXT_NOT_RAISED, text, Omitted(got, (Field.NEXT,)), delay)
+            yield Finding(
+                Breach.NEXT_NOT_RAISED,
+                text,
+                should(name, f"at least {index + 1}", (got.life.state_at(END).next or {}).get(peer)),
+                Omitted(got, (Field.NEXT,)),
+                delay,
+            )
 
 
 def _never_passed(got: TraceMark, peer: int, index: int) -> int:

@@ -1,21 +1,32 @@
 """A request says what its sender's state says (Figures 2 and 13, the arguments of the three RPCs)."""
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
+from raftkit.explain.by_kind import SAFETY
 from raftkit.explain.history import APPEND, SNAPSHOT, VOTE, PaperCall
-from raftkit.explain.watched.breaches import SAFETY, Breach
-from raftkit.explain.watched.finding import Finding, Taken
+from raftkit.explain.watched.breaches import Breach
+from raftkit.explain.watched.finding import Finding, Taken, should
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Life, TraceMark
-from raftkit.explain.watched.log import Log
+from raftkit.explain.watched.log import Entries, Log
+from raftkit.explain.watched.rules.tester import indexes_in_snapshots
+from raftkit.explain.watched.rules.timers import RACE_NS
 from raftkit.explain.watched.variables import Field, State
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace.messages import number
 
 PREV_INDEX, PREV_TERM, ENTRIES, COMMIT = "^prev?.*index$", "^prev?.*term$", "entries$|^logs?$", "commit"
 TERM = "^term$"
-_Wrong = tuple[str, str] | None
-"""The names that the wrong field may have, and what is wrong."""
+"""The names that these fields of a request may have."""
+
+
+class _Wrong(NamedTuple):
+    """The names that the wrong field may have, what contradicts it, and what it should be."""
+
+    names: str
+    text: str
+    due: str
 
 
 def contradictions(history: History) -> Iterator[Finding]:
@@ -23,14 +34,25 @@ def contradictions(history: History) -> Iterator[Finding]:
     for place in history.emitted:
         if (call := place.sent) and place.life.born and (wrong := _contradiction(history, place, call)):
             did = f"{place.who} sent {call.kind.value} of term {call.term} to S{call.target} {place.when}"
-            harm = SAFETY if wrong[0] == TERM else None
-            yield Finding(Breach.WRONG_REQUEST, f"{did}, but {wrong[1]}", Taken(place, wrong[0]), only=harm)
+            harm = SAFETY if wrong.names == TERM else None
+            yield Finding(
+                Breach.WRONG_REQUEST,
+                f"{did}, but {wrong.text}",
+                wrong.due,
+                Taken(place, wrong.names),
+                only=harm,
+            )
 
 
-def _contradiction(history: History, place: TraceMark, call: PaperCall) -> _Wrong:
+def _contradiction(history: History, place: TraceMark, call: PaperCall) -> _Wrong | None:
     states = place.life.states_in(call.term, place.position)
     if (state := next(states, None)) is None:
-        return None if place.state.term is None else (TERM, f"its own term is {place.state.term}")
+        own = place.state.term
+        return (
+            None
+            if own is None
+            else _Wrong(TERM, f"its own term is {own}", should("its term", own, call.term))
+        )
     if state.log is None:
         return None
     if call.kind is VOTE:
@@ -45,60 +67,83 @@ def _contradiction(history: History, place: TraceMark, call: PaperCall) -> _Wron
     )
 
 
-def _of_vote(call: PaperCall, log: Log) -> _Wrong:
+def _term_named(names: str, call: PaperCall, log: Log, index: int) -> _Wrong:
+    text = f"it names term {call.index_term} for index {index}, and its log {log.at(index)}"
+    return _Wrong(
+        names, text, should(f"the term for index {index}", log.term_at(index) or 0, call.index_term)
+    )
+
+
+def _of_vote(call: PaperCall, log: Log) -> _Wrong | None:
     if call.index != log.last:
-        return (
-            "^last.*index$",
-            f"it names {call.index} as its last index, and its log ends at index {log.last}",
-        )
+        text = f"it names {call.index} as its last index, and its log ends at index {log.last}"
+        return _Wrong("^last.*index$", text, should("last_log_index", log.last, call.index))
     if log.term_at(log.last) not in (None, call.index_term) or log.last <= 0 < call.index_term:
-        return (
-            "^last.*term$",
-            f"it names term {call.index_term} for index {log.last}, and its log {log.at(log.last)}",
-        )
+        return _term_named("^last.*term$", call, log, log.last)
     return None
 
 
-def _of_entries(history: History, call: PaperCall, state: State, log: Log) -> _Wrong:
+def _of_entries(history: History, call: PaperCall, state: State, log: Log) -> _Wrong | None:
+    ends = f"its log ends at index {log.last}"
     if call.index > log.last:
-        return PREV_INDEX, f"the request follows index {call.index}, and its log ends at index {log.last}"
+        due = should("prev_log_index", f"at most {log.last}", call.index)
+        return _Wrong(PREV_INDEX, f"the request follows index {call.index}, and {ends}", due)
     is_refused_at_start = call.index <= 0 < call.index_term and call.verdict(call.reply) is False
     if log.term_at(call.index) not in (None, call.index_term) or is_refused_at_start:
-        return (
-            PREV_TERM,
-            f"it names term {call.index_term} for index {call.index}, and its log {log.at(call.index)}",
-        )
+        return _term_named(PREV_TERM, call, log, call.index)
+    due = f"the entries should be those of the log from index {call.index + 1} on, after prev_log_index"
     if call.reach > log.last:
-        return ENTRIES, f"its entries reach index {call.reach}, and its log ends at index {log.last}"
+        return _Wrong(ENTRIES, f"its entries reach index {call.reach}, and {ends}", due)
     for index, (term, command) in call.brought.items():
         if not log.has(index, term):
-            return ENTRIES, f"it has an entry of term {term} for index {index}, and its log {log.at(index)}"
+            return _Wrong(
+                ENTRIES, f"it has an entry of term {term} for index {index}, and its log {log.at(index)}", due
+            )
         if history.is_misplaced(command, index, term):
-            return ENTRIES, f"its entry for index {index} has the command of another index"
+            return _Wrong(ENTRIES, f"its entry for index {index} has the command of another index", due)
     told = number(call.request.args, "commit")
     if told is not None and state.commit is not None and told > state.commit:
-        return (
-            COMMIT,
-            f"it names index {told} as committed, and its {history.name(Field.COMMIT)} is {state.commit}",
-        )
+        text = f"it names index {told} as committed, and its {history.name(Field.COMMIT)} is {state.commit}"
+        return _Wrong(COMMIT, text, should("leader_commit", state.commit, told))
     return None
 
 
-def _of_snapshot(history: History, call: PaperCall, log: Log) -> _Wrong:
-    if call.index not in history.snapshots and history.layout.counts_commands:
-        return (
-            "(includ|snap).*index$",
-            f"it names index {call.index}, and no service has made a snapshot there",
+def _of_snapshot(history: History, call: PaperCall, log: Log) -> _Wrong | None:
+    is_unknown = call.index not in history.snapshots and history.layout.counts_commands
+    if is_unknown or call.index > log.base:
+        why = (
+            "no service has made a snapshot there" if is_unknown else f"its snapshot ends at index {log.base}"
         )
-    if call.index > log.base:
-        return (
-            "(includ|snap).*index$",
-            f"it names index {call.index}, and its snapshot ends at index {log.base}",
-        )
+        due = should("last_included_index", log.base, call.index)
+        return _Wrong("(includ|snap).*index$", f"it names index {call.index}, and {why}", due)
     if log.term_at(call.index) not in (None, call.index_term):
-        wrong = f"it names term {call.index_term} for index {call.index}, and its log {log.at(call.index)}"
-        return "(includ|snap).*term$", wrong
+        return _term_named("(includ|snap).*term$", call, log, call.index)
     return None
+
+
+def after_unread_cut(history: History) -> Iterator[Finding]:
+    """A leader that has discarded entries for a snapshot sends none of them."""
+    cut, index = history.unread_cut or (None, 0)
+    if next(indexes_in_snapshots(history), None):  # which shows the same mistake in fewer words
+        return
+    for place in cut.life.emitted_between(cut.at_ns + RACE_NS, cut.life.end_ns) if cut else ():
+        if (
+            cut
+            and (call := place.sent)
+            and call.is_append
+            and call.index < min(index, _count(cut.old) - _count(cut.new))
+        ):
+            text = (
+                f"{cut.who} cut its log for a snapshot up to index {index} {cut.when}. Then it sent S{call.target} a "
+                f"request that follows index {call.index}, which lies in that snapshot"
+            )
+            due = should("prev_log_index", f"at least {index}", call.index)
+            yield Finding(Breach.WRONG_REQUEST, text, due, Taken(place, PREV_INDEX))
+            return
+
+
+def _count(entries: object) -> int:
+    return len(entries) if isinstance(entries, Entries) else 0
 
 
 def withheld(history: History) -> Iterator[Finding]:
@@ -120,10 +165,12 @@ def withheld(history: History) -> Iterator[Finding]:
         if requests and (delay := requests[-1][0].at_ns - requests[0][0].at_ns) > LATE_INDEX_NS:
             place, sent, due = requests[1]  # the first may have been built before it was due
             lacks = f"nothing after index {sent}, although its log reaches index {due}"
+            due_text = f"the request should bring the entries from index {sent + 1} on, but has none of them"
             if what == COMMIT:
+                due_text = should("leader_commit", due, sent)
                 lacks = f"{sent} as the commit index, although it has committed index {due}"
             text = (
                 f"{place.who}, the leader of term {term}, sent S{peer} {lacks}, {place.when} and ever since"
             )
             names = what if place.sent and place.sent.kind is APPEND else ""
-            yield Finding(Breach.NOT_SENT, text, Taken(place, names), delay)
+            yield Finding(Breach.NOT_SENT, text, due_text, Taken(place, names), delay)

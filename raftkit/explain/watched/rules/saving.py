@@ -4,9 +4,10 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
+from raftkit.explain.by_kind import Harm
 from raftkit.explain.history import VOTE, PaperCall
-from raftkit.explain.watched.breaches import SAVES, Breach, Harm
-from raftkit.explain.watched.finding import Finding, Omitted, Taken
+from raftkit.explain.watched.breaches import SAVES, Breach
+from raftkit.explain.watched.finding import Fault, Finding, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Life, TraceMark, Write
 from raftkit.explain.watched.variables import NOBODY, Field, State
@@ -36,7 +37,13 @@ def promised_unsaved(history: History) -> Iterator[Finding]:
                 and not _saving(history, save, variable)
             ):
                 text = f"{save.who} saved {save.when}, and the code that saves does not read {history.name(variable)}"
-                yield Finding(Breach.NOT_RESTORED, text, Taken(save, is_exact=True), only=harm)
+                yield Finding(
+                    Breach.NOT_RESTORED,
+                    text,
+                    f"the saved state should include {history.name(variable)}",
+                    Taken(save, fault=Fault.EXACT),
+                    only=harm,
+                )
 
 
 def _unsaved(place: TraceMark, saved: State) -> Iterator[Finding]:
@@ -49,6 +56,7 @@ def _unsaved(place: TraceMark, saved: State) -> Iterator[Finding]:
             yield Finding(
                 Breach.NOT_SAVED,
                 text,
+                f"{what} should be saved before that message leaves, but is not",
                 Omitted(write, SAVES, function=SAVES, shown_by=_is_save, otherwise=write),
                 only=_HARMS[variable],
             )
@@ -85,7 +93,13 @@ def lost_at_restart(history: History) -> Iterator[Finding]:
         if lost := _not_restored(history, saved, life.first):
             text = f"{born.who} restarted {born.when} with {lost[1]} when it saved last"
             harm = Breach.NOT_RESTORED.harm | _HARMS.get(lost[0], Harm.SAVED_ENTRIES)
-            yield Finding(Breach.NOT_RESTORED, text, _restoring(history, save, born, lost[0]), only=harm)
+            yield Finding(
+                Breach.NOT_RESTORED,
+                text,
+                f"after the restart, {history.name(lost[0])} should be as it was at the last save",
+                _restoring(history, save, born, lost[0]),
+                only=harm,
+            )
         for place in before.emitted[before.emitted.index(save) if save else 0 :]:
             for each in _unsaved(place, saved):
                 yield replace(each, text=f"{each.text}. It restarted {born.when} without it", only=None)
@@ -127,17 +141,15 @@ def _restoring(history: History, save: TraceMark | None, born: TraceMark, variab
     """The save, if it never reads a variable; or else the line that restores it wrongly, or where it is left out."""
     saving = _saving(history, save, variable) if save else []
     if save and not saving:
-        return Taken(save, is_exact=True)
+        return Taken(save, fault=Fault.EXACT)
     fresh = {write.stack for write in _constructed(history.lives[0])}
     restoring = [write for write in _constructed(born.life) if write.stack not in fresh]
     write = born.life.last_write(variable, born.position)
     if write and any(each.variable is variable and each.stack != write.stack for each in restoring):
-        return Taken(write, is_exact=True)  # it has overwritten what was restored
+        return Taken(write, fault=Fault.EXACT)  # it has overwritten what was restored
     if write and restoring and write.position >= restoring[0].position:
-        return Taken(
-            write, f"^{re.escape(normalize_name(history.name(variable)))}$", also=(tuple(saving[:2]),)
-        )
-    return Taken(restoring[-1]) if restoring else Omitted(born, "^decode|^loads$")
+        return Taken(write, f"^{re.escape(normalize_name(history.name(variable)))}$", also=tuple(saving[:2]))
+    return Taken(restoring[-1], fault=Fault.EXACT) if restoring else Omitted(born, "^decode|^loads$")
 
 
 def lost_snapshots(history: History) -> Iterator[Finding]:
@@ -162,7 +174,10 @@ def lost_snapshots(history: History) -> Iterator[Finding]:
                 f"but its saved snapshot {f'ends at index {loaded}' if loaded else 'is missing'}"
             )
             yield Finding(
-                Breach.SNAPSHOT_NOT_SAVED, text, Taken(with_snapshot[-1] if with_snapshot else saves[0])
+                Breach.SNAPSHOT_NOT_SAVED,
+                text,
+                f"the saved snapshot should end at index {log.base}, as the saved log begins there",
+                Taken(with_snapshot[-1] if with_snapshot else saves[0]),
             )
 
 

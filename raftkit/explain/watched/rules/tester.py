@@ -3,19 +3,19 @@
 from collections.abc import Iterator
 
 from raftkit.explain.watched.breaches import DELAY, Breach
-from raftkit.explain.watched.finding import ONCE_NS, Finding, Omitted, Taken, never
+from raftkit.explain.watched.finding import ONCE_NS, Fault, Finding, Omitted, Taken, never, should
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import TraceMark
 from raftkit.explain.watched.variables import LEADER, Field
 from raftkit.model import LATE_INDEX_NS
-from raftkit.trace import Started, StateRead
+from raftkit.trace import SnapshotTaken, Started, StateRead
 
 STEADY_NS = LATE_INDEX_NS // 4
 """An answer may be this much older than the moment at which it is given."""
 
 
 def answers(history: History) -> Iterator[Finding]:
-    """Yield the answers that contradict a term and a role which have not just changed."""
+    """Yield the answers that contradict every term and role that the server has had lately."""
     accepted_ns = max(
         (each.at_ns for each in history.events if type(each) is Started and each.accepted), default=-1
     )
@@ -23,24 +23,32 @@ def answers(history: History) -> Iterator[Finding]:
         event, state = place.event, place.state
         if not isinstance(event, StateRead | Started) or state.term is None:
             continue
-        writes = (place.life.last_write(variable, place.position) for variable in (Field.TERM, Field.ROLE))
-        if any(write and write.at_ns > place.at_ns - STEADY_NS for write in writes):
-            continue
+        states = [state]
+        for change in reversed(place.life.changes_between(0, place.position)):
+            if change.writes[-1].at_ns <= place.at_ns - STEADY_NS:
+                break
+            states.append(change.before)
+        is_read = isinstance(event, StateRead)
         method, leads = (
             ("get_state()", event.leader) if isinstance(event, StateRead) else ("start()", event.accepted)
         )
-        said, step = f"{place.who} said in {method} {place.when} that", Taken(place)
-        if state.role == LEADER and not leads:
-            if isinstance(event, StateRead) or event.at_ns > accepted_ns:  # a leader may refuse for a while
+        said, roles = f"{place.who} said in {method} {place.when} that", {each.role for each in states}
+        term, role = Taken(place, 0 if is_read else 1), Taken(place, 1 if is_read else 2, Fault.VALUE)
+        if roles == {LEADER} and not leads:
+            if is_read or event.at_ns > accepted_ns:  # a leader may refuse for a while
                 text = f"{said} it does not lead, but it is the leader of term {state.term}"
-                yield Finding(Breach.WRONG_ANSWER, text, step, ONCE_NS, DELAY)
-        elif (leads or isinstance(event, StateRead)) and event.term != state.term:
+                yield Finding(
+                    Breach.WRONG_ANSWER, text, f"{method} should say that it leads", role, ONCE_NS, DELAY
+                )
+        elif (leads or is_read) and event.term not in {each.term for each in states}:
+            due = should(f"the term that {method} returns", state.term, event.term)
             yield Finding(
-                Breach.WRONG_ANSWER, f"{said} its term is {event.term}, but it is {state.term}", step
+                Breach.WRONG_ANSWER, f"{said} its term is {event.term}, but it is {state.term}", due, term
             )
-        elif leads and state.role not in (None, LEADER):
-            yield Finding(Breach.WRONG_ANSWER, f"{said} it leads, but it is a {state.role}", step)
-        elif isinstance(event, Started) and leads and history.layout.counts_commands:
+        elif leads and roles.isdisjoint({None, LEADER}):
+            due = f"{method} should say that it does not lead"
+            yield Finding(Breach.WRONG_ANSWER, f"{said} it leads, but it is a {state.role}", due, role)
+        elif isinstance(event, Started) and leads and history.layout.counts_commands and len(roles) == 1:
             yield from _misplaced(place, event.index, f"{said} the command has index {event.index}")
 
 
@@ -48,7 +56,32 @@ def _misplaced(place: TraceMark, index: int, said: str) -> Iterator[Finding]:
     write = place.life.last_write(Field.LOG, place.position)
     if write and write.thread == place.thread and (log := write.state.log):
         if log.last != index:
-            yield Finding(Breach.WRONG_ANSWER, f"{said}, but it has put it at index {log.last}", Taken(place))
+            due = should("the index that start() returns", log.last, index)
+            yield Finding(
+                Breach.WRONG_ANSWER, f"{said}, but it has put it at index {log.last}", due, Taken(place, 0)
+            )
     elif delay := never(place, lambda state: state.log is None or state.log.last >= index):
-        text = f"{said}, but its log never reaches that index"
-        yield Finding(Breach.WRONG_ANSWER, text, Omitted(place, (Field.LOG,)), delay, DELAY)
+        text, due = (
+            f"{said}, but its log never reaches that index",
+            f"the log should have the command at index {index}",
+        )
+        yield Finding(Breach.WRONG_ANSWER, text, due, Omitted(place, (Field.LOG,)), delay, DELAY)
+
+
+def indexes_in_snapshots(history: History) -> Iterator[Finding]:
+    """A new command lies behind the server's snapshot. This needs no reading of the server's fields."""
+    for life in history.lives:
+        taken = [each for each in life.received if type(each.event) is SnapshotTaken]
+        for place in life.emitted:
+            if type(event := place.event) is not Started or not event.accepted:
+                continue
+            earlier = (each.event for each in reversed(taken) if each.at_ns < place.at_ns)
+            snapshot = next(earlier, None)
+            if type(snapshot) is SnapshotTaken and event.index <= snapshot.index:
+                text = (
+                    f"After its snapshot at index {snapshot.index}, {place.who} returned index "
+                    f"{event.index} from start() {place.when}"
+                )
+                due = should("the index of a new command", f"above {snapshot.index}", event.index)
+                yield Finding(Breach.WRONG_ANSWER, text, due, Taken(place, 0))
+                break

@@ -5,10 +5,9 @@ from dataclasses import replace
 from typing import TypeVar
 
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Finding, Taken
+from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Fault, Finding, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Place
-from raftkit.explain.watched.lines.program import mentions
 from raftkit.explain.watched.records import NO_SITE, Caught, HeldLock
 from raftkit.explain.watched.replay import living
 from raftkit.model import seconds
@@ -46,19 +45,31 @@ def held_locks(history: History) -> Iterator[Finding]:
             lock.waiters, f"; {lock.waiters} threads wait for it"
         )
         if lock.left != NO_SITE or not lock.now:
-            text = f"{took}, and {history.recording.sites[lock.taken[0]].function} ended without releasing it{waiting}"
-            yield Finding(
-                Breach.LOCK_NOT_RELEASED,
-                text,
-                Taken(place, also=((lock.left,),) * (lock.left != NO_SITE)),
-                delay,
-            )
+            function = history.recording.sites[lock.taken[0]].function
+            left = place if lock.left == NO_SITE else replace(place, stack=(lock.left, *lock.taken[1:]))
+            step = Taken(left, fault=Fault.EXACT, also=lock.taken[:1])
+            text = f"{took}, and {function} ended without releasing it{waiting}"
+            due = f"{lock.name} should be free when {function} ends, but is still held"
+            yield Finding(Breach.LOCK_NOT_RELEASED, text, due, step, delay)
+            continue
+        # The call in the function that has the lock is the wrong step: what it calls may be right to wait.
+        holder = history.recording.sites[lock.taken[0]].function
+        functions = [history.recording.sites[number].function for number in lock.now]
+        inside = lock.now[: functions.index(holder)] if holder in functions else lock.now
+        stack = lock.now[len(inside) :] or lock.now
+        step = Taken(replace(place, stack=stack), fault=Fault.EXACT, also=(*lock.taken[:1], *inside[:1]))
+        waits = history.recording.sites[lock.now[0]]
+        if set(waits.reads) & set(history.recording.sites[lock.taken[0]].reads) and history.program.is_about(
+            waits, "lock$"
+        ):
+            text = f"{took} in {holder}, and waits in {waits.function} to take it again{waiting}"
         else:
-            text = f"{took}, and has held it for {seconds(held_ns)} while it waits{waiting}"
-            step = Taken(place, also=(lock.now,))
-            if mentions("^wait", history.recording.sites[lock.taken[0]].calls):  # which only takes it again
-                step = Taken(replace(place, stack=lock.now), also=(lock.taken,), is_exact=True)
-            yield Finding(Breach.LOCK_HELD, text, step, delay)
+            text = (
+                f"{took}, and has held it for {seconds(held_ns)} while it waits in {waits.function}{waiting}"
+            )
+        yield Finding(
+            Breach.LOCK_HELD, text, f"{lock.name} should be free at this line, but is held", step, delay
+        )
 
 
 def swallowed_errors(history: History) -> Iterator[Finding]:
@@ -73,4 +84,10 @@ def swallowed_errors(history: History) -> Iterator[Finding]:
                 f"{place.who} caught {error.type} {place.when}, raised by one line {len(same)} times in this "
                 f"run: {error.text}"
             )
-            yield Finding(Breach.SWALLOWED_ERROR, text, Taken(replace(place, stack=error.stack)), ONCE_NS)
+            yield Finding(
+                Breach.SWALLOWED_ERROR,
+                text,
+                "",
+                Taken(replace(place, stack=error.stack), fault=Fault.CRASH),
+                ONCE_NS,
+            )

@@ -5,7 +5,7 @@ from itertools import pairwise
 
 from raftkit.explain.history import APPEND, VOTE
 from raftkit.explain.watched.breaches import TIMER, Breach
-from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted
+from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, should
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life, Place, TraceMark, Write
 from raftkit.explain.watched.variables import CANDIDATE, LEADER, Field
@@ -90,7 +90,13 @@ def _silence(place: Place, peer: int, until_ns: int) -> Finding:
         within_ns=delay - RACE_NS,
         may_sleep=True,
     )
-    return Finding(Breach.SILENCE, text, step, delay)
+    return Finding(
+        Breach.SILENCE,
+        text,
+        f"a {state.role} should send S{peer} a request {'at once' if kind is VOTE else 'several times a second'}",
+        step,
+        delay,
+    )
 
 
 def _is_from_leader(reply: TraceMark, term: int | None) -> bool:
@@ -113,11 +119,19 @@ def early_elections(history: History) -> Iterator[Finding]:
             others = (each for each in life.received_between(since_ns, stood.at_ns) if each.call is None)
             is_handed_over = any(type(each.event) is RpcDelivered for each in others)
             if request and request.at_ns > since_ns and not is_handed_over:
-                text = (
-                    f"{stood.who} began an election {stood.when}, only {(stood.at_ns - request.at_ns) // MS} ms "
-                    "after a request of its leader"
+                waited = (stood.at_ns - request.at_ns) // MS
+                text = f"{stood.who} began an election {stood.when}, only {waited} ms after a request of its leader"
+                yield Finding(
+                    Breach.EARLY_ELECTION,
+                    text,
+                    should(
+                        "the time from that request to an election",
+                        f"at least {SHORTEST_TIMEOUT_NS // MS} ms",
+                        f"{waited} ms",
+                    ),
+                    Omitted(request, TIMER, otherwise=stood),
+                    STALL_NS,
                 )
-                yield Finding(Breach.EARLY_ELECTION, text, Omitted(request, TIMER, otherwise=stood), STALL_NS)
 
 
 def due_elections(history: History) -> Iterator[Finding]:
@@ -136,7 +150,13 @@ def due_elections(history: History) -> Iterator[Finding]:
                 f"and began no election for {seconds(delay)}"
             )
             step = Omitted(last, (Field.TERM,), r"\+", within_ns=LONGEST_TIMEOUT_NS)
-            yield Finding(Breach.NO_ELECTION, text, step, delay)
+            yield Finding(
+                Breach.NO_ELECTION,
+                text,
+                f"an election should begin within about a second; none began in {seconds(delay)}",
+                step,
+                delay,
+            )
 
 
 def _postpones(place: TraceMark, term: int | None) -> bool:

@@ -4,9 +4,10 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
+from raftkit.explain.by_kind import Harm
 from raftkit.explain.history import VOTE
-from raftkit.explain.watched.breaches import Breach, Harm
-from raftkit.explain.watched.finding import ONCE_NS, Finding, Omitted, Taken
+from raftkit.explain.watched.breaches import Breach
+from raftkit.explain.watched.finding import ONCE_NS, Fault, Finding, Omitted, Taken, should
 from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import END, TraceMark, Write
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER, NOBODY, Field
@@ -16,6 +17,9 @@ from raftkit.trace import RpcDelivered
 LEASE_NS = 2 * SECOND
 """For so long after a leader's request, or after a restart, a server may ignore candidates (thesis §4.2.3)."""
 GRANTED = "grant|^vote$|accept"
+"""The names of the field by which a reply grants a vote."""
+_CLEARS = "none|nil|^1$|^no"
+"""Words of a statement that clears a vote: ``None``, ``-1``, ``NOBODY``."""
 
 
 class _Vote(NamedTuple):
@@ -68,14 +72,27 @@ def _granted(history: History, reply: Reply, rival: _Vote | None) -> Iterator[Fi
     )
     is_new, logs = _compared(reply)
     if own.term is not None and own.term > call.term:
-        yield Finding(Breach.OLD_TERM_ACCEPTED, f"{did}, but its own term was {own.term}", step)
+        yield Finding(
+            Breach.OLD_TERM_ACCEPTED,
+            f"{did}, but its own term was {own.term}",
+            should(f"the reply to term {call.term}", f"a refusal with term {own.term}", "a vote"),
+            step,
+            about="^(current|cur)?term$",
+        )
     elif True not in is_new:
-        yield Finding(Breach.VOTE_FOR_OLD_LOG, f"{did}, but {logs}", step)
+        yield Finding(
+            Breach.VOTE_FOR_OLD_LOG,
+            f"{did}, but {logs}",
+            should("the reply to a candidate with an older log", "a refusal", "a vote"),
+            step,
+        )
     elif rival and rival.place.life is place.life and own.vote is not None:
         text = f"{did}, although it had voted for S{rival.candidate} in that term {rival.place.when}"
         found = next(
             _forgotten(history, rival, place.position, call.source),
-            Finding(Breach.SECOND_VOTE, text, step),
+            Finding(
+                Breach.SECOND_VOTE, text, should(f"the reply to S{call.source}", "a refusal", "a vote"), step
+            ),
         )
         has_given_up = rival.candidate == place.server and not history.has_won(place, own)
         yield replace(found, only=Harm.VOTES) if has_given_up and own.role == FOLLOWER else found
@@ -84,6 +101,7 @@ def _granted(history: History, reply: Reply, rival: _Vote | None) -> Iterator[Fi
         yield Finding(
             Breach.TERM_IGNORED,
             text,
+            should(history.name(Field.TERM), call.term, f"still {own.term}"),
             Omitted(reply.request, (Field.TERM,)),
             only=Harm.VOTES | Harm.SAVED_TERM,
         )
@@ -109,10 +127,20 @@ def _forgotten(
         and (rival is None or undone.new != rival)
     ):
         text = f"{did}, and changed {name} {undone.when}, in the same term"
-        yield Finding(Breach.VOTE_CLEARED, text, Taken(undone, is_exact=True))
+        yield Finding(
+            Breach.VOTE_CLEARED,
+            text,
+            f"{name} should stay {vote.candidate} until term {vote.term} ends, but becomes {undone.new}",
+            Taken(undone, fault=Fault.EXACT),
+        )
     elif noted and noted.isdisjoint({None, vote.candidate}):
         step = Omitted(start, (Field.VOTE,), "cand|^me$|id$")
-        yield Finding(Breach.VOTE_NOT_NOTED, f"{did}, but did not set {name} to {vote.candidate}", step)
+        yield Finding(
+            Breach.VOTE_NOT_NOTED,
+            f"{did}, but did not set {name} to {vote.candidate}",
+            f"{name} should be {vote.candidate} for the rest of term {vote.term}, but never is",
+            step,
+        )
 
 
 def _term_meant(write: Write) -> int | None:
@@ -133,14 +161,30 @@ def _refused(history: History, reply: Reply) -> Iterator[Finding]:
     began, voted = (life.last_write(variable, place.position) for variable in (Field.TERM, Field.VOTE))
     if own.term < call.term:
         text = f"{did}, and stayed in term {own.term}"
-        yield Finding(Breach.TERM_IGNORED, text, Omitted(reply.request, (Field.TERM,)), ONCE_NS)
+        yield Finding(
+            Breach.TERM_IGNORED,
+            text,
+            should(history.name(Field.TERM), call.term, f"still {own.term}"),
+            Omitted(reply.request, (Field.TERM,)),
+            ONCE_NS,
+        )
     elif own.vote in (NOBODY, call.source):
         text = f"{did}, although it had not voted for another server in that term; {logs}"
-        yield Finding(Breach.VOTE_REFUSED, text, Taken(place, GRANTED), ONCE_NS)
+        yield Finding(
+            Breach.VOTE_REFUSED,
+            text,
+            should("the reply", "a vote", "a refusal"),
+            Taken(place, GRANTED),
+            ONCE_NS,
+        )
     elif began and voted and voted.state.term != own.term and own.role == FOLLOWER:
         text = f"{did}: {history.name(Field.VOTE)} is still {own.vote} from an earlier term"
         yield Finding(
-            Breach.VOTE_NOT_CLEARED, text, Omitted(began, (Field.VOTE,), "none|nil|^1$|^no"), ONCE_NS
+            Breach.VOTE_NOT_CLEARED,
+            text,
+            should(f"in term {own.term}, {history.name(Field.VOTE)}", "no server", own.vote),
+            Omitted(began, (Field.VOTE,), _CLEARS),
+            ONCE_NS,
         )
 
 

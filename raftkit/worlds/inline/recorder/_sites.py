@@ -2,8 +2,9 @@
 
 import ast
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 
+from raftkit.contract import ApplyMsg
 from raftkit.explain.watched.records import NO_SITE, Assignment, Site, SiteKind
 
 MUTATING_METHODS = frozenset({
@@ -130,7 +131,7 @@ class Definitions:
 
     def __init__(self) -> None:
         self._functions: set[str] = set()
-        self._fields: dict[str, list[str]] = {}
+        self._fields: dict[str, list[str]] = {"ApplyMsg": [each.name for each in fields(ApplyMsg)]}
         """What the positional arguments of each class fill."""
 
     def add(self, tree: ast.Module) -> None:

@@ -2,16 +2,26 @@
 
 import re
 from collections.abc import Iterable, Iterator
+from functools import cached_property
 
 from raftkit.explain.watched.records import NO_SITE, Recording, Site, SiteKind
+from raftkit.model import SourceLine
 from raftkit.trace.messages import normalize_name
 
 DEEPEST = 50
 """How many conditions around a statement are followed."""
 FARTHEST = 3
 """How many calls away a statement may be, to count as one that a function leads to."""
-_PRINTS = re.compile(r"""\s*[\w.]+\(\s*([\w.]+,\s*){0,2}(fmt\.Sprintf\()?f?["'`]""")
+_PRINTS = re.compile(
+    r"""\s*[\w.]+\(\s*([\w.]+,\s*){0,2}(fmt\.Sprintf\()?f?["'`]|\s*(log|logger|logging)\.(?!append|extend|pop)\w+\("""
+)
+"""A call of a logger, whatever its name: ``DPrintf("...")``, ``Debug(dVote, "...")``, ``log.vote(what)``."""
 _LOOP = re.compile(r"\s*for [\w, ]+(in|:= range) (\w+)\s*[:{]\s*")
+"""``for entry in entries:`` or ``for _, entry := range entries {``."""
+_DECLARES = re.compile(r"\s*(?:async def|def|func)\s+(?:\([^)]*\)\s*)?(\w+)\(")
+"""``def persist(`` or ``func (rf *Raft) persist(``. A function without statements has no site, but it has this line."""
+LONGEST_LINE = 200
+"""Characters of a line that are kept. A generated file may have megabytes in one."""
 
 
 def mentions(pattern: str, names: Iterable[str]) -> bool:
@@ -19,26 +29,57 @@ def mentions(pattern: str, names: Iterable[str]) -> bool:
     return bool(pattern) and any(re.search(pattern, normalize_name(name)) for name in names)
 
 
+def split_at_commas(text: str) -> list[str]:
+    """Return the expressions of a list, up to the bracket that ends it: two for ``a, f(b, c)) {``."""
+    parts, depth = [""], 0
+    for character in text:
+        depth += (character in "([{") - (character in ")]}")
+        if depth < 0:
+            break
+        if character == "," and not depth:
+            parts.append("")
+        else:
+            parts[-1] += character
+    return [part.strip() for part in parts if part.strip()]
+
+
 class Program:
     """The sites of a recording.
 
     Attributes:
-        guards: The conditions under which a function returns early, or leaves a loop or its round.
+        guards: The conditions under which a function returns early, or leaves a loop or its round. The value says
+            whether it returns.
     """
 
     def __init__(self, recording: Recording) -> None:
         self.sites, self.sources = recording.sites, recording.sources
         self.functions: dict[str, list[int]] = {}
-        self.guards: set[int] = set()
+        self.guards: dict[int, bool] = {}
         for number, site in enumerate(self.sites):
             self.functions.setdefault(site.function, []).append(number)
             if site.kind in (SiteKind.RETURN, SiteKind.JUMP):
-                self.guards.update(condition for condition, _ in self.conditions_of(number))
+                for condition, _ in self.conditions_of(number):
+                    self.guards[condition] = self.guards.get(condition, False) or site.kind is SiteKind.RETURN
 
     def text(self, site: Site) -> str:
         """Return the source of a statement, without its comments."""
         lines = self.sources.get(site.file, [])[site.line - 1 : site.last_line]
-        return " ".join(re.split(" # |//", line)[0] for line in lines[:20])
+        return " ".join(re.split(" # |//", line[: 5 * LONGEST_LINE])[0] for line in lines[:20])
+
+    def line(self, file: str, number: int, function: str, values: str = "") -> SourceLine:
+        """Return a line for an excerpt."""
+        text = "".join(self.sources.get(file, [])[number - 1 : number])[:LONGEST_LINE]
+        return SourceLine(file=file, line=number, function=function, text=text, values=values)
+
+    @cached_property
+    def declarations(self) -> list[tuple[str, str, int]]:
+        """Name, file and line of each function."""
+        return [
+            (found[1], file, number)
+            for file, lines in self.sources.items()
+            for number, line in enumerate(lines, 1)
+            if (found := _DECLARES.match(line[:LONGEST_LINE]))
+        ]
 
     def is_about(self, site: Site, pattern: str) -> bool:
         """Whether a regular expression matches a word of a statement."""
@@ -47,10 +88,6 @@ class Program:
     def only_prints(self, site: Site) -> bool:
         """Whether a statement is a call with a text among its first arguments, as those of loggers are."""
         return site.kind is SiteKind.PLAIN and bool(_PRINTS.match(self.text(site)))
-
-    def only_mutates(self, site: Site) -> bool:
-        """Whether a statement changes a value in place, as ``votes.add(peer)`` does."""
-        return "=" not in self.text(site).partition("(")[0]
 
     def is_decided(self, site: Site) -> bool:
         """Whether a condition comes before a statement in its function. A loop over a parameter decides nothing."""
@@ -68,12 +105,46 @@ class Program:
         ]
         return max(here, key=lambda number: self.sites[number].line, default=None)
 
-    def parameters(self, site: Site) -> set[str]:
-        """Return the words in the declaration of a statement's function, other than the receiver."""
-        declares = re.compile(rf"\s*(async def|def|func)\b.*?\b{re.escape(site.function)}\((self\b)?(.*)")
-        lines = reversed(self.sources.get(site.file, [])[: site.line])
-        found = next(filter(None, map(declares.match, lines)), None)
-        return set(re.findall(r"\w+", found[3])) if found else set()
+    def parameters(self, site: Site) -> list[str]:
+        """Return the parameters of a statement's function, other than the receiver."""
+        declared = (
+            line for name, file, line in self.declarations if (name, file) == (site.function, site.file)
+        )
+        line = max((each for each in declared if each <= site.line), default=0)
+        head = " ".join(each[:LONGEST_LINE] for each in self.sources.get(site.file, [])[line - 1 : line + 9])
+        parts = split_at_commas(head.partition(f"{site.function}(")[2]) if line else []
+        return [word[0] for part in parts if (word := re.search(r"\w+", part)) and word[0] != "self"]
+
+    def argument(self, call: Site, inside: Site, parameter: str) -> str:
+        """Return the source of what a call passes for a parameter of the function of ``inside``; empty if unknown."""
+        parameters = self.parameters(inside)
+        found = re.search(rf"\b{re.escape(inside.function)}(?:\(|, args=\()(.*)", self.text(call))
+        if found is None or parameter not in parameters:
+            return ""
+        arguments = split_at_commas(found[1])
+        named = (
+            each.partition("=")[2] for each in arguments if re.match(rf"{re.escape(parameter)}=[^=]", each)
+        )
+        return next(named, "".join(arguments[parameters.index(parameter) :][:1]))
+
+    def assigning(self, function: str, variable: str) -> set[int]:
+        """Return the statements that give a function's variable a value."""
+        return {
+            number
+            for number in self.functions[function]
+            if any(part.is_local and part.name == variable for part in self.sites[number].assigns)
+        }
+
+    def other_cases(self, number: int) -> set[int]:
+        """Return the other cases of the ``select`` that has this one: they are under the same condition."""
+        site = self.sites[number]
+        cases = {
+            each
+            for each in self.functions[site.function]
+            if self.sites[each].parent == site.parent
+            and re.match(r"\s*(case|default)\b", self.text(self.sites[each]))
+        }
+        return cases - {number} if number in cases else set()
 
     def sets_own(self, site: Site, name: str) -> bool:
         """Whether a statement sets the server's field of this name, and not a field of a message."""
@@ -109,7 +180,7 @@ class Program:
             return False
         parts = (part for number in self.functions[site.function] for part in self.sites[number].assigns)
         variables, text = (
-            self.parameters(site) | {part.name for part in parts if part.is_local},
+            {*self.parameters(site), *(part.name for part in parts if part.is_local)},
             self.text(site),
         )
         return any(name not in variables or f".{name}" in text or f"{name}(" in text for name in names)

@@ -1,0 +1,120 @@
+"""Puts what a watched run has found into a failure. The first of these that exists is its cause:
+
+1. a function that is not written yet, unless a forbidden step leads to the failure before that function is due;
+2. the first forbidden step that leads to the failure, or the step whose delays explain it;
+3. the write of a wrong value that the failure's own step depends on;
+4. the cause from the trace, with the line of the failure's own step.
+"""
+
+from dataclasses import replace
+
+from raftkit.explain.unwritten import missed_duties
+from raftkit.explain.watched.blame import wrong_steps
+from raftkit.explain.watched.finding import Finding, Omitted
+from raftkit.explain.watched.history import History
+from raftkit.explain.watched.inputs import wrong_input
+from raftkit.explain.watched.life import Place, TraceMark
+from raftkit.explain.watched.lines import Origin, origin_of
+from raftkit.explain.watched.own_step import SHORT_TIMEOUT, blocked_send, own_step
+from raftkit.explain.watched.unwritten import never_set, unwritten_function
+from raftkit.model import CodeBasis, Explanation, Failure
+from raftkit.model.failure_kinds import Trait, has_trait
+from raftkit.model.paper_rules import PaperRule
+
+MOST_OTHERS = 3
+"""Other kinds of wrong steps that are named. After the first few, most follow from the earlier ones."""
+
+
+def with_wrong_step(failure: Failure, history: History) -> Failure:
+    """Return the failure with the cause, the line and the advice that a watched run shows."""
+    own = own_step(history, failure)
+    shown = origin_of(history, own.step, own.about) if own else None
+    inputs = shown.inputs if shown and has_trait(failure.kind, Trait.RAISED) else ()
+    finding, others = wrong_steps(history, failure, inputs)
+    known = failure.explanation or Explanation(source="", rule="")
+    failure = replace(
+        failure, explanation=replace(known, also_seen=tuple(e.text for e in others[:MOST_OTHERS]))
+    )
+    if unwritten := _with_unwritten(failure, history, finding):
+        return unwritten
+    if finding and finding.delay_ns and known.cause == SHORT_TIMEOUT:  # the delays follow from that timeout
+        finding = None
+    if finding is None and shown:
+        finding = wrong_input(history, shown, failure.kind)
+    if finding is None:
+        return replace(failure, code=shown.code("") if shown else None)
+    return _with_finding(failure, history, finding, (shown,) if shown and inputs else ())
+
+
+def _with_unwritten(failure: Failure, history: History, finding: Finding | None) -> Failure | None:
+    for duty, cause in missed_duties(history.trace, failure):
+        line = history.trace.line(cause.step) if cause.step else 0
+        is_forbidden = finding and finding.delay_ns is None and finding.breach.rule is not duty.rule
+        if finding and is_forbidden and finding.at.line < line:
+            continue
+        if found := unwritten_function(history, duty):
+            explanation = _explained(failure, duty.rule, f"{cause.text}. {found[1]}", duty.name, line, {line})
+            return replace(
+                failure, explanation=replace(explanation, also_seen=()), advice=duty.task, code=found[0]
+            )
+    return None
+
+
+def _with_finding(failure: Failure, history: History, finding: Finding, uses: tuple[Origin, ...]) -> Failure:
+    """``uses`` are the statements at which the wrong step has shown."""
+    origin = origin_of(history, finding.step, _about(finding))
+    if origin is None and finding.delay_ns and (waits := blocked_send(history, failure)):
+        origin = origin_of(history, waits, "")
+    earlier = origin and not uses and wrong_input(history, origin)
+    if origin and earlier and earlier.at.position < finding.step.place.position + 1:
+        finding, uses = replace(earlier, text=f"{earlier.text}. Then {finding.text}"), (origin,)
+        origin = origin_of(history, finding.step, _about(finding))
+    breach, place = finding.breach, finding.step.place
+    text = finding.text + (origin.remark if origin else "")
+    explanation = _explained(
+        failure, breach.rule, text, breach.name.lower(), place.line, _key_lines(history, place)
+    )
+    code = origin.code(f"{finding.at.who} {breach.words}", uses) if origin else None
+    if code and isinstance(finding.step, Omitted) and (name := never_set(history, finding.step)):
+        code = replace(code, basis=CodeBasis.UNWRITTEN, headline=f"nothing sets {name} yet")
+    return replace(
+        failure,
+        explanation=replace(
+            explanation,
+            servers=(finding.at.server,),
+            cause_ns=None if isinstance(place, TraceMark) else place.at_ns,
+        ),
+        advice=finding.due,
+        code=code,
+    )
+
+
+def _about(finding: Finding) -> str:
+    return finding.about or finding.breach.about or str(finding.step.value)
+
+
+def _explained(
+    failure: Failure, rule: PaperRule, text: str, cause: str, line: int, keys: set[int]
+) -> Explanation:
+    known = failure.explanation
+    assert known is not None
+    return replace(
+        known,
+        source=rule.source,
+        rule=rule.text,
+        broken_by=text,
+        cause=cause,
+        servers=(),
+        look="",
+        cause_line=max(line, 1),
+        key_lines=tuple(sorted({*keys, *known.evidence[-1:]})),
+        bare_cause=None,
+    )
+
+
+def _key_lines(history: History, place: Place) -> set[int]:
+    """The lines of the trace for a step, and for the call that its thread was handling."""
+    got = place if place in place.life.received else place.life.last_received(place)
+    call = got.call if isinstance(got, TraceMark) else None
+    messages = (each for each in (*history.emitted, *history.received) if call and each.call is call)
+    return {max(place.line, 1), *(each.line for each in messages if each.at_ns <= place.at_ns)}

@@ -1,0 +1,198 @@
+"""Goes from a statement that uses a wrong value to the write that has made it.
+
+A field can be out of range for long without harm: a leader may clamp ``nextIndex`` where it reads it. So these checks
+are no rules. They are asked only about the fields that a crash, or a wrong step, depends on.
+"""
+
+import re
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+
+from raftkit.explain.watched.breaches import Breach
+from raftkit.explain.watched.finding import ONCE_NS, Fault, Finding, Omitted, Taken, should
+from raftkit.explain.watched.history import History, Reply
+from raftkit.explain.watched.life import Place, TraceMark, Write
+from raftkit.explain.watched.lines import Origin, origin_of
+from raftkit.explain.watched.lines.execution import Execution
+from raftkit.explain.watched.log import Log
+from raftkit.explain.watched.program import mentions
+from raftkit.explain.watched.rules.commits import acknowledgements, wrong_match
+from raftkit.explain.watched.rules.elections import wrong_reply_term
+from raftkit.explain.watched.variables import OF_THE_LOG, Field, State
+from raftkit.trace import Applied
+from raftkit.trace.messages import MessageKind, normalize_name, number, places_to_retry
+
+_RANGES: dict[Field, Callable[[Log], tuple[int, int]]] = {
+    Field.NEXT: lambda log: (min(log.base, 0) + 1, log.last + 1),
+    Field.APPLIED: lambda log: (log.base, log.last),
+    Field.COMMIT: lambda log: (-1, log.last),
+}
+"""The lowest and the highest value. A next index may lie in the snapshot, and so may a commit index after a restart."""
+
+
+def wrong_input(history: History, origin: Origin, kind: str = "") -> Finding | None:
+    """Return the step that has made a wrong value which a statement depends on.
+
+    ``kind`` is that of the failure, if an oracle has convicted this very statement.
+    """
+    place = origin.step.place
+    found = [*_never_made(history, origin), *_reply_term(history, origin), *_lowered_commit(history, origin)]
+    if kind == "CommittedWithoutMajority":
+        found += _unacknowledged(history, place)
+    if kind == "ElectedWithoutMajority":
+        decided = origin_of(history, replace(origin.step, fault=Fault.DECISION), Breach.ELECTED_BY_FEW.about)
+        found += _late_votes(history, decided or origin)
+    for variable in _RANGES if history.layout.counts_commands else ():
+        if variable in history.layout.paths and history.name(variable) in origin.inputs:
+            found += _out_of_range(history, place, variable, origin.step.fault is Fault.CRASH)
+    return next(iter(found), None)
+
+
+def _never_made(history: History, origin: Origin) -> Iterator[Finding]:
+    """A crash at an element of a field that is empty, and that no statement has written since its first value."""
+    place = origin.step.place
+    if origin.step.fault is not Fault.CRASH or place.life.born is None:
+        return
+    ran = Execution(history.recording, place.life).after(-1, None, place.life.end_ns)
+    writers = {part.name: each for each in ran for part in each.site.assigns if not part.is_local}
+    for name in re.findall(r"\b(?:rf|self)\.(\w+)\[", origin.use.text):
+        if mentions("logs?$|entries$", [name]):  # a log is rightly empty at first
+            continue
+        is_constructed = name not in writers or writers[name].position < place.life.born.position
+        # Go's recorder reports a nil slice by no value at all.
+        if is_constructed and place.life.fields.get(name, None if name in writers else {}) == {}:
+            text = (
+                f"{place.who} used an element of {name} {place.when}, but no statement has ever given "
+                f"{name} elements"
+            )
+            due = f"{name} should have elements before it is used, but is empty"
+            yield Finding(Breach.NEVER_MADE, text, due, replace(origin.step, fault=Fault.EXACT))
+
+
+def _reply_at_hand(history: History, place: Place) -> Reply | None:
+    """Where the other server gave the reply that the thread of a place is handling."""
+    got = place.life.last_received(place)
+    call = got and got.answered
+    replies = history.replies(*MessageKind) if call else ()
+    return next((each for each in replies if each.call is call and each.fields is each.call.reply), None)
+
+
+def _reply_term(history: History, origin: Origin) -> Iterator[Finding]:
+    """A condition that has gone by the term of a reply, which its sender has not set."""
+    reply = _reply_at_hand(history, origin.step.place)
+    if reply and (wrong := wrong_reply_term(reply)):
+        told, values = number(reply.fields, "term"), origin.use.statement.values
+        if any(value == told and normalize_name(text).endswith("term") for text, value in values):
+            yield wrong
+
+
+def _lowered_commit(history: History, origin: Origin) -> Iterator[Finding]:
+    """A commit index may fall without harm, unless entries are applied from it."""
+    place, name = origin.step.place, history.name(Field.COMMIT)
+    if isinstance(place, TraceMark) and type(event := place.event) is Applied and name in origin.inputs:
+        write = place.life.last_write(Field.COMMIT, place.position, lambda each: each.new < (each.old or 0))
+        if write and write.new + 1 == event.index:
+            text = f"{write.who} lowered {name} from {write.old} to {write.new} {write.when}"
+            due = should(name, f"at least {write.old}", write.new)
+            yield Finding(Breach.WRONG_APPLY, text, due, Taken(write, fault=Fault.DECISION))
+
+
+def _late_votes(history: History, origin: Origin) -> Iterator[Finding]:
+    """A vote of an earlier term whose thread has reached the statements that count towards this election."""
+    place, execution = origin.step.place, Execution(history.recording, origin.step.place.life)
+    for got in place.life.received:
+        call = got.answered
+        if (
+            call
+            and call.is_vote
+            and call.term < (got.state.term or 0) == place.state.term
+            and call.verdict(call.reply)
+        ):
+            statements = execution.after(got.position, got.thread, got.at_ns + ONCE_NS)
+            if counts := next((each for each in statements if each.number in origin.sites), None):
+                text = (
+                    f"{got.who} counted a vote of term {call.term} from S{call.target} {got.when}, as "
+                    "a candidate of term "
+                    f"{got.state.term}. It became the leader of that term {place.when}"
+                )
+                due = f"that reply should not count as a vote of term {got.state.term}"
+                step = Taken(execution.place_of(counts), fault=Fault.DECISION)
+                yield Finding(Breach.ELECTED_BY_FEW, text, due, step, about="grant")
+
+
+def _unacknowledged(history: History, place: Place) -> Iterator[Finding]:
+    """A match index above all that the follower has acknowledged in this term."""
+    heard: dict[int, int] = {}
+    for got, call, index in acknowledgements(history):
+        if got.life is place.life and call.term == place.state.term and got.position < place.position:
+            heard[call.target] = max(index, heard.get(call.target, 0))
+    for peer, index in (place.state.match or {}).items():
+        write = _last_write(place, Field.MATCH, peer)
+        if write and peer != place.server and index > heard.get(peer, 0):
+            why = f"S{peer} has acknowledged only index {heard.get(peer, 0)} in this term"
+            yield wrong_match(write, f"{history.name(Field.MATCH)}[{peer}]", index, why)
+
+
+def _last_write(place: Place, variable: Field, peer: int | None) -> Write | None:
+    return place.life.last_write(variable, place.position, lambda each: peer is None or each.concerns(peer))
+
+
+def _outside(state: State, variable: Field, peer: int | None) -> tuple[int, str] | None:
+    """The value of a field or of one slot, and what it should be; None if it is in range."""
+    value = getattr(state, variable.value)
+    value = value if peer is None else (value or {}).get(peer)
+    if value is None or state.log is None:
+        return None
+    lowest, highest = _RANGES[variable](state.log)
+    return (
+        (value, f"at least {lowest}")
+        if value < lowest
+        else (value, f"at most {highest}")
+        if value > highest
+        else None
+    )
+
+
+def _out_of_range(history: History, place: Place, variable: Field, is_crash: bool) -> Iterator[Finding]:
+    """The change since which a field has been out of range: a write of the field, or of the log without it."""
+    life = place.life
+    peers: list[int | None] = [each for each in place.state.next or () if each != place.server]
+    for peer in peers if variable is Field.NEXT else [None]:
+        if not _outside(place.state, variable, peer) or life.born is None:
+            continue
+        changes = reversed(life.changes_between(0, place.position))
+        change = next((each for each in changes if not _outside(each.before, variable, peer)), None)
+        state = change.after if change else life.first
+        write = change.write_of(*OF_THE_LOG) if change else None
+        value, due = _outside(state, variable, peer) or (0, "")
+        slot = history.name(variable) + ("" if peer is None else f"[{peer}]")
+        log = state.log and f"its log has the indexes after {state.log.base}, up to {state.log.last}"
+        if write is None:
+            text = f"{place.who} restarted {life.born.when} with {slot} = {value}, but {log}"
+            yield Finding(
+                Breach.OUT_OF_RANGE, text, should(slot, due, value), Omitted(life.born, (variable,))
+            )
+        elif (own := change and change.write_of(variable)) and own.variable is variable:
+            text = f"{own.who} set {slot} to {value} {own.when}, but {log}"
+            found = Finding(
+                Breach.OUT_OF_RANGE, text, should(slot, due, value), Taken(own, fault=Fault.VALUE)
+            )
+            yield _from_sender(history, found, value) if variable is Field.NEXT else found
+        elif variable is Field.APPLIED and is_crash and state.log and value < state.log.base:
+            text = (
+                f"{write.who} moved the start of its log to index {state.log.base} {write.when}, and left "
+                f"{slot} at {value}"
+            )
+            yield Finding(Breach.OUT_OF_RANGE, text, should(slot, due, value), Omitted(write, (variable,)))
+
+
+def _from_sender(history: History, found: Finding, value: int) -> Finding:
+    """Blame the follower for a next index that it has asked for."""
+    reply = _reply_at_hand(history, found.step.place)
+    hints = places_to_retry(reply.fields) if reply and not reply.is_yes else {}
+    key = next((key for key, hint in hints.items() if hint == value), None)
+    if reply is None or key is None:
+        return found
+    place: TraceMark = reply.place
+    text = f"{found.text}. {place.who} had sent that value as {key} in its refusal {place.when}"
+    return replace(found, text=text, step=Taken(place, f"^{normalize_name(key)}$"))

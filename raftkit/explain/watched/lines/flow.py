@@ -1,0 +1,173 @@
+"""Follows a value backwards through one execution: through variables, arguments, results and conditions."""
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from itertools import islice
+
+from raftkit.explain.watched.life import Place
+from raftkit.explain.watched.lines.execution import Execution, Statement
+from raftkit.explain.watched.program import Program
+from raftkit.explain.watched.records import Assignment, Site, SiteKind
+
+FARTHEST = 5
+"""Steps from a use to what it depends on. An entry's term takes four: getter, argument, variable, ``nextIndex``."""
+
+
+@dataclass(frozen=True, slots=True)
+class Use:
+    """An expression in one execution of a statement.
+
+    Attributes:
+        at: Where the statements before it begin in ``Flow.earlier``.
+        reads: Its variables, fields and functions, each by its last name.
+        line: Its line, if it is only a part of the statement; otherwise 0.
+        text: Its source, if that is known; otherwise that of its line or statement.
+    """
+
+    statement: Statement
+    at: int
+    reads: tuple[str, ...]
+    text: str
+    line: int = 0
+
+    @property
+    def site(self) -> Site:
+        return self.statement.site
+
+
+class Flow:
+    """What the thread of a place has run, and before it the threads that started it.
+
+    Attributes:
+        earlier: The statements that have ended, the latest first.
+        stack: Those that are under way, from the inside.
+    """
+
+    def __init__(
+        self, program: Program, execution: Execution, place: Place, *, has_ended: bool = True
+    ) -> None:
+        """``has_ended`` is false if the statements of the stack never ended, so that no values are theirs."""
+        self.program, self._execution = program, execution
+        self.earlier = execution.recent(place, place.thread)
+        stack = execution.stack(place, has_ended=has_ended)
+        if not stack and (spawn := place.life.parents.get(place.thread)):
+            stack = execution.under_way(spawn[1], spawn[0])
+        ended = {each.position: at for at, each in enumerate(self.earlier, 1)}
+        self.stack = [self.use(each, ended.get(each.position, 0) if each.ran else 0) for each in stack]
+
+    def use(self, statement: Statement, at: int, part: Assignment | None = None) -> Use:
+        """Return a whole statement, or the value of one assignment in it."""
+        site, text = statement.site, self.program.text(statement.site)
+        if part is None:
+            return Use(statement, at, (*site.reads, *site.calls), text)
+        if site.line < part.line:  # a field of a literal
+            text = self.program.line(site.file, part.line, "").text
+        return Use(statement, at, part.reads, text, part.line)
+
+    def expression(self, use: Use, text: str) -> Use:
+        """Return a part of a statement, such as an argument."""
+        names = (word for word in re.findall(r"\w+", text) if word in (*use.site.reads, *use.site.calls))
+        return replace(use, reads=tuple(dict.fromkeys(names)), text=text, line=0)
+
+    def _frame(self, use: Use) -> Iterator[tuple[int, Statement]]:
+        """Yield backwards the statements of the same call. A function literal shares those of the code around it."""
+        thread, depth, latest = use.statement.thread, use.statement.depth, use.statement.position
+        for at, each in enumerate(islice(self.earlier, use.at, None), use.at + 1):
+            if each.thread == thread and each.position > latest:
+                continue  # it has called the statement that started a thread
+            if each.thread != thread or each.depth <= depth:
+                if each.site.function != use.site.function:
+                    return
+                thread, depth, latest = each.thread, each.depth, each.position
+                yield at, each
+
+    def _earlier_run(self, use: Use, numbers: set[int]) -> tuple[int, Statement] | None:
+        """The last run of one of these sites before a use.
+
+        A recorder keeps only a site's last run between two other records. So if a loop has run the site again after
+        the use, its values are those of another turn, and are left out.
+        """
+        own = use.statement
+        again = [
+            each
+            for each in self.earlier[: use.at]
+            if each.batch == own.batch and each.position > own.position
+        ]
+        found = next(((at, each) for at, each in self._frame(use) if each.number in numbers), None)
+        around = dict(self.program.conditions_of(own.number))
+        for each in again:
+            is_head = each.number in around and found is not None and found[1].site.line < each.site.line
+            is_lost = found is None or found[1].batch != own.batch or is_head
+            if is_lost and each.number in numbers and each.site.line <= use.site.line:
+                return use.at, replace(each, ran=None, position=own.position)
+        return found
+
+    def caller(self, use: Use) -> Use | None:
+        """Return the statement that has called the function of a use, or has started its thread."""
+        own = use.statement
+        for inner, outer in zip(self.stack, self.stack[1:], strict=False):
+            if (inner.site.function, inner.statement.depth) == (own.site.function, own.depth) and (
+                own is inner.statement or any(each is own for _, each in self._frame(inner))
+            ):
+                return outer
+        if own.depth > 1:
+            return next((self.use(each, use.at) for each in self._execution.callers_of(own)), None)
+        rest = enumerate(islice(self.earlier, use.at, None), use.at + 1)
+        return next((self.use(each, at) for at, each in rest if each.thread != own.thread), None)
+
+    def source(self, use: Use, name: str) -> Use | None:
+        """Return what has given a variable its value, or what a function has returned; None for a field."""
+        program = self.program
+        if name in use.site.calls and name in program.functions:
+            rest = enumerate(islice(self.earlier, use.at, None), use.at + 1)
+            ends = (self.use(each, at) for at, each in rest if each.site.function == name)
+            return last if (last := next(ends, None)) and last.site.kind is SiteKind.RETURN else None
+        if not re.search(rf"(?<![.\w]){re.escape(name)}\b", use.text):
+            return None
+        if found := self._earlier_run(use, program.assigning(use.site.function, name)):
+            part = next(part for part in found[1].site.assigns if part.name == name and part.is_local)
+            return self.use(found[1], found[0], part)
+        caller = self.caller(use)
+        argument = caller and program.argument(caller.site, use.site, name)
+        return self.expression(caller, argument) if caller and argument else None
+
+    def sources(self, use: Use, *, with_slots: bool = True) -> Iterator[tuple[int, Use]]:
+        """Yield all that a value depends on, the nearest first, each with its number of steps.
+
+        Without slots, it leaves out ``peer`` in ``match[peer]``, which only says whose value it is.
+        """
+        level, seen = [use], {(use.statement.number, use.reads)}
+        for steps in range(1, FARTHEST + 1):
+            found = [
+                each
+                for one in level
+                for name in one.reads
+                if (with_slots or f"[{name}]" not in one.text) and (each := self.source(one, name))
+            ]
+            level = [*{(each.statement.number, each.reads): each for each in found}.values()]
+            level = [each for each in level if (each.statement.number, each.reads) not in seen]
+            seen.update((each.statement.number, each.reads) for each in level)
+            yield from ((steps, each) for each in level)
+
+    def conditions(self, use: Use) -> list[Use]:
+        """Return the conditions around a statement, from the inside."""
+        found = []
+        for number, outcome in self.program.conditions_of(use.statement.number):
+            if run := self._earlier_run(use, {number}):
+                at, each = run
+                is_same_turn = each.ran is not None and each.ran.outcome == outcome
+                found.append(self.use(each if is_same_turn else replace(each, ran=None), at))
+        return found
+
+    def guards(self, use: Use) -> list[Use]:
+        """Return the conditions of the early exits that a statement has passed, the nearest first."""
+        around = dict(self.program.conditions_of(use.statement.number))
+        passed: dict[int, Use] = {}
+        for at, each in self._frame(use):
+            returns = self.program.guards.get(each.number)
+            # A break in a loop that the statement is not in has skipped nothing of it.
+            is_guard = returns or (returns is False and each.site.parent in around)
+            if is_guard and each.number not in around and each.site.line < use.site.line:
+                passed.setdefault(each.number, self.use(each, at))
+        return [*passed.values()]

@@ -1,0 +1,121 @@
+"""``>`` marks the statement that made the wrong value or decision, and the excerpt is of one execution."""
+
+from dataclasses import replace
+
+import pytest
+from watching import edited, marked, watch
+
+from raftkit.explain.watched.conclusion import with_wrong_step
+from raftkit.explain.watched.program import split_at_commas
+from raftkit.explain.watched.rules.tester import indexes_in_snapshots
+from raftkit.model import CodeBasis
+from raftkit.trace import RpcSent
+
+
+def blamed(folder, test, *edits, seed=1):
+    return watch(edited(folder, *edits), test, folder, seed).blamed()
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "test"),
+    [
+        pytest.param("index = have[(len(have) - 1) // 2]", "index = have[-1]", "TestAgree", id="variable"),
+        pytest.param(
+            "self._note_match(peer, prev + len(args.entries))",
+            "self._note_match(peer, prev + len(args.entries) + 1)",
+            "TestAgree",
+            id="argument",
+        ),
+        pytest.param(
+            "if 2 * len(self._votes) >", "if 4 * len(self._votes) >", "TestOldLeader", id="condition"
+        ),
+        pytest.param(
+            "args = AppendEntriesArgs(self.current_term, self._me, prev, prev_term, entries, self.commit_index)",
+            "args = AppendEntriesArgs(self.current_term, self._me, prev, prev_term, entries, last)",
+            "TestAgree",
+            id="variable-of-another-meaning",
+        ),
+        pytest.param(
+            "self.next_index = [self.log.last_index + 1]",
+            "self.next_index = [self.log.last_index + 2]",
+            "TestAgree",
+            id="write-long-before-a-crash",
+        ),
+        pytest.param(
+            "self.commit_index = self.last_applied = self.log.base_index",
+            "self.commit_index = self.last_applied = 0",
+            "TestSnapshot",
+            id="first-value-after-a-restart",
+        ),
+    ],
+)
+def test_the_line_that_made_the_value_is_marked(old, new, test, tmp_path):
+    failure = blamed(tmp_path, test, (old, new))
+    assert marked(failure).startswith(new)
+    assert failure.code.basis is CodeBasis.RULE
+
+
+def test_an_index_inside_the_snapshot_is_blamed_without_a_reading_of_the_log(tmp_path):
+    new = "return len(self.log.entries), self.current_term, True"
+    run = watch(
+        edited(tmp_path, ("return self.log.last_index, self.current_term, True", new)),
+        "TestSnapshot",
+        tmp_path,
+    )
+    assert next(indexes_in_snapshots(run.history())).due.startswith(
+        "the index of a new command should be above 9"
+    )
+    assert marked(run.blamed()) == new
+
+
+def test_a_short_timeout_is_marked_where_it_is_drawn(tmp_path):
+    """The finder's own tests are on written traces. Here its cause is put on a run in which no server wins."""
+    run = watch(
+        edited(tmp_path, ("is_free and is_complete", "is_free and args.term < 0")), "TestAgree", tmp_path
+    )
+    line = [line for line, event in enumerate(run.events, 1) if type(event) is RpcSent][-1]
+    failure = run.result.failure
+    known = replace(failure.explanation, cause="short_timeout", cause_line=line)
+    failure = with_wrong_step(replace(failure, explanation=known), run.history())
+    assert failure.explanation.cause == "short_timeout"
+    assert "random.uniform" in marked(failure)
+
+
+def test_a_crash_without_a_wrong_value_is_only_a_crash(tmp_path):
+    failure = blamed(tmp_path, "TestAgree", ("self._votes.add(voter)", "self._votes.append(voter)"))
+    assert (failure.code.basis, failure.explanation.cause) == (CodeBasis.CRASH, "exception")
+
+
+def test_a_condition_around_a_line_never_shows_the_outcome_of_another_turn(tmp_path):
+    """The loop's head runs once more after the body, and is false then."""
+    loop = "for index in range(self.log.last_index, self.commit_index, -1):\n            top = index"
+    failure = blamed(
+        tmp_path,
+        "TestAgree",
+        ("index = have[(len(have) - 1) // 2]", f"index = top = 0\n        {loop}\n        index = top"),
+    )
+    heads = [line for line in failure.code.lines if "for index in" in line.text]
+    assert heads
+    assert not any(line.values.startswith("False") for line in heads)
+
+
+@pytest.mark.slow
+def test_a_breach_that_does_not_lead_to_a_crash_is_only_also_seen(tmp_path):
+    """The follower commits too early, and later the leader's own code raises."""
+    early = ("min(args.leader_commit, prev + len(entries))", "prev + len(entries) + 1")
+    raises = (
+        "self._note_match(peer, prev + len(args.entries))",
+        "self._note_match(peer, prev // (len(args.entries) - 1))",
+    )
+    quiet = ("self.last_applied < self.commit_index", "False")
+    failure = blamed(tmp_path, "TestAgree", early, raises, quiet)
+    assert (failure.kind, failure.code.basis) == ("ZeroDivisionError", CodeBasis.CRASH)
+    assert ["commit_index" in text for text in failure.explanation.also_seen] == [True]
+
+
+@pytest.mark.parametrize(
+    ("text", "parts"),
+    [("a, f(b, c)) {", ["a", "f(b, c)"]), (") {", []), ("x[1, 2], {3: 4}", ["x[1, 2]", "{3: 4}"])],
+)
+def test_arguments_are_split_at_their_own_commas(text, parts):
+    assert split_at_commas(text) == parts

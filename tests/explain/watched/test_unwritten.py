@@ -1,0 +1,131 @@
+"""A function that is not written yet is named as such. One that is written and wrong is not."""
+
+import ast
+
+import pytest
+from watching import REFERENCE, edited, go_lab, marked, watch
+
+from raftkit.explain.unwritten import DUTIES
+from raftkit.model import CodeBasis
+
+
+def emptied(folder, function, body="pass", *edits):
+    """Write the reference with another body for one method."""
+    path = edited(folder, *edits)
+    lines = path.read_text().splitlines()
+    (node,) = (n for n in ast.walk(ast.parse(path.read_text())) if getattr(n, "name", "") == function)
+    lines[node.body[0].lineno - 1 : node.end_lineno] = [f"        {body}"]
+    path.write_text("\n".join(lines))
+    return path
+
+
+CASES = {
+    "no_request": None,
+    "no_vote": ("request_vote", "return RequestVoteReply(0, False)", "TestAgree"),
+    "no_state": ("get_state", "return 0, False", "2A::TestInitialElection2A"),
+    "no_heartbeat": (
+        "_send_entries",
+        "pass",
+        "TestAgree",
+        ("_send_entries", "_send_heartbeat"),
+    ),
+    "no_start": ("start", "return -1, -1, True", "TestAgree"),
+    "no_entries": (
+        "_send_entries",
+        'self._call(peer, "append_entries", AppendEntriesArgs(self.current_term, self._me, 0, 0, [], 0), print)',
+        "TestAgree",
+    ),
+    "no_apply": ("_run_applier", "pass", "TestAgree"),
+    "no_save": ("_save", "pass", "TestRestart"),
+    "no_restore": ("_restore", "pass", "TestRestart"),
+    "no_snapshot": ("snapshot", "pass", "2D::TestSnapshotBasic2D"),
+    "no_install": None,
+}
+"""The method, its new body, a test, and other edits."""
+
+
+def test_every_duty_has_a_case():
+    assert list(CASES) == [duty.name for duty in DUTIES]
+
+
+@pytest.mark.parametrize("duty", [name for name, case in CASES.items() if case])
+def test_the_function_that_is_due_is_named(duty, tmp_path):
+    function, body, test, *edits = CASES[duty]
+    function = dict(edits).get(function, function)
+    failure = watch(emptied(tmp_path, function, body, *edits), test, tmp_path).blamed()
+    assert (failure.explanation.cause, failure.code.basis) == (duty, CodeBasis.UNWRITTEN)
+    assert failure.code.function == function
+    assert marked(failure).startswith(f"def {function}(")
+    assert failure.advice
+
+
+def test_a_raft_that_sends_nothing_is_led_to_its_ticker(tmp_path):
+    """The skeleton, without its comments."""
+    source = ast.unparse(ast.parse((REFERENCE.parents[1] / "skeleton/raft.py").read_text()))
+    (tmp_path / "raft.py").write_text(source)
+    failure = watch(tmp_path / "raft.py", "TestAgree", tmp_path).blamed()
+    assert (failure.explanation.cause, failure.code.function) == ("no_request", "_run_ticker")
+
+
+def test_a_leader_without_install_snapshot_is_told_so(tmp_path):
+    lines = REFERENCE.read_text().splitlines()
+    sends = [
+        line.strip() for line in lines if "InstallSnapshotArgs(self" in line or '"install_snapshot"' in line
+    ]
+    failure = watch(edited(tmp_path, *((line, "pass") for line in sends)), "TestSnapshot", tmp_path).blamed()
+    assert (failure.explanation.cause, failure.code.function) == ("no_install", "_send_entries")
+
+
+def test_a_field_that_only_the_constructor_sets_is_named(tmp_path):
+    failure = watch(
+        emptied(tmp_path, "_commit", "pass", ("self.commit_index = index", "pass")), "TestAgree", tmp_path
+    ).blamed()
+    assert (failure.code.basis, failure.code.headline) == (
+        CodeBasis.UNWRITTEN,
+        "nothing sets commit_index yet",
+    )
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "test"),
+    [
+        (
+            "if snapshot is None:",
+            "if snapshot is not None:\n            pass\n        elif False:",
+            "TestRestart",
+        ),
+        ("if self.log.base_index < index <=", "if index < self.log.base_index <=", "2D::TestSnapshotBasic2D"),
+        ("self.last_applied < self.commit_index", "self.last_applied > self.commit_index", "TestAgree"),
+    ],
+    ids=["save", "snapshot", "apply"],
+)
+def test_a_function_that_is_written_and_has_no_effect_is_not_called_unwritten(old, new, test, tmp_path):
+    path = edited(
+        tmp_path,
+        (old, new),
+        ("self._persister.save_state_and_snapshot(data, snapshot)", "pass") if "None" in old else (new, new),
+    )
+    assert watch(path, test, tmp_path).blamed().code.basis is CodeBasis.RULE
+
+
+@pytest.mark.slow
+def test_a_wrong_step_before_the_missing_function_is_due_is_reported_by_itself(tmp_path):
+    """Nothing is saved either, but no server has restarted."""
+    clears = (
+        "self.role = FOLLOWER  # a candidate",
+        "self.role, self.voted_for = FOLLOWER, None  # a candidate",
+    )
+    failure = watch(emptied(tmp_path, "_save", "pass", clears), "2A::TestManyElections2A", tmp_path).blamed()
+    assert failure.explanation.cause == "vote_cleared"
+
+
+@pytest.mark.slow
+def test_a_vacuous_test_has_the_missing_snapshot_as_its_cause(tmp_path):
+    failure = watch(emptied(tmp_path, "snapshot"), "2D::TestSnapshotAllCrash2D", tmp_path).result.failure
+    assert (failure.kind, failure.explanation.cause) == ("Vacuous", "no_snapshot")
+
+
+@pytest.mark.slow
+def test_a_go_function_that_is_never_started_is_named(tmp_path):
+    failure = watch(go_lab(tmp_path, ("\tgo rf.applier(applyCh)\n", "")), "TestAgree", tmp_path).blamed()
+    assert (failure.code.basis, failure.code.headline) == (CodeBasis.UNWRITTEN, "nothing calls applier")
