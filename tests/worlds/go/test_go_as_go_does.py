@@ -241,6 +241,8 @@ def test_a_workspace_is_followed_and_a_change_in_it_is_built(newer_lab: Path) ->
     write(newer_lab / "dep", {"new.go": 'package dep\nfunc init() { panic("a new file") }\n'})
     assert "a new file" in run(newer_lab)[1]
     assert sorted(path.name for path in newer_lab.glob("go.*")) == ["go.work"]
+    if isolation_here().files:
+        assert "not in isolation" in run(newer_lab, FIRST, "--isolate")[1]
 
 
 def test_a_module_may_be_replaced_by_a_fork(newer_lab: Path, tmp_path: Path) -> None:

@@ -208,7 +208,7 @@ def test_a_lab_without_a_module_gets_packages_as_in_a_gopath(tmp_path: Path) -> 
     )
     with pytest.raises(ContractError) as raised:
         build(locate(str(lab)), Clock.VIRTUAL)
-    assert "\nraft/raft.go:" in raised.value.found
+    assert raised.value.found.startswith("raft/raft.go:")
     assert "src/github.com/OWNER/NAME" in raised.value.advice
     package = lab / "src" / "github.com" / "some" / "log"
     package.mkdir(parents=True)

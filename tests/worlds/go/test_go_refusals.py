@@ -31,12 +31,18 @@ def refused(lab: Path, child: RunnerClient) -> str:
         ),
         pytest.param(
             ("import (\n", 'import (\n\t_ "github.com/somebody/raft"\n'),
-            ("github.com/somebody/raft", "raftkit downloads nothing"),
+            ("raft/ needs packages", "github.com/somebody/raft", "raftkit downloads nothing", "mod tidy"),
             id="needs-a-download",
+        ),
+        pytest.param(
+            ("import (\n", 'import (\n\t_ "synk"\n'),
+            ("raft/ does not compile", "package synk is not in std"),
+            id="misspelt-import",
         ),
         pytest.param(
             ("func (rf *Raft) GetState() (", "func (rf *Raft) State() ("),
             (
+                "raft/ compiles, but differs from the lab's interface",
                 "no field or method GetState",
                 "write Make, Start, GetState and ApplyMsg exactly as in the lab's raft.go",
             ),
