@@ -40,9 +40,11 @@ READ_BY = {
 """Tests that run the other examples of a page, or those that name a lab of its reader's."""
 LIGHTER = (
     (r" --watch", ""),  # it never ends by itself; tests/cli/test_watch.py runs it
-    ("~/6.824/src/raft", "go/src/raft"),
+    ("(test|stress) 3[ABC]", r"\1 TestBasicAgree3B"),
+    ("-n 100$", "-n 2"),
+    ("^raftkit test$", "raftkit test TestBasicAgree3B"),
+    ("^raftkit (why|logs|timeline)$", r"raftkit \1 ../failed"),  # in the Go lab's folder
     ("stress 2C -n 1000", "stress TestBasicAgree2B -n 2"),
-    ("gotest 2C", "gotest TestBasicAgree2B"),
     ("replay last", "replay failed"),
     ("show TestCutLeader", "show my.yaml"),
     ("stress 2A 2B (.*) -n 50", r"stress TestBasicAgree2B \1 -n 2"),
@@ -101,13 +103,13 @@ def run(folder: Path, command: str) -> "subprocess.CompletedProcess[str]":
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("page", "command"),
-    [(page, command) for page in RUN_HERE for command in commands(page) if "raftkit logs" not in command],
+    [(page, command) for page in RUN_HERE for command in commands(page) if "raftkit logs " not in command],
 )
 def test_the_command_runs(folder: Path, page: str, command: str) -> None:
     """With less to do, and on the failure of before."""
     for pattern, text in LIGHTER:
         command = re.sub(pattern, text, command)
-    done = run(folder, command)
+    done = run(folder / "go" if page == "go.md" else folder, command)
     assert done.returncode == 0, f"{command}\n{done.stdout}{done.stderr}"
 
 
