@@ -1,4 +1,17 @@
 """A watched run: a failed run again, with a record of the servers' own statements and fields.
 
 It finds the first step that the paper forbids, and the line that took it. It never changes a verdict.
+
+A seed repeats a failure, so this costs nothing in tests that pass.
+
+1. A recorder reports statements and small fields, and knows nothing of Raft (``records.py``). It is rewritten Python,
+   or a rewritten copy of the Go package. If the trace differs from the first, the record is dropped.
+2. ``fields.py`` finds Figure 2's variables by name and shape, and keeps those that agree with the trace. ``history.py``
+   then knows the true state: which server has had which entry, and who has voted for whom.
+3. Each rule yields its findings: steps that were ``Taken`` or ``Omitted``. A step that only delays is blamed only for a
+   standstill, and only if such delays add up: sound designs refuse and wait, too.
+4. ``conclusion.py`` chooses the cause, and ``lines/`` follows its value or decision back to a statement.
+
+While members change, only the rules about locks and swallowed errors apply. The line is then that of the election,
+commit or change that an oracle has convicted.
 """
