@@ -12,6 +12,7 @@ from raftkit.report.lab_output import ending, heading
 from raftkit.report.last_screen import closing_lines
 from raftkit.report.remarks import RemarksTold
 from raftkit.report.reported_result import ReportedResult
+from raftkit.report.short_failure import has_cause
 from raftkit.report.source_listing import line_style
 from raftkit.report.terminal import Screen
 from raftkit.report.totals import RunVerdict, Totals, UncheckedSummary, by_part, totals
@@ -245,6 +246,8 @@ class Console:
             for line in ["", *table(results)]:
                 screen.line(line)
         notes = [] if self.is_quiet else UncheckedSummary(result.not_judged for result in results).lines()
+        if has_cause(defects[0].shown.failure):  # else the missing checks might have found one
+            notes = notes[:1]
         notes += RemarksTold(result.remarks for result in results).headlines()
         if (printed := sum(result.printed_lines for result in results)) and not (
             self._in_full or self.is_quiet

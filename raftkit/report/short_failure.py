@@ -7,7 +7,7 @@ from pathlib import Path
 from textwrap import wrap
 
 from raftkit.explain.server_names import short_headline, short_server_names
-from raftkit.model import Clock, CodeBasis, Failure, Layer, Verdict, seconds
+from raftkit.model import Clock, CodeBasis, Failure, Verdict, seconds
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.stack_text import StackFrame, stack_frames
 from raftkit.report.failure_layout import (
@@ -17,7 +17,6 @@ from raftkit.report.failure_layout import (
     noticed_elsewhere,
     relative_path,
 )
-from raftkit.report.first_to_do import first_to_do, first_to_do_of_service
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.source_listing import BASIS_WORDS, MOST_LINES, around_marked
 from raftkit.support.paths import is_library_file
@@ -93,14 +92,13 @@ def in_short(record: ReportedResult, width: int | None, detail: Detail = WHOLE) 
     """Return what broke, its cause, the place in the code, and what to try."""
     room, failure = _room(width), record.failure
     title = sanitize_line(f"{failure.title}: {_summary(failure)}")
-    to_do = "" if failure.code or own_frames(failure) else _to_do(record)
     return [
         *_cut("", title, room, min(LONGEST_HEAD, detail.prose)),
         *_row("blame", blame_text(record), room, detail.prose),
         *_row("cause", NO_CAUSE if lacks_cause(failure) else "", room),
         *_row(*cause_of(failure), room, detail.prose),
-        *(_row("to do", to_do, room) or _place(record, width, detail)),
-        *_row("try", "" if to_do else failure.advice, room, detail.prose),
+        *_place(record, width, detail),
+        *_row("try", failure.advice, room, detail.prose),
     ]
 
 
@@ -260,14 +258,4 @@ def _cut(start: str, text: str, room: int, most: int) -> list[str]:
         placeholder=" …",
         break_long_words=False,
         break_on_hyphens=False,
-    )
-
-
-def _to_do(record: ReportedResult) -> str:
-    if blame := record.failure.blame:
-        return first_to_do_of_service(record.implementation, in_raft=blame.layer is Layer.RAFT)
-    return (
-        first_to_do(record.implementation.partition(":")[0], record.result.part)
-        if record.implementation
-        else ""
     )

@@ -1,13 +1,10 @@
 """The first lines of a failure: short enough for a terminal, and about the reader's own file."""
 
-from pathlib import Path
-
 import pytest
 
 from raftkit.explain.server_names import short_headline
 from raftkit.model import BareCause, Explanation, Failure, FailureLocation, Result, Verdict
 from raftkit.model.evidence import Evidence, RaisedException
-from raftkit.report.first_to_do import first_to_do
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import short_report
 
@@ -131,16 +128,6 @@ def test_a_failure_without_a_cause_says_so_and_gives_no_advice(
     )
     assert ("  cause   no cause found" in told) is is_shown
     assert [line for line in told if line.startswith("  try")] == (["  try     a"] if advice else [])
-
-
-@pytest.mark.parametrize("place", ["raft.py", "raft.go", "raft/raft.go", "raft1/raft.go"])
-def test_the_first_to_do_is_found_in_every_skeleton(place: str, tmp_path: Path) -> None:
-    file = tmp_path / place
-    file.parent.mkdir(exist_ok=True)
-    comment = "#" if place.endswith("py") else "//"
-    lab = 3 if place.startswith("raft1") else 2
-    file.write_text(f"{comment} To do ({lab}B): entries\n\t{comment} To do ({lab}A): who got our vote\n")
-    assert first_to_do(str(tmp_path), "2B") == f"{file}:2  who got our vote"
 
 
 @pytest.mark.parametrize(

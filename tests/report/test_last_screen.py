@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from raftkit.model import Code, CodeBasis, Explanation, Failure, Result, SourceLine, Verdict
+from raftkit.model import Code, CodeBasis, Explanation, Failure, NotJudged, Result, SourceLine, Verdict
 from raftkit.report.console import Console
 from raftkit.report.defects import find_defects
 from raftkit.report.failure_layout import failure_text
@@ -197,6 +197,15 @@ def test_a_warning_is_repeated_in_a_report_without_a_cause(found: Code | None) -
     record = replace(record, result=replace(record.result, warnings=("a lock is held",)))
     assert ("  warning a lock is held" in printed([record])) is (found is None)
     assert "  warning    a lock is held" in failure_text(record)
+
+
+@pytest.mark.parametrize("found", [None, code(7)])
+def test_advice_on_blind_checks_is_left_out_if_the_cause_is_known(found: Code | None) -> None:
+    blind = NotJudged(what="a vote", instead="Yes", oracles=("one_vote",), missing=("vote_granted",))
+    record = failed("A2B", code=found)
+    rows = printed([replace(record, result=replace(record.result, not_judged=(blind,)))])
+    assert "1 check could not judge everything" in rows
+    assert ("  wanted  a vote" in rows) is (found is None)
 
 
 def test_other_wrong_steps_are_shown() -> None:

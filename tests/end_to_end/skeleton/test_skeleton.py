@@ -87,7 +87,7 @@ def test_each_step_of_the_service_makes_its_test_pass(tmp_path: Path) -> None:
     assert run(["new", "--kv", str(tmp_path / "mine")]) == 0
     file = tmp_path / "mine" / "kv.py"
     first = run_raftkit("test", SERVICE_STEPS[0], "--impl", "mine", "--seed", "1", cwd=tmp_path)
-    assert re.search(r"to do +mine/kv.py:\d+  send the request", first.stdout), first.stdout
+    assert "NotLinearizable in the service" in first.stdout, first.stdout
     for step, test in enumerate(SERVICE_STEPS, 1):
         request = RunRequest(
             suite=str(ROOT / "suites/kv.yaml"),

@@ -117,7 +117,7 @@ export class App {
 
   /** The wrong step and the messages that tell it; the failure where no step is known to be wrong. */
   showCause() {
-    const { cause_line: line = 0, key_lines: lines = [] } = this.result.failure?.explanation ?? {};
+    const { cause_line: line = 0, key_lines: lines = [], cause_ns: stepAt } = this.result.failure?.explanation ?? {};
     const calls = this.model.spans.calls.flat().filter((call) => this.filter.marked.has(call.operation));
     if (calls.length) {
       const [from, to] = [Math.min(...calls.map((call) => call.from)), Math.min(Math.max(...calls.map((call) => call.to)), this.model.end)];
@@ -135,7 +135,7 @@ export class App {
     // A stale read is wrong only because of what happened before it began.
     const reach = this.model.record(line - 1).event === "read_ended" ? Infinity : AROUND_CAUSE_NS;
     const close = [line, ...lines].map((each) => this.model.at[each - 1]).filter((each) => Math.abs(each - at) < reach);
-    const [first, last] = [Math.min(...close), Math.max(...close)];
+    const [first, last] = [Math.min(...close), Math.max(...close, stepAt ?? 0)];
     const room = Math.max((last - first) / 4, LEAST_AROUND_NS);
     this.view.show(first - room, last + room);
     this.select(line - 1);
