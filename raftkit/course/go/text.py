@@ -145,6 +145,7 @@ def end_of_declaration(text: str, start: int = 0) -> int:
     return found.start() if found else len(text)
 
 
+@lru_cache(maxsize=64)
 def declarations(text: str) -> list[str]:
     """Return the structs, functions and methods of a text, as ``type Raft``, ``Make`` and ``Raft.Start``."""
     return [

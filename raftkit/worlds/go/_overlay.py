@@ -3,6 +3,7 @@
 import json
 import re
 from collections.abc import Collection, Mapping
+from functools import cache
 from pathlib import Path
 
 import msgspec
@@ -104,6 +105,7 @@ def module_of(location: Location) -> str:
     return location.module.removesuffix(f"/{inside}")
 
 
+@cache
 def sources() -> list[Path]:
     """All files of ours that a world follows from."""
     return [*sorted(Path(__file__).parent.glob("*.py")), *sorted(SOURCE.rglob("*.go"))]

@@ -114,7 +114,9 @@ def _how_to_get(name: str, root: Path) -> str:
             f"as in a GOPATH ({root.name}/github.com/OWNER/NAME)"
         )
     work = next((folder for folder in root.parents if (folder / "go.work").is_file()), root)
-    used = [work / word for word in read_text(work / "go.work").split() if word.startswith(".")]
+    used = [
+        work / word for word in read_text(work / "go.work").split()
+    ]  # `use lib`; other words name no module
     # `module a.org/b`, `require a.org/b v1.0.0` and the lines of go.sum all name the module of a.org/b/c.
     texts = [read_text(folder / file) for folder in (root, *used) for file in ("go.mod", "go.sum")]
     modules = {name, *map(str, PurePosixPath(name).parents)}

@@ -200,13 +200,11 @@ def without_goroot() -> dict[str, str]:
 
 
 def _toolchain(go: str) -> Toolchain:
-    return _ask(
-        go, tuple(value for name, value in os.environ.items() if name.startswith("GO") and name != WANTED_GO)
-    )
+    return _ask(go, tuple(map(os.environ.get, ("GOENV", "GOFLAGS", "GOMODCACHE", "GOPATH"))))
 
 
 @lru_cache(maxsize=16)
-def _ask(go: str, settings: tuple[str, ...]) -> Toolchain:
+def _ask(go: str, settings: tuple[str | None, ...]) -> Toolchain:
     """The answer holds as long as the ``settings`` are the same."""
     asked = subprocess.run(
         [go, "env", "GOROOT", "GOVERSION", "GOMODCACHE", "GOFLAGS"],

@@ -73,6 +73,9 @@ def test_files_may_begin_with_a_byte_order_mark(lab: Path) -> None:
         text = file.read_text()
         file.write_text("\ufeff" + text[text.index("package raft") :])
     passes(lab)
+    change(lab / "src/raft/election.go", "\trf.role = leader\n", "\trf.role = leader\n\t_ = rf.peers[9]\n")
+    assert run(lab)[0] == 1
+    assert list((lab / ".raftkit/runs/last").glob("*/*.states")), "the failure was not watched"
 
 
 def test_an_editors_lock_file_is_no_source(lab: Path) -> None:
@@ -235,7 +238,7 @@ def test_vendor_goes_before_the_cache_with_its_own_version_of_go(
 
 
 def test_a_workspace_is_followed_and_a_change_in_it_is_built(newer_lab: Path) -> None:
-    write(newer_lab, USES | {"go.work": "go 1.22\n\nuse (\n\t./src\n\t./dep\n)\n"})
+    write(newer_lab, USES | {"go.work": "go 1.22\n\nuse (\n\t./src\n\tdep\n)\n"})
     write(newer_lab / "dep", module())
     passes(newer_lab)
     write(newer_lab / "dep", {"new.go": 'package dep\nfunc init() { panic("a new file") }\n'})
