@@ -43,7 +43,7 @@ class Taken:
             position among the results that the statement returns. The line that has computed it is blamed instead.
         also: Other statements to show, such as the one where the step has its effect.
         passed: Of a condition: the statements that it has kept from running, if they would have written a number.
-        count: How many servers had voted, or had the entry. A counter above this was raised wrongly.
+        count: How many servers had voted, or had the entry. A counter with another value is wrong.
         lines: Site and line of each frame of a crash. A statement may have several lines.
     """
 
@@ -67,6 +67,7 @@ class Omitted:
         shown_by: Whether an event shows such a step. Statements that have caused these events are meant.
         within_ns: For how long other threads may take the step; 0 if it is due in the thread of ``place``.
         otherwise: What to blame if the statement has run after all.
+        count: As in ``Taken``.
         may_sleep: Whether a sleep that is too long is to blame, if no condition is.
     """
 
@@ -78,6 +79,7 @@ class Omitted:
     within_ns: int = 0
     otherwise: Place | None = None
     may_sleep: bool = False
+    count: int | None = None
 
     @property
     def variables(self) -> tuple[Field, ...]:

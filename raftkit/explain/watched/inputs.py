@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import ONCE_NS, Fault, Finding, Omitted, Taken, should
+from raftkit.explain.watched.finding import ONCE_NS, Fault, Finding, Omitted, Taken, named, should
 from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import Place, TraceMark, Write
 from raftkit.explain.watched.lines import Origin, origin_of
@@ -18,7 +18,7 @@ from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.program import mentions
 from raftkit.explain.watched.rules.commits import acknowledgements, wrong_match
 from raftkit.explain.watched.rules.elections import wrong_reply_term
-from raftkit.explain.watched.variables import OF_THE_LOG, Field, State
+from raftkit.explain.watched.variables import LEADER, OF_THE_LOG, Field, State
 from raftkit.trace import Applied
 from raftkit.trace.messages import MessageKind, normalize_name, number, places_to_retry
 
@@ -37,9 +37,11 @@ def wrong_input(history: History, origin: Origin, kind: str = "") -> Finding | N
     """
     place = origin.step.place
     found = [*_never_made(history, origin), *_reply_term(history, origin), *_lowered_commit(history, origin)]
-    if kind == "CommittedWithoutMajority":
+    if kind == "CommittedWithoutMajority" and history.layout.counts_commands:
         found += _unacknowledged(history, place)
-    if kind == "ElectedWithoutMajority":
+    if kind == "ElectedWithoutMajority" or (
+        isinstance(place, Write) and place.variable is Field.ROLE and not kind
+    ):
         decided = origin_of(history, replace(origin.step, fault=Fault.DECISION), Breach.ELECTED_BY_FEW.about)
         found += _late_votes(history, decided or origin)
     for variable in _RANGES if history.layout.counts_commands else ():
@@ -87,37 +89,44 @@ def _reply_term(history: History, origin: Origin) -> Iterator[Finding]:
 
 
 def _lowered_commit(history: History, origin: Origin) -> Iterator[Finding]:
-    """A commit index may fall without harm, unless entries are applied from it."""
+    """A commit index may fall, or begin below the snapshot, without harm, unless entries are applied from it."""
     place, name = origin.step.place, history.name(Field.COMMIT)
     if isinstance(place, TraceMark) and type(event := place.event) is Applied and name in origin.inputs:
         write = place.life.last_write(Field.COMMIT, place.position, lambda each: each.new < (each.old or 0))
-        if write and write.new + 1 == event.index:
+        born, restored = place.life.born, history.restored(place.life)
+        if born and (place.life.first.commit or 0) + 1 == event.index <= restored:
+            text = (
+                f"{born.who} restarted {born.when} with {name} = {event.index - 1}, and a snapshot up to "
+                f"index {restored}"
+            )
+            yield Finding(
+                Breach.SNAPSHOT_NOT_COUNTED,
+                text,
+                should(name, restored, event.index - 1),
+                Omitted(born, (Field.COMMIT,)),
+            )
+        elif write and write.new + 1 == event.index:
             text = f"{write.who} lowered {name} from {write.old} to {write.new} {write.when}"
             due = should(name, f"at least {write.old}", write.new)
             yield Finding(Breach.WRONG_APPLY, text, due, Taken(write, fault=Fault.DECISION))
 
 
 def _late_votes(history: History, origin: Origin) -> Iterator[Finding]:
-    """A vote of an earlier term whose thread has reached the statements that count towards this election."""
+    """A refusal, or a vote of an earlier term, whose thread has reached the statements that count this election."""
     place, execution = origin.step.place, Execution(history.recording, origin.step.place.life)
-    for got in place.life.received:
-        call = got.answered
-        if (
-            call
-            and call.is_vote
-            and call.term < (got.state.term or 0) == place.state.term
-            and call.verdict(call.reply)
-        ):
-            statements = execution.after(got.position, got.thread, got.at_ns + ONCE_NS)
-            if counts := next((each for each in statements if each.number in origin.sites), None):
-                text = (
-                    f"{got.who} counted a vote of term {call.term} from S{call.target} {got.when}, as "
-                    "a candidate of term "
-                    f"{got.state.term}. It became the leader of that term {place.when}"
-                )
-                due = f"that reply should not count as a vote of term {got.state.term}"
-                step = Taken(execution.place_of(counts), fault=Fault.DECISION)
-                yield Finding(Breach.ELECTED_BY_FEW, text, due, step, about="grant")
+    for got in place.life.received if place.state.role == LEADER else ():
+        call, term = got.answered, got.state.term
+        if call is None or not call.is_vote or term != place.state.term or got.position > place.position:
+            continue
+        if call.term == term and call.verdict(call.reply) is not False:
+            continue
+        statements = execution.after(got.position, got.thread, got.at_ns + ONCE_NS)
+        if counts := next((each for each in statements if each.number in origin.sites), None):
+            what = "a refusal" if call.term == term else f"a vote of term {call.term}"
+            text = f"{got.who} counted {what} from S{call.target} {got.when}, as a candidate of term {term}"
+            due = f"that reply should not count as a vote of term {term}"
+            step = Taken(execution.place_of(counts), fault=Fault.DECISION)
+            yield Finding(Breach.ELECTED_BY_FEW, text, due, step, about="grant|^reply$")
 
 
 def _unacknowledged(history: History, place: Place) -> Iterator[Finding]:
@@ -131,6 +140,17 @@ def _unacknowledged(history: History, place: Place) -> Iterator[Finding]:
         if write and peer != place.server and index > heard.get(peer, 0):
             why = f"S{peer} has acknowledged only index {heard.get(peer, 0)} in this term"
             yield wrong_match(write, f"{history.name(Field.MATCH)}[{peer}]", index, why)
+    if isinstance(place, Write) and place.variable is Field.COMMIT and not history.trace.changes_members:
+        holders = {place.server, *(peer for peer, index in heard.items() if index >= place.new)}
+        if not history.quorum.is_majority(holders):
+            text = f"{place.who} committed index {place.new} {place.when}, but knew it to be only on {named(holders)}"
+            due = (
+                f"index {place.new} should be committed once {history.quorum.size // 2 + 1} servers are "
+                "known to have it"
+            )
+            yield Finding(
+                Breach.COMMITTED_BY_FEW, text, due, Taken(place, fault=Fault.VALUE, count=len(holders))
+            )
 
 
 def _last_write(place: Place, variable: Field, peer: int | None) -> Write | None:

@@ -6,6 +6,7 @@ change of members, or a read.
 
 import re
 from collections.abc import Callable
+from dataclasses import replace
 from typing import NamedTuple
 
 from raftkit.explain.unwritten import NO_ENTRIES
@@ -125,6 +126,9 @@ def _last_step(history: History, life: Life, failure: Failure) -> Taken | None:
     )
     if last := next(wanted, None):
         lines = tuple(_own_frames(history, failure))
+        ran = Execution(history.recording, life).recent(last, None)
+        if ran and not is_flood and all(each.thread != last.thread for each in ran):
+            last = replace(last, thread=ran[0].thread)  # an event loop reports the exception of its task
         return Taken(last) if is_flood else Taken(last, fault=Fault.CRASH, lines=lines)
     is_stopped = has_trait(failure.kind, Trait.RAISED) or failure.kind in ("BusyLoop", "Deadlock")
     return _stopped(history, life, failure) if is_stopped else None

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from watching import edited, marked, watch
+from watching import REFERENCE, edited, marked, watch
 
 from raftkit.explain.watched.conclusion import with_wrong_step
 from raftkit.explain.watched.program import split_at_commas
@@ -53,6 +53,45 @@ def test_the_line_that_made_the_value_is_marked(old, new, test, tmp_path):
     failure = blamed(tmp_path, test, (old, new))
     assert marked(failure).startswith(new)
     assert failure.code.basis is CodeBasis.RULE
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        pytest.param(
+            "index = have[(len(have) - 1) // 2]", "index = have[-1]", id="bound-of-a-loop-that-counts-up"
+        ),
+        pytest.param(
+            "Follower(peer, self.log.last_index + 1)",
+            "Follower(peer, self.log.last_index + 2)",
+            id="crash-in-a-task",
+        ),
+    ],
+)
+def test_values_are_followed_in_an_event_loop(old, new, tmp_path):
+    source = (REFERENCE.parents[1] / "reference_asyncio/raft.py").read_text()
+    (tmp_path / "raft.py").write_text(source.replace(old, new))
+    assert new in marked(watch(tmp_path / "raft.py", "TestAgree", tmp_path).blamed())
+
+
+@pytest.mark.parametrize(
+    ("first", "test", "wrong"),
+    [
+        (2, "match >= n", "count = 2"),
+        (1, "match >= n - 1", "if match >= n - 1:"),
+        (1, "match > n + 9", "if match > n + 9:"),
+    ],
+)
+def test_a_wrong_count_leads_to_its_first_value_or_its_condition(first, test, wrong, tmp_path):
+    counts = f"""n = self.log.last_index
+        count = {first}
+        for match in [self.match_index[peer] for peer in self._others]:
+            if {test}:
+                count += 1
+        if 2 * count > len(self._peers) and n > self.commit_index:
+            self._commit(n)
+        index = 0"""
+    assert marked(blamed(tmp_path, "TestAgree", ("index = have[(len(have) - 1) // 2]", counts))) == wrong
 
 
 def test_an_index_inside_the_snapshot_is_blamed_without_a_reading_of_the_log(tmp_path):

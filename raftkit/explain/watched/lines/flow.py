@@ -103,6 +103,11 @@ class Flow:
                 return use.at, replace(each, ran=None, position=own.position)
         return found
 
+    def last_run(self, use: Use, numbers: set[int]) -> Use | None:
+        """Return the last of these statements that the same call has run before a use."""
+        found = self._earlier_run(use, numbers)
+        return self.use(found[1], found[0]) if found else None
+
     def caller(self, use: Use) -> Use | None:
         """Return the statement that has called the function of a use, or has started its thread."""
         own = use.statement
@@ -135,7 +140,8 @@ class Flow:
     def sources(self, use: Use, *, with_slots: bool = True) -> Iterator[tuple[int, Use]]:
         """Yield all that a value depends on, the nearest first, each with its number of steps.
 
-        Without slots, it leaves out ``peer`` in ``match[peer]``, which only says whose value it is.
+        Except ``with_slots`` in the use itself, it leaves out ``peer`` in ``match[peer]``, which only says whose
+        value it is.
         """
         level, seen = [use], {(use.statement.number, use.reads)}
         for steps in range(1, FARTHEST + 1):
@@ -143,7 +149,8 @@ class Flow:
                 each
                 for one in level
                 for name in one.reads
-                if (with_slots or f"[{name}]" not in one.text) and (each := self.source(one, name))
+                if ((with_slots and steps == 1) or f"[{name}]" not in one.text)
+                and (each := self.source(one, name))
             ]
             level = [*{(each.statement.number, each.reads): each for each in found}.values()]
             level = [each for each in level if (each.statement.number, each.reads) not in seen]

@@ -36,6 +36,18 @@ def origin_of(history: History, step: Taken | Omitted, about: str) -> "Origin | 
     flow = Flow(history.program, execution, taken.place, has_ended=taken.fault is not Fault.CRASH)
     variables = (taken.place.variable,) if isinstance(taken.place, Write) else getattr(step, "variables", ())
     path = path_to_origin(flow, taken, about, history.name(variables[0]) if variables else "")
+    if len(path) == 1 and taken.value and isinstance(getattr(taken.place, "event", None), Applied):
+        # Another thread has built the message, and has handed it over in a queue.
+        for each in execution.recent(taken.place, None):
+            if any(
+                not part.is_local
+                and mentions(str(taken.value), [part.name])
+                and mentions("command", [p.name for p in each.site.assigns])
+                for part in each.site.assigns
+            ):
+                flow = Flow(history.program, execution, execution.place_of(each), has_ended=False)
+                path = path_to_origin(flow, taken, about, "")
+                break
     return Origin(flow, execution, taken, path, about) if path else None
 
 

@@ -35,7 +35,9 @@ class Blocked(NamedTuple):
         """Return the condition as the step to blame."""
         kept = tuple(self.kept[:MOST_KEPT])
         is_number = not {Field.COMMIT, Field.MATCH, Field.NEXT}.isdisjoint(step.variables)
-        return Taken(execution.place_of(self.condition), also=kept, passed=kept if is_number else ())
+        return Taken(
+            execution.place_of(self.condition), also=kept, passed=kept if is_number else (), count=step.count
+        )
 
 
 def instead_of(history: History, execution: Execution, step: Omitted, about: str) -> Taken | None:

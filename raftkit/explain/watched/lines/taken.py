@@ -29,8 +29,6 @@ def path_to_origin(flow: Flow, step: Taken, about: str, written: str) -> list[Us
         return path
     if step.fault is Fault.DROPPED and (rival := _rival(flow, path[0])):
         return [*path, rival]
-    if path[0].site.kind is SiteKind.CONDITION and not step.value and step.fault is not Fault.DECISION:
-        return [*path, *reasons_of(flow, path[0], about, step.passed)]
     if part := _part(flow, step, written):
         path += [part] if step.fault is Fault.DECISION else [part, *_copies(flow, part, written, step.value)]
         is_chosen = not _variables(path[-1], written) or path[-1].site.kind is SiteKind.CONDITION
@@ -38,16 +36,27 @@ def path_to_origin(flow: Flow, step: Taken, about: str, written: str) -> list[Us
             return [*path, *reasons_of(flow, path[-1], about)]
         if step.fault is not Fault.DECISION and not (is_chosen and _is_choice(path[-1])):
             return path
+    elif step.fault is not Fault.DECISION and (test := _own_test(flow, step)):
+        tests = [*path, test, *reasons_of(flow, test, about, step.passed)]
+        return [*tests, *_miscount(flow, tests, step.count)]
     start = path[-1] if part and path[-1].site.kind is not SiteKind.CONDITION else path[0]
     if (part or step.fault is Fault.DECISION) and (decision := _decision(flow, start, about)):
         return [*path, *decision, *_miscount(flow, decision, step.count)]
-    if not part or (step.fault is Fault.DECISION and not step.value):
-        path = path[:1]
+    if not part:
         for caller in flow.stack[1:]:
             if not _is_told(flow, path[-1], step):
                 break
             path.append(caller)
     return path
+
+
+def _own_test(flow: Flow, step: Taken) -> Use | None:
+    """The condition that is the step itself, or under which a handler has returned a refusal that it never wrote."""
+    first = flow.stack[0]
+    if first.site.kind is SiteKind.CONDITION:
+        return first
+    is_refusal = isinstance(step.value, str) and mentions(step.value, ["success", "granted"])
+    return next(iter(flow.conditions(first)), None) if is_refusal else None
 
 
 def _part(flow: Flow, step: Taken, written: str) -> Use | None:
@@ -74,7 +83,7 @@ def _part(flow: Flow, step: Taken, written: str) -> Use | None:
 
 def _variables(use: Use, written: str) -> list[str]:
     """What an expression takes its value from. ``max(match[peer], index)`` takes it from ``index``."""
-    ignored = {*_NO_VALUES, *re.findall(r"\[(\w+)\]", use.text)}
+    ignored = {*_NO_VALUES, *re.findall(r"\[(\w+)\]", use.text), *re.findall(r"(?<![.\w])(\w+)\.", use.text)}
     ignored |= {written, "max"} if written and "max(" in use.text else set()
     return [name for name in use.reads if name not in ignored and not (name.isupper() and len(name) > 1)]
 
@@ -90,6 +99,19 @@ def _copies(flow: Flow, use: Use, written: str, field: str | int = "") -> Iterat
         words = re.findall("[a-z]+", re.sub("([A-Z])", r" \1", names[0]).lower())
         if not any(word[:SHORT_NAME] in each for each in fields for word in words):
             return
+    if (
+        names == [written]
+        and (loop := next(iter(flow.conditions(use)), None))
+        and re.match(r"\s*(for|while)\b", loop.text)
+    ):
+        # A field that counts up in a loop gets its value from the loop's bound.
+        bounds = [
+            each
+            for name in _variables(loop, written)
+            if name not in loop.site.calls and (each := flow.source(loop, name))
+        ]
+        if len(bounds) == 1:
+            yield from (loop, use := bounds[0])
     for _ in range(FARTHEST):
         names = _variables(use, written)
         if len(names) != 1 or names[0] in use.site.calls:
@@ -159,14 +181,22 @@ def reasons_of(
     return []
 
 
-def _miscount(flow: Flow, decision: list[Use], count: int | None) -> list[Use]:
-    """The increment of a counter that is too high, and the condition that has allowed it."""
-    for use in decision if count is not None else ():
+def _miscount(flow: Flow, tests: list[Use], count: int | None) -> list[Use]:
+    """The way to the statement that has made a counter wrong: its first value, or the condition of its increment."""
+    sites = flow.program.sites
+    for use in tests if count is not None else ():
         for name in use.reads:
-            raised = flow.source(use, name)
-            value = raised and dict(raised.statement.values).get(name)
-            if raised and name in raised.reads and type(value) is int and value > (count or 0):
-                return [raised, *flow.conditions(raised)[:1]]
+            numbers = flow.program.assigning(use.site.function, name)
+            raises = {
+                n for n in numbers for part in sites[n].assigns if part.name == name and name in part.reads
+            }
+            last, first = flow.source(use, name), flow.last_run(use, numbers - raises)
+            if not (raises and last and first) or dict(last.statement.values).get(name) in (None, count):
+                continue
+            if dict(first.statement.values).get(name) not in (0, 1):  # a server counts itself once at most
+                return [first]
+            test = flow.last_run(use, {sites[number].parent for number in raises})
+            return [last, *flow.conditions(last)[:1]] if last.statement.number in raises else [test or first]
     return []
 
 

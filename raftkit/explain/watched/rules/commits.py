@@ -203,7 +203,7 @@ def _stalled(
         Breach.MAJORITY_IGNORED,
         text,
         should(history.name(Field.COMMIT), index, f"still {got.state.commit}"),
-        Omitted(got, (Field.COMMIT,), within_ns=STALL_NS),
+        Omitted(got, (Field.COMMIT,), within_ns=STALL_NS, count=len(replies) + 1),
         delay,
     )
 

@@ -48,7 +48,7 @@ def answers(history: History) -> Iterator[Finding]:
         elif leads and roles.isdisjoint({None, LEADER}):
             due = f"{method} should say that it does not lead"
             yield Finding(Breach.WRONG_ANSWER, f"{said} it leads, but it is a {state.role}", due, role)
-        elif isinstance(event, Started) and leads and history.layout.counts_commands and len(roles) == 1:
+        elif isinstance(event, Started) and leads and history.layout.counts_commands:
             yield from _misplaced(place, event.index, f"{said} the command has index {event.index}")
 
 
