@@ -70,6 +70,11 @@ class Edition:
         """Whether its tester accepts a command twice, and a restarted server that does not apply its log again."""
         return self.year <= 2021
 
+    @property
+    def has_server_processes(self) -> bool:
+        """Whether its tester runs each server in a process of its own."""
+        return self.year >= 2026
+
 
 # Each row says what has changed since the row before.
 # fmt: off

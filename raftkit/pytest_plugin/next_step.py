@@ -16,17 +16,30 @@ if TYPE_CHECKING:
 
 
 def next_step(options: Options, implementation: str) -> str:
-    """Return the line with that command: the storms that were left out, or else the same tests with many seeds."""
+    """Return the line with that command: the storms that were left out, Go's races, or else many seeds."""
     from raftkit.runs.options import run_options
 
     if line := _service_left_out(options) or _storms_left_out(options, implementation):
         return line
     same = [*options.names, *options.filter_options, "--impl", implementation]
+    if _lacks_races(options, implementation):
+        with_races = run_options(options.limits, replace(options.mode, race=True))
+        return next_line("data races", ["test", *same, *with_races])
     if options.mode.clock is Clock.REAL:  # stress has no real clock
         seeds = ["--seeds", f"1..{10 * len(options.seeds)}"]
         return next_line("more runs", ["test", *same, *run_options(options.limits, options.mode), *seeds])
     limits = replace(options.limits, total_ns=Limits().total_ns)  # nor has it a total limit
     return next_line("many seeds", ["stress", *same, *run_options(limits, options.mode), *A_WHILE])
+
+
+def _lacks_races(options: Options, implementation: str) -> bool:
+    """Whether a Go lab has run without ``--race``. Its course asks for that in every part."""
+    from raftkit.contract import locate
+    from raftkit.runner.left_out import can_seek_races
+    from raftkit.support.paths import impls_dir
+
+    location = locate(implementation, impls=impls_dir())
+    return location.is_go and not options.mode.race and can_seek_races(location, options.mode)
 
 
 def _service_left_out(options: Options) -> str:

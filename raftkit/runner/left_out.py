@@ -100,24 +100,36 @@ def refuse_mode(location: Location, mode: RunMode, *, debugged: bool = False) ->
         summary = f"{language.title} cannot be run with {how}"
         return ContractError(summary, where=where, found=how, wanted=wanted, advice=advice)
 
-    in_gotest = "use `raftkit gotest --race` to find data races in a Go lab" if language.is_package else ""
-    for how, is_asked, ability, advice in (
-        ("--race", mode.race, Ability.RACES, in_gotest),
-        ("--preempt", mode.preempt, Ability.INLINE, ""),
-        ("a debugger", debugged, Ability.INLINE, ""),
+    for how, is_asked, ability, who in (
+        ("--race", mode.race, Ability.RACES, "Python or Go"),
+        ("--preempt", mode.preempt, Ability.INLINE, "Python"),
+        ("a debugger", debugged, Ability.INLINE, "Python"),
     ):
         if is_asked and ability not in language.can:
-            raise refusal(how, f"an implementation in Python, or a run without {how}", advice)
+            raise refusal(how, f"an implementation in {who}, or a run without {how}", "")
+    if mode.race and mode.isolate and Ability.INLINE not in language.can:
+        advice = "Go's race detector needs a C compiler, and more address space than an isolated process has"
+        raise refusal("--race and --isolate", "one of them", advice)
     if mode.clock is not Clock.REAL:
         return
     if Ability.REAL_CLOCK not in language.can:
         advice = "do not use --clock real: only Go labs can run in real time"
         raise refusal("--clock real", "a Go lab, or a run without --clock real", advice)
+    if mode.race:
+        raise refusal("--clock real and --race", "one of them", "use `raftkit gotest --race --real`")
     if mode.clock_factor != 1:
         raise refusal("--clock real and --clock-factor", "one of them", "only virtual time can run faster")
     if mode.apart:
         advice = "with --apart, servers run one after another, which is not possible in real time"
         raise refusal("--clock real and --apart", "one of them", advice)
+
+
+def can_seek_races(location: Location, mode: RunMode) -> bool:
+    """Whether ``--race`` can be added to a mode."""
+    can = location.language.can
+    return (
+        Ability.RACES in can and mode.clock is Clock.VIRTUAL and (Ability.INLINE in can or not mode.isolate)
+    )
 
 
 def impossible_faults(location: Location, mode: RunMode) -> frozenset[str]:

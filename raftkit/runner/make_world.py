@@ -5,7 +5,7 @@ from functools import partial
 from random import Random
 from typing import TYPE_CHECKING, cast
 
-from raftkit.contract import locate, missing_parts
+from raftkit.contract import edition_of, locate, missing_parts
 from raftkit.contract.languages import GO, PYTHON, Ability
 from raftkit.model import Clock
 from raftkit.runner import progress
@@ -39,6 +39,8 @@ def make_world(request: RunRequest, test: Test, seed: str, debugger: "TimeDebugg
     is_apart = mode.apart or Ability.SHARED_PROCESS not in language.can
     if mode.clock is Clock.VIRTUAL and language.faults_apart & test.step_names:
         is_apart = True
+    if mode.race and edition_of(request.location).has_server_processes:
+        is_apart = True  # there, two servers that use a package's variable have no race
     processes = test.servers if is_apart else 1
     world: World
     with progress.reported_by(build_progress):  # until there is a world that moves

@@ -19,7 +19,7 @@ RUN_OPTIONS = {
     "--apart": "Do not let servers share memory. With --isolate, each server has its own process.",
     "--oracles": "Which checks to use: all, or lab (only the checks that the lab's tests make).",
     "--preempt": "Python only. Let raftkit interrupt threads after any line of code.",
-    "--race": "Find data races between threads. This option also turns on --preempt.",
+    "--race": "Find data races between threads or goroutines. For Python, this also turns on --preempt.",
     "--fail-on-remarks": "Count a test with remarks as failed. A remark is a warning, for example about behaviour that "
     "passes the lab's tests although the lab's instructions forbid it.",
     "--clock": "Which clock to use: virtual or real. Use real for a Go lab that has a loop that never waits. "
@@ -51,9 +51,9 @@ def one_test_limits(limits: Limits) -> Limits:
 
 
 def gotest_options(limits: Limits, mode: RunMode) -> list[str]:
-    """The same for ``raftkit gotest``, which has its own options for real time."""
-    way = [] if mode.clock is Clock.VIRTUAL else ["--race" if mode.race else "--real"]
-    return [*way, *run_options(limits, replace(mode, clock=Clock.VIRTUAL, race=False))]
+    """The same for ``raftkit gotest``, which has its own option for real time."""
+    real = ["--real"] if mode.clock is Clock.REAL else []
+    return [*run_options(limits, replace(mode, clock=Clock.VIRTUAL)), *real]
 
 
 def mode_options(mode: RunMode) -> list[str]:

@@ -80,19 +80,26 @@ def test_after_stress_and_chaos(tested: list[str] | ChaosOptions, mode: RunMode,
 
 
 @pytest.mark.parametrize(
-    ("names", "folder", "command"),
+    ("names", "folder", "race", "command"),
     [
-        ([], "raft", "test --impl lab"),
-        (["3A"], "raft", "gotest 3A --impl lab -n 10"),
-        ([], "labrpc", "gotest --impl lab -n 10"),
+        ([], "raft", False, "gotest --impl lab --race"),
+        (["3A"], "raft", False, "gotest 3A --impl lab --race"),
+        ([], "raft", True, "test --impl lab"),
+        (["3A"], "raft", True, "gotest 3A --impl lab --race -n 10"),
+        ([], "labrpc", True, "gotest --impl lab --race -n 10"),
     ],
 )
-def test_after_gotest(names: list[str], folder: str, command: str) -> None:
+def test_after_gotest(names: list[str], folder: str, race: bool, command: str) -> None:
     """raftkit's own tests are only for Raft."""
     root = Path(__file__).parents[2] / "impls" / "go" / "2022" / "src"
     versions, seeds = (Implementation(named="lab", spec=""),), Seeds(count=1)
     spec = BatchSpec(
-        versions=versions, tests=(), seeds=seeds, limits=Limits(), mode=USUAL_MODE, is_gotest=True
+        versions=versions,
+        tests=(),
+        seeds=seeds,
+        limits=Limits(),
+        mode=replace(USUAL_MODE, race=race),
+        is_gotest=True,
     )
     line = after_gotest(GoTestOptions(names=names), Package(root / folder, root, folder), spec)
     assert command_of(line) == command

@@ -5,12 +5,11 @@ tester are replaced (``one_process.py``). In virtual time, Go's own library gets
 outside, as in the world of a Go lab. The verdict is that of Go's ``testing``: no oracle runs, and there is no trace.
 """
 
-from raftkit.commands.gotest.build import ClockMode, Package, build_tests, daemons_of
+from raftkit.commands.gotest.build import Package, build_tests, daemons_of
 from raftkit.commands.gotest.labs import find_package
 from raftkit.commands.gotest.select import select_tests
 
 __all__ = [
-    "ClockMode",
     "Package",
     "build_tests",
     "daemons_of",

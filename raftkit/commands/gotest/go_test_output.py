@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from raftkit.worlds.go import with_virtual_times
+from raftkit.worlds.go.race_report import race_reports, without_addresses
 
 SHOWN_LINES, SHOWN_CHARACTERS = 12, 200
 """Lines of a test's own output that a failure shows: the last ones, where it says what was wrong."""
@@ -42,7 +43,6 @@ _OWN = re.compile(r"^(?:=== |--- |PASS$|FAIL$|goroutine )")
 _DUMP_MARKS = (b"SIGQUIT: quit\n", b"panic: ", b"fatal error: ")
 """How Go's runtime begins its last words, wherever the lab's last line had come to."""
 _GAVE_UP = b"info: linearizability check timed out"
-RACE = "WARNING: DATA RACE"
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,8 +90,7 @@ def read_output(file: Path, *, has_stacks: bool = True, has_races: bool = True) 
         end = _end_of_own_output(data) if has_stacks else len(data)
         text = with_virtual_times(_excerpt(data, end, FIRST_BYTES, LAST_BYTES)).translate(_FRAMES)
         dump = _decode(data[end : end + DUMP_BYTES])
-        at = data.find(RACE.encode()) if has_races else -1
-        race = _decode(data[at : at + FIRST_BYTES]) if at >= 0 else ""
+        race = next(race_reports(data), "") if has_races else ""
         search_gave_up, (complaint, place) = data.find(_GAVE_UP) >= 0, _complaint(data)
     numbers = _NUMBERS.search(text)
     return GoTestOutput(
@@ -119,7 +118,9 @@ def readable_output(file: Path, most_bytes: int) -> str:
 
 def without_dump(text: str) -> str:
     """Return an output without Go's stacks: their addresses differ from one process to the next."""
-    return re.split(r"\n(?:killed )?goroutine \d+ .*\]:\n|SIGQUIT: quit\n", text, maxsplit=1)[0]
+    return re.split(
+        r"\n(?:killed )?goroutine \d+ .*\]:\n|SIGQUIT: quit\n", without_addresses(text), maxsplit=1
+    )[0]
 
 
 def _end_of_own_output(data: mmap.mmap) -> int:

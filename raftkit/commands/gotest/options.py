@@ -4,7 +4,7 @@ import shlex
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from raftkit.commands.gotest.build import ClockMode, Package, daemons_of
+from raftkit.commands.gotest.build import Package, daemons_of
 from raftkit.commands.gotest.labs import is_service
 from raftkit.course.name_filter import NameFilter
 from raftkit.model import USUAL_MODE, Clock, Limits, RunMode
@@ -68,25 +68,18 @@ class GoTestOptions:
         return given != (".", None, None, USUAL_MODE, Limits(), None, False)
 
 
-def way_of(mode: RunMode) -> ClockMode:
-    """Return how time passes in a mode."""
-    if mode.clock is Clock.VIRTUAL:
-        return ClockMode.VIRTUAL
-    return ClockMode.RACE if mode.race else ClockMode.REAL
-
-
 def first_lines(options: GoTestOptions, package: Package, progress: RunProgress, jobs: int) -> list[Line]:
     """Say what is tested, how, and which other labs there are."""
     spec = progress.spec
-    way, runs = way_of(spec.mode), spec.seeds_text
+    mode, runs = spec.mode, spec.seeds_text
     if spec.seeds.size != 1:
         runs = f"{pluralize(len(spec.tests), 'test')}, {runs}, {jobs} at a time"
     if progress.before:
         runs += f", {pluralize(progress.before, 'run')} done already"
-    words = way.words
+    words = f"its own tests, in {mode.clock.value} time" + (", with Go's race detector" if mode.race else "")
     if daemons_of(package):
         shared = "; unlike with --real, the servers share one process and its variables"
-        words += shared if way is ClockMode.VIRTUAL else ": they start their servers as processes"
+        words += shared if mode.clock is Clock.VIRTUAL else ": they start their servers as processes"
     lines = [(sanitize_line(f"raftkit: {spec.versions[0].named}   {runs}   ({words})"), "bold")]
     if labs := options.other_labs:
         impl = [] if options.implementation == "." else ["--impl", options.implementation]
@@ -96,12 +89,16 @@ def first_lines(options: GoTestOptions, package: Package, progress: RunProgress,
 
 
 def next_step(options: GoTestOptions, package: Package, spec: BatchSpec) -> str:
-    """Return the line that follows a pass: raftkit's own checks after all of Raft's tests; else more runs."""
+    """Return the line that follows a pass: --race; then raftkit's checks after all tests, else more runs."""
     impl, runs = ["--impl", spec.versions[0].named], str(10 * (spec.seeds.size or 10))
     if options.resume:
         return ""
+    limits = replace(options.limits, total_ns=options.total_ns or options.limits.total_ns)
+    same = [*options.names, *options.filter_options, *impl]
+    if not spec.mode.race:
+        return next_line(
+            "data races", ["gotest", *same, *gotest_options(limits, replace(spec.mode, race=True))]
+        )
     if not options.names and options.fits is None and not is_service(package):
         return next_line("more checks and faults", ["test", *impl])
-    limits = replace(options.limits, total_ns=options.total_ns or options.limits.total_ns)
-    same = [*options.names, *options.filter_options, *impl, *gotest_options(limits, spec.mode)]
-    return next_line("more runs", ["gotest", *same, "-n", runs])
+    return next_line("more runs", ["gotest", *same, *gotest_options(limits, spec.mode), "-n", runs])

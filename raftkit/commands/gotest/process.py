@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from pathlib import Path
 
-from raftkit.commands.gotest.build import DAEMONS, ClockMode
+from raftkit.commands.gotest.build import DAEMONS
 from raftkit.commands.gotest.notes import NOTES_BYTES, Note, read_notes
 from raftkit.model import SECOND, Clock, Limits
 from raftkit.runner.child.client import RunCancelled, never_cancel
@@ -72,7 +72,7 @@ class GoTestProgram:
     """A package's tests, built, and the limits of each run."""
 
     path: Path
-    way: ClockMode
+    clock: Clock
     limits: Limits
 
     def run_test(
@@ -126,7 +126,7 @@ class GoTestProgram:
             try:
                 assert process.stdin is not None
                 with contextlib.suppress(BrokenPipeError), process.stdin as requests:
-                    if self.way is ClockMode.VIRTUAL:
+                    if self.clock is Clock.VIRTUAL:
                         requests.write(sha256(chance.encode()).digest())
                 strike = self._watch(process.pid, clock.fileno(), printed.fileno(), should_stop)
                 if strike:
@@ -138,7 +138,7 @@ class GoTestProgram:
                 code=process.returncode,
                 strike=strike,
                 output=output,
-                lab_ns=_lab_ns(clock.fileno()) if self.way is ClockMode.VIRTUAL else round(wall * SECOND),
+                lab_ns=_lab_ns(clock.fileno()) if self.clock is Clock.VIRTUAL else round(wall * SECOND),
                 wall_seconds=wall,
                 cpu_seconds=cpu_seconds,
                 notes=read_notes(notes.fileno()),
@@ -161,7 +161,7 @@ class GoTestProgram:
                 looked, sample = now, sample_of(pid)
                 if os.fstat(printed).st_size > LONGEST_OUTPUT:
                     return "output"
-                if self.way is not ClockMode.VIRTUAL:
+                if self.clock is not Clock.VIRTUAL:
                     if now - began > self.limits.test_ns / SECOND + OVERTIME_SECONDS:
                         return "time"
                     watchdog.beat(now, sample)  # it may sleep for as long as it likes
@@ -182,7 +182,7 @@ class GoTestProgram:
 
     def _environment(self, clock: int) -> dict[str, str]:
         """The user's, in which labs look for VERBOSE and the like, with what virtual time needs."""
-        if self.way is not ClockMode.VIRTUAL:
+        if self.clock is not Clock.VIRTUAL:
             return os.environ | {"GOTRACEBACK": "all"}
         return environment(Clock.VIRTUAL, self.limits) | {"RAFTKIT_CLOCK": str(clock), "TZ": "UTC"}
 

@@ -2,6 +2,7 @@
 
 import time
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 
 from raftkit.commands.gotest.results import GoEntry, repeat_result
@@ -19,6 +20,7 @@ from raftkit.runs.batch.task import StressTask
 from raftkit.runs.past.text import saved_files
 from raftkit.support.files import AtomicFile
 from raftkit.support.text import sanitize_lines
+from raftkit.worlds.go.race_report import HEADING, KIND
 
 WRITE_SECONDS = 1.0
 """How often the JSON file is written anew."""
@@ -59,7 +61,11 @@ class OneSeedView:
         self._line.finish(entry.test, passed=entry.verdict.is_fine)
         self._results.append(entry.result)
         _print_output(self._screen, printed)
-        self._console.result(_record(self._progress, entry))
+        record = _record(self._progress, entry)
+        if (failure := record.result.failure) and failure.kind == KIND:  # Go's long text is for `raftkit why`
+            short = replace(failure, details=failure.details.partition(HEADING)[0].rstrip())
+            record = replace(record, result=replace(record.result, failure=short))
+        self._console.result(record)
 
     def show(self, progress: RunProgress) -> None:
         """Do nothing: the screen redraws its live line itself."""

@@ -12,7 +12,7 @@ import typer
 from raftkit.commands.gotest.build import Package, build_tests, daemons_of, total_limit_ns
 from raftkit.commands.gotest.labs import find_package, is_service, labs_beside, names_a_lab
 from raftkit.commands.gotest.one_process import sockets_of
-from raftkit.commands.gotest.options import GoTestOptions, first_lines, next_step, way_of
+from raftkit.commands.gotest.options import GoTestOptions, first_lines, next_step
 from raftkit.commands.gotest.process import GoTestProgram
 from raftkit.commands.gotest.report import JsonFile, ManySeedsView, OneSeedView
 from raftkit.commands.gotest.results import GoEntry, GoResultWriter, OrderedPool, read_journal
@@ -36,7 +36,7 @@ from raftkit.support.option_values import draw_seed
 from raftkit.support.paths import impls_dir
 from raftkit.support.processes.scratch_folder import ScratchFolder
 from raftkit.support.text import sanitize_line
-from raftkit.worlds.go import setting_notes, toolchain_for
+from raftkit.worlds.go import limits_for, setting_notes, toolchain_for
 
 
 def run_gotest(options: GoTestOptions) -> int:
@@ -75,13 +75,14 @@ def run_gotest(options: GoTestOptions) -> int:
 
 def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> GoTestProgram:
     """Build a package's tests for the limits and the mode of a run."""
-    way = way_of(run.mode)
     say((f"warning: {sanitize_line(note)}", "yellow") for note in setting_notes(toolchain_for(package.root)))
     with closing(open_screen()) as screen:
         screen.live(
             lambda: f"building {sanitize_line(package.folder.name)}; the first build may take a minute"
         )
-        return GoTestProgram(build_tests(package, way, folder, schedule=run.mode.schedule), way, run.limits)
+        return GoTestProgram(
+            build_tests(package, run.mode, folder), run.mode.clock, limits_for(run.limits, run.mode)
+        )
 
 
 def _choose_package(options: GoTestOptions) -> tuple[Package, GoTestOptions]:

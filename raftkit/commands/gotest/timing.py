@@ -39,13 +39,14 @@ _WAITS = re.compile(r"\b(?:Sleep|After)\(")  # time.Sleep(d), time.After(d)
 
 
 def add_timing(
-    seen: Replacements, root: Path, module: str, files: Iterable[Path], *, has_daemons: bool
+    seen: Replacements, root: Path, module: str, files: Iterable[Path], *, has_daemons: bool, race: bool
 ) -> None:
     """Let the build see ``source/timing``, and calls of it in the files.
 
     Args:
         files: Those of the module that the test program is made of, and Porcupine's.
         has_daemons: Whether the tester means to start its servers as processes.
+        race: Whether the program has Go's race detector.
     """
     own_files = []
     for file in files:
@@ -64,7 +65,8 @@ def add_timing(
             seen.put(file, with_calls(text, module, found))
     for source in (LOOPS, *(SOURCE / "timing").glob("*.go")):
         seen.put(root / TIMING / source.name, source.read_text("utf-8"))
-    facts = f"{own_files_variable(own_files, root)}\n\nconst hasDaemons = {json.dumps(has_daemons)}"
+    flags = f"const hasDaemons, seeksRaces = {json.dumps(has_daemons)}, {json.dumps(race)}"
+    facts = f"{own_files_variable(own_files, root)}\n\n{flags}"
     seen.put(root / TIMING / "lab.go", f"package {TIMING}\n\n{facts}\n")
 
 

@@ -8,6 +8,7 @@ from raftkit.contract import edition_of, locate
 from raftkit.contract.languages import Ability
 from raftkit.errors import RaftkitError
 from raftkit.report.reported_result import A_WHILE, next_line
+from raftkit.runner.left_out import can_seek_races
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
 from raftkit.runs.options import run_options
 from raftkit.runs.past.test_names import run_names
@@ -40,7 +41,7 @@ def next_step(spec: BatchSpec, runs: int) -> str:
     if any(test.part == last_part for test in spec.tests):
         return next_line("random faults", ["chaos", *same, *A_WHILE])
     names = _names(spec.tests)
-    if Ability.RACES in can and not mode.race:
+    if can_seek_races(location, mode) and not mode.race:
         with_races = run_options(spec.limits, replace(mode, race=True))
         return next_line("data races", ["stress", *names, *impl, *with_races, *A_WHILE])
     return next_line("more seeds", ["stress", *names, *same, *more_seeds])

@@ -10,21 +10,28 @@ from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times
 from raftkit.worlds.go._go_command import build_progress, run_go
 from raftkit.worlds.go._isolated_process import IsolatedGoProcess
-from raftkit.worlds.go._patched_stdlib import check_toolchain, patch_virtual_time
-from raftkit.worlds.go._process import GoProcess, environment
+from raftkit.worlds.go._patched_stdlib import (
+    RACE_OPTIONS,
+    check_toolchain,
+    patch_for_races,
+    patch_virtual_time,
+)
+from raftkit.worlds.go._process import GoProcess, environment, limits_for
 from raftkit.worlds.go._refusals import refusal
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._survey import Survey
 from raftkit.worlds.go._toolchain import Toolchain, find_toolchain, setting_notes, toolchain_for, use_version
 from raftkit.worlds.go._unsent_fields import unsent_fields
 from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
-from raftkit.worlds.go._world import GoWorld, WatchedGoWorld
+from raftkit.worlds.go._world import GoWorld, RaceGoWorld, WatchedGoWorld
 
 __all__ = [
+    "RACE_OPTIONS",
     "GoProcess",
     "GoWorld",
     "Goroutine",
     "IsolatedGoProcess",
+    "RaceGoWorld",
     "Replacements",
     "Survey",
     "Toolchain",
@@ -37,7 +44,9 @@ __all__ = [
     "compile_library",
     "environment",
     "find_toolchain",
+    "limits_for",
     "own_goroutines",
+    "patch_for_races",
     "patch_virtual_time",
     "refusal",
     "run_go",

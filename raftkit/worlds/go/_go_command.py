@@ -2,6 +2,7 @@
 
 import fcntl
 import os
+import re
 import signal
 import subprocess
 import tempfile
@@ -24,6 +25,10 @@ LISTEN_SECONDS = 0.2
 """How often a wait counts as progress: far more often than any idle limit."""
 LONGEST_WORDS = 8_000
 """Characters of what the compiler says."""
+# Without a compiler or the C library's headers, Go fails in `# runtime/cgo`. Or it says `-race is not supported on`.
+_NO_RACE_DETECTOR = re.compile(
+    r"^# runtime/(?:cgo|race)|^(?:go: )?-race |link: running \S+ failed", re.MULTILINE
+)
 
 _waits = 0
 
@@ -68,17 +73,27 @@ def locked(file: Path) -> Iterator[None]:
         yield
 
 
-def run_go(command: list[str], folder: Path, *, with_c: bool = False) -> tuple[int, str]:
+def run_go(command: list[str], folder: Path) -> tuple[int, str]:
     """Run a command of Go's that builds something; return its exit code and what it said, untrusted.
 
-    Args:
-        command: The command, its program first.
-        with_c: Whether it may call a C compiler.
+    Raises:
+        ContractError: The command has ``-race``, and this machine cannot build the race detector.
     """
+    race = "-race" in command
     with tempfile.TemporaryFile() as words:
-        code = _run(command, folder, _with_c(command[0]) if with_c else {}, words, words)
+        code = _run(command, folder, _with_c(command[0]) if race else {}, words, words)
         words.seek(0)
-        return code, words.read(LONGEST_WORDS * 4).decode("utf-8", "replace").strip()[:LONGEST_WORDS]
+        said = words.read(LONGEST_WORDS * 4).decode("utf-8", "replace").strip()[:LONGEST_WORDS]
+    if race and code and _NO_RACE_DETECTOR.search(said):
+        raise ContractError(
+            "this machine cannot build programs with Go's race detector",
+            where=command[0],
+            found=said,
+            wanted="a C compiler, which Go's race detector needs",
+            advice="install gcc or clang: `sudo apt install build-essential` on Debian and Ubuntu, "
+            "`sudo dnf install gcc` on Fedora, `xcode-select --install` on macOS; or run without --race",
+        )
+    return code, said
 
 
 def ask_go(command: list[str], folder: Path, settings: dict[str, str]) -> str:

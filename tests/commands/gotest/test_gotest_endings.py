@@ -204,12 +204,14 @@ def test_a_data_race_is_found_where_it_is_looked_for(
     """
     monkeypatch.setenv("CC", compiler)
     make_package(tmp_path, RACES, "testing time")
-    plain, raced = (results(tmp_path, "--impl", ".", way)["TestRaces2A"] for way in ("--real", "--race"))
+    plain, raced = (
+        results(tmp_path, "--impl", ".", "--real", *way)["TestRaces2A"] for way in ((), ("--race",))
+    )
     assert plain["verdict"] == "passed"
     assert plain["lab_seconds"] >= 0.1
     assert (raced["verdict"], raced["failure"]["kind"]) == ("failed", "DataRace")
     assert "raft/test_test.go:11" in raced["failure"]["details"]
-    assert raced["repeat"] == "raftkit gotest TestRaces2A --impl . --race --until-fail"
+    assert raced["repeat"] == "raftkit gotest TestRaces2A --impl . --race --real --until-fail"
 
 
 def test_a_lab_without_a_module_is_run_too(tmp_path: Path) -> None:

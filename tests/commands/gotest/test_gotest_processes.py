@@ -11,10 +11,10 @@ import pytest
 from packages import LAB, gotest, make_package, needs_go
 from waiting import children, wait_for, wait_until_ended
 
-from raftkit.commands.gotest import ClockMode, build_tests, find_package, process
+from raftkit.commands.gotest import build_tests, find_package, process
 from raftkit.commands.gotest.go_test_output import Numbers, read_output, readable_output
 from raftkit.commands.gotest.verdict import judge
-from raftkit.model import Limits, Verdict
+from raftkit.model import USUAL_MODE, Clock, Limits, Verdict
 
 SPEAKER = """
 func TestSpeaks2A(t *testing.T) {
@@ -54,9 +54,7 @@ def test_an_output_without_end_has_an_end(tmp_path: Path, monkeypatch: pytest.Mo
     """It is read all the time, and what comes then is refused."""
     monkeypatch.setattr(process, "LONGEST_OUTPUT", 1 << 24)
     package = find_package(str(make_package(tmp_path, SPEAKER, "fmt strings testing time")), impls=tmp_path)
-    program = process.GoTestProgram(
-        build_tests(package, ClockMode.VIRTUAL, tmp_path), ClockMode.VIRTUAL, Limits()
-    )
+    program = process.GoTestProgram(build_tests(package, USUAL_MODE, tmp_path), Clock.VIRTUAL, Limits())
     (scratch := tmp_path / "run").mkdir()
     ended = program.run_test("TestSpeaks2A", 1, scratch)
     ending = judge("TestSpeaks2A", ended, read_output(ended.output), Limits(), package.root)

@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 from packages import needs_go, results
 
-from raftkit.commands.gotest.build import ClockMode, Package, build_tests
+from raftkit.commands.gotest.build import Package, build_tests
 from raftkit.commands.gotest.go_test_output import read_output
 from raftkit.commands.gotest.process import GoTestProgram
 from raftkit.commands.gotest.verdict import Ending, judge
-from raftkit.model import SECOND, Limits
+from raftkit.model import SECOND, Clock, Limits, RunMode
 
 pytestmark = [pytest.mark.slow, needs_go]
 
@@ -43,8 +43,8 @@ class Service:
 def build(folder: Path, schedule: int) -> Service:
     root = shutil.copytree(HERE / "kv_lab" / "src", folder.resolve() / "src")
     package = Package(shutil.copytree(HERE / "timing_package", root / "service"), root, "6.824/service")
-    program = build_tests(package, ClockMode.VIRTUAL, folder, schedule=schedule)
-    return Service(GoTestProgram(program, ClockMode.VIRTUAL, LIMITS), root)
+    program = build_tests(package, RunMode(schedule=schedule), folder)
+    return Service(GoTestProgram(program, Clock.VIRTUAL, LIMITS), root)
 
 
 @pytest.fixture(scope="module")

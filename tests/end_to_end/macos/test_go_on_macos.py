@@ -11,9 +11,9 @@ from raftkit_command import run_raftkit
 from variants import TICKER, VARIANTS, make_variant
 
 from raftkit.cli.doctor import CONTAINER_COMMAND
-from raftkit.commands.gotest import ClockMode, build_tests, find_package
+from raftkit.commands.gotest import build_tests, find_package
 from raftkit.contract import locate
-from raftkit.model import Clock
+from raftkit.model import USUAL_MODE, Clock
 from raftkit.worlds.go import _build, _go_command, _toolchain, find_toolchain
 
 pytestmark = needs_go
@@ -42,7 +42,7 @@ def test_a_world_and_the_labs_own_tests_build_for_macos(
         programs.append(folder / "world")
     for lab in (LAB, ROOT / "tests" / "commands" / "gotest" / "process_lab"):
         (folder := tmp_path / lab.name).mkdir()
-        programs.append(build_tests(find_package(str(lab), impls=tmp_path), ClockMode.VIRTUAL, folder))
+        programs.append(build_tests(find_package(str(lab), impls=tmp_path), USUAL_MODE, folder))
     for program in programs:
         assert struct.unpack_from("<II", program.read_bytes()) == (MACH_O_64, CPU_TYPES[cpu]), program
 
@@ -143,7 +143,7 @@ def test_a_lab_builds_behind_a_symbolic_link(tmp_path: Path, monkeypatch: pytest
     (tmp_path / "link").symlink_to("real")
     monkeypatch.setenv("PWD", str(tmp_path / "link" / "src"))
     package = find_package(str(tmp_path / "link"), impls=tmp_path)
-    assert build_tests(package, ClockMode.VIRTUAL, tmp_path).is_file()
+    assert build_tests(package, USUAL_MODE, tmp_path).is_file()
 
 
 def test_go_may_lie_in_a_folder_with_a_space(tmp_path: Path) -> None:

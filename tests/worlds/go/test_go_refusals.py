@@ -118,9 +118,11 @@ def test_without_a_toolchain_it_says_where_to_get_one(monkeypatch: pytest.Monkey
 
 
 @needs_go
-@pytest.mark.parametrize("option", ["--race", "--preempt"])
-def test_ways_to_run_that_need_python_are_refused(option: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize("option", ["--preempt", "--race and --isolate", "--clock real and --race"])
+def test_ways_to_run_that_go_lacks_are_refused(option: str, tmp_path: Path) -> None:
     """A sentence and exit code 4, and not a test that ends in a riddle."""
-    done = run_raftkit("test", "TestInitialElection2A", "--impl", LAB, option, cwd=tmp_path)
+    done = run_raftkit(
+        "test", "TestInitialElection2A", "--impl", LAB, *option.replace(" and", "").split(), cwd=tmp_path
+    )
     assert done.returncode == 4, done.stdout
     assert f"a Go lab cannot be run with {option}" in done.stderr

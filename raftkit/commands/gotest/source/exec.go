@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"sync/atomic"
 	"testing"
 	"unsafe"
 )
@@ -15,12 +16,15 @@ import (
 // Programs has the function main of each server's program, by the program's name.
 var Programs = map[string]func(){}
 
-// A Process is the label of its goroutines. The runtime reads the first two fields.
+// A Process is the label of its goroutines. The runtime reads the first three fields.
 type Process struct {
 	server   int64 // -1: the server's number is unknown here
 	isKilled int64
+	number   int64 // from 1, for the race detector's reports
 	Killed   chan struct{}
 }
+
+var started atomic.Int64
 
 // Current returns the process of the calling goroutine; nil stands for the tester's process.
 func Current() *Process { return (*Process)(runtime.RaftkitLabel()) }
@@ -35,6 +39,7 @@ func (p *Process) Go(f func()) {
 
 // Kill stops all goroutines of the process for ever.
 func (p *Process) Kill() error {
+	defer runtime.RaftkitHide()()
 	if p.isKilled == 0 {
 		p.isKilled = 1
 		close(p.Killed)
@@ -60,7 +65,7 @@ func (c *Cmd) Start() error {
 		return errors.New(reason)
 	}
 	runtime.RaftkitAllowKills()
-	c.Process = &Process{server: -1, Killed: make(chan struct{})}
+	c.Process = &Process{server: -1, number: started.Add(1), Killed: make(chan struct{})}
 	c.Process.Go(func() {
 		os.Args = c.Args // main reads them before it first waits, so no other server changes them meanwhile
 		main()

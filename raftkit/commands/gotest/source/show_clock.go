@@ -17,6 +17,7 @@ const raftkitClock = "RAFTKIT_CLOCK"
 var RaftkitOnFailure func()
 
 func raftkitFail() {
+	defer runtime.RaftkitHide()()
 	if f := RaftkitOnFailure; f != nil {
 		RaftkitOnFailure = nil
 		f()

@@ -1,10 +1,10 @@
-// Replaces the tester's RPCs over Unix sockets by calls within one process. Only one goroutine runs at a time, so
-// nothing here needs a lock.
+// Replaces the tester's RPCs over Unix sockets by calls within one process.
 
 package sockrpc
 
 import (
 	"runtime"
+	"sync"
 	"time"
 
 	"RAFTKIT_MODULE/labrpc"
@@ -20,21 +20,36 @@ type RPCSrv struct {
 	services *labrpc.Server
 }
 
-var listening = map[string]*RPCSrv{}
+var listening = struct {
+	sync.Mutex // only one goroutine runs at a time, but the race detector cannot know that
+	servers    map[string]*RPCSrv
+}{servers: map[string]*RPCSrv{}}
+
+func listen(name string, server *RPCSrv) *RPCSrv {
+	listening.Lock()
+	defer listening.Unlock()
+	listening.servers[name] = server
+	return server
+}
+
+func listener(name string) *RPCSrv {
+	listening.Lock()
+	defer listening.Unlock()
+	return listening.servers[name]
+}
 
 // SockName returns the name of no file, because the tester removes that file.
 func SockName(name string) string { return "" }
 
 func NewRPCSrv(name string) *RPCSrv {
-	listening[name] = &RPCSrv{name, exec.Current(), labrpc.MakeServer()}
-	return listening[name]
+	return listen(name, &RPCSrv{name, exec.Current(), labrpc.MakeServer()})
 }
 
 func (s *RPCSrv) Name() string           { return s.name }
 func (s *RPCSrv) AddService(service any) { s.services.AddService(labrpc.MakeService(service)) }
 
 // Close refuses new clients. As with a socket, connected clients can go on.
-func (s *RPCSrv) Close() { delete(listening, s.name) }
+func (s *RPCSrv) Close() { listen(s.name, nil) }
 
 // killed is closed when the server's process is killed; for the tester's process it is nil.
 func (s *RPCSrv) killed() chan struct{} {
@@ -52,10 +67,10 @@ type RPCClnt struct {
 
 // NewRPCClnt waits until a living process listens under the server's name.
 func NewRPCClnt(name, server string) *RPCClnt {
-	for listening[server] == nil || isClosed(listening[server].killed()) {
+	for listener(server) == nil || isClosed(listener(server).killed()) {
 		time.Sleep(time.Millisecond)
 	}
-	return &RPCClnt{name: name, server: listening[server], closed: make(chan struct{})}
+	return &RPCClnt{name: name, server: listener(server), closed: make(chan struct{})}
 }
 
 func isClosed(channel chan struct{}) bool {

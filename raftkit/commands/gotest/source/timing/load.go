@@ -8,6 +8,7 @@ package raftkit_timing
 
 import (
 	"math"
+	"runtime"
 	"time"
 )
 
@@ -42,6 +43,7 @@ func pay(price time.Duration) { load.paidUntil = max(load.paidUntil, now()) + pr
 
 // Saved is called with the size of each Raft state that a server saves.
 func Saved(bytes int) {
+	defer runtime.RaftkitHide()()
 	if load.operations > operationsWithFreeSaves {
 		pay(time.Duration(bytes) * restPerSavedByte)
 	}
@@ -49,6 +51,7 @@ func Saved(bytes int) {
 
 // ClientTurn begins each turn of a loop in the tester that may be a client's.
 func (l *Loop) ClientTurn(place string) {
+	defer runtime.RaftkitHide()()
 	took := l.turn(place)
 	if took < shortTurn || took >= longestOperation {
 		return
@@ -82,6 +85,7 @@ func (l *Loop) rest() {
 // Sleep wraps time.Sleep in the tester. The clients work from shortly before the end of a sleep until shortly after it.
 func Sleep(sleep func(time.Duration)) func(time.Duration) {
 	return func(duration time.Duration) {
+		defer runtime.RaftkitHide()()
 		if duration >= longSleep {
 			lead := between(3*time.Millisecond, 20*time.Millisecond)
 			sleep(duration - lead)

@@ -43,6 +43,7 @@ func followLoop(place string, turns int, began time.Duration) {
 
 // Answered is called at the end of each RPC. The replies of all of the course's services have a field Err.
 func Answered(method string, reply interface{}) {
+	defer runtime.RaftkitHide()()
 	if runtime.RaftkitGoid() != longest.goroutine {
 		return
 	}
@@ -61,6 +62,7 @@ func Answered(method string, reply interface{}) {
 }
 
 func noteRetries() {
+	defer runtime.RaftkitHide()()
 	if now()-longest.last >= longestTry || longest.last-longest.began < longestTry {
 		return
 	}

@@ -1,5 +1,6 @@
 // Package raftkit_timing decides what takes time in a lab's own tests, from schedule 3 on. The build adds calls of it
 // to the lab's files; see timing.py. Only one goroutine runs at a time, so nothing here needs a lock.
+// Each entry hides from the race detector, which cannot know that.
 package raftkit_timing
 
 import (
@@ -24,6 +25,9 @@ func init() {
 		runtime.RaftkitTakeTime(chance.Uint64(), "")
 		runtime.RaftkitStartWithLargeStacks() // a test of memory may have 100,000 goroutines
 	}
+	if seeksRaces {
+		runtime.RaftkitAddJitter()
+	}
 	runtime.GC() // starts the collector's goroutines now, so that the numbers of later goroutines are fixed
 	go func() {
 		for {
@@ -43,6 +47,7 @@ func report(kind, text string) {
 
 // Travel takes the time of one request or reply. Without it, a client that asks again at once would stop the clock.
 func Travel() {
+	defer runtime.RaftkitHide()()
 	if isMeasuring {
 		time.Sleep(between(30*time.Microsecond, 70*time.Microsecond))
 	} else {
@@ -65,6 +70,7 @@ var search struct {
 
 // SearchStep lets the search take time, so that it reaches its time limit. The searches of all keys share one core.
 func SearchStep() {
+	defer runtime.RaftkitHide()()
 	if search.steps++; search.steps%searchStepsPerMillisecond == 0 {
 		search.busyUntil = max(search.busyUntil, now()) + time.Millisecond
 		time.Sleep(search.busyUntil - now())
@@ -82,6 +88,7 @@ var lastReading time.Duration
 // with the same time for concurrent.
 func Since(since func(time.Time) time.Duration) func(time.Time) time.Duration {
 	return func(start time.Time) time.Duration {
+		defer runtime.RaftkitHide()()
 		passed := since(start)
 		lastReading = max(lastReading+1, now())
 		return passed + lastReading - now()
@@ -92,6 +99,7 @@ func Since(since func(time.Time) time.Duration) func(time.Time) time.Duration {
 
 // ReadMemStats wraps runtime.ReadMemStats in the tester.
 func ReadMemStats(read func(*runtime.MemStats)) func(*runtime.MemStats) {
+	defer runtime.RaftkitHide()()
 	if hasDaemons && runtime.RaftkitLabel() != nil {
 		testing.RaftkitOnFailure = func() {
 			report("needs --real", "the test measures one server's memory, but in virtual time all share one heap")

@@ -1,8 +1,12 @@
 package RAFTKIT_PACKAGE
 
-import "sync"
+import (
+	raftkitRuntime "runtime"
+	"sync"
+)
 
 // A Persister stands in the place of the lab's: what is saved goes to the harness, and stays here to be read.
+// The lab's has a lock. This one hides from the race detector instead, once it has copied what it is given.
 type Persister struct {
 	// These three have the lab's names: the package raft may read them.
 	mu        sync.Mutex
@@ -33,6 +37,7 @@ func (ps *Persister) Copy() *Persister {
 // SaveRaftState replaces the state.
 func (ps *Persister) SaveRaftState(state []byte) {
 	state = raftkitCopy(state)
+	defer raftkitRuntime.RaftkitHide()()
 	ps.saving()
 	ps.raftstate = state
 	ps.saved(state, nil, false)
@@ -41,6 +46,7 @@ func (ps *Persister) SaveRaftState(state []byte) {
 // SaveStateAndSnapshot replaces both.
 func (ps *Persister) SaveStateAndSnapshot(state []byte, snapshot []byte) {
 	state, snapshot = raftkitCopy(state), raftkitCopy(snapshot)
+	defer raftkitRuntime.RaftkitHide()()
 	ps.saving()
 	ps.raftstate, ps.snapshot = state, snapshot
 	ps.saved(state, snapshot, true)
@@ -49,6 +55,7 @@ func (ps *Persister) SaveStateAndSnapshot(state []byte, snapshot []byte) {
 // SaveSnapshot replaces the snapshot, and keeps the state. The editions until 2017 have it.
 func (ps *Persister) SaveSnapshot(snapshot []byte) {
 	snapshot = raftkitCopy(snapshot)
+	defer raftkitRuntime.RaftkitHide()()
 	ps.saving()
 	ps.snapshot = snapshot
 	ps.saved(ps.raftstate, snapshot, true)
@@ -58,10 +65,16 @@ func (ps *Persister) SaveSnapshot(snapshot []byte) {
 func (ps *Persister) Save(state []byte, snapshot []byte) { ps.SaveStateAndSnapshot(state, snapshot) }
 
 // ReadRaftState returns what was saved last.
-func (ps *Persister) ReadRaftState() []byte { return raftkitCopy(ps.raftstate) }
+func (ps *Persister) ReadRaftState() []byte {
+	defer raftkitRuntime.RaftkitHide()()
+	return raftkitCopy(ps.raftstate)
+}
 
 // ReadSnapshot returns what was saved last.
-func (ps *Persister) ReadSnapshot() []byte { return raftkitCopy(ps.snapshot) }
+func (ps *Persister) ReadSnapshot() []byte {
+	defer raftkitRuntime.RaftkitHide()()
+	return raftkitCopy(ps.snapshot)
+}
 
 // RaftStateSize returns the size of the state in bytes.
 func (ps *Persister) RaftStateSize() int { return len(ps.raftstate) }

@@ -52,6 +52,7 @@ type Loop struct {
 
 // Turn begins each turn of a loop in the student's code.
 func (l *Loop) Turn(place string) {
+	defer runtime.RaftkitHide()()
 	took := l.turn(place)
 	if runtime.RaftkitLabel() != nil {
 		return
@@ -67,7 +68,10 @@ func (l *Loop) Turn(place string) {
 }
 
 // TesterTurn begins each turn of a loop in the tester.
-func (l *Loop) TesterTurn(place string) { l.turn(place) }
+func (l *Loop) TesterTurn(place string) {
+	defer runtime.RaftkitHide()()
+	l.turn(place)
+}
 
 // turn interrupts a loop that spins, and returns how long the last turn took without that.
 func (l *Loop) turn(place string) time.Duration {
@@ -122,6 +126,7 @@ var rangeTurns int
 // Progress begins each turn of a range loop in the tester. It moves the clock a little, so that raftkit does not take
 // a long loop for a hang: the tester of 2024 needs many seconds to delete 100,000 clerks.
 func Progress() {
+	defer runtime.RaftkitHide()()
 	if rangeTurns++; rangeTurns%1000 == 0 {
 		time.Sleep(time.Nanosecond)
 	}
@@ -136,6 +141,7 @@ var jumps = map[jumper]*Loop{}
 
 // Jump begins a turn of a loop that is made with goto, where no variable can be declared.
 func Jump(place string) {
+	defer runtime.RaftkitHide()()
 	key := jumper{place, runtime.RaftkitGoid()}
 	if jumps[key] == nil {
 		jumps[key] = &Loop{}

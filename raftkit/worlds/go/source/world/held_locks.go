@@ -37,6 +37,7 @@ var (
 func (w *world) watchLocks() {
 	recorder := sync.RaftkitOnLock
 	sync.RaftkitOnLock = func(lock uintptr, isWanted bool) {
+		defer runtime.RaftkitHide()()
 		if recorder != nil {
 			recorder(lock, isWanted)
 		}
@@ -66,6 +67,7 @@ func release(lock uintptr, goid uint64) {
 
 // checkLocks is called when a call returns that began at a moment.
 func (s *server) checkLocks(target int, method string, began int64) {
+	defer runtime.RaftkitHide()()
 	if len(claims) < 2 || now()-began < longWait {
 		return
 	}

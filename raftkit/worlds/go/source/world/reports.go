@@ -42,6 +42,7 @@ var printed = struct {
 
 // print makes what a server prints a line of its log.
 func (w *world) print(data []byte) {
+	defer runtime.RaftkitHide()()
 	s := speaker()
 	if s == nil || s.cut.Load() {
 		return
@@ -69,6 +70,7 @@ func (s *server) log(line string) {
 
 // exits is called by os.Exit, in the goroutine that calls it: the last that is heard of this world.
 func (w *world) exits() {
+	defer runtime.RaftkitHide()()
 	s := speaker()
 	runtime.RaftkitSetLabel(nil) // from here on nothing takes time
 	if s == nil {
@@ -101,6 +103,7 @@ func (w *world) exits() {
 // dies sends what was printed at the moment of a panic. The other outputs of that moment are lost with the process
 // whether or not a server has printed, so that a print changes no verdict.
 func (w *world) dies() {
+	defer runtime.RaftkitHide()()
 	label := runtime.RaftkitLabel()
 	runtime.RaftkitSetLabel(nil) // nothing takes time
 	defer runtime.RaftkitSetLabel(label)

@@ -18,6 +18,7 @@ func (s *server) serve(applyCh chan messages.ApplyMsg) {
 			return
 		}
 		s.watchApply()
+		s.caller.step()
 		s.apply(reflect.ValueOf(message))
 		<-s.taken
 		for s.snapshots.Load() > 0 {
@@ -43,6 +44,7 @@ func (s *server) apply(message reflect.Value) {
 		runtime.RaftkitSetLabel(unsafe.Pointer(s))
 		agrees, isKnown := s.installs(int(term), int(index), data)
 		runtime.RaftkitSetLabel(nil)
+		s.caller.step()
 		if !isKnown {
 			s.outOfShape(s.misfit("CondInstallSnapshot"),
 				"func (rf *Raft) CondInstallSnapshot(lastIncludedTerm int, lastIncludedIndex int, snapshot []byte) bool",
@@ -71,7 +73,7 @@ func (s *server) snapshot(call int64, line int64, index int, data []byte) {
 	s.ask("Snapshot", call, func() raw {
 		watchReceived(line)
 		if take := s.snapshotter(index, data); take != nil {
-			take()
+			s.caller.do(take)
 		} else {
 			s.outOfShape(s.misfit("Snapshot"), "func (rf *Raft) Snapshot(index int, snapshot []byte)",
 				field{"variant", "Snapshot"}, field{"lacks_snapshots", !s.has("Snapshot")})

@@ -52,6 +52,7 @@ func (m *machine) create(message map[string]interface{}, ends []*labrpc.ClientEn
 		println("clerks from", m.servers) // for the report of a panic; see _crash_dump.py
 	}
 	m.spawn(constructor, func() {
+		lifecycle.step()
 		if m.isClerk() {
 			m.clerk = makeClerk(ends, message["peers"].([]interface{}))
 		} else {
@@ -63,6 +64,7 @@ func (m *machine) create(message map[string]interface{}, ends []*labrpc.ClientEn
 				return
 			}
 		}
+		lifecycle.step()
 		close(m.made)
 		m.answer(message["call"].(int64), raw{0xc0})
 	})
@@ -73,6 +75,8 @@ func (m *machine) take(message map[string]interface{}) bool {
 	case "Invoke":
 		method, args := message["method"].(string), (&unpacker{message["args"].([]byte)}).value().([]interface{})
 		m.ask("Clerk."+strings.ToUpper(method[:1])+method[1:], message["call"].(int64), func() raw {
+			m.caller.step()
+			defer m.caller.step()
 			return view(m.clerk(method, args))
 		})
 	case "KillServer":
@@ -135,6 +139,8 @@ func (m *machine) kill() {
 		m.world.close(call, answer)
 	}
 	m.spawn("Kill", func() {
+		lifecycle.step()
+		defer lifecycle.step()
 		for _, part := range m.parts {
 			if part, ok := part.(interface{ Kill() }); ok {
 				part.Kill()

@@ -27,6 +27,7 @@ type offeredSnapshot struct{ index, term, size int64 }
 
 func init() {
 	runtime.RaftkitOnReceive = func(channel unsafe.Pointer, value unsafe.Pointer) {
+		defer runtime.RaftkitHide()()
 		if m := running(); m != nil && m.applyCh == channel {
 			m.received(reflect.ValueOf(*(*messages.ApplyMsg)(value)))
 		}
@@ -45,6 +46,7 @@ func running() *machine {
 type observer struct{}
 
 func (observer) Makes(applyCh interface{}) {
+	defer runtime.RaftkitHide()()
 	if m := running(); m != nil {
 		m.applyCh = reflect.ValueOf(applyCh).UnsafePointer()
 		m.watch(applyCh)
@@ -52,6 +54,7 @@ func (observer) Makes(applyCh interface{}) {
 }
 
 func (observer) Made(rf interface{}, state func() (int64, bool)) {
+	defer runtime.RaftkitHide()()
 	if m := running(); m != nil {
 		m.rf, m.state = rf, state
 		watchMade(rf)
@@ -59,6 +62,7 @@ func (observer) Made(rf interface{}, state func() (int64, bool)) {
 }
 
 func (observer) Started(command interface{}, index int64, term int64, leads bool) {
+	defer runtime.RaftkitHide()()
 	if m := running(); m != nil {
 		m.emit("StartSeen", append(m.from(),
 			field{"command", view(command)}, field{"index", index}, field{"term", term}, field{"is_accepted", leads})...)
@@ -69,6 +73,7 @@ func (observer) Started(command interface{}, index int64, term int64, leads bool
 }
 
 func (observer) Snapshots(index int64, snapshot []byte) {
+	defer runtime.RaftkitHide()()
 	if m := running(); m != nil {
 		m.settleOffer()
 		m.emit("SnapshotSeen", append(m.from(),
@@ -77,6 +82,7 @@ func (observer) Snapshots(index int64, snapshot []byte) {
 }
 
 func (observer) Installs(agrees bool) {
+	defer runtime.RaftkitHide()()
 	if m := running(); m != nil && m.offered != nil {
 		if agrees {
 			m.installed(*m.offered)

@@ -1,0 +1,193 @@
+"""Reads a report of Go's race detector, and adds what the lab's source says: the variable, the lines and the locks.
+
+The report is untrusted text. Only files of the lab's module are read for it.
+"""
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from itertools import islice, pairwise
+from mmap import mmap
+from pathlib import Path
+
+from raftkit.course.editions import is_package
+from raftkit.course.go.locks import FOR_READING, Locks, held_locks
+from raftkit.course.go.text import bare_code, package_code, read_text, without_comments
+from raftkit.model import Failure
+
+KIND, HEADING = "DataRace", "WARNING: DATA RACE"
+MOST_REPORTS = 10_000
+SHOWN_LINES, SHOWN_CHARACTERS = 60, 70
+"""Of Go's own text, and of a line of source."""
+_REPORT = re.compile(HEADING.encode() + rb"\n(?:(?!={18}).{0,1000}\n){1,1000}")
+_ACCESS = re.compile(
+    r"^(?:Previous )?(?:[Aa]tomic )?(?P<how>[Rr]ead|[Ww]rite) at .*\n(?P<stack>(?: .*\n)+)", re.MULTILINE
+)
+_FRAME = re.compile(r"^  (\S.*)\(\)\n +(\S.*):(\d{1,9}) \+0x", re.MULTILINE)
+_PROCESS = re.compile(r"^ +process:(\d+) ", re.MULTILINE)  # see raftkitMarkProcess
+_WRAPPER = re.compile(r"\.gowrap\d")  # the compiler's function around the call of a go statement
+_ADDRESS = re.compile(r"(?<=[a-z]) at 0x[0-9a-f]+(?= by )")
+_NAME = r"(?<![\w.])(?!(?:for|if|range|_)\b)[^\W\d][\w.]*"
+# What stands before `=`, `+=` or `++`, without indexes: `rf.nextIndex` in `rf.nextIndex[peer]--`.
+_ASSIGNED = re.compile(r"([^=]*?)(?:(?<![!<>])=(?!=)|\+\+|--)")
+_CHANGED = re.compile(
+    rf"\b(?:append|copy|delete|clear|close)\(({_NAME})"
+)  # these write to their first argument
+
+
+@dataclass(frozen=True, slots=True)
+class GoAccess:
+    """One side of a race, at the innermost line of the lab's own.
+
+    Attributes:
+        caller: The place that called its function, if the lab has one: a small function may rely on its caller's lock.
+        callee: The function of a library that this line has called, and that made the access; mostly empty.
+        is_in_message: Whether an RPC made the access, when it encoded its arguments or decoded its reply.
+    """
+
+    is_write: bool
+    file: Path
+    line: int
+    function: str
+    source: str
+    caller: str
+    locks: Locks
+    callee: str
+    is_in_message: bool
+
+    @property
+    def holding(self) -> str:
+        return f", holding {' and '.join(sorted(self.locks))}" if self.locks else ""
+
+
+def race_reports(output: bytes | mmap) -> Iterator[str]:
+    """Yield the reports in a program's output, except those about two processes, which share no real memory."""
+    for found in islice(_REPORT.finditer(output), MOST_REPORTS):
+        report = found[0].decode("utf-8", "replace")
+        if len({tuple(_PROCESS.findall(each["stack"])[:1]) for each in _ACCESS.finditer(report)}) == 1:
+            yield report
+
+
+def without_addresses(text: str) -> str:
+    """Return reports without the addresses of their variables, which may differ between two runs of a seed."""
+    return _ADDRESS.sub("", text)
+
+
+def read_accesses(report: str, root: Path) -> list[GoAccess]:
+    """Return those of the two accesses that lie in the module; one without a lock comes last."""
+    found = (_access(each, root) for each in list(_ACCESS.finditer(report))[:2])
+    return sorted(
+        filter(None, found), key=lambda each: (not each.locks, not each.is_write, each.file, each.line)
+    )
+
+
+def race_failure(report: str, root: Path) -> Failure:
+    """Describe the race of one report."""
+    accesses = read_accesses(report, root)
+    variable = _variable(accesses)
+    own_text = without_addresses(report).splitlines()[:SHOWN_LINES]
+    frames = [f"{each.file}:{each.line} in {each.function}" for each in accesses]
+    return Failure(
+        kind=KIND,
+        summary=f"two goroutines use {variable} at the same time, and nothing orders them",
+        observed="; ".join(_sentence(each, accesses[0]) for each in accesses),
+        advice=_advice(accesses, variable),
+        details="\n".join([*frames, *own_text]),
+    )
+
+
+def _access(found: re.Match[str], root: Path) -> GoAccess | None:
+    frames = [(function, Path(file), int(line)) for function, file, line in _FRAME.findall(found["stack"])]
+    in_module = [each for each in frames if each[1].resolve().is_relative_to(root) and each[1].is_file()]
+    own = [each for each in in_module if not _is_library(each[1])] or in_module
+    if not own:
+        return None
+    locks = Locks()
+    for function, file, line in reversed(own):
+        code = bare_code(read_text(file))
+        offset = sum(len(each) + 1 for each in code.split("\n")[: line - 1])
+        # A function that begins in this line, and the call of a go statement, do not hold the locks around them.
+        if not _WRAPPER.search(function) and not (".func" in function and "func(" in _line(code, line)):
+            locks = held_locks(code, offset, locks, is_deferred=".deferwrap" in function)
+    function, file, line = own[0]
+    callee = next((inner[0] for inner, outer in pairwise(frames) if outer == own[0]), "")
+    return GoAccess(
+        is_write=found["how"].lower() == "write",
+        file=file,
+        line=line,
+        function=re.sub(r"[(*)]", "", function.rpartition("/")[2].partition(".")[2]),
+        source=_statement(_line(without_comments(read_text(file)), line)),
+        caller=f"{own[1][1].name}:{own[1][2]}" if own[1:] and not _WRAPPER.search(own[1][0]) else "",
+        locks=locks,
+        callee="" if re.match(r"(?:internal/)?runtime\b", callee) else callee.rpartition(".")[2],
+        is_in_message="(*ClientEnd).Call" in found["stack"],
+    )
+
+
+def _is_library(file: Path) -> bool:
+    return is_package(file.parent, "labrpc", "labgob") or file.name == "persister.go"
+
+
+def _line(text: str, number: int) -> str:
+    return "".join(text.split("\n")[number - 1 : number])
+
+
+def _statement(line: str) -> str:
+    """Of a function in one line, only the body."""
+    found = re.fullmatch(r"func .*?\{ (.*) \}", line.strip())
+    return found[1] if found else line.strip().removesuffix(" {")
+
+
+def _variable(accesses: list[GoAccess]) -> str:
+    """Name what a line writes. If it writes several things, the other line must use exactly one of them."""
+    words = [set(re.findall(r"\w+", each.source)) for each in accesses]
+    for access in (each for each in accesses if each.is_write):
+        names = _written(access)
+        if len(names) > 1:
+            names = {name for name in names if all(name.rpartition(".")[2] in each for each in words)}
+        if len(names) == 1:
+            return names.pop()
+    return "the same memory"
+
+
+def _written(access: GoAccess) -> set[str]:
+    code = bare_code(access.source[: 10 * SHOWN_CHARACTERS])
+    if access.callee:  # `random` in `random.Intn(10)`; but `sort` in `sort.Ints(indexes)` is a package
+        names = set(re.findall(rf"({_NAME})\.{re.escape(access.callee)}\(", code))
+        return set() if access.is_in_message else names - {"sort", "slices", "atomic", "maps"}
+    assigned = _ASSIGNED.match(code)
+    left = re.sub(r"\[.*?\]+[\w.]*", "", re.split("[{;]", assigned[1])[-1]) if assigned else ""
+    return {*re.findall(_NAME, left), *_CHANGED.findall(code)}
+
+
+def _sentence(access: GoAccess, first: GoAccess) -> str:
+    source = access.source[:SHOWN_CHARACTERS] + "…" * (len(access.source) > SHOWN_CHARACTERS)
+    called = f" (called at {access.caller})" if access.caller and not access.locks else ""
+    # If both held the lock, it would order them.
+    locks = access.holding or (", without that lock" if len(first.locks) == 1 else "")
+    return f"{access.file.name}:{access.line} `{source}`{called} {'writes' if access.is_write else 'reads'} it{locks}"
+
+
+def _advice(accesses: list[GoAccess], variable: str) -> str:
+    locks = [lock for each in accesses for lock in sorted(each.locks)]
+    if any(each.is_in_message and not each.is_write for each in accesses):
+        return "give the message its own copy of each slice and map: Call reads them while no lock is held"
+    if any(each.is_in_message for each in accesses):
+        return "give each Call its own reply, and read that only after Call has returned"
+    if any(each.is_write and any(FOR_READING in lock for lock in each.locks) for each in accesses):
+        return "take Lock for the write: several goroutines can hold RLock at once"
+    if accesses and re.search(
+        rf"^var {re.escape(variable)}\b", package_code(accesses[0].file.parent), re.MULTILINE
+    ):
+        return (
+            f"all servers in a process share {variable}: give each its own, or add one lock for all of them"
+        )
+    if len(accesses) == 2 and accesses[0].locks & accesses[1].locks:
+        return (
+            f"each place holds another {locks[0]}, perhaps that of another server: take the same lock at both"
+        )
+    return (
+        f"hold {locks[0].removesuffix(FOR_READING)} at both places"
+        if locks
+        else "take the same lock at both places"
+    )
