@@ -20,7 +20,7 @@ from raftkit.runs.batch.task import StressTask
 from raftkit.runs.past.text import saved_files
 from raftkit.support.files import AtomicFile
 from raftkit.support.text import sanitize_lines
-from raftkit.worlds.go.race_report import HEADING, KIND
+from raftkit.worlds.go.race_report import KIND
 
 WRITE_SECONDS = 1.0
 """How often the JSON file is written anew."""
@@ -63,8 +63,7 @@ class OneSeedView:
         _print_output(self._screen, printed)
         record = _record(self._progress, entry)
         if (failure := record.result.failure) and failure.kind == KIND:  # Go's long text is for `raftkit why`
-            short = replace(failure, details=failure.details.partition(HEADING)[0].rstrip())
-            record = replace(record, result=replace(record.result, failure=short))
+            record = replace(record, result=replace(record.result, failure=replace(failure, details="")))
         self._console.result(record)
 
     def show(self, progress: RunProgress) -> None:

@@ -17,7 +17,7 @@ ONCE_NS = STALL_NS // 3
 """What a single refusal counts towards that."""
 
 
-class Fault(Enum):
+class Flaw(Enum):
     """What is wrong about a step. That decides which line is blamed."""
 
     STEP = auto()
@@ -49,7 +49,7 @@ class Taken:
 
     place: Place
     value: str | int = ""
-    fault: Fault = Fault.STEP
+    flaw: Flaw = Flaw.STEP
     also: tuple[int, ...] = ()
     passed: tuple[int, ...] = ()
     count: int | None = None

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import ONCE_NS, Fault, Finding, Omitted, Taken, named, should
+from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, named, should
 from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import Place, TraceMark, Write
 from raftkit.explain.watched.lines import Origin, origin_of
@@ -42,18 +42,18 @@ def wrong_input(history: History, origin: Origin, kind: str = "") -> Finding | N
     if kind == "ElectedWithoutMajority" or (
         isinstance(place, Write) and place.variable is Field.ROLE and not kind
     ):
-        decided = origin_of(history, replace(origin.step, fault=Fault.DECISION), Breach.ELECTED_BY_FEW.about)
+        decided = origin_of(history, replace(origin.step, flaw=Flaw.DECISION), Breach.ELECTED_BY_FEW.about)
         found += _late_votes(history, decided or origin)
     for variable in _RANGES if history.layout.counts_commands else ():
         if variable in history.layout.paths and history.name(variable) in origin.inputs:
-            found += _out_of_range(history, place, variable, origin.step.fault is Fault.CRASH)
+            found += _out_of_range(history, place, variable, origin.step.flaw is Flaw.CRASH)
     return next(iter(found), None)
 
 
 def _never_made(history: History, origin: Origin) -> Iterator[Finding]:
     """A crash at an element of a field that is empty, and that no statement has written since its first value."""
     place = origin.step.place
-    if origin.step.fault is not Fault.CRASH or place.life.born is None:
+    if origin.step.flaw is not Flaw.CRASH or place.life.born is None:
         return
     ran = Execution(history.recording, place.life).after(-1, None, place.life.end_ns)
     writers = {part.name: each for each in ran for part in each.site.assigns if not part.is_local}
@@ -68,7 +68,7 @@ def _never_made(history: History, origin: Origin) -> Iterator[Finding]:
                 f"{name} elements"
             )
             due = f"{name} should have elements before it is used, but is empty"
-            yield Finding(Breach.NEVER_MADE, text, due, replace(origin.step, fault=Fault.EXACT))
+            yield Finding(Breach.NEVER_MADE, text, due, replace(origin.step, flaw=Flaw.EXACT))
 
 
 def _reply_at_hand(history: History, place: Place) -> Reply | None:
@@ -108,7 +108,7 @@ def _lowered_commit(history: History, origin: Origin) -> Iterator[Finding]:
         elif write and write.new + 1 == event.index:
             text = f"{write.who} lowered {name} from {write.old} to {write.new} {write.when}"
             due = should(name, f"at least {write.old}", write.new)
-            yield Finding(Breach.WRONG_APPLY, text, due, Taken(write, fault=Fault.DECISION))
+            yield Finding(Breach.WRONG_APPLY, text, due, Taken(write, flaw=Flaw.DECISION))
 
 
 def _late_votes(history: History, origin: Origin) -> Iterator[Finding]:
@@ -125,7 +125,7 @@ def _late_votes(history: History, origin: Origin) -> Iterator[Finding]:
             what = "a refusal" if call.term == term else f"a vote of term {call.term}"
             text = f"{got.who} counted {what} from S{call.target} {got.when}, as a candidate of term {term}"
             due = f"that reply should not count as a vote of term {term}"
-            step = Taken(execution.place_of(counts), fault=Fault.DECISION)
+            step = Taken(execution.place_of(counts), flaw=Flaw.DECISION)
             yield Finding(Breach.ELECTED_BY_FEW, text, due, step, about="grant|^reply$")
 
 
@@ -149,7 +149,7 @@ def _unacknowledged(history: History, place: Place) -> Iterator[Finding]:
                 "known to have it"
             )
             yield Finding(
-                Breach.COMMITTED_BY_FEW, text, due, Taken(place, fault=Fault.VALUE, count=len(holders))
+                Breach.COMMITTED_BY_FEW, text, due, Taken(place, flaw=Flaw.VALUE, count=len(holders))
             )
 
 
@@ -194,9 +194,7 @@ def _out_of_range(history: History, place: Place, variable: Field, is_crash: boo
             )
         elif (own := change and change.write_of(variable)) and own.variable is variable:
             text = f"{own.who} set {slot} to {value} {own.when}, but {log}"
-            found = Finding(
-                Breach.OUT_OF_RANGE, text, should(slot, due, value), Taken(own, fault=Fault.VALUE)
-            )
+            found = Finding(Breach.OUT_OF_RANGE, text, should(slot, due, value), Taken(own, flaw=Flaw.VALUE))
             yield _from_sender(history, found, value) if variable is Field.NEXT else found
         elif variable is Field.APPLIED and is_crash and state.log and value < state.log.base:
             text = (

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from raftkit.explain.unwritten import NO_ENTRIES
 from raftkit.explain.watched.breaches import TIMER
-from raftkit.explain.watched.finding import Fault, Taken
+from raftkit.explain.watched.finding import Flaw, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life, Place
 from raftkit.explain.watched.lines.execution import Execution
@@ -100,14 +100,14 @@ def _drawn_timeout(history: History, place: Place) -> OwnStep | None:
     """The last statement of a server that has drawn a random number: a Raft does that only for its timeouts."""
     execution = Execution(history.recording, place.life)
     drawn = next((each for each in execution.recent(place, None) if mentions(DRAWS, each.site.calls)), None)
-    return OwnStep(Taken(execution.place_of(drawn), fault=Fault.EXACT), TIMER) if drawn else None
+    return OwnStep(Taken(execution.place_of(drawn), flaw=Flaw.EXACT), TIMER) if drawn else None
 
 
 def _last_read(history: History, life: Life) -> OwnStep | None:
     ends = (each for each in reversed(history.events) if type(each) is ReadEnded)
     last = next((each for each in ends if each.server == life.server), None)
     place = next((each for each in reversed(life.emitted) if each.event is last), None)
-    return OwnStep(Taken(place, fault=Fault.EXACT), READS) if place else None
+    return OwnStep(Taken(place, flaw=Flaw.EXACT), READS) if place else None
 
 
 def _convicted_write(lives: list[Life], failure: Failure, wanted: _ConvictedWrite) -> OwnStep | None:
@@ -129,7 +129,7 @@ def _last_step(history: History, life: Life, failure: Failure) -> Taken | None:
         ran = Execution(history.recording, life).recent(last, None)
         if ran and not is_flood and all(each.thread != last.thread for each in ran):
             last = replace(last, thread=ran[0].thread)  # an event loop reports the exception of its task
-        return Taken(last) if is_flood else Taken(last, fault=Fault.CRASH, lines=lines)
+        return Taken(last) if is_flood else Taken(last, flaw=Flaw.CRASH, lines=lines)
     is_stopped = has_trait(failure.kind, Trait.RAISED) or failure.kind in ("BusyLoop", "Deadlock")
     return _stopped(history, life, failure) if is_stopped else None
 
@@ -162,4 +162,4 @@ def _stopped(history: History, life: Life, failure: Failure) -> Taken | None:
     place, stack = life.untraced, tuple(site for site, _ in frames)
     if place is None or place.stack[:1] != stack[:1]:  # the process has ended before it could tell
         place = Place(life, -1, END, life.end_ns, len(history.events), stack)
-    return Taken(place, fault=Fault.CRASH, lines=tuple(frames))
+    return Taken(place, flaw=Flaw.CRASH, lines=tuple(frames))

@@ -4,7 +4,7 @@ import re
 from dataclasses import replace
 
 from raftkit.explain.unwritten import NO_ENTRIES, Duty
-from raftkit.explain.watched.finding import Fault, Omitted, Taken
+from raftkit.explain.watched.finding import Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.lines import origin_of
 from raftkit.explain.watched.lines.omitted import targets_of
@@ -122,6 +122,6 @@ def _sender(history: History) -> str:
     for place in reversed(history.emitted):
         call = history.trace.call_of(place.event)
         if call and call.request is place.event and not call.is_vote:
-            origin = origin_of(history, Taken(place, "^(leader)?term$", Fault.DECISION), "")
+            origin = origin_of(history, Taken(place, "^(leader)?term$", Flaw.DECISION), "")
             return origin.built_in if origin else ""
     return ""

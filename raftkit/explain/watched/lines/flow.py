@@ -15,7 +15,7 @@ FARTHEST = 5
 
 
 @dataclass(frozen=True, slots=True)
-class Use:
+class ValueUse:
     """An expression in one execution of a statement.
 
     Attributes:
@@ -56,21 +56,21 @@ class Flow:
         ended = {each.position: at for at, each in enumerate(self.earlier, 1)}
         self.stack = [self.use(each, ended.get(each.position, 0) if each.ran else 0) for each in stack]
 
-    def use(self, statement: Statement, at: int, part: Assignment | None = None) -> Use:
+    def use(self, statement: Statement, at: int, part: Assignment | None = None) -> ValueUse:
         """Return a whole statement, or the value of one assignment in it."""
         site, text = statement.site, self.program.text(statement.site)
         if part is None:
-            return Use(statement, at, (*site.reads, *site.calls), text)
+            return ValueUse(statement, at, (*site.reads, *site.calls), text)
         if site.line < part.line:  # a field of a literal
             text = self.program.line(site.file, part.line, "").text
-        return Use(statement, at, part.reads, text, part.line)
+        return ValueUse(statement, at, part.reads, text, part.line)
 
-    def expression(self, use: Use, text: str) -> Use:
+    def expression(self, use: ValueUse, text: str) -> ValueUse:
         """Return a part of a statement, such as an argument."""
         names = (word for word in re.findall(r"\w+", text) if word in (*use.site.reads, *use.site.calls))
         return replace(use, reads=tuple(dict.fromkeys(names)), text=text, line=0)
 
-    def _frame(self, use: Use) -> Iterator[tuple[int, Statement]]:
+    def _frame(self, use: ValueUse) -> Iterator[tuple[int, Statement]]:
         """Yield backwards the statements of the same call. A function literal shares those of the code around it."""
         thread, depth, latest = use.statement.thread, use.statement.depth, use.statement.position
         for at, each in enumerate(islice(self.earlier, use.at, None), use.at + 1):
@@ -82,7 +82,7 @@ class Flow:
                 thread, depth, latest = each.thread, each.depth, each.position
                 yield at, each
 
-    def _earlier_run(self, use: Use, numbers: set[int]) -> tuple[int, Statement] | None:
+    def _earlier_run(self, use: ValueUse, numbers: set[int]) -> tuple[int, Statement] | None:
         """The last run of one of these sites before a use.
 
         A recorder keeps only a site's last run between two other records. So if a loop has run the site again after
@@ -103,12 +103,12 @@ class Flow:
                 return use.at, replace(each, ran=None, position=own.position)
         return found
 
-    def last_run(self, use: Use, numbers: set[int]) -> Use | None:
+    def last_run(self, use: ValueUse, numbers: set[int]) -> ValueUse | None:
         """Return the last of these statements that the same call has run before a use."""
         found = self._earlier_run(use, numbers)
         return self.use(found[1], found[0]) if found else None
 
-    def caller(self, use: Use) -> Use | None:
+    def caller(self, use: ValueUse) -> ValueUse | None:
         """Return the statement that has called the function of a use, or has started its thread."""
         own = use.statement
         for inner, outer in zip(self.stack, self.stack[1:], strict=False):
@@ -121,7 +121,7 @@ class Flow:
         rest = enumerate(islice(self.earlier, use.at, None), use.at + 1)
         return next((self.use(each, at) for at, each in rest if each.thread != own.thread), None)
 
-    def source(self, use: Use, name: str) -> Use | None:
+    def source(self, use: ValueUse, name: str) -> ValueUse | None:
         """Return what has given a variable its value, or what a function has returned; None for a field."""
         program = self.program
         if name in use.site.calls and name in program.functions:
@@ -137,7 +137,7 @@ class Flow:
         argument = caller and program.argument(caller.site, use.site, name)
         return self.expression(caller, argument) if caller and argument else None
 
-    def sources(self, use: Use, *, with_slots: bool = True) -> Iterator[tuple[int, Use]]:
+    def sources(self, use: ValueUse, *, with_slots: bool = True) -> Iterator[tuple[int, ValueUse]]:
         """Yield all that a value depends on, the nearest first, each with its number of steps.
 
         Except ``with_slots`` in the use itself, it leaves out ``peer`` in ``match[peer]``, which only says whose
@@ -157,7 +157,7 @@ class Flow:
             seen.update((each.statement.number, each.reads) for each in level)
             yield from ((steps, each) for each in level)
 
-    def conditions(self, use: Use) -> list[Use]:
+    def conditions(self, use: ValueUse) -> list[ValueUse]:
         """Return the conditions around a statement, from the inside."""
         found = []
         for number, outcome in self.program.conditions_of(use.statement.number):
@@ -167,10 +167,10 @@ class Flow:
                 found.append(self.use(each if is_same_turn else replace(each, ran=None), at))
         return found
 
-    def guards(self, use: Use) -> list[Use]:
+    def guards(self, use: ValueUse) -> list[ValueUse]:
         """Return the conditions of the early exits that a statement has passed, the nearest first."""
         around = dict(self.program.conditions_of(use.statement.number))
-        passed: dict[int, Use] = {}
+        passed: dict[int, ValueUse] = {}
         for at, each in self._frame(use):
             returns = self.program.guards.get(each.number)
             # A break in a loop that the statement is not in has skipped nothing of it.

@@ -4,11 +4,11 @@ import re
 from collections.abc import Iterator
 from functools import cached_property
 
-from raftkit.explain.watched.finding import Fault, Omitted, Taken
+from raftkit.explain.watched.finding import Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Life, TraceMark, Write
 from raftkit.explain.watched.lines.execution import Execution, Statement
-from raftkit.explain.watched.lines.flow import Flow, Use
+from raftkit.explain.watched.lines.flow import Flow, ValueUse
 from raftkit.explain.watched.lines.omitted import WAITS, instead_of
 from raftkit.explain.watched.lines.taken import path_to_origin, reasons_of
 from raftkit.explain.watched.log import Entries
@@ -33,7 +33,7 @@ def origin_of(history: History, step: Taken | Omitted, about: str) -> "Origin | 
     taken = step if isinstance(step, Taken) else instead_of(history, execution, step, about)
     if taken is None:
         return None
-    flow = Flow(history.program, execution, taken.place, has_ended=taken.fault is not Fault.CRASH)
+    flow = Flow(history.program, execution, taken.place, has_ended=taken.flaw is not Flaw.CRASH)
     variables = (taken.place.variable,) if isinstance(taken.place, Write) else getattr(step, "variables", ())
     path = path_to_origin(flow, taken, about, history.name(variables[0]) if variables else "")
     if len(path) == 1 and taken.value and isinstance(getattr(taken.place, "event", None), Applied):
@@ -54,13 +54,15 @@ def origin_of(history: History, step: Taken | Omitted, about: str) -> "Origin | 
 class Origin:
     """The statement to blame, and how it led to the step."""
 
-    def __init__(self, flow: Flow, execution: Execution, step: Taken, path: list[Use], about: str) -> None:
+    def __init__(
+        self, flow: Flow, execution: Execution, step: Taken, path: list[ValueUse], about: str
+    ) -> None:
         self._flow, self._execution, self._path, self._about = flow, execution, path, about
         self.step, self.use = step, path[-1]
 
-    def _asked(self) -> list[Use]:
+    def _asked(self) -> list[ValueUse]:
         """The statement; and for a ``panic`` or a ``raise``, which reads nothing itself, the condition around it."""
-        is_assertion = self.step.fault is Fault.CRASH and re.match(
+        is_assertion = self.step.flaw is Flaw.CRASH and re.match(
             r"\s*(panic|raise|log\.(Fatal|Panic)\w*)\b", self.use.text
         )
         return [self.use, *self._flow.conditions(self.use)[: bool(is_assertion)]]
@@ -97,11 +99,11 @@ class Origin:
             else ""
         )
 
-    def _related(self) -> Iterator[Use]:
+    def _related(self) -> Iterator[ValueUse]:
         """Yield the statements to show, the most telling first."""
         flow, use, step = self._flow, self.use, self.step
         program = flow.program
-        is_crash = step.fault is Fault.CRASH
+        is_crash = step.flaw is Flaw.CRASH
         is_call = isinstance(step.place, TraceMark) and step.place.sent is not None and len(self._path) > 1
         yield from (use, *self._path[is_call:2], *reversed(self._path[is_call:]))
         yield from (flow.use(self._execution.unrecorded(number, step.place), 0) for number in step.also)
@@ -128,12 +130,12 @@ class Origin:
         ):
             yield from (caller, *self._tests(caller)[:1])
 
-    def _tests(self, use: Use) -> list[Use]:
+    def _tests(self, use: ValueUse) -> list[ValueUse]:
         """The two nearest conditions on the topic that have let a statement run."""
         tests = (*self._flow.conditions(use), *self._flow.guards(use))
         return [each for each in tests if self._flow.program.is_about(each.site, self._about)][:2]
 
-    def _is_routine(self, use: Use) -> bool:
+    def _is_routine(self, use: ValueUse) -> bool:
         """Whether a statement only tells that the server is alive, hands over a whole message, or is ``min``."""
         return (
             mentions("^(killed|isdead|dead|call|min|max)$", [*use.reads, use.site.function]) or not use.reads
@@ -155,7 +157,7 @@ class Origin:
             (line for _, line in shown.values()),
             key=lambda e: (began[e.function], e.function, e.file, e.line),
         )
-        site, basis = self.use.site, CodeBasis.CRASH if self.step.fault is Fault.CRASH else CodeBasis.RULE
+        site, basis = self.use.site, CodeBasis.CRASH if self.step.flaw is Flaw.CRASH else CodeBasis.RULE
         return Code(
             file=site.file,
             line=self._numbers(self.use)[0],
@@ -165,11 +167,11 @@ class Origin:
             headline=headline,
         )
 
-    def _order(self, use: Use, extra: tuple["Origin", ...]) -> tuple[int, int]:
+    def _order(self, use: ValueUse, extra: tuple["Origin", ...]) -> tuple[int, int]:
         """Callers come before their callees, and the statements at which the step has shown come last."""
         return self in extra, use.statement.depth
 
-    def _numbers(self, use: Use) -> range:
+    def _numbers(self, use: ValueUse) -> range:
         site = use.site
         if line := dict(self.step.lines).get(use.statement.number, 0):
             return range(line, line + 1)
@@ -180,7 +182,7 @@ class Origin:
             site.line, min(site.last_line if is_whole else 0, site.line + LINES_OF_A_STATEMENT - 1) + 1
         ) or (range(site.line, site.line + 1))
 
-    def _lines(self, use: Use) -> Iterator[SourceLine]:
+    def _lines(self, use: ValueUse) -> Iterator[SourceLine]:
         program, site, numbers = self._flow.program, use.site, self._numbers(use)
         place = self.step.place
         is_sent_on = site.file.endswith(".go") and isinstance(

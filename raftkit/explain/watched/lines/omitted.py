@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from itertools import islice, pairwise, takewhile
 from typing import NamedTuple
 
-from raftkit.explain.watched.finding import Fault, Omitted, Taken
+from raftkit.explain.watched.finding import Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Place, TraceMark, Write
 from raftkit.explain.watched.lines.execution import LONGEST, Execution, Statement
@@ -60,16 +60,16 @@ def instead_of(history: History, execution: Execution, step: Omitted, about: str
     ):
         return blocked.as_step(execution, step)
     if ran and step.otherwise:
-        return Taken(step.otherwise, fault=_fault_at(history, place), also=(ran.number,))
+        return Taken(step.otherwise, flaw=_flaw_at(history, place), also=(ran.number,))
     if ran:
-        fault = Fault.VALUE if step.variables and Field.LOG not in step.variables else Fault.STEP
+        flaw = Flaw.VALUE if step.variables and Field.LOG not in step.variables else Flaw.STEP
         writes = [
             each
             for variable in step.variables
             for each in own
             if program.sets_own(each.site, history.name(variable))
         ]
-        return Taken(execution.place_of(ran), fault=fault, also=tuple(each.number for each in writes[-1:]))
+        return Taken(execution.place_of(ran), flaw=flaw, also=tuple(each.number for each in writes[-1:]))
     since_ns = place.at_ns + (LATE_INDEX_NS // 2 if is_send else 0)  # what its reply leads to is no heartbeat
     anywhere = (
         each for each in execution.after(place.position, None, place.life.end_ns) if each.at_ns >= since_ns
@@ -88,19 +88,19 @@ def instead_of(history: History, execution: Execution, step: Omitted, about: str
     last = next(waits, None) if step.may_sleep else None
     last = last or _last_related(program, step, own, in_time, about)
     if last is None:
-        fault = Fault.EXACT if step.variables else _fault_at(history, place)
-        return Taken(place, fault=fault) if isinstance(place, Write) else None
+        flaw = Flaw.EXACT if step.variables else _flaw_at(history, place)
+        return Taken(place, flaw=flaw) if isinstance(place, Write) else None
     if mentions(
         "^wait$", last.site.calls
     ):  # the thread has woken up, and its condition has sent it back to wait
         last = next((each for each in in_time if each.number == last.site.parent), last)
-    return Taken(execution.place_of(last), fault=Fault.EXACT)
+    return Taken(execution.place_of(last), flaw=Flaw.EXACT)
 
 
-def _fault_at(history: History, place: Place) -> Fault:
+def _flaw_at(history: History, place: Place) -> Flaw:
     """A function that writes a field of the server itself could have taken the step, too. A log's method could not."""
     is_direct = isinstance(place, Write) and "." not in history.layout.paths[place.variable]
-    return Fault.EXACT if is_direct else Fault.STEP
+    return Flaw.EXACT if is_direct else Flaw.STEP
 
 
 def _last_related(

@@ -4,9 +4,9 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from raftkit.explain.watched.finding import Fault, Taken
+from raftkit.explain.watched.finding import Flaw, Taken
 from raftkit.explain.watched.life import Write
-from raftkit.explain.watched.lines.flow import FARTHEST, Flow, Use
+from raftkit.explain.watched.lines.flow import FARTHEST, Flow, ValueUse
 from raftkit.explain.watched.program import mentions, split_at_commas
 from raftkit.explain.watched.records import SiteKind
 from raftkit.explain.watched.variables import Field
@@ -22,25 +22,25 @@ _NO_VALUES = frozenset({"true", "false", "nil", "int", "int32", "int64", "append
 """Constants and conversions, which recorders list among the names that an expression reads."""
 
 
-def path_to_origin(flow: Flow, step: Taken, about: str, written: str) -> list[Use]:
+def path_to_origin(flow: Flow, step: Taken, about: str, written: str) -> list[ValueUse]:
     """Return the statements from a step back to the one to blame. ``written`` is the field that the step writes."""
     path = flow.stack[:1]
-    if not path or step.fault in (Fault.EXACT, Fault.CRASH):
+    if not path or step.flaw in (Flaw.EXACT, Flaw.CRASH):
         return path
-    if step.fault is Fault.DROPPED and (rival := _rival(flow, path[0])):
+    if step.flaw is Flaw.DROPPED and (rival := _rival(flow, path[0])):
         return [*path, rival]
     if part := _part(flow, step, written):
-        path += [part] if step.fault is Fault.DECISION else [part, *_copies(flow, part, written, step.value)]
+        path += [part] if step.flaw is Flaw.DECISION else [part, *_copies(flow, part, written, step.value)]
         is_chosen = not _variables(path[-1], written) or path[-1].site.kind is SiteKind.CONDITION
         if _is_flag(path[-1]) and not is_chosen:
             return [*path, *reasons_of(flow, path[-1], about)]
-        if step.fault is not Fault.DECISION and not (is_chosen and _is_choice(path[-1])):
+        if step.flaw is not Flaw.DECISION and not (is_chosen and _is_choice(path[-1])):
             return path
-    elif step.fault is not Fault.DECISION and (test := _own_test(flow, step)):
+    elif step.flaw is not Flaw.DECISION and (test := _own_test(flow, step)):
         tests = [*path, test, *reasons_of(flow, test, about, step.passed)]
         return [*tests, *_miscount(flow, tests, step.count)]
     start = path[-1] if part and path[-1].site.kind is not SiteKind.CONDITION else path[0]
-    if (part or step.fault is Fault.DECISION) and (decision := _decision(flow, start, about)):
+    if (part or step.flaw is Flaw.DECISION) and (decision := _decision(flow, start, about)):
         return [*path, *decision, *_miscount(flow, decision, step.count)]
     if not part:
         for caller in flow.stack[1:]:
@@ -50,7 +50,7 @@ def path_to_origin(flow: Flow, step: Taken, about: str, written: str) -> list[Us
     return path
 
 
-def _own_test(flow: Flow, step: Taken) -> Use | None:
+def _own_test(flow: Flow, step: Taken) -> ValueUse | None:
     """The condition that is the step itself, or under which a handler has returned a refusal that it never wrote."""
     first = flow.stack[0]
     if first.site.kind is SiteKind.CONDITION:
@@ -59,14 +59,14 @@ def _own_test(flow: Flow, step: Taken) -> Use | None:
     return next(iter(flow.conditions(first)), None) if is_refusal else None
 
 
-def _part(flow: Flow, step: Taken, written: str) -> Use | None:
+def _part(flow: Flow, step: Taken, written: str) -> ValueUse | None:
     """The expression that has given the step its value."""
     first = flow.stack[0]
     if isinstance(step.value, int):
         results = split_at_commas(first.text.strip().removeprefix("return").strip(" ()"))
         is_readable = first.site.kind is SiteKind.RETURN and len(results) > max(step.value, 1)
         return flow.expression(first, results[step.value]) if is_readable else None
-    if step.fault is Fault.VALUE and not step.value:
+    if step.flaw is Flaw.VALUE and not step.value:
         return next(
             (flow.use(first.statement, first.at, p) for p in first.site.assigns if p.name == written), None
         )
@@ -81,14 +81,14 @@ def _part(flow: Flow, step: Taken, written: str) -> Use | None:
     return None
 
 
-def _variables(use: Use, written: str) -> list[str]:
+def _variables(use: ValueUse, written: str) -> list[str]:
     """What an expression takes its value from. ``max(match[peer], index)`` takes it from ``index``."""
     ignored = {*_NO_VALUES, *re.findall(r"\[(\w+)\]", use.text), *re.findall(r"(?<![.\w])(\w+)\.", use.text)}
     ignored |= {written, "max"} if written and "max(" in use.text else set()
     return [name for name in use.reads if name not in ignored and not (name.isupper() and len(name) > 1)]
 
 
-def _copies(flow: Flow, use: Use, written: str, field: str | int = "") -> Iterator[Use]:
+def _copies(flow: Flow, use: ValueUse, written: str, field: str | int = "") -> Iterator[ValueUse]:
     """Yield the statements through which a value has come unchanged, up to the one that has computed it.
 
     A message's field that gets a variable of another meaning, as in ``LeaderCommit: last``, is wrong by that choice.
@@ -123,7 +123,7 @@ def _copies(flow: Flow, use: Use, written: str, field: str | int = "") -> Iterat
         yield (use := source)
 
 
-def _is_flag(use: Use) -> bool:
+def _is_flag(use: ValueUse) -> bool:
     """Whether a statement computes or returns true or false."""
     names = {"return", *(part.name for part in use.site.assigns)}
     return any(
@@ -131,16 +131,16 @@ def _is_flag(use: Use) -> bool:
     )
 
 
-def _is_choice(use: Use) -> bool:
+def _is_choice(use: ValueUse) -> bool:
     """Whether a constant or a loop's variable is right in general, so that a condition has wrongly chosen it."""
     return use.site.kind is SiteKind.CONDITION or bool(
         re.search(r"\b(true|false)\b", use.text, re.IGNORECASE)
     )
 
 
-def _decision(flow: Flow, use: Use, about: str) -> list[Use]:
+def _decision(flow: Flow, use: ValueUse, about: str) -> list[ValueUse]:
     """The way to the nearest condition on the topic that has let a statement run; empty if there is none."""
-    callers: list[Use] = []
+    callers: list[ValueUse] = []
     for _ in range(CALLERS + 1):
         for condition in (*flow.conditions(use), *flow.guards(use)):
             reasons = reasons_of(flow, condition, about)
@@ -153,8 +153,8 @@ def _decision(flow: Flow, use: Use, about: str) -> list[Use]:
 
 
 def reasons_of(
-    flow: Flow, use: Use, about: str, passed: tuple[int, ...] = (), depth: int = CALLERS
-) -> list[Use]:
+    flow: Flow, use: ValueUse, about: str, passed: tuple[int, ...] = (), depth: int = CALLERS
+) -> list[ValueUse]:
     """Return the way from a test to the flag or the function that has decided it, as long as that is on the topic.
 
     ``passed`` are statements that the test has kept from running. If they would have used a number that it compares,
@@ -181,7 +181,7 @@ def reasons_of(
     return []
 
 
-def _miscount(flow: Flow, tests: list[Use], count: int | None) -> list[Use]:
+def _miscount(flow: Flow, tests: list[ValueUse], count: int | None) -> list[ValueUse]:
     """The way to the statement that has made a counter wrong: its first value, or the condition of its increment."""
     sites = flow.program.sites
     for use in tests if count is not None else ():
@@ -200,14 +200,14 @@ def _miscount(flow: Flow, tests: list[Use], count: int | None) -> list[Use]:
     return []
 
 
-def _rival(flow: Flow, send: Use) -> Use | None:
+def _rival(flow: Flow, send: ValueUse) -> ValueUse | None:
     """The other case of the same ``select`` that was taken last, such as a timeout."""
     rivals = flow.program.other_cases(send.statement.number)
     taken = (flow.use(each, at) for at, each in enumerate(flow.earlier, 1) if each.number in rivals)
     return next((replace(each, reads=()) for each in taken), None)
 
 
-def _is_told(flow: Flow, use: Use, step: Taken) -> bool:
+def _is_told(flow: Flow, use: ValueUse, step: Taken) -> bool:
     """Whether a statement only does what its caller has decided."""
     if use.site.kind is SiteKind.CONDITION or flow.program.is_decided(use.site):
         return False

@@ -6,7 +6,7 @@ from itertools import pairwise
 
 from raftkit.explain.history import SNAPSHOT
 from raftkit.explain.watched.breaches import APPLYING, Breach
-from raftkit.explain.watched.finding import STALL_NS, Fault, Finding, Omitted, Taken, should
+from raftkit.explain.watched.finding import STALL_NS, Finding, Flaw, Omitted, Taken, should
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life, TraceMark
 from raftkit.explain.watched.variables import Field
@@ -48,7 +48,7 @@ def _accepting(history: History, place: TraceMark, index: int) -> Taken:
     ]
     for reply in reversed(replies):
         if reply.request.position < place.position and (reply.request.state.applied or 0) > index:
-            return Taken(reply.place, "snapshot|^data$", Fault.DECISION)
+            return Taken(reply.place, "snapshot|^data$", Flaw.DECISION)
     return Taken(place, "^snapshotindex$")
 
 
@@ -70,7 +70,7 @@ def _entry(
                 Omitted(jump, (Field.APPLIED,), "snap|includ|base"),
             )
         yield from _skipped(history, place, event.index, reached, text)
-        step = Taken(place, "index$", Fault.DROPPED if event.index > reached else Fault.VALUE)
+        step = Taken(place, "index$", Flaw.DROPPED if event.index > reached else Flaw.VALUE)
         yield Finding(
             Breach.WRONG_APPLY, text, should("the next index for the service", reached + 1, event.index), step
         )
@@ -108,7 +108,7 @@ def _skipped(history: History, place: TraceMark, index: int, reached: int, text:
     if write.position < life.born.position and index - 1 > (life.first.log or log).base:
         text += f". It restarted {life.born.when} with {name} = {write.new}, and a restarted service knows nothing"
         due = should(f"after a restart, {name}", reached, write.new)
-        yield Finding(Breach.WRONG_APPLY, text, due, Taken(write, fault=Fault.EXACT))
+        yield Finding(Breach.WRONG_APPLY, text, due, Taken(write, flaw=Flaw.EXACT))
     elif write.position > life.born.position and log.base == index - 1:
         text += (
             f". It had counted a snapshot up to index {log.base} as applied {write.when}, which the "
@@ -118,7 +118,7 @@ def _skipped(history: History, place: TraceMark, index: int, reached: int, text:
         built = (n for n, site in enumerate(program.sites) if program.is_about(site, "^snapshotvalid$"))
         due = f"the service should get that snapshot before index {index}"
         yield Finding(
-            Breach.SNAPSHOT_OVERTAKEN, text, due, Taken(write, fault=Fault.EXACT, also=tuple(built)[:1])
+            Breach.SNAPSHOT_OVERTAKEN, text, due, Taken(write, flaw=Flaw.EXACT, also=tuple(built)[:1])
         )
 
 
@@ -150,7 +150,7 @@ def counters(history: History) -> Iterator[Finding]:
                 should(
                     history.name(Field.APPLIED), f"at least {change.before.applied}", change.after.applied
                 ),
-                Taken(write, fault=Fault.VALUE),
+                Taken(write, flaw=Flaw.VALUE),
                 only=APPLYING,
             )
 

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from raftkit.explain.history import APPEND, SNAPSHOT, VOTE, PaperCall
 from raftkit.explain.watched.breaches import APPLYING, Breach
-from raftkit.explain.watched.finding import STALL_NS, Fault, Finding, Omitted, Taken, named, never, should
+from raftkit.explain.watched.finding import STALL_NS, Finding, Flaw, Omitted, Taken, named, never, should
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life, Place, TraceMark, Write
 from raftkit.explain.watched.log import Log
@@ -26,7 +26,7 @@ def matches(history: History) -> Iterator[Finding]:
 def wrong_match(write: Write, slot: str, index: int, why: str) -> Finding:
     """Return the finding for a match index that is too high, with what the reply at hand shows."""
     text, got = f"{write.who} set {slot} to {index} {write.when}, but {why}", write.life.last_received(write)
-    value, decision = Taken(write, fault=Fault.VALUE), Taken(write, fault=Fault.DECISION)
+    value, decision = Taken(write, flaw=Flaw.VALUE), Taken(write, flaw=Flaw.DECISION)
     if got is None or (call := got.answered) is None or call.kind is VOTE:
         return Finding(Breach.WRONG_MATCH, text, should(slot, "an index that was acknowledged", index), value)
     if call.term != write.state.term or call.verdict(call.reply) is False:
@@ -85,14 +85,14 @@ def _by_follower(history: History, write: Write, log: Log, index: int, did: str)
             breach,
             f"{did} it does not lead, and no leader has committed that index",
             should(name, "at most what a leader has committed", index),
-            Taken(write, fault=Fault.VALUE),
+            Taken(write, flaw=Flaw.VALUE),
         )
     elif index > log.last:
         yield Finding(
             breach,
             f"{did} its log ends at index {log.last}",
             should(name, f"at most {log.last}", index),
-            Taken(write, fault=Fault.VALUE),
+            Taken(write, flaw=Flaw.VALUE),
             only=APPLYING,
         )
     elif known not in (None, log.term_at(index)):
@@ -100,7 +100,7 @@ def _by_follower(history: History, write: Write, log: Log, index: int, did: str)
             breach,
             f"{did} its log {log.at(index)}, and the committed entry has term {known}",
             should(name, f"below {index} until that entry is replaced", index),
-            Taken(write, fault=Fault.VALUE),
+            Taken(write, flaw=Flaw.VALUE),
         )
 
 
@@ -111,7 +111,7 @@ def _by_leader(history: History, write: Write, log: Log, index: int, did: str) -
             Breach.COMMITTED_BY_FEW,
             f"{did} its log ends at index {log.last}",
             should(name, f"at most {log.last}", index),
-            Taken(write, fault=Fault.VALUE),
+            Taken(write, flaw=Flaw.VALUE),
         )
     elif not history.quorum.is_majority(holders := history.holders(index, term, write.position)):
         text = f"{did} only {named(holders)} of {history.quorum.size} servers had that entry"
@@ -135,7 +135,7 @@ def _by_leader(history: History, write: Write, log: Log, index: int, did: str) -
             text,
             f"index {index} should be committed once {history.quorum.size // 2 + 1} servers have it, "
             f"but {len(holders)} had it",
-            Taken(write, fault=Fault.VALUE, count=len(holders)),
+            Taken(write, flaw=Flaw.VALUE, count=len(holders)),
         )
     elif term != state.term:
         text = f"{did} that entry is of term {term}, and it leads term {state.term}"
@@ -143,7 +143,7 @@ def _by_leader(history: History, write: Write, log: Log, index: int, did: str) -
             Breach.OLD_TERM_COMMITTED,
             text,
             f"index {index} should be committed only together with an entry of term {state.term}",
-            Taken(write, fault=Fault.DECISION),
+            Taken(write, flaw=Flaw.DECISION),
         )
 
 

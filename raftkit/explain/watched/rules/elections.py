@@ -6,7 +6,7 @@ from dataclasses import replace
 from raftkit.explain.by_kind import SAFETY
 from raftkit.explain.history import APPEND, SNAPSHOT, VOTE
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import ONCE_NS, Fault, Finding, Omitted, Taken, named, never, should
+from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, named, never, should
 from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import Life, Place, TraceMark
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER, Field
@@ -26,7 +26,7 @@ def new_terms(history: History) -> Iterator[Finding]:
                 Breach.TERM_LOWERED,
                 text,
                 should(history.name(Field.TERM), f"at least {old}", new),
-                Taken(write, fault=Fault.DECISION),
+                Taken(write, flaw=Flaw.DECISION),
             )
         elif old is not None and new is not None and new > old and change.after.role == FOLLOWER:
             write = change.write_of(Field.TERM)
@@ -42,7 +42,7 @@ def new_terms(history: History) -> Iterator[Finding]:
                         Breach.TERM_IGNORED,
                         text,
                         should(history.name(Field.TERM), told, new),
-                        Taken(write, fault=Fault.VALUE),
+                        Taken(write, flaw=Flaw.VALUE),
                         only=SAFETY,
                     )
 
@@ -94,7 +94,7 @@ def _unelected(history: History, act: TraceMark, term: int) -> Iterator[Finding]
     ):
         text = f"{began.who} won term {began.old}, and changed its term to {term} as it became the leader {began.when}"
         due = should(f"the term of {began.who} as the leader", began.old, term)
-        yield Finding(Breach.ELECTED_BY_FEW, text, due, Taken(began, fault=Fault.EXACT))
+        yield Finding(Breach.ELECTED_BY_FEW, text, due, Taken(began, flaw=Flaw.EXACT))
     elif took and took.after.term == term:
         write = took.write_of(Field.ROLE)
         voters, miscounted = history.voters(act.server, term, write.position), _miscounted(write, term)
@@ -104,7 +104,7 @@ def _unelected(history: History, act: TraceMark, term: int) -> Iterator[Finding]
         )
         due = f"{write.who} should lead with {history.quorum.size // 2 + 1} votes of term {term}, but has {len(voters)}"
         due = f"that reply should not count as a vote of term {term}" if miscounted else due
-        step = Taken(write, fault=Fault.DECISION, count=None if miscounted else len(voters))
+        step = Taken(write, flaw=Flaw.DECISION, count=None if miscounted else len(voters))
         yield Finding(Breach.ELECTED_BY_FEW, text, due, step, about="grant" if miscounted else "")
     elif took and began:
         text = f"{began.who} moved to term {term} {began.when}, and stayed the leader without an election"

@@ -7,7 +7,7 @@ from itertools import dropwhile, pairwise
 from raftkit.explain.by_kind import Harm
 from raftkit.explain.history import APPEND
 from raftkit.explain.watched.breaches import SAVES, Breach
-from raftkit.explain.watched.finding import Fault, Finding, Omitted, Taken, never, should
+from raftkit.explain.watched.finding import Finding, Flaw, Omitted, Taken, never, should
 from raftkit.explain.watched.history import MOST_ENTRIES, History
 from raftkit.explain.watched.life import TraceMark, Write, Writes
 from raftkit.explain.watched.log import Entries, Log
@@ -36,14 +36,14 @@ def snapshots(history: History) -> Iterator[Finding]:
                 Breach.WRONG_COMPACTION,
                 f"{did}, backwards",
                 should("the start of the log", f"at index {old.base} or later", f"at index {new.base}"),
-                Taken(write, fault=Fault.EXACT),
+                Taken(write, flaw=Flaw.EXACT),
             )
         elif new.base not in history.snapshots:
             yield Finding(
                 Breach.WRONG_COMPACTION,
                 f"{did}, but no snapshot ends there",
                 should("the start of the log", "the index of a snapshot", new.base),
-                Taken(write, fault=Fault.VALUE),
+                Taken(write, flaw=Flaw.VALUE),
             )
         elif new.last > max(old.last, new.base):
             text = f"{did}, and its entries moved, too: its last index grew from {old.last} to {new.last}"
@@ -98,7 +98,7 @@ def _called_from(history: History, save: TraceMark, write: Write) -> Taken:
     sites = history.recording.sites
     writers = {sites[number].function for number in write.stack}
     stack = tuple(dropwhile(lambda number: sites[number].function not in writers, save.stack))
-    return Taken(replace(save, stack=stack or save.stack), fault=Fault.EXACT)
+    return Taken(replace(save, stack=stack or save.stack), flaw=Flaw.EXACT)
 
 
 def _never_compacted(got: TraceMark, index: int) -> int:
@@ -137,7 +137,7 @@ def entries(history: History) -> Iterator[Finding]:
                 Breach.ENTRY_DELETED,
                 text,
                 f"the log should still have index {needed[0]}, but it {new.at(needed[0])}",
-                Taken(cut, fault=Fault.STEP if new.base == old.base else Fault.EXACT),
+                Taken(cut, flaw=Flaw.STEP if new.base == old.base else Flaw.EXACT),
             )
         for (index, term), (_, lower) in pairwise(new.runs):
             if lower < term and old.term_at(index + 1) == lower and old.term_at(index) != term:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from raftkit.explain.by_kind import Harm
 from raftkit.explain.history import VOTE, PaperCall
 from raftkit.explain.watched.breaches import SAVES, Breach
-from raftkit.explain.watched.finding import Fault, Finding, Omitted, Taken
+from raftkit.explain.watched.finding import Finding, Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Life, TraceMark, Write
 from raftkit.explain.watched.variables import NOBODY, Field, State
@@ -41,7 +41,7 @@ def promised_unsaved(history: History) -> Iterator[Finding]:
                     Breach.NOT_RESTORED,
                     text,
                     f"the saved state should include {history.name(variable)}",
-                    Taken(save, fault=Fault.EXACT),
+                    Taken(save, flaw=Flaw.EXACT),
                     only=harm,
                 )
 
@@ -141,15 +141,15 @@ def _restoring(history: History, save: TraceMark | None, born: TraceMark, variab
     """The save, if it never reads a variable; or else the line that restores it wrongly, or where it is left out."""
     saving = _saving(history, save, variable) if save else []
     if save and not saving:
-        return Taken(save, fault=Fault.EXACT)
+        return Taken(save, flaw=Flaw.EXACT)
     fresh = {write.stack for write in _constructed(history.lives[0])}
     restoring = [write for write in _constructed(born.life) if write.stack not in fresh]
     write = born.life.last_write(variable, born.position)
     if write and any(each.variable is variable and each.stack != write.stack for each in restoring):
-        return Taken(write, fault=Fault.EXACT)  # it has overwritten what was restored
+        return Taken(write, flaw=Flaw.EXACT)  # it has overwritten what was restored
     if write and restoring and write.position >= restoring[0].position:
         return Taken(write, f"^{re.escape(normalize_name(history.name(variable)))}$", also=tuple(saving[:2]))
-    return Taken(restoring[-1], fault=Fault.EXACT) if restoring else Omitted(born, "^decode|^loads$")
+    return Taken(restoring[-1], flaw=Flaw.EXACT) if restoring else Omitted(born, "^decode|^loads$")
 
 
 def lost_snapshots(history: History) -> Iterator[Finding]:

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from raftkit.explain.watched.breaches import DELAY, Breach
-from raftkit.explain.watched.finding import ONCE_NS, Fault, Finding, Omitted, Taken, never, should
+from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, never, should
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import TraceMark
 from raftkit.explain.watched.variables import LEADER, Field
@@ -33,7 +33,7 @@ def answers(history: History) -> Iterator[Finding]:
             ("get_state()", event.leader) if isinstance(event, StateRead) else ("start()", event.accepted)
         )
         said, roles = f"{place.who} said in {method} {place.when} that", {each.role for each in states}
-        term, role = Taken(place, 0 if is_read else 1), Taken(place, 1 if is_read else 2, Fault.VALUE)
+        term, role = Taken(place, 0 if is_read else 1), Taken(place, 1 if is_read else 2, Flaw.VALUE)
         if roles == {LEADER} and not leads:
             if is_read or event.at_ns > accepted_ns:  # a leader may refuse for a while
                 text = f"{said} it does not lead, but it is the leader of term {state.term}"

@@ -5,7 +5,7 @@ from dataclasses import replace
 from typing import TypeVar
 
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Fault, Finding, Taken
+from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Finding, Flaw, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Place
 from raftkit.explain.watched.records import NO_SITE, Caught, HeldLock
@@ -47,7 +47,7 @@ def held_locks(history: History) -> Iterator[Finding]:
         if lock.left != NO_SITE or not lock.now:
             function = history.recording.sites[lock.taken[0]].function
             left = place if lock.left == NO_SITE else replace(place, stack=(lock.left, *lock.taken[1:]))
-            step = Taken(left, fault=Fault.EXACT, also=lock.taken[:1])
+            step = Taken(left, flaw=Flaw.EXACT, also=lock.taken[:1])
             text = f"{took}, and {function} ended without releasing it{waiting}"
             due = f"{lock.name} should be free when {function} ends, but is still held"
             yield Finding(Breach.LOCK_NOT_RELEASED, text, due, step, delay)
@@ -57,7 +57,7 @@ def held_locks(history: History) -> Iterator[Finding]:
         functions = [history.recording.sites[number].function for number in lock.now]
         inside = lock.now[: functions.index(holder)] if holder in functions else lock.now
         stack = lock.now[len(inside) :] or lock.now
-        step = Taken(replace(place, stack=stack), fault=Fault.EXACT, also=(*lock.taken[:1], *inside[:1]))
+        step = Taken(replace(place, stack=stack), flaw=Flaw.EXACT, also=(*lock.taken[:1], *inside[:1]))
         waits = history.recording.sites[lock.now[0]]
         if set(waits.reads) & set(history.recording.sites[lock.taken[0]].reads) and history.program.is_about(
             waits, "lock$"
@@ -88,6 +88,6 @@ def swallowed_errors(history: History) -> Iterator[Finding]:
                 Breach.SWALLOWED_ERROR,
                 text,
                 "",
-                Taken(replace(place, stack=error.stack), fault=Fault.CRASH),
+                Taken(replace(place, stack=error.stack), flaw=Flaw.CRASH),
                 ONCE_NS,
             )

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from raftkit.explain.by_kind import Harm
 from raftkit.explain.history import VOTE
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import ONCE_NS, Fault, Finding, Omitted, Taken, should
+from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, should
 from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import END, TraceMark, Write
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER, NOBODY, Field
@@ -131,7 +131,7 @@ def _forgotten(
             Breach.VOTE_CLEARED,
             text,
             f"{name} should stay {vote.candidate} until term {vote.term} ends, but becomes {undone.new}",
-            Taken(undone, fault=Fault.EXACT),
+            Taken(undone, flaw=Flaw.EXACT),
         )
     elif noted and noted.isdisjoint({None, vote.candidate}):
         step = Omitted(start, (Field.VOTE,), "cand|^me$|id$")
