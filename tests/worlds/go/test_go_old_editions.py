@@ -221,7 +221,8 @@ def test_two_workers_build_a_lab_once(tmp_path: Path, monkeypatch: pytest.Monkey
     """The second one waits, and its progress shows that it does not hang."""
     built = []
 
-    def compile_slowly(_location, _clock, _survey, program: Path) -> list[str]:
+    def compile_slowly(_location, _clock, _survey, program: Path, *, race: bool) -> list[str]:
+        assert not race
         built.append(program)
         before = build_progress()
         while len(built) == 1 and build_progress() == before:

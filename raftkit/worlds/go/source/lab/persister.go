@@ -1,9 +1,9 @@
 package RAFTKIT_PACKAGE
 
-import (
-	raftkitRuntime "runtime"
-	"sync"
-)
+import "sync"
+
+// RaftkitHide is the runtime's, once the driver has set it. This package must also build with an unchanged runtime.
+var RaftkitHide = func() (show func()) { return func() {} }
 
 // A Persister stands in the place of the lab's: what is saved goes to the harness, and stays here to be read.
 // The lab's has a lock. This one hides from the race detector instead, once it has copied what it is given.
@@ -37,7 +37,7 @@ func (ps *Persister) Copy() *Persister {
 // SaveRaftState replaces the state.
 func (ps *Persister) SaveRaftState(state []byte) {
 	state = raftkitCopy(state)
-	defer raftkitRuntime.RaftkitHide()()
+	defer RaftkitHide()()
 	ps.saving()
 	ps.raftstate = state
 	ps.saved(state, nil, false)
@@ -46,7 +46,7 @@ func (ps *Persister) SaveRaftState(state []byte) {
 // SaveStateAndSnapshot replaces both.
 func (ps *Persister) SaveStateAndSnapshot(state []byte, snapshot []byte) {
 	state, snapshot = raftkitCopy(state), raftkitCopy(snapshot)
-	defer raftkitRuntime.RaftkitHide()()
+	defer RaftkitHide()()
 	ps.saving()
 	ps.raftstate, ps.snapshot = state, snapshot
 	ps.saved(state, snapshot, true)
@@ -55,7 +55,7 @@ func (ps *Persister) SaveStateAndSnapshot(state []byte, snapshot []byte) {
 // SaveSnapshot replaces the snapshot, and keeps the state. The editions until 2017 have it.
 func (ps *Persister) SaveSnapshot(snapshot []byte) {
 	snapshot = raftkitCopy(snapshot)
-	defer raftkitRuntime.RaftkitHide()()
+	defer RaftkitHide()()
 	ps.saving()
 	ps.snapshot = snapshot
 	ps.saved(ps.raftstate, snapshot, true)
@@ -66,13 +66,13 @@ func (ps *Persister) Save(state []byte, snapshot []byte) { ps.SaveStateAndSnapsh
 
 // ReadRaftState returns what was saved last.
 func (ps *Persister) ReadRaftState() []byte {
-	defer raftkitRuntime.RaftkitHide()()
+	defer RaftkitHide()()
 	return raftkitCopy(ps.raftstate)
 }
 
 // ReadSnapshot returns what was saved last.
 func (ps *Persister) ReadSnapshot() []byte {
-	defer raftkitRuntime.RaftkitHide()()
+	defer RaftkitHide()()
 	return raftkitCopy(ps.snapshot)
 }
 

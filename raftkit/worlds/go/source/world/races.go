@@ -24,13 +24,18 @@ var lifecycle sequence
 // raced ends the test. The harness reads the detector's report from the standard error.
 func (w *world) raced(number int64) {
 	w.locked(func() {
-		for number = max(number, 0); incarnations[number] == 0 && number < 100; {
-			number++
+		var blamed incarnation // the server's latest, or else the latest of all
+		for _, each := range created {
+			if each.number == number || blamed.number != number {
+				blamed = each
+			}
 		}
-		w.say("ServerRaised", field{"server", number}, field{"incarnation", incarnations[number]},
+		w.say("ServerRaised", field{"server", blamed.number}, field{"incarnation", blamed.count},
 			field{"verdict", "failed"}, field{"kind", "DataRace"}, field{"summary", ""}, field{"place", ""}, field{"details", ""})
 	})
 }
 
-// The latest of each server, even after a crash: Kill may be part of a race.
-var incarnations = map[int64]int64{}
+type incarnation struct{ number, count int64 }
+
+// All so far, even after a crash: Kill may be part of a race. A map would draw a random number, and change every run.
+var created []incarnation
