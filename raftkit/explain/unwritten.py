@@ -57,9 +57,9 @@ class Duty:
 
 
 def _stands_still(history: RunHistory, failure: Failure, since: Event | None) -> bool:
-    """Whether a test has waited in vain, for long after an event. A crash or a breach has another cause."""
+    """Whether a test has waited in vain, for long after an event. A crash, breach or hung call has another cause."""
     has_waited = has_trait(failure.kind, Trait.BY_STEP) or failure.kind in ("TooFewRPCs", "TooFewBytes")
-    is_wrong = has_trait(failure.kind, Trait.SAFETY | Trait.RAISED)
+    is_wrong = has_trait(failure.kind, Trait.SAFETY | Trait.RAISED) or failure.findings.unreturned_call
     return has_waited and not is_wrong and since is not None and history.end_ns - since.at_ns > PATIENCE_NS
 
 

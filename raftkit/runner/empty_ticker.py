@@ -1,5 +1,6 @@
 """Names the empty loop in the ``ticker`` of the handouts of 2021 and 2022. It stops time, so it cannot be watched."""
 
+import re
 from dataclasses import replace
 from pathlib import Path
 
@@ -22,7 +23,9 @@ def with_empty_ticker(result: Result, package: Path) -> Result:
         for loop in open_loops(code):
             first, last = (code.count("\n", 0, offset) + 1 for offset in (loop.start, loop.end))
             is_running = any(name == file.name and first <= line <= last for name, line in frames)
-            if is_running and not code[loop.body : loop.end - 1].strip():
+            # An empty loop with statements after it waits for something, as in `for !due.Load() {}`.
+            is_last = re.match(r"\s*\n}", code[loop.end :])
+            if is_running and is_last and not code[loop.body : loop.end - 1].strip():
                 head = [each for each in heads(code) if each.start() < loop.start][-1]
                 name, line = head["name"], code.count("\n", 0, head.start("name")) + 1
                 lines = tuple(

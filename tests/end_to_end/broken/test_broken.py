@@ -29,7 +29,6 @@ from expectations import (
 from table import PAGE, missing_from
 
 from raftkit.model import Limits, Verdict
-from raftkit.runner.child import abnormal_result
 from raftkit.runner.child.client import RunnerClient
 
 pytestmark = pytest.mark.slow
@@ -90,7 +89,7 @@ def test_it_ends_as_its_file_says(
     """With this verdict, for this reason, before anybody loses patience."""
     limits = LIMITS
     if expectation.id in ENDED_BY_REAL_TIME:
-        monkeypatch.setattr(abnormal_result, "CHECK_LIMITS", CHECK_LIMITS)
+        monkeypatch.setattr("raftkit.runner.child.client.CHECK_LIMITS", CHECK_LIMITS)
         limits = replace(LIMITS, idle_seconds=1.0)
     began = time.monotonic()
     seen = attempt(child, expectation, seed, limits)

@@ -89,9 +89,10 @@ def test_a_wrong_count_leads_to_its_first_value_or_its_condition(first, test, wr
             if {test}:
                 count += 1
         if 2 * count > len(self._peers) and n > self.commit_index:
-            self._commit(n)
-        index = 0"""
-    assert marked(blamed(tmp_path, "TestAgree", ("index = have[(len(have) - 1) // 2]", counts))) == wrong
+            self._commit(n)"""
+    source = REFERENCE.read_text()
+    median = source[source.index("have = sorted(") :].partition("\n\n")[0]
+    assert marked(blamed(tmp_path, "TestAgree", (median, counts))) == wrong
 
 
 def test_an_index_inside_the_snapshot_is_blamed_without_a_reading_of_the_log(tmp_path):

@@ -29,6 +29,9 @@ def path_to_origin(flow: Flow, step: Taken, about: str, written: str) -> list[Va
         return path
     if step.flaw is Flaw.DROPPED and (rival := _rival(flow, path[0])):
         return [*path, rival]
+    around = [test for use in flow.stack[:CALLERS] for test in flow.conditions(use)[:1]]
+    if step.flaw is Flaw.VALUE and (miscount := _miscount(flow, around, step.count)):
+        return [*path, *miscount]
     if part := _part(flow, step, written):
         path += [part] if step.flaw is Flaw.DECISION else [part, *_copies(flow, part, written, step.value)]
         is_chosen = not _variables(path[-1], written) or path[-1].site.kind is SiteKind.CONDITION
