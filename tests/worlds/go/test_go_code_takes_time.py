@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from go_runs import Run
 from late_goroutines import LATE
-from variants import LAB, RAFT, Variant, make_variant, needs_go
+from variants import LAB, RAFT, TICKER, Variant, make_variant, needs_go
 
 from raftkit.model import RunMode, Verdict
 
@@ -52,6 +52,40 @@ def test_servers_that_start_at_one_moment_see_other_nanoseconds(tmp_path: Path, 
     lab = make_variant(SEEDED_BY_THE_CLOCK, tmp_path)
     assert run(lab, SEEDED_BY_THE_CLOCK.test).verdict is Verdict.PASSED
     assert run(lab, SEEDED_BY_THE_CLOCK.test, mode=RunMode(schedule=1)).verdict is Verdict.FAILED
+
+
+def before_ticking(code: str) -> Variant:
+    return Variant(
+        file=RAFT, old=TICKER, new=code + TICKER, test="TestInitialElection2A", verdict="passed", phrase=""
+    )
+
+
+@pytest.mark.parametrize("wait", ["time.Sleep(tick)", "<-time.After(tick)"])
+def test_a_lab_that_needs_its_waits_to_end_late_passes(wait: str, tmp_path: Path, run: Run) -> None:
+    """The clock of a real machine is always past the deadline after such a wait."""
+    variant = before_ticking(f"""
+        for waits := 0; ; waits++ {{
+            deadline := time.Now().Add(tick)
+            {wait}
+            if time.Now().After(deadline) {{ break }}
+            if waits == 5 {{ panic("never late") }}
+        }}
+    """)
+    assert run(make_variant(variant, tmp_path), variant.test).verdict is Verdict.PASSED
+
+
+def test_sleeps_stay_exact_after_ties_that_stop_nothing(tmp_path: Path, run: Run) -> None:
+    """Ties with a new goroutine between them, and then a single one: stored runs of such labs must repeat."""
+    variant = before_ticking("""
+        for turn := 0; turn < 6; turn++ {
+            deadline := time.Now().Add(tick)
+            time.Sleep(tick)
+            if time.Since(deadline) != 0 { panic("late") }
+            if turn == 4 { deadline = deadline.Add(-tick) }
+            if !time.Now().Before(deadline) && turn < 3 { go func() {}() }
+        }
+    """)
+    assert run(make_variant(variant, tmp_path), variant.test).verdict is Verdict.PASSED
 
 
 @pytest.mark.parametrize(

@@ -22,3 +22,12 @@ func raftkitOwned(f func()) func() {
 		f()
 	}
 }
+
+// raftkitCompare and raftkitOvershot are explained in ties.go.
+func raftkitCompare(t, u Time) {
+	if t.wall&u.wall&hasMonotonic != 0 {
+		runtime.RaftkitCompare(t.ext+startNano, u.ext+startNano)
+	}
+}
+
+func raftkitOvershot(d Duration) Duration { return Duration(runtime.RaftkitOvershot(int64(d))) }
