@@ -8,10 +8,15 @@ from pathlib import Path
 
 import pytest
 from go_runs import Run
-from variants import LAB, NEWER_LAB, RAFT, TICKER, Variant, copy_lab, make_variant, needs_go
+from variants import LAB, LIMITS, NEWER_LAB, RAFT, TICKER, Variant, copy_lab, make_variant, needs_go
 
+from raftkit.cluster.network import Network
 from raftkit.errors import ContractError
 from raftkit.model import USUAL_MODE, Verdict
+from raftkit.runner import RunRequest
+from raftkit.runner.run_test import run_test
+from raftkit.runner.side_runs.learn_fields import Lessons
+from raftkit.suite import suites_dir
 
 pytestmark = [pytest.mark.slow, needs_go]
 
@@ -141,3 +146,16 @@ def test_a_change_in_assembly_is_a_change_of_the_lab(tmp_path: Path, run: Run) -
     assembly.write_text("NO SUCH INSTRUCTION\n")
     with pytest.raises(ContractError, match=r"does not compile"):
         run(lab, "TestInitialElection2A")
+
+
+def test_the_check_after_restarts_does_not_run_a_test_twice(monkeypatch: pytest.MonkeyPatch) -> None:
+    """It hands in requests as gob, in which no names can be read. That is no reason to learn them and begin again."""
+    handed_in, learned = [], []
+    hand_in, learn = Network.hand_in, Lessons.learn
+    monkeypatch.setattr(Network, "hand_in", lambda *call: handed_in.append(call) or hand_in(*call))
+    monkeypatch.setattr(Lessons, "learn", lambda *call: learned.append(call) or learn(*call))
+    suite = str(suites_dir() / "2C.yaml")
+    request = RunRequest(
+        suite=suite, test="TestPersist12C", implementation=str(LAB), seed=1, limits=LIMITS, mode=USUAL_MODE
+    )
+    assert (run_test(request).verdict, bool(handed_in), learned) == (Verdict.PASSED, True, [])
