@@ -89,6 +89,11 @@ def command_cpu_seconds() -> float:
     return time.process_time() + descendants_cpu_seconds() - inherited
 
 
+def last_core(pid: int) -> int:
+    """The core on which a process has last run; 0 if that is not known."""
+    return int(fields[36]) if len(fields := _stat(pid)) > 36 else 0
+
+
 def _stat(pid: int) -> list[bytes]:
     """The fields of /proc/PID/stat from the state on; none if there is no such file."""
     try:

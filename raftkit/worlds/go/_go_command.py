@@ -16,6 +16,7 @@ from typing import IO, Any
 
 from raftkit.errors import ContractError
 from raftkit.support.processes.group import lift_address_limit
+from raftkit.support.processes.one_core import leave_core
 from raftkit.worlds.go._toolchain import FIXED_SETTINGS, without_goroot
 from raftkit.worlds.sandbox import die_with_parent, startup_progress
 
@@ -163,6 +164,7 @@ def _with_c(go: str) -> dict[str, str]:
 
 
 def _born() -> None:
-    """In the compiler's process: end with the parent, and lift the runner child's limit on address space."""
+    """In the compiler's process: end with the parent, and lift the runner child's limits on address space and cores."""
     die_with_parent(signal.SIGKILL)
     lift_address_limit()
+    leave_core()

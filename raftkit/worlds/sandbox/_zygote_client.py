@@ -15,6 +15,7 @@ import msgspec
 from raftkit.errors import RaftkitError
 from raftkit.support.processes.frames import HEAD_BYTES, encode
 from raftkit.support.processes.group import wait_for_end
+from raftkit.support.processes.one_core import leave_core
 from raftkit.worlds.sandbox._spawn_request import SpawnRequest
 from raftkit.worlds.sandbox.isolation import Isolation, Level
 
@@ -115,6 +116,7 @@ class ZygoteClient:
                 [sys.executable, "-P", "-m", self._module, str(theirs.fileno()), self._at_most.value],
                 stdin=subprocess.DEVNULL,
                 pass_fds=(theirs.fileno(),),
+                preexec_fn=leave_core,
                 env={"PYTHONHASHSEED": "0"}
                 | {name: os.environ[name] for name in _KEPT if name in os.environ},
             )
