@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from raftkit.worlds.go import with_virtual_times
-from raftkit.worlds.go.race_report import race_reports, without_addresses
+from raftkit.worlds.go.race_report import race_reports, without_addresses, without_reports
 
 SHOWN_LINES, SHOWN_CHARACTERS = 12, 200
 """Lines of a test's own output that a failure shows: the last ones, where it says what was wrong."""
@@ -97,7 +97,7 @@ def read_output(file: Path, *, has_stacks: bool = True, has_races: bool = True) 
         title=_title(text),
         complaint=complaint,
         place=place,
-        lines=_last_lines(text),
+        lines=_last_lines(without_reports(text) if has_races else text),
         dump=dump,
         race=race,
         numbers=Numbers(*map(int, numbers.groups("0"))) if numbers else Numbers(),

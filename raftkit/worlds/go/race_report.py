@@ -11,6 +11,7 @@ from mmap import mmap
 from pathlib import Path
 
 from raftkit.course.editions import is_package
+from raftkit.course.go.course_files import is_harness
 from raftkit.course.go.locks import FOR_READING, Locks, held_locks
 from raftkit.course.go.text import bare_code, package_code, read_text, without_comments
 from raftkit.model import Failure
@@ -68,6 +69,11 @@ def race_reports(output: bytes | mmap) -> Iterator[str]:
             yield report
 
 
+def without_reports(text: str) -> str:
+    """Return an output without the detector's reports."""
+    return re.sub(rf"={{18}}\n{_REPORT.pattern.decode()}={{18}}\n", "", text)
+
+
 def without_addresses(text: str) -> str:
     """Return reports without the addresses of their variables, which may differ between two runs of a seed."""
     return _ADDRESS.sub("", text)
@@ -104,7 +110,9 @@ def _access(found: re.Match[str], root: Path) -> GoAccess | None:
         return None
     locks = Locks()
     for function, file, line in reversed(own):
-        code = bare_code(read_text(file))
+        if is_harness(text := read_text(file)) and file != own[0][1]:
+            continue  # the lab cannot take the tester's locks
+        code = bare_code(text)
         offset = sum(len(each) + 1 for each in code.split("\n")[: line - 1])
         # A function that begins in this line, and the call of a go statement, do not hold the locks around them.
         if not _WRAPPER.search(function) and not (".func" in function and "func(" in _line(code, line)):
@@ -174,6 +182,8 @@ def _advice(accesses: list[GoAccess], variable: str) -> str:
         return "give the message its own copy of each slice and map: Call reads them while no lock is held"
     if any(each.is_in_message for each in accesses):
         return "give each Call its own reply, and read that only after Call has returned"
+    if any(each.is_write and f"close({variable})" in each.source for each in accesses):
+        return f"close {variable} in the goroutine that sends on it, after its last send"
     if any(each.is_write and any(FOR_READING in lock for lock in each.locks) for each in accesses):
         return "take Lock for the write: several goroutines can hold RLock at once"
     if accesses and re.search(

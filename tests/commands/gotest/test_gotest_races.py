@@ -59,9 +59,16 @@ func TestSound2B(t *testing.T) {
 	apart(func() { term++; pool.Put(&term) }, func() { *pool.Get().(*int)++ })
 }
 
+// As raftkit's own code does where the tester's clients rest. The timer reads time.Local when it fires.
+func TestHiddenTimer2B(t *testing.T) {
+	time.Local = time.UTC
+	defer runtime.RaftkitHide()()
+	<-time.After(time.Second)
+}
+
 var sink interface{}
 """
-IMPORTS = "bytes encoding/gob fmt math/rand sync testing time"
+IMPORTS = "bytes encoding/gob fmt math/rand runtime sync testing time"
 
 
 @pytest.fixture(scope="module")
@@ -80,7 +87,7 @@ def test_what_goroutines_share_on_one_processor_hides_no_race(lab: Path) -> None
     racy = dict.fromkeys(
         ("TestTimers2A", "TestPools2A", "TestGobReads2A", "TestGobWrites2A", "TestRandom2A"), "DataRace"
     )
-    assert kinds(found) == racy | {"TestSound2B": "passed"}
+    assert kinds(found) == racy | {"TestSound2B": "passed", "TestHiddenTimer2B": "passed"}
     assert found["TestTimers2A"]["lab_seconds"] == 60
     assert found["TestTimers2A"]["repeat"] == "raftkit gotest TestTimers2A --impl . --race --seed 1"
 

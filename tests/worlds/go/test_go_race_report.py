@@ -5,6 +5,7 @@ from random import Random
 
 import pytest
 
+from raftkit.commands.gotest.go_test_output import read_output
 from raftkit.model import Failure
 from raftkit.worlds.go.race_report import race_failure, race_reports
 
@@ -101,6 +102,27 @@ def test_a_write_needs_more_than_a_readers_lock(tmp_path: Path) -> None:
     failure = described(tmp_path, "rf.term++", "return rf.term", SOURCE.replace("mu.Lock", "mu.RLock"))
     assert "holding rf.mu for reading" in failure.observed
     assert failure.advice.startswith("take Lock for the write")
+
+
+def test_a_lock_of_the_tester_is_not_named(tmp_path: Path) -> None:
+    tester = tmp_path / "config.go"
+    tester.write_text(
+        "package raft\ntype config struct{}\nfunc make_config() {\n\tcfg.mu.Lock()\n\trf.caller()\n}\n"
+    )
+    above = frame("lab/raft.make_config", f"{tester}:5")
+    assert "cfg.mu" not in described(tmp_path, "rf.term++", "return rf.term", above_read=above).observed
+
+
+def test_a_channel_is_closed_by_its_sender(tmp_path: Path) -> None:
+    failure = described(tmp_path, "close(rf.applyCh)", "rf.applyCh <- message")
+    assert failure.advice.startswith("close rf.applyCh in the goroutine that sends")
+
+
+def test_the_last_lines_of_a_test_have_no_report_that_does_not_count(tmp_path: Path) -> None:
+    apart = report(tmp_path, above_read=frame("raftkit", "process:2"))
+    (tmp_path / "output").write_text(f"before\n{apart}after\n")
+    assert read_output(tmp_path / "output").lines == "before\nafter"
+    assert "Previous write" in read_output(tmp_path / "output", has_races=False).lines
 
 
 def test_accesses_of_two_processes_are_no_race(tmp_path: Path) -> None:

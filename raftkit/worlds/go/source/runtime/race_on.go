@@ -46,6 +46,14 @@ func raftkitSetHidden(isHidden bool) {
 	raftkitBlindDetector(isHidden)
 }
 
+// raftkitReleaseTimer orders the setting of a timer before its firing, also for a hidden goroutine. The firing is
+// never hidden, and reads variables of package time.
+func raftkitReleaseTimer(t unsafe.Pointer) {
+	raftkitBlindDetector(false)
+	racerelease(t)
+	raftkitBlindDetector(RaftkitIsHidden())
+}
+
 // -- Orders that come from having only one processor; sync_race.go has another
 
 // raftkitRenewTimerContext is called before a timer fires. Go fires all timers of a processor as one thread, so each
