@@ -41,7 +41,7 @@ def is_test(file: Path) -> bool:
 
 def modules_imported_by(file: Path) -> set[str]:
     """The first names of all modules that a file imports: ``log`` for ``import log.entries``."""
-    tree = _parse(_read(file))
+    tree = parse_python(file)
     names = set()
     for node in ast.walk(tree) if tree else ():
         if isinstance(node, ast.Import):
@@ -49,6 +49,11 @@ def modules_imported_by(file: Path) -> set[str]:
         elif isinstance(node, ast.ImportFrom):
             names |= {node.module.partition(".")[0]} if node.module else {alias.name for alias in node.names}
     return names
+
+
+def parse_python(file: Path) -> ast.Module | None:
+    """Return a file's syntax tree; None if it has an error."""
+    return _parse(_read(file))
 
 
 def _read(file: Path) -> bytes:
