@@ -181,3 +181,31 @@ def test_no_numbers_give_somebody_the_work_of_another_name(tmp_path: Path) -> No
         download = [Submission(people=(Person(name=name, key=name, id=str(n)),)) for n, name in people]
         for one in Roster(tmp_path / "roster.csv").complete(download, rng.choice(("Moodle", "Gradescope"))):
             assert one.key not in names or one.student == one.key, seed
+
+
+TEAMS = "Student,ID,Section,Lab 2 (2)\n    Points Possible,,,10\nJane Doe,1001,A,\nRick Roe,1002,A,\n"
+
+
+@pytest.mark.parametrize(
+    "file",
+    [
+        "team_1_1001_555_raft.py",
+        "team_1_2_1001_555_raft.py",
+        "team_1_LATE_1001_555_raft.py",
+        "doejane_1001_555_2_raft.py",
+    ],
+)
+def test_the_roster_decides_which_number_of_a_canvas_file_is_the_persons(
+    course: Course, capsys: pytest.CaptureFixture[str], file: str
+) -> None:
+    assert course.grade((file, "team_1_1002_556_raft.py"), TEAMS) == 0
+    assert course.cells("canvas.csv", "ID")[-2:] == [("1001",), ("1002",)]
+    assert "fit several" not in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(("roster", "advice"), [("", "--roster"), (TEAMS + "Al One,1,A,\n", "taken wrongly")])
+def test_a_canvas_file_that_fits_several_numbers_is_named(
+    course: Course, capsys: pytest.CaptureFixture[str], roster: str, advice: str
+) -> None:
+    course.grade(("team_1_1001_555_raft.py", "roerick_LATE_1002_556_raft.py"), roster)
+    assert f"{advice}: team_1_1001_555_raft.py (taken for 1, not 1001)\n" in capsys.readouterr().out

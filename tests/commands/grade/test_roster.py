@@ -181,3 +181,44 @@ def test_it_is_clear_which_column_takes_the_points_or_none_does(tmp_path: Path) 
     assert found.grade_heading == ""
     with pytest.raises(TableError, match="rubric's title"):
         found.filled({})
+
+
+@pytest.mark.parametrize(
+    ("text", "people"),
+    [
+        (MOODLE + "Total,,,,17,,\n", 2),
+        (MOODLE + "Summe,2,,,17,,\nMittelwert,,,,8,,\n", 2),
+        ("Identifier,Grade\nParticipant 1,\nTotal,4\n", 1),
+        (BRIGHTSPACE + "Total,,,,9,#\n", 2),
+        (MOODLE + "guest,S Three,,,,,\n", 3),
+        ("ID,Name\ns1,S One\nstwo,S Two\n", 2),
+        ("identifier,github_username,name\ns1,one,\nstwo,,\n", 2),
+    ],
+)
+def test_a_sum_below_the_people_is_no_person(tmp_path: Path, text: str, people: int) -> None:
+    assert len(roster(tmp_path, text).complete([])) == people
+
+
+@pytest.mark.parametrize(
+    ("text", "most"),
+    [
+        (MOODLE, 10),
+        (MOODLE.replace("10,00", "1,00E+02"), 100),
+        (CANVAS.replace(",5,10,", ",5,2.5e1,"), 25),
+        (BRIGHTSPACE.replace("MaxPoints:10", "MaxPoints:1E+02"), 100),
+        (MOODLE.replace("10,00", "E2"), None),
+    ],
+)
+def test_a_maximum_may_have_an_exponent(tmp_path: Path, text: str, most: float | None) -> None:
+    assert roster(tmp_path, text).max_points == most
+
+
+@pytest.mark.parametrize("heading", ["Lab 2（78）", "Lab 2\u3000（７８）"])
+def test_a_heading_may_have_full_width_brackets(tmp_path: Path, heading: str) -> None:
+    found = roster(tmp_path, CANVAS.replace("Lab 2 (78)", heading))
+    found.complete([person("ones", id="1001")])
+    assert found.filled({"ones": "7"}).decode().splitlines()[::2] == [
+        f"Student,ID,SIS User ID,SIS Login ID,Section,{heading}",
+        '"One, S",1001,x1,sone,A,7',
+    ]
+    assert roster(tmp_path, CANVAS.replace("Lab 2 (78)", heading), "Lab 3").grade_heading == ""

@@ -1,6 +1,7 @@
 """The table of a class that the course system exports: it lists the students, and takes the grades back."""
 
 import re
+import unicodedata
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
@@ -56,7 +57,14 @@ HEADINGS = {
         "cijfer",
         "ocena",
     ),
-    "maximum": ("maximum grade", "max grade", "maximum points", "beste bewertung", "höchstbewertung"),
+    "maximum": (
+        "maximum grade",
+        "max grade",
+        "maximum points",
+        "beste bewertung",
+        "bestwertung",
+        "höchstbewertung",
+    ),
 }
 """Headings, in small letters, of what is read; a column that is not among them is found by its cells."""
 NOT_PEOPLE = ("points possible", "student, test", "test student", "manual posting")
@@ -74,6 +82,8 @@ CANVAS_PEOPLE = (
     "section",
 )  # fmt: skip
 """The columns by which Canvas identifies people. Its import takes the cells of other columns as changes."""
+_AMOUNT = r"\d+(?:[.,]\d+)?(?:[eE][+-]?\d+)?"
+"""``100``, ``100,00``, or ``1.00E+02`` as a spreadsheet may write it."""
 _ROUNDED = re.compile(r"\d([.,]\d+)?E\+\d+", re.IGNORECASE)
 """What a spreadsheet makes of a long number: the rest of it is lost."""
 
@@ -116,7 +126,18 @@ class Roster:
             for row in rows
             if any(self._cell(row, self._columns[role]) for role in ("id", "login", "email"))
         ]
-        return known or rows
+        people = known or rows
+        numbered = [row for row in people if re.search(r"\d", self._cell(row, self._columns["id"] or 0))]
+        if numbered and numbered == people[: len(numbered)]:
+            return numbered + [row for row in people[len(numbered) :] if not self._is_sum(row)]
+        return people
+
+    def _is_sum(self, row: int) -> bool:
+        """Whether a row has a word such as ``Total`` in the place of a number, and nothing else that names a person."""
+        roles = ("name", "first", "last", "login", "email")
+        named = {self._columns[role] for role in roles} - {None} or set(range(len(self._headings)))
+        cells = [self._cell(row, column) for column in named - {self._columns["id"] or 0}]
+        return not self.is_github and bool(cells) and not any(map(str.isalpha, "".join(cells)))
 
     def _refuse_rounded(self, path: Path) -> None:
         for column in (self._columns["id"], self._columns["login"]):
@@ -156,9 +177,7 @@ class Roster:
         """Whether it is Moodle's grading worksheet, which has the numbers of participants."""
         found = [_PARTICIPANT.fullmatch(self._cell(row, self._columns["id"] or 0)) for row in self._people]
         words = [match["word"] for match in found if match]
-        return (
-            2 * len(words) > len(found) and len(set(words)) == 1
-        )  # a row with a sum may have been added by hand
+        return 2 * len(words) > len(found) and len(set(words)) == 1  # a row may have been added by hand
 
     @property
     def _is_canvas(self) -> bool:
@@ -201,6 +220,11 @@ class Roster:
         absent = [row for row in self._people if row not in taken and self._any_name(row)]
         named += [Submission(people=(self._person(row),)) for row in absent]
         return sorted(named, key=lambda one: one.student.casefold())
+
+    @property
+    def numbers(self) -> set[str]:
+        """The numbers of its people."""
+        return set(map(self._number, self._people))
 
     def strangers(self, submissions: Iterable[Submission]) -> list[str]:
         """Return the names of people who submitted something and are not in the roster."""
@@ -333,7 +357,7 @@ class Roster:
             return named[0]
         if (grade := self._columns["grade"]) is not None:
             return grade
-        numbered = [place for place, text in enumerate(self._headings) if _ASSIGNMENT.fullmatch(text)]
+        numbered = [place for place, text in enumerate(self._headings) if _ASSIGNMENT.fullmatch(_plain(text))]
         if len(numbered) != 1 or any(self._cell(row, numbered[0]) for row in self._people):
             return None  # points of another title may be those of another lab
         return numbered[0]
@@ -352,10 +376,10 @@ class Roster:
                 self._head + 1 : min(self._people, default=0)
             ]  # Canvas: "Points Possible"
             cells += [row[self._grade] for row in above if len(row) > self._grade]
-            cells += re.findall(r"(?:MaxPoints:|Total Pts: )([\d.,]+)", self._headings[self._grade])
-        numbers = [
-            cell.strip().replace(",", ".") for cell in cells if re.fullmatch(r"\s*\d+([.,]\d+)?\s*", cell)
-        ]
+            cells += re.findall(
+                rf"(?:MaxPoints:|Total Pts: )({_AMOUNT}(?![\d.,]))", self._headings[self._grade]
+            )
+        numbers = [cell.strip().replace(",", ".") for cell in cells if re.fullmatch(_AMOUNT, cell.strip())]
         return min(map(float, numbers), default=None)
 
     def filled(self, points: Mapping[str, str]) -> bytes:
@@ -393,8 +417,8 @@ class Roster:
     @property
     def _modified_column(self) -> int | None:
         """The column ``Last modified (grade)`` of Moodle's worksheet, in any language."""
-        end = f"({self.grade_heading})".casefold()
-        found = (place for place, text in enumerate(self._headings) if text.casefold().endswith(end))
+        end = _plain(f"({self.grade_heading})").casefold()
+        found = (place for place, text in enumerate(self._headings) if _plain(text).casefold().endswith(end))
         return next(found, None) if self.is_worksheet else None
 
     def _other_grades(self) -> set[int]:
@@ -416,12 +440,16 @@ class Roster:
 
     def _has_decimal_comma(self) -> bool:
         cells = [cell for row in self._people for cell in self._table.rows[row]]
-        return any(re.fullmatch(r"\d+,\d+", cell) for cell in cells) and not any(
-            re.fullmatch(r"\d+\.\d+", cell) for cell in cells
-        )
+        amounts = "".join(cell for cell in cells if re.fullmatch(_AMOUNT, cell))
+        return "," in amounts and "." not in amounts
 
 
 def _title(heading: str) -> str:
     """Return the assignment's title in the heading of a gradebook's column; nothing for other headings."""
-    match = _ASSIGNMENT.fullmatch(heading) or _GRADE_ITEM.fullmatch(heading)
+    match = _ASSIGNMENT.fullmatch(_plain(heading)) or _GRADE_ITEM.fullmatch(_plain(heading))
     return match["title"] if match else ""
+
+
+def _plain(heading: str) -> str:
+    """Return a heading with ASCII for full-width brackets and digits, as in ``Lab 2（78）``."""
+    return unicodedata.normalize("NFKC", heading)

@@ -20,6 +20,13 @@ def delivery_warnings(
         yield from _undated(delivery, rubric.late, decisions)
     if above := decisions.above(rubric.max_points, {test.test.name: test.points for test in rubric.tests}):
         yield f"your decisions give more points than the rubric has: {_names(above)}"
+    if unclear := [
+        f"{name} (taken for {one}, not {' or '.join(more)})" for name, one, *more in delivery.unclear
+    ]:
+        advice = (
+            "add the gradebook with --roster" if roster is None else "rename those that are taken wrongly"
+        )
+        yield f"the names of some files fit several people's numbers; {advice}: {_names(unclear)}"
     if delivery.is_anonymous:
         yield (
             "Canvas has hidden the names, and imports no grades while they are hidden: enter the points from "

@@ -45,11 +45,13 @@ class Delivery:
             person.
         submissions: By their names.
         nobody: Files that belong to no student: rosters, index pages.
+        unclear: For each file that may be of several people: its name, and their numbers, the chosen one first.
     """
 
     system: str
     submissions: list[Submission]
     nobody: tuple[str, ...]
+    unclear: tuple[tuple[str, ...], ...] = ()
 
     @property
     def is_anonymous(self) -> bool:
@@ -57,13 +59,16 @@ class Delivery:
         return self.system == "Canvas" and any(ANONYMOUS.fullmatch(one.student) for one in self.submissions)
 
 
-def read_delivery(path: Path, stack: ExitStack, skip: Collection[Path] = ()) -> Delivery:
+def read_delivery(
+    path: Path, stack: ExitStack, skip: Collection[Path] = (), numbers: Collection[str] = ()
+) -> Delivery:
     """Assign the delivered files to students; the files can be read until ``stack`` is closed.
 
     Args:
         path: A folder or an archive.
         stack: What is opened stays open in it.
         skip: Paths in the delivery that belong to no student: the rubric, results.
+        numbers: Those of the people in the roster. They decide between several readings of a file's name.
 
     Raises:
         SubmissionError: It is an archive that cannot be read.
@@ -71,7 +76,7 @@ def read_delivery(path: Path, stack: ExitStack, skip: Collection[Path] = ()) -> 
     """
     files = _without_junk(files_at(path, skip))
     for depth in count():
-        system, pieces, others = recognize(files)
+        system, pieces, others = recognize(files, numbers)
         archives = [file for file in files if not _NOBODY.fullmatch(file.name)]
         if system or len(archives) != 1 or not archives[0].is_archive:
             break
@@ -85,7 +90,8 @@ def read_delivery(path: Path, stack: ExitStack, skip: Collection[Path] = ()) -> 
     plain, nobody = _plain(others if system else _without_wrapper(files), has_system=bool(system))
     empty = [] if system or not path.is_dir() else _empty_folders(path, files, skip)
     found = sorted([*people, *plain, *empty], key=lambda one: one.student.encode("utf-8", "surrogateescape"))
-    return Delivery(system=system, submissions=_with_own_keys(found), nobody=tuple(nobody))
+    unclear = tuple((text_of(one.source.name), one.id, *one.other_ids) for one in pieces if one.other_ids)
+    return Delivery(system=system, submissions=_with_own_keys(found), nobody=tuple(nobody), unclear=unclear)
 
 
 def _with_own_keys(submissions: list[Submission]) -> list[Submission]:

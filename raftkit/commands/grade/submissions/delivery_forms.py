@@ -1,7 +1,7 @@
 """The forms in which course systems deliver a class: what they write around the files that people hand in."""
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from raftkit.commands.grade.submissions.archives import PackedFile
@@ -31,6 +31,10 @@ Moodle's number is that of a participant or of a group; its default group has no
 Canvas's is the last: it has the fewest marks of its own, so that files of other systems may look like it.
 """
 _PATTERNS = {system: re.compile(_ABOVE + form, re.DOTALL) for system, form in FORMS.items()}
+_CANVAS_AGAIN = re.compile(
+    r"(?P<late>_LATE)?_(?P<id>\d+)_(?:\d+_(?P<file>[^/]+)|(?:text|link)\.html)", re.DOTALL
+)
+"""What follows the name in Canvas's form. A name may end in a number, and a file may begin with one."""
 _COPY = re.compile(r"(?P<stem>.+)-\d{1,2}(?P<ending>\.(?:py|go|zip|tar|tgz|tar\.\w+))", re.IGNORECASE)
 _MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
 
@@ -46,6 +50,7 @@ class Piece:
         at: When it was handed in, in a form that sorts.
         before: What stands before the person's own name for it, the person's folder included.
         source: The file as it was delivered.
+        other_ids: The numbers by other readings of the file's name, unless a roster has excluded them.
     """
 
     who: str
@@ -57,17 +62,24 @@ class Piece:
     is_late: bool
     before: str
     source: PackedFile
+    other_ids: tuple[str, ...] = ()
 
 
-def recognize(files: Sequence[PackedFile]) -> tuple[str, list[Piece], list[PackedFile]]:
-    """Return the system that delivered these, its files, and those that are none of its; no system where none fits."""
+def recognize(
+    files: Sequence[PackedFile], numbers: Collection[str] = ()
+) -> tuple[str, list[Piece], list[PackedFile]]:
+    """Return the system that delivered these, its files, and those that are none of its; no system where none fits.
+
+    Args:
+        numbers: Those of the people in the roster.
+    """
     best: tuple[str, list[Piece], list[PackedFile]] = "", [], list(files)
     most = 0
     for system, pattern in _PATTERNS.items():
         pieces, others = [], []
         for file in files:
             if match := pattern.fullmatch(file.name):
-                pieces.append(_piece(file, match))
+                pieces.append(_of_canvas(file, match, numbers) if system == "Canvas" else _piece(file, match))
             else:
                 others.append(file)
         people = len({piece.who for piece in pieces})
@@ -76,10 +88,21 @@ def recognize(files: Sequence[PackedFile]) -> tuple[str, list[Piece], list[Packe
     return best
 
 
-def _piece(file: PackedFile, match: re.Match[str]) -> Piece:
-    found = {name: text or "" for name, text in match.groupdict().items()}
+def _of_canvas(file: PackedFile, match: re.Match[str], numbers: Collection[str]) -> Piece:
+    """``team_1_1001_555_raft.py`` is the raft.py of team_1 with the number 1001, or the 555_raft.py of team with 1."""
+    readings = [_piece(file, match)]
+    for place in range(match.end("id"), len(file.name)) if match["id"] else ():
+        if again := _CANVAS_AGAIN.fullmatch(file.name, place):
+            name = file.name[match.start("name") : place]
+            readings += [] if name.endswith("_LATE") else [_piece(file, again, name)]
+    first, *others = [piece for piece in readings if piece.id in numbers] or readings
+    return replace(first, other_ids=tuple(piece.id for piece in others))
+
+
+def _piece(file: PackedFile, match: re.Match[str], name: str = "") -> Piece:
+    found = {group: text or "" for group, text in match.groupdict().items()}
     own = found.get("file", "")
-    name = found.get("name") or found.get("anonymous", "")
+    name = name or found.get("name") or found.get("anonymous", "")
     return Piece(
         who=found.get("id") or found.get("login") or name,
         name=name,
