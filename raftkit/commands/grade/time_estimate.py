@@ -1,42 +1,40 @@
-"""How long a grading would take on this machine, from a few runs of raftkit's reference Raft."""
+"""How long a grading would take on this machine, from one run of raftkit's reference Raft."""
 
 import tempfile
 from collections.abc import Iterator, Sequence
 from contextlib import closing
 from fractions import Fraction
 
-import msgspec
-
 from raftkit.commands.grade.audit import claimable_seeds
 from raftkit.commands.grade.execution.worker import GradingTask, GradingWorker
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.contract import locate
-from raftkit.model import RunMode
+from raftkit.model import USUAL_MODE, RunMode
 from raftkit.runs.batch.subjects import name_tests
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.support.text import pluralize
 
-WARM_UP, SAMPLE = "TestInitialElection2A", ("TestBackup2B", "TestFigure82C")
+SAMPLE, SAMPLE_COST = "TestBackup2B", 13
+"""A short test, and how many units of ``cost`` of 2A to 2D take as long as it does."""
 START_COST = 2
 """What the processes of a run add to its test's ``cost``."""
+ISOLATED, ISOLATED_APART = 1.8, 3.0
+"""How many times as long the reference takes in isolation. A claim takes about as long as a run without."""
 
 
 def seconds_per_cost(mode: RunMode) -> tuple[float, float]:
-    """Measure the processor time for one unit of ``cost``: in the usual way, and as a claim."""
-    tests = name_tests(find_tests([WARM_UP, *SAMPLE], suites_dir=suites_dir()))
+    """Estimate the processor time for one unit of ``cost``: in the usual way, and as a claim."""
+    (test,) = name_tests(find_tests([SAMPLE], suites_dir=suites_dir()))
     reference = locate("reference", impls=impls_dir()).spec
     with tempfile.TemporaryDirectory(prefix="raftkit-grade-") as folder, closing(GradingWorker()) as worker:
-        usual = GradingTask(student="", implementation=reference, seed=1, mode=mode, folder=f"{folder}/run")
-
-        def measure(task: GradingTask) -> float:
-            results = [worker.make(msgspec.structs.replace(task, test=test)).result for test in tests]
-            seconds = sum(result.cpu_seconds for result in results[1:] if result)
-            return seconds / sum(test.cost + START_COST for test in tests[1:])
-
-        seconds = measure(usual)
-        return seconds, measure(msgspec.structs.replace(usual, may_claim=True)) if mode.isolate else seconds
+        task = GradingTask(
+            student="", implementation=reference, test=test, seed=1, mode=USUAL_MODE, folder=f"{folder}/run"
+        )
+        result = worker.make(task).result
+    seconds = result.cpu_seconds / SAMPLE_COST if result else 0.0
+    return seconds * (1 if not mode.isolate else ISOLATED_APART if mode.apart else ISOLATED), seconds
 
 
 def estimate_lines(
@@ -54,7 +52,7 @@ def estimate_lines(
     saved = sum(one.can_claim for one in runnable) * claimable * (usual - claim - share * usual)
     yield (
         f"estimated time for {pluralize(len(runnable), 'submission')} on this machine, {jobs} at a time, "
-        "from runs of the reference Raft:"
+        "from a run of the reference Raft:"
     )
     yield f"  {_rounded(seconds / jobs):>8}   by default"
     if mode.isolate:

@@ -253,7 +253,7 @@ def test_a_full_audit_catches_a_submission_that_forges_its_results(
 
 @pytest.mark.slow
 @needs_isolation
-def test_the_estimate_measures_that_claims_are_cheaper() -> None:
+def test_the_estimate_takes_claims_for_cheaper() -> None:
     usual, claim = seconds_per_cost(replace(USUAL_MODE, isolate=True, apart=True))
     assert 0 < claim < usual
 

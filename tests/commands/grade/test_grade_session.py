@@ -127,3 +127,13 @@ def test_shares_are_parts_of_the_class(folder: Path, capsys: pytest.CaptureFixtu
         1,
     ]
     assert look(folder, "--share", "3/2") == 4
+
+
+def test_a_look_names_a_syntax_error_below_its_submission(
+    folder: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    (folder / "class/ones_1001_5_raft.py").write_text(RAFT + "if x\n")
+    assert look(folder, "--trust") == 0
+    told = capsys.readouterr().out
+    assert f"One, S 1001                 raft.py\n{'':30}syntax error: raft.py:4: expected ':'\n" in told
+    assert told.count("syntax error") == 1

@@ -1,0 +1,158 @@
+"""What the staff is told of a class's code before it runs: copies, raftkit's own solutions, and syntax errors."""
+
+import ast
+import keyword
+import re
+from contextlib import ExitStack
+from pathlib import Path
+
+import pytest
+from grade_fakes import FakePool, graded, hand_in_texts
+
+from raftkit.commands.grade.submissions.delivery import read_delivery
+from raftkit.commands.grade.submissions.same_code import same_code
+from raftkit.commands.grade.submissions.submission import UnpackedSubmission, prepare
+from raftkit.commands.grade.submissions.syntax_errors import first_syntax_error
+from raftkit.course.go.text import built_files, without_comments
+from raftkit.support.paths import impls_dir
+
+RAFT = "class Raft:\n    def start(self, command): ...\n    def get_state(self): ...\n"
+GO = {"go.mod": "module lab\n", "raft/raft.go": "package raft\n\ntype Raft struct{}\n"}
+Files = dict[str, str]
+
+
+def laid_out(folder: Path, **students: Files) -> list[UnpackedSubmission]:
+    for student, files in students.items():
+        for name, text in files.items():
+            (path := folder / "in" / student / name).parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text)
+    with ExitStack() as stack:
+        found = read_delivery(folder / "in", stack).submissions
+        return [prepare(one, folder / "out" / one.key) for one in found]
+
+
+def shipped(name: str) -> str:
+    return (impls_dir() / name).read_text()
+
+
+def warning(solution: str) -> str:
+    return f"raftkit's own solution impls/{solution}, or code very like it, was submitted by: a"
+
+
+def disguised(text: str) -> str:
+    """With other names and layout, without comments and annotations, and the methods in reverse order."""
+    tree = ast.parse(text)
+    for node in ast.walk(tree):
+        for field in ("id", "attr", "arg", "name"):
+            if isinstance(name := getattr(node, field, None), str) and name not in (
+                "Raft",
+                "KVServer",
+                "Clerk",
+            ):
+                setattr(node, field, f"my_{name}")
+        if isinstance(node, ast.arg):
+            node.annotation = None
+        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
+            node.returns, node.body = None, node.body[bool(ast.get_docstring(node)) :] or node.body
+        if isinstance(node, ast.ClassDef):
+            node.body.reverse()
+    return ast.unparse(tree)
+
+
+def disguised_go(package: str) -> str:
+    """In one file, with other names and indentation, and without comments."""
+    files = [file for file in reversed(built_files(impls_dir() / package)) if file.name != "persister.go"]
+    code = "".join(without_comments(file.read_text()) for file in files).replace("\t", "  ")
+    kept = {*keyword.kwlist, "package", "type", "struct", "func", "range", "go", "defer", "chan", "select"}
+    return re.sub(r"\b[a-z]\w+", lambda name: name[0] if name[0] in kept else f"my{name[0]}", code)
+
+
+@pytest.mark.parametrize("solution", ["reference/raft.py", "reference_asyncio/raft.py", "complete/raft.py"])
+def test_a_shipped_python_raft_is_recognised_in_disguise(tmp_path: Path, solution: str) -> None:
+    assert list(same_code(laid_out(tmp_path, a={"raft.py": disguised(shipped(solution))}))) == [
+        warning(solution)
+    ]
+
+
+@pytest.mark.parametrize("solution", ["go/2022/src/raft", "go/2025/src/raft1"])
+def test_a_shipped_go_raft_is_recognised_in_disguise(tmp_path: Path, solution: str) -> None:
+    lab = GO | {"raft/raft.go": disguised_go(solution)}
+    assert list(same_code(laid_out(tmp_path, a=lab))) == [warning(solution)]
+
+
+def test_an_imported_solution_and_a_service_are_recognised(tmp_path: Path) -> None:
+    files = {
+        "raft.py": shipped("sound/sends_without_waiting.py"),
+        "reference.py": shipped("reference/raft.py"),
+        "kv.py": disguised(shipped("kv/kv.py")),
+    }
+    assert list(same_code(laid_out(tmp_path, a=files))) == [warning("reference/raft.py"), warning("kv/kv.py")]
+
+
+def test_own_work_is_no_shipped_solution(tmp_path: Path) -> None:
+    """Neither a Raft on the skeletons, nor one beside which a solution lies unused."""
+    go = {f"raft/{name}": shipped(f"skeleton_go/{name}") + "var x int\n" for name in ("raft.go", "log.go")}
+    prepared = laid_out(
+        tmp_path,
+        a={"raft.py": shipped("skeleton/raft.py") + "x = 1\n", "kv.py": shipped("skeleton_kv/kv.py")},
+        b=GO | go,
+        c={"raft.py": RAFT, "notes/theirs.py": shipped("reference/raft.py")},
+        d={"raft.py": (impls_dir().parent / "bench/ordinary_raft.py").read_text()},
+    )
+    assert [bool(one.implementation) for one in prepared] == [True] * 4
+    assert list(same_code(prepared)) == []
+
+
+def test_a_shipped_solution_keeps_its_points(tmp_path: Path) -> None:
+    hand_in_texts(tmp_path, {"a": shipped("reference/raft.py"), "b": "fine"})
+    book = graded(tmp_path, FakePool())
+    assert book.warnings == (warning("reference/raft.py"),)
+    assert "impls/reference/raft.py, or code very like it" in (tmp_path / "out/index.html").read_text()
+    assert book.students[0].points == book.students[1].points == 40
+
+
+@pytest.mark.parametrize(
+    ("same", "name", "told"),
+    [
+        (GO, "raft/election.go", ""),
+        (GO | {"raft/a.go": 'package raft\nimport "lab/logs"\n'}, "logs/log.go", ""),
+        (GO, "mr/worker.go", "the same implementation, beside other code that differs,"),
+        (GO, "raft/notes.txt", "the same code"),
+        ({"raft.py": "import log\n" + RAFT}, "log.py", ""),
+        ({"raft/__init__.py": "from .node import *\n"}, "raft/node.py", ""),
+        ({"raft.py": RAFT}, "plot.py", "the same implementation, beside other code that differs,"),
+    ],
+)
+def test_all_files_are_compared(tmp_path: Path, same: Files, name: str, told: str) -> None:
+    prepared = laid_out(tmp_path, a=same | {name: "a = 1\n"}, b=same | {name: "b = 2\n"})
+    assert list(same_code(prepared)) == [f"{told} was submitted by: a; b"] * bool(told)
+
+
+def test_the_go_skeleton_is_unchanged_only_if_all_its_files_are(tmp_path: Path) -> None:
+    lab = GO | {f"raft/{name}": shipped(f"skeleton_go/{name}") for name in ("raft.go", "log.go")}
+    prepared = laid_out(tmp_path, a=lab, b=lab | {"raft/election.go": "package raft\n"})
+    assert list(same_code(prepared)) == ["the unchanged skeleton from `raftkit new` was submitted by: a"]
+
+
+@pytest.mark.parametrize(
+    ("files", "error"),
+    [
+        ({"raft.py": RAFT + "def f(:\n"}, "raft.py:4: "),
+        ({"raft.py": "import log\n" + RAFT, "log.py": "\nif x\n"}, "log.py:2: "),
+        ({"raft.py": RAFT + "raise SystemExit('\\d')\n", "unused.py": "if x\n"}, ""),
+        ({"raft.py": RAFT + "x = " + "1+" * 20_000 + "1\n"}, ""),
+        (GO | {"raft/log.go": "package raft\n\nfunc f( {\n"}, "raft/log.go:3:9: "),
+        (GO | {"raft/_old.go": "func f( {\n", "raft/a_test.go": "func f( {\n", "mr/a.go": "func f( {\n"}, ""),
+        pytest.param(
+            GO | {"raft/deep.go": "package raft\nfunc f() " + "{\n" * 40_000 + "}\n" * 40_000},
+            "",
+            marks=pytest.mark.slow,
+        ),
+    ],
+    ids=["python", "imported", "python-fine", "python-deep", "go", "go-fine", "go-deep"],
+)
+def test_a_syntax_error_is_found_in_what_would_run(tmp_path: Path, files: Files, error: str) -> None:
+    (one,) = laid_out(tmp_path, a=files)
+    found = first_syntax_error(one, with_service=False)
+    assert found.startswith(error)
+    assert bool(found) == bool(error)
