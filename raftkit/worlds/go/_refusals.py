@@ -6,7 +6,7 @@ from pathlib import Path, PurePosixPath
 from raftkit.contract import GO_ADAPTER, all_mismatches, go_module
 from raftkit.course.go.command import go_command
 from raftkit.course.go.text import declarations, read_text, structs, without_comments
-from raftkit.errors import ContractError
+from raftkit.errors import ContractError, Refusal
 from raftkit.worlds.go._lab_layout import OWN_TESTS
 from raftkit.worlds.go._overlay import DRIVER
 from raftkit.worlds.go._replacements import Replacements
@@ -104,6 +104,7 @@ def _needs_packages(package: Path, said: str) -> ContractError | None:
         ),
         wanted="their source: raftkit downloads nothing",
         advice=_how_to_get(names[0], root),
+        refusal=Refusal.MISSING_MODULE if (root / "go.mod").is_file() else Refusal.OTHER,
     )
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from raftkit.commands.grade.execution import worker as workers
 from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask, GradingWorker
-from raftkit.errors import ContractError
+from raftkit.errors import ContractError, Refusal
 from raftkit.model import Failure, Result, Verdict
 from raftkit.runs.batch import spec
 from raftkit.support.paths import impls_dir
@@ -115,3 +115,38 @@ def test_code_that_could_not_be_loaded_in_time_is_tried_again(
     monkeypatch.setattr(FakeChild, "check", check)
     outcome = GradingWorker().make(GradingTask(student="a", implementation="/raft.py"))
     assert (bool(outcome.refused), bool(outcome.unjudged), len(tries)) == (refused, unjudged, 2)
+
+
+def refused(monkeypatch: pytest.MonkeyPatch, file: str, error: ContractError) -> GradingOutcome:
+    def check(*_: object, **__: object) -> str:
+        raise error
+
+    monkeypatch.setattr(workers.RunnerClient, "check", check)
+    return GradingWorker().make(GradingTask(student="a", implementation=file))
+
+
+@pytest.mark.parametrize(
+    ("said", "found"),
+    [
+        ("# 6.824/raft\nraft/a.go:3:9: undefined: x\nraft/a.go:4:1: more", "raft/a.go:3:9: undefined: x"),
+        ("# lab/raft [lab/raft.test]\nraft/a.go:3:9: undefined: x", "raft/a.go:3:9: undefined: x"),
+        ("# TODO", "# TODO"),
+    ],
+)
+def test_a_refusal_has_the_first_error(monkeypatch: pytest.MonkeyPatch, said: str, found: str) -> None:
+    assert refused(monkeypatch, "/raft.go", ContractError("no", found=said)).found == found
+
+
+@pytest.mark.parametrize(
+    ("file", "refusal", "advice"),
+    [
+        ("/raft.go", Refusal.MISSING_MODULE, workers.VENDOR_IT),
+        ("/raft.go", Refusal.OTHER, "as it was"),
+        ("/raft.py", Refusal.MISSING_MODULE, "as it was"),
+    ],
+)
+def test_a_student_is_told_to_submit_a_missing_go_module(
+    monkeypatch: pytest.MonkeyPatch, file: str, refusal: Refusal, advice: str
+) -> None:
+    error = ContractError("no", advice="as it was", refusal=refusal)
+    assert refused(monkeypatch, file, error).refused.endswith(advice)

@@ -8,7 +8,7 @@ from raftkit_command import run_raftkit
 from variants import LAB, copy_lab, needs_go
 
 from raftkit.contract import locate
-from raftkit.errors import ContractError
+from raftkit.errors import ContractError, Refusal
 from raftkit.runner.child.client import RunnerClient
 from raftkit.worlds.go import _toolchain, find_toolchain
 
@@ -126,3 +126,14 @@ def test_ways_to_run_that_go_lacks_are_refused(option: str, tmp_path: Path) -> N
     )
     assert done.returncode == 4, done.stdout
     assert f"a Go lab cannot be run with {option}" in done.stderr
+
+
+@needs_go
+def test_a_missing_module_is_a_refusal_that_a_grading_tries_again(
+    tmp_path: Path, child: RunnerClient
+) -> None:
+    lab = copy_lab(tmp_path)
+    (lab / "src/raft/more.go").write_text('package raft\n\nimport _ "example.com/somebody/logs"\n')
+    with pytest.raises(ContractError) as raised:
+        child.check(str(lab))
+    assert raised.value.refusal is Refusal.MISSING_MODULE

@@ -1,5 +1,6 @@
 """How a grading makes one run: twice if the machine may be to blame, and only with the expected isolation."""
 
+import re
 import subprocess
 import sys
 import tempfile
@@ -44,6 +45,12 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
 GradingOutcome: TypeAlias = TaskOutcome[GradingTask]
 
 LOST = "each machine that tried this run stopped working, because of this run or for another reason"
+VENDOR_IT = (
+    "run `go mod tidy` and `go mod vendor` in the folder with go.mod, and submit the lab with its folder vendor/. "
+    "Or the course staff downloads the modules to the machine that grades"
+)
+_GO_HEADINGS = re.compile(r"\A(?:# \S+(?: \[\S+\])?\n)+")
+"""Go names the package before its first error: ``# 6.824/raft``."""
 _PRINT_ISOLATION = "from raftkit.worlds.sandbox import isolation_here; print(isolation_here().level)"
 
 
@@ -99,8 +106,10 @@ class GradingWorker:
                 return GradingOutcome(task=task, result=self._run(task, task.test))
             return self._claimed(task, task.test) or self._judged(task, task.test)
         except ContractError as error:
-            found = error.found.partition("\n")[0].strip()
-            return GradingOutcome(task=task, refused=str(error), refusal=error.refusal, found=found)
+            found = _GO_HEADINGS.sub("", error.found).partition("\n")[0].strip()
+            return GradingOutcome(
+                task=task, refused=str(_for_student(error, task)), refusal=error.refusal, found=found
+            )
 
     def _claimed(self, task: GradingTask, test: PlannedTest) -> GradingOutcome | None:
         """Only a pass can be claimed: every lost point, and its evidence, comes from a run in the usual way."""
@@ -135,7 +144,7 @@ class GradingWorker:
         except ContractError as error:
             if error.refusal is Refusal.UNFINISHED:
                 raise
-            return _cannot_run(test, task.seed, error)
+            return _cannot_run(test, task.seed, _for_student(error, task))
         request = RunRequest(
             suite=test.suite,
             test=test.id,
@@ -148,6 +157,13 @@ class GradingWorker:
         )
         result = self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
         return self._child.watch(request, result) if task.is_watched else result
+
+
+def _for_student(error: ContractError, task: GradingTask) -> ContractError:
+    """A Go module that students download to their own machine does not reach the one that grades."""
+    if error.refusal is Refusal.MISSING_MODULE and not task.implementation.endswith(".py"):
+        error.advice = VENDOR_IT
+    return error
 
 
 def _require_isolation(wanted: str) -> None:
