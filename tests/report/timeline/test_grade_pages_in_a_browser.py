@@ -1,7 +1,8 @@
 """The pages of a grading as people use them: on a phone, with keys, without a script."""
 
+import msgspec
 import pytest
-from example_classes import broken, hostile, whole_class
+from example_classes import book, broken, good, hostile, whole_class
 
 from raftkit.commands.grade.output.pages import write_class_page, write_student_page
 
@@ -61,6 +62,18 @@ def test_students_are_sorted_by_a_column(open_page, folder):
     heading.get_by_role("button").click()
     assert heading.get_attribute("aria-sort") == "ascending"
     assert names.last.inner_text() == "Ada Lovelace"
+
+
+@pytest.mark.parametrize("count", [3, 200])
+def test_a_laptop_shows_first_who_has_lost_points(open_page, tmp_path, count):
+    """However large the class is, the tests begin on the first screen, too."""
+    others = [msgspec.structs.replace(good(), key=f"s{number}") for number in range(count - 1)]
+    write_class_page(book(*others, broken(tmp_path)), tmp_path)
+    page = open_page(tmp_path / "index.html", ready=READY, viewport={"width": 1366, "height": 768})
+    first = page.locator("#students ~ .scroll tbody th").first
+    assert first.inner_text() == broken(tmp_path).student
+    assert first.bounding_box()["y"] < page.locator("#tests").bounding_box()["y"] < 768
+    assert page.locator("#tests").bounding_box()["y"] < page.locator("#distribution").bounding_box()["y"]
 
 
 def test_a_hostile_name_owns_nothing(open_page, folder):

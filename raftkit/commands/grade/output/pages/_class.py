@@ -1,4 +1,4 @@
-"""The staff's page of the class: students to check, the spread of points, and which tests fail and why."""
+"""The staff's page of the class: students to check, which tests fail and why, and the spread of points."""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -79,6 +79,7 @@ def write_class_page(book: Gradebook, folder: Path) -> None:
         claims=sum(run.is_claim for run in runs),
         has_refused=any(student.refused for student in book.students),
         namesakes={name for name, count in names.items() if count > 1},
+        by_points=sorted(book.students, key=lambda student: (student.points is not None, student.points)),
         bins=_bins(known, book.max_points),
         summary=_summary(known, book),
         tests=sorted(_tests(book.students), key=lambda test: -test.lost),
