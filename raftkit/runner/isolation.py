@@ -2,7 +2,6 @@
 
 import os
 from collections.abc import Callable
-from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -14,7 +13,7 @@ from raftkit.runner.request import RunRequest
 from raftkit.runner.secret_seeds import without_seed
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
-from raftkit.support.processes.stats import ProcessSample
+from raftkit.support.processes.stats import ProcessSample, sample_of
 from raftkit.worlds.sandbox import (
     check_in_process,
     isolation_here,
@@ -24,13 +23,9 @@ from raftkit.worlds.sandbox import (
 _told: set[str] = set()
 
 
-def shared_limits(limits: Limits, processes: int) -> tuple[Limits, Callable[..., Watchdog]]:
-    """Return the limits of each of a test's processes, and what makes its watchdog.
-
-    The test's processor time is that of all, and each has its share of the memory.
-    """
-    limits = replace(limits, memory_bytes=limits.memory_bytes // processes)
-    return limits, partial(SharedWatchdog, limits, {})
+def shared_watch(limits: Limits) -> Callable[..., Watchdog]:
+    """Return what makes the watchdog of each process of a test. The limits count for all of them together."""
+    return partial(SharedWatchdog, limits, {})
 
 
 def hidden_from(request: RunRequest) -> tuple[str, ...]:
@@ -50,19 +45,29 @@ class SharedWatchdog(Watchdog):
     """One of several that watch a test: what each has seen spent counts together."""
 
     def __init__(
-        self, limits: Limits, spent: dict[int, float], now: float, sample: ProcessSample | None
+        self, limits: Limits, dogs: "dict[int, SharedWatchdog]", now: float, sample: ProcessSample | None
     ) -> None:
         super().__init__(limits, now, sample)
-        self._spent, self._place = spent, len(spent)
-        self._spent[self._place] = 0.0
+        self._pid = sample.pid if sample else 0
+        self._spent_seconds, self._grown_bytes = 0.0, 0
+        self._dogs = dogs.values()
+        dogs[len(dogs)] = self
 
     def look(self, now: float, sample: ProcessSample | None) -> LimitHit | None:
         """Return the limit that strikes now, if any does."""
-        if sample is not None:
-            self._spent[self._place] = sample.cpu_seconds
-        if sum(self._spent.values()) > self._limits.cpu_seconds:
+        self._note(sample)
+        if sum(dog._spent_seconds for dog in self._dogs) > self._limits.cpu_seconds:
             return LimitHit.CPU
+        others = [dog for dog in self._dogs if dog is not self and dog._grown_bytes]
+        if self._grown_bytes + sum(dog._grown_bytes for dog in others) > self._limits.memory_bytes:
+            for dog in others:  # since its last look, a process may have ended or freed memory
+                dog._note(sample_of(dog._pid))
+        self.others_bytes = sum(dog._grown_bytes for dog in others)
         return super().look(now, sample)
+
+    def _note(self, sample: ProcessSample | None) -> None:
+        self._grown_bytes = max(0, sample.resident_bytes - self._memory_at_start) if sample else 0
+        self._spent_seconds = max(self._spent_seconds, sample.cpu_seconds if sample else 0.0)
 
 
 def isolation_warnings() -> tuple[str, ...]:

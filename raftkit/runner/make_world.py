@@ -10,7 +10,7 @@ from raftkit.contract.languages import GO, PYTHON, Ability
 from raftkit.model import Clock
 from raftkit.runner import progress
 from raftkit.runner.go_lab import check_go, go_worlds
-from raftkit.runner.isolation import check_isolated, hidden_from, hidden_with_runs, shared_limits
+from raftkit.runner.isolation import check_isolated, hidden_from, hidden_with_runs, shared_watch
 from raftkit.runner.left_out import refuse_mode
 from raftkit.runner.request import RunRequest
 from raftkit.runner.secret_seeds import seed_for_servers
@@ -41,13 +41,14 @@ def make_world(request: RunRequest, test: Test, seed: str, debugger: "TimeDebugg
         is_apart = True
     if mode.race and edition_of(request.location).has_server_processes:
         is_apart = True  # there, two servers that use a package's variable have no race
-    processes = test.servers if is_apart else 1
     world: World
     with progress.reported_by(build_progress):  # until there is a world that moves
         if language is PYTHON:
-            make = _python_worlds(request, processes, schedule, test.deviations, debugger)
+            make = _python_worlds(request, schedule, test.deviations, debugger)
+        elif language is GO:
+            make = go_worlds(request, test.servers if is_apart else 1, schedule)
         else:
-            make = (go_worlds if language is GO else _program_worlds)(request, processes, schedule)
+            make = _program_worlds(request)
         if is_apart:
             world = PerServerWorld(
                 lambda server, life: make(seed_for_servers(f"{seed}/server/{server}/{life}", schedule))
@@ -85,7 +86,6 @@ def debugged_servers(world: World) -> "DebuggedServers":
 
 def _python_worlds(
     request: RunRequest,
-    processes: int,
     schedule: int,
     deviations: int | None,
     debugger: "TimeDebugger | None",
@@ -100,15 +100,15 @@ def _python_worlds(
             deviations=deviations,
             schedule=schedule,
         )
-    limits, watch = shared_limits(request.limits, processes)
+    limits, watch = request.limits, shared_watch(request.limits)
     order = partial(
         spawn_request_for, location, instrument=instrument, deviations=deviations, schedule=schedule
     )
     return lambda seed: SandboxWorld(SandboxProcess(order(seed, limits, hidden_from(request)), limits, watch))
 
 
-def _program_worlds(request: RunRequest, processes: int, schedule: int) -> _MakeWorld:
-    limits, watch = shared_limits(request.limits, processes)
+def _program_worlds(request: RunRequest) -> _MakeWorld:
+    limits, watch = request.limits, shared_watch(request.limits)
     start: Callable[[], ProgramProcess | LockedProgram]
     if request.mode.isolate:
         start = partial(LockedProgram, request.location.path, hidden_with_runs(request), limits, watch)

@@ -16,6 +16,7 @@ from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.harness_use import OBJECTS_PER_SLICE, held_bytes
 from raftkit.runner.child.messages import CommandReceived, Done, Heartbeat, Ready
 from raftkit.runner.child.watchdog import LimitHit, Watchdog
+from raftkit.runner.isolation import shared_watch
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
@@ -191,3 +192,24 @@ def test_the_clients_of_churn_are_bounded_since_schedule_3(schedule, least, most
     )
 
     assert least <= run_test(request).commits <= most
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "first_now", "strike"),
+    [
+        (90, 5, 90, None),  # more than an equal share
+        (60, 50, 60, LimitHit.MEMORY),
+        (60, 50, 20, None),  # it has freed memory
+        (60, 50, None, None),  # it has ended
+    ],
+)
+def test_the_memory_of_a_tests_processes_counts_together(monkeypatch, first, second, first_now, strike):
+    def sample(pid, grown):
+        return None if grown is None else ProcessSample(0, "R", (30 + grown) * MIB, pid)
+
+    monkeypatch.setattr("raftkit.runner.isolation.sample_of", lambda pid: sample(pid, {1: first_now}[pid]))
+    watch = shared_watch(Limits(memory_bytes=100 * MIB))
+    one, other = (watch(0.0, sample(pid, 0)) for pid in (1, 2))
+
+    assert one.look(0.1, sample(1, first)) is None
+    assert other.look(0.1, sample(2, second)) is strike

@@ -56,6 +56,7 @@ class Watchdog:
 
     Attributes:
         harness: What the process has reported as raftkit's own use. It does not count against the implementation.
+        others_bytes: By how much the test's other processes have grown. It counts against the limit, too.
     """
 
     def __init__(
@@ -65,6 +66,7 @@ class Watchdog:
         self._harness_limits = harness_limits(limits)
         self._only_harness = only_harness
         self.harness = ProcessSample()
+        self.others_bytes = 0
         self._cpu_at_start = _cpu(sample)
         self._memory_at_start = _memory(sample)
         self.beat(now, sample)
@@ -85,7 +87,7 @@ class Watchdog:
         own, most = used if self._only_harness else self.harness, self._harness_limits
         if used.cpu_seconds - own.cpu_seconds > self._limits.cpu_seconds:
             return LimitHit.CPU
-        if used.resident_bytes - own.resident_bytes > self._limits.memory_bytes:
+        if used.resident_bytes - own.resident_bytes + self.others_bytes > self._limits.memory_bytes:
             return LimitHit.MEMORY
         if own.cpu_seconds > most.cpu_seconds or own.resident_bytes > most.memory_bytes:
             return LimitHit.HARNESS

@@ -9,7 +9,7 @@ from raftkit.model import Result, Verdict
 from raftkit.runner import progress
 from raftkit.runner.claims.messages import Answer, ClaimOrder, LessonMissing, NotPassed, Passed, read_answer
 from raftkit.runner.find_test import find_test
-from raftkit.runner.isolation import hidden_from, shared_limits
+from raftkit.runner.isolation import hidden_from, shared_watch
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import Test
@@ -50,10 +50,10 @@ def claim_run(request: RunRequest) -> Result:
 
 
 def _ask(request: RunRequest, test: Test, lessons: Lessons) -> Answer:
-    shares = test.servers if request.mode.apart else 1  # no more than one server may use in the usual way
-    limits, watch = shared_limits(
-        replace(request.limits, cpu_seconds=CPU_SHARE * request.limits.cpu_seconds), shares
-    )
+    # Apart, each process has a copy of what the servers share here: a claim must not pass where the usual way fails.
+    memory = request.limits.memory_bytes // (test.servers if request.mode.apart else 1)
+    limits = replace(request.limits, cpu_seconds=CPU_SHARE * request.limits.cpu_seconds, memory_bytes=memory)
+    watch = shared_watch(limits)
     location, instrument = locate(request.implementation), request.mode.instrumentation
     order = spawn_request_for(location, "", limits, hidden_from(request), instrument=instrument)
     inside = replace(request, trace_file="", mode=replace(request.mode, isolate=False))

@@ -21,11 +21,13 @@ class ProcessSample:
         cpu_seconds: All its threads, user and system.
         state: ``R`` runs or wants to, ``S`` waits for something, ``Z`` has ended, ``?`` unknown.
         resident_bytes: Memory that it has in the machine's own.
+        pid: Whose sample it is; 0 if the process has ended.
     """
 
     cpu_seconds: float = 0.0
     state: str = "?"
     resident_bytes: int = 0
+    pid: int = 0
 
     def is_asleep(self) -> bool:
         """Whether the process waits for something other than a processor. Outside Linux, this runs ``ps``."""
@@ -35,8 +37,6 @@ class ProcessSample:
 @dataclass(frozen=True, slots=True)
 class _PsutilSample(ProcessSample):
     """On macOS, psutil reports every living process as running. Only ``ps`` looks at the states of its threads."""
-
-    pid: int = 0
 
     def is_asleep(self) -> bool:
         try:
@@ -54,7 +54,10 @@ def sample_of(pid: int) -> ProcessSample | None:
         return None
     ticks = int(fields[11]) + int(fields[12])
     return ProcessSample(
-        ticks / os.sysconf("SC_CLK_TCK"), fields[0].decode(), int(fields[21]) * os.sysconf("SC_PAGE_SIZE")
+        ticks / os.sysconf("SC_CLK_TCK"),
+        fields[0].decode(),
+        int(fields[21]) * os.sysconf("SC_PAGE_SIZE"),
+        pid,
     )
 
 

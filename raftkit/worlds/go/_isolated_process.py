@@ -53,6 +53,7 @@ class IsolatedGoProcess(LockedProcess, SupervisedChild):
         schedule: int,
         is_watched: bool,
         hidden: tuple[str, ...],
+        processes: int = 1,
     ) -> None:
         self._root = root
         self._is_watched = is_watched
@@ -60,7 +61,7 @@ class IsolatedGoProcess(LockedProcess, SupervisedChild):
         self.last_records = b""
         self._folder = os.path.realpath(tempfile.mkdtemp(prefix="raftkit-go-"))
         arguments = [str(root), *pause_arguments(seed, schedule), *(["records=3"] if is_watched else [])]
-        settings = runtime_settings(clock, limits) | _time_zone() | {"TMPDIR": self._folder}
+        settings = runtime_settings(clock, limits, processes) | _time_zone() | {"TMPDIR": self._folder}
         order = SpawnRequest(
             path=str(program.resolve()),
             roots=[str(root)],

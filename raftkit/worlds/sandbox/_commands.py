@@ -33,6 +33,8 @@ def run_command(
 class _NoWatchdog:
     """A command answers no requests, so only the kernel's limits and those of ``finish`` apply."""
 
+    others_bytes = 0
+
     def beat(self, now: float, sample: ProcessSample | None) -> None: ...
     def look(self, now: float, sample: ProcessSample | None) -> None: ...
 

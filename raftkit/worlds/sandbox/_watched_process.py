@@ -24,6 +24,9 @@ LISTEN_MS = 100
 class ChildWatchdog(Protocol):
     """Decides when to stop waiting for a child."""
 
+    others_bytes: int
+    """By how much the other processes of the child's test have grown."""
+
     def beat(self, now: float, sample: Any) -> None:
         """Note that it moves."""
         ...
@@ -125,6 +128,6 @@ class WatchedProcess(ABC):
 
     def _struck(self, strike: str) -> RunFailed:
         sample = sample_of(self._pid) or ProcessSample()
-        grown = sample.resident_bytes - self._first.resident_bytes
+        grown = sample.resident_bytes - self._first.resident_bytes + self._watch.others_bytes
         self._dump()
         return self._ended_by(strike, grown)

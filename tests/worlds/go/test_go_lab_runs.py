@@ -159,3 +159,17 @@ def test_the_check_after_restarts_does_not_run_a_test_twice(monkeypatch: pytest.
         suite=suite, test="TestPersist12C", implementation=str(LAB), seed=1, limits=LIMITS, mode=USUAL_MODE
     )
     assert (run_test(request).verdict, bool(handed_in), learned) == (Verdict.PASSED, True, [])
+
+
+@pytest.mark.parametrize(
+    ("who", "summary"), [("rf.me == 0", None), ("true", "used more than 128 MiB of memory")]
+)
+def test_servers_apart_share_the_limit_on_memory(
+    who: str, summary: str | None, run: Run, tmp_path: Path
+) -> None:
+    """One of three servers may use half of it, but not all three."""
+    hoard = "{ hoard := make([]byte, 64<<20); for i := 0; i < len(hoard); i += 4096 { hoard[i] = 1 }; defer func() { hoard[0]++ }() }"
+    lab = make_variant(replace(CHATTY, new=f"{TICKER}\tif {who} {hoard}\n"), tmp_path)
+    limits = replace(LIMITS, memory_bytes=128 << 20)
+    failure = run(lab, "TestReElection2A", mode=replace(USUAL_MODE, apart=True), limits=limits).failure
+    assert (failure and failure.summary.partition(" (")[0]) == summary
