@@ -32,7 +32,7 @@ def code_files(one: UnpackedSubmission, *, with_service: bool) -> list[Path]:
 
 
 def _files(location: Location) -> Iterator[Path]:
-    if location.is_go:
+    if location.language.is_package:
         root, package = location.roots[0], location.path.parent
         module = location.module.removesuffix(f"/{package.relative_to(root).as_posix()}")
         for file in with_imported(built_files(package), root, module, read_text, but=TESTER_PACKAGES):

@@ -11,12 +11,13 @@ from functools import cache
 from pathlib import Path
 
 from raftkit.contract import parse_python
+from raftkit.course.editions import folders_of
 from raftkit.course.go.text import bare_code, built_files, read_text
 from raftkit.support.paths import impls_dir
 
 SOLUTIONS = (
     "reference/raft.py", "reference_asyncio/raft.py", "complete/raft.py", "kv/kv.py", "kv/sound/waits_by_index.py",
-    "go/2022/src/raft", "go/2025/src/raft1", "go/2022/src/kvraft", "go/2025/src/kvraft1",
+    *(f"go/*/src/{folder}" for folder in folders_of("raft", "kvraft")),
 )  # fmt: skip
 """Below impls/. The other sound Rafts and the mutants import one of these."""
 LENGTH = 20
@@ -30,15 +31,20 @@ _SKIPPED_FIELDS = ("annotation", "returns", "ctx")
 def shipped_solutions(files: Iterable[Path]) -> list[str]:
     """Return the solutions that these files contain: the most similar Raft, and the most similar service."""
     own = _sequences(files)
-    shares = {name: len(known & own) / len(known) for name in SOLUTIONS if (known := _of_solution(name))}
+    shares = {name: len(known & own) / len(known) for name, known in _solutions().items()}
     best = {"kv" in name: name for name in sorted(shares, key=shares.__getitem__)}
     return [f"impls/{name}" for _, name in sorted(best.items()) if shares[name] >= LEAST_SHARE]
 
 
 @cache
-def _of_solution(name: str) -> set[int]:
-    path = impls_dir() / name
-    return _sequences(file for file in built_files(path) or [path] if file.name != "persister.go")
+def _solutions() -> dict[str, set[int]]:
+    return {
+        path.relative_to(impls_dir()).as_posix(): _sequences(
+            file for file in built_files(path) or [path] if file.name != "persister.go"
+        )
+        for pattern in SOLUTIONS
+        for path in impls_dir().glob(pattern)
+    }
 
 
 def _sequences(files: Iterable[Path]) -> set[int]:
