@@ -417,6 +417,24 @@ def a_log_that_begins_at_0():
     )
 
 
+def _first_uncommitted(success=True):
+    """Its leader_commit is 1 while nothing is committed, as the end of a slice would be."""
+    history = History().append(0, 1, 1, (0, 0), commit=1)
+    return history.append(0, 1, 1, (0, 0), [(1, "x")], commit=1, success=success)
+
+
+def a_commit_index_that_names_the_first_uncommitted():
+    return _first_uncommitted().append(0, 1, 1, (1, 1), commit=2).apply(0, 1, "x").apply(1, 1, "x")
+
+
+def such_a_commit_index_without_a_majority():
+    return _first_uncommitted(success=False).append(0, 2, 1, (0, 0), commit=2)
+
+
+def a_commit_index_that_begins_at_1_by_mistake():
+    return _first_uncommitted(success=False).apply(0, 1, "x")
+
+
 def a_log_whose_first_entry_all_have():
     """Its leader says so in its first message."""
     history = History().append(0, 1, 1, (1, 0), commit=1).append(0, 1, 1, (1, 0), [(1, "x")], commit=1)
@@ -623,6 +641,8 @@ ILLEGAL = [
     ("commit_safety", committed_on_one_server_after_a_late_transfer, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", committed_by_another_reign_that_never_told, "CommittedWithoutMajority", "the leader of term 2 commits index 1 without a majority"),
     ("commit_safety", committed_on_what_was_sent, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
+    ("commit_safety", such_a_commit_index_without_a_majority, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
+    ("commit_safety", a_commit_index_that_begins_at_1_by_mistake, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", committed_on_a_length_that_is_not_told, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", committed_on_a_hint_where_to_try_again, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", committed_on_a_number_that_is_no_index, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
@@ -650,7 +670,7 @@ LEGAL = [
     a_follower_tells_how_much_it_has, a_follower_tells_the_first_that_it_lacks,
     a_follower_tells_that_where_it_tells_of_conflicts, a_refusal_tells_what_the_follower_has, a_log_that_begins_at_0, a_log_whose_first_entry_all_have,
     a_snapshot_tells_first_what_is_committed, a_log_that_begins_with_a_snapshot, a_first_leader_that_ended_before_it_sent_anything,
-    a_command_that_was_offered_again,
+    a_command_that_was_offered_again, a_commit_index_that_names_the_first_uncommitted,
     a_log_that_begins_with_an_entry_of_a_term_without_a_leader, entries_that_hold_more_than_commands,
     an_acknowledgement_that_has_another_name, entries_that_have_another_name, entries_in_a_message_that_has_another_name,
 ]  # fmt: skip
