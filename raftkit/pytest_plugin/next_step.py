@@ -39,7 +39,7 @@ def _lacks_races(options: Options, implementation: str) -> bool:
     from raftkit.support.paths import impls_dir
 
     location = locate(implementation, impls=impls_dir())
-    return location.is_go and not options.mode.race and can_seek_races(location, options.mode)
+    return location.language.is_package and not options.mode.race and can_seek_races(location, options.mode)
 
 
 def _service_left_out(options: Options) -> str:

@@ -201,6 +201,7 @@ def test_at_most_six_files_ask_for_a_particular_language() -> None:
         for path, tree in TREES.items()
         if languages & {name for name, _ in _imports(tree)}
         or any(getattr(node, "attr", "") in ("is_go", "is_program", "is_python") for node in ast.walk(tree))
+        or re.search(r'\blanguage(\.name)? [!=]= "', path.read_text())
     ]
     assert len(asking) <= 6, asking
 
