@@ -184,6 +184,17 @@ def test_a_run_is_repeated_with_its_own_go_or_says_that_this_is_missing(lab: Pat
     assert f"{other} is not installed" in repeated.stdout
 
 
+def test_a_go_of_an_earlier_patch_release_is_passed_over(newer_lab: Path, tmp_path: Path) -> None:
+    """It has the timers that this go.mod prefers, but would refuse the go line."""
+    real, folder = find_toolchain(), tmp_path / "older"
+    refuses = "echo 'go: go.mod requires go >= 1.22.12 (running go 1.22.5)' >&2; exit 1"
+    script = f"#!/bin/sh\n[ $1 = env ] || {{ {refuses}; }}\n"
+    write(folder, {"go": f'{script}{real.go} "$@" | sed "s/^{real.version}/go1.22.5/"\n'})
+    (folder / "go").chmod(0o755)
+    change(newer_lab / "src/go.mod", "go 1.22\n", "go 1.22.12\n")
+    passes(newer_lab, PATH=f"{folder}:{os.environ['PATH']}")
+
+
 def test_a_goroot_of_another_go_is_not_believed(lab: Path, tmp_path: Path) -> None:
     write(tmp_path, {"goroot/VERSION": "go1.20\n"})
     passes(lab, GOROOT=tmp_path / "goroot")
