@@ -2,7 +2,7 @@
 # Terms and votes: replies of earlier terms, and votes that a server must keep.
 #
 # `raftkit test` runs most of these without being asked, on every kind of Raft. So they follow some rules:
-# - No `clock` and no `freeze`: a Go lab cannot have these faults.
+# - No `clock` and no `freeze`: the lab asks for neither, and a Go lab would need a process for each server.
 # - At least one fault names no RPC, so that it has an effect even if raftkit cannot read the messages.
 # - A leader's requests are delayed, not dropped: some leaders repeat a failed call at once.
 # - If a step does not get the leader that it wants, the test goes on, and checks only what every Raft must do.
