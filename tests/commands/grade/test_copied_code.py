@@ -36,7 +36,7 @@ def shipped(name: str) -> str:
 
 
 def warning(solution: str) -> str:
-    return f"raftkit's own solution impls/{solution}, or code very like it, was submitted by: a"
+    return f"the solution impls/{solution} that raftkit ships, or code very like it, was submitted by: a"
 
 
 def disguised(text: str) -> str:
@@ -107,7 +107,10 @@ def test_a_shipped_solution_keeps_its_points(tmp_path: Path) -> None:
     hand_in_texts(tmp_path, {"a": shipped("reference/raft.py"), "b": "fine"})
     book = graded(tmp_path, FakePool())
     assert book.warnings == (warning("reference/raft.py"),)
-    assert "impls/reference/raft.py, or code very like it" in (tmp_path / "out/index.html").read_text()
+    assert (
+        "impls/reference/raft.py that raftkit ships, or code very like it"
+        in (tmp_path / "out/index.html").read_text()
+    )
     assert book.students[0].points == book.students[1].points == 40
 
 
