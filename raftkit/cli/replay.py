@@ -117,7 +117,7 @@ def replay(
         from raftkit.commands.gotest.replay import replay_gotest
 
         with interrupt_on_signals():
-            return replay_gotest(found.path / found.selected_test, impl)
+            return replay_gotest(found.path / found.selected_test, impl, no_isolate=no_isolate)
     spec = locate(impl, impls=impls_dir()).spec if impl else ""
     if when_decided:
         from raftkit.commands.when_decided.session import plan_search, show_when_decided

@@ -64,6 +64,7 @@ def mode_options(mode: RunMode) -> list[str]:
         f"--oracles={mode.oracles.value}": mode.oracles is not OracleSet.ALL,
         "--preempt": mode.preempt,
         "--race": mode.race,
+        "--calm": mode.calm,
         f"--clock={mode.clock.value}": mode.clock is not Clock.VIRTUAL,
         f"--clock-factor={mode.clock_factor}": mode.clock_factor != 1,
         f"--schedule={mode.schedule}": mode.schedule != SCHEDULE,

@@ -95,7 +95,7 @@ def next_step(options: GoTestOptions, package: Package, spec: BatchSpec) -> str:
         return ""
     limits = replace(options.limits, total_ns=options.total_ns or options.limits.total_ns)
     same = [*options.names, *options.filter_options, *impl]
-    if not spec.mode.race:
+    if not (spec.mode.race or spec.mode.isolate):
         return next_line(
             "data races", ["gotest", *same, *gotest_options(limits, replace(spec.mode, race=True))]
         )

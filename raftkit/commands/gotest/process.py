@@ -2,10 +2,7 @@
 
 import contextlib
 import os
-import resource
-import select
 import signal
-import subprocess
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -13,22 +10,17 @@ from hashlib import sha256
 from pathlib import Path
 
 from raftkit.commands.gotest.build import DAEMONS
-from raftkit.commands.gotest.notes import NOTES_BYTES, Note, read_notes
+from raftkit.commands.gotest.launch import LONGEST_OUTPUT, ChildTest, IsolatedTest, Launch
+from raftkit.commands.gotest.notes import CLOCK_BYTES, NOTES_BYTES, Note, read_notes
 from raftkit.model import SECOND, Clock, Limits
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runner.isolation import SharedWatchdog
-from raftkit.support.processes.group import GroupLeader, end_group, has_ended, wait_for_end
-from raftkit.worlds.go import environment
-from raftkit.worlds.sandbox import die_with_parent, kill_running_thread, sample_of
+from raftkit.worlds.go import runtime_settings
+from raftkit.worlds.sandbox import kill_running_thread, sample_of
 
 LOOK_SECONDS = 0.1
-_HAS_PIDFD = hasattr(os, "pidfd_open")
-WAIT_SECONDS = LOOK_SECONDS if _HAS_PIDFD else LOOK_SECONDS / 10
-"""Without a pidfd, the end of a process does not end the wait."""
 DUMP_SECONDS = 2.0
 """How long a process that is to end may take to write down its stacks."""
-LONGEST_OUTPUT = 1 << 30
-"""Bytes. An implementation that logs everything has been seen to print 300 MB in one test."""
 EPOCH_NS = 1_257_894_000 * SECOND
 """When Go's fake time begins."""
 OVERTIME_SECONDS = 10.0
@@ -41,8 +33,8 @@ class ProcessResult:
 
     Attributes:
         code: Its exit code, negative for a signal.
-        strike: What ended it: ``idle``, ``cpu``, ``memory``, ``starved``, ``output`` or ``time``; empty for
-            its own end.
+        strike: What ended it: ``idle``, ``cpu``, ``memory``, ``starved``, ``output``, ``files`` or ``time``;
+            empty for its own end.
         output: The file with all that it printed; untrusted.
         lab_ns: How long it took on its own clock.
         cpu_seconds: Processor time of it and its children.
@@ -69,11 +61,17 @@ class ProcessResult:
 
 @dataclass(frozen=True, slots=True)
 class GoTestProgram:
-    """A package's tests, built, and the limits of each run."""
+    """A package's tests, built, and the limits of each run.
+
+    Attributes:
+        hidden: Folders that an isolated run must not see, even if they lie among Python's or the system's.
+    """
 
     path: Path
     clock: Clock
     limits: Limits
+    isolate: bool = False
+    hidden: tuple[str, ...] = ()
 
     def run_test(
         self, test: str, seed: int, folder: Path, should_stop: Callable[[], bool] = never_cancel
@@ -100,76 +98,62 @@ class GoTestProgram:
         Raises:
             RunCancelled: ``should_stop`` has returned True.
         """
-        output = folder / "output"
-        with (
-            open(folder / "clock", "w+b") as clock,
-            open(folder / "notes", "w+b", 0) as notes,
-            open(output, "ab") as printed,
-        ):
-            notes.write(bytes(NOTES_BYTES))  # a hole in the file would end the process on a full disk
-            clock.truncate(resource.getpagesize())
-            began = (
-                time.monotonic()
-            )  # before the start: a busy machine may run the test before it returns here
-            process = GroupLeader(
-                [str(self.path), *arguments],
-                stdin=subprocess.PIPE,
-                stdout=printed,
-                stderr=printed,
-                bufsize=0,
-                cwd=self._place(folder),
-                env=self._environment(clock.fileno())
-                | {"TMPDIR": str(folder), "RAFTKIT_NOTES": str(notes.fileno())},
-                pass_fds=(clock.fileno(), notes.fileno()),
-                preexec_fn=_born,
+        output, is_virtual = folder / "output", self.clock is Clock.VIRTUAL
+        with open(folder / "shared", "w+b", 0) as shared, open(output, "a+b") as printed:
+            shared.write(bytes(CLOCK_BYTES + NOTES_BYTES))  # a hole would end the process on a full disk
+            virtual = runtime_settings(Clock.VIRTUAL, self.limits) | {"TZ": "UTC"}
+            launch = Launch(
+                program=self.path,
+                arguments=arguments,
+                settings=virtual if is_virtual else {"GOTRACEBACK": "all"},
+                given=sha256(chance.encode()).digest() if is_virtual else b"",
+                folder=folder,
+                place=self._place(folder),
+                printed=printed,
+                shared=shared,
             )
+            # Before the start: a busy machine may run the test before that returns.
+            began = time.monotonic()
+            test = IsolatedTest(launch, self.limits, self.hidden) if self.isolate else ChildTest(launch)
             try:
-                assert process.stdin is not None
-                with contextlib.suppress(BrokenPipeError), process.stdin as requests:
-                    if self.clock is Clock.VIRTUAL:
-                        requests.write(sha256(chance.encode()).digest())
-                strike = self._watch(process.pid, clock.fileno(), printed.fileno(), should_stop)
-                if strike:
-                    _ask_for_stacks(process.pid)
+                if strike := self._watch(test, launch, should_stop):
+                    _ask_for_stacks(test)
             finally:
                 wall = time.monotonic() - began
-                cpu_seconds = end_group(process)
+                code, cpu_seconds = test.finish()
             return ProcessResult(
-                code=process.returncode,
+                code=code,
                 strike=strike,
                 output=output,
-                lab_ns=_lab_ns(clock.fileno()) if self.clock is Clock.VIRTUAL else round(wall * SECOND),
+                lab_ns=_lab_ns(shared.fileno()) if is_virtual else round(wall * SECOND),
                 wall_seconds=wall,
                 cpu_seconds=cpu_seconds,
-                notes=read_notes(notes.fileno()),
+                notes=read_notes(shared.fileno()),
             )
 
-    def _watch(self, pid: int, clock: int, printed: int, should_stop: Callable[[], bool]) -> str:
+    def _watch(self, test: ChildTest | IsolatedTest, launch: Launch, should_stop: Callable[[], bool]) -> str:
         """Wait for a process to end; return the limit that it exceeds before that, if any."""
         began = looked = time.monotonic()
         watchdog, seen_ns = SharedWatchdog(self.limits, {}, began, None), 0  # all that it uses is the test's
-        with contextlib.ExitStack() as stack:
-            ending = select.poll()
-            if _HAS_PIDFD:
-                ending.register(pidfd := os.pidfd_open(pid))
-                stack.callback(os.close, pidfd)
-            while not ending.poll(WAIT_SECONDS * 1000) and not has_ended(pid):
-                if should_stop():
-                    raise RunCancelled
-                if (now := time.monotonic()) - looked < LOOK_SECONDS:
-                    continue
-                looked, sample = now, sample_of(pid)
-                if os.fstat(printed).st_size > LONGEST_OUTPUT:
-                    return "output"
-                if self.clock is not Clock.VIRTUAL:
-                    if now - began > self.limits.test_ns / SECOND + OVERTIME_SECONDS:
-                        return "time"
-                    watchdog.beat(now, sample)  # it may sleep for as long as it likes
-                elif (lab_ns := _lab_ns(clock)) != seen_ns:
-                    seen_ns = lab_ns
-                    watchdog.beat(now, sample)
-                if strike := watchdog.look(now, sample):
-                    return str(strike.value)
+        while not test.ends_within(LOOK_SECONDS):
+            if should_stop():
+                raise RunCancelled
+            if (now := time.monotonic()) - looked < LOOK_SECONDS:
+                continue
+            looked, sample = now, sample_of(test.pid)
+            if os.fstat(launch.printed.fileno()).st_size > LONGEST_OUTPUT:
+                return "output"
+            if test.has_full_folder:
+                return "files"
+            if self.clock is not Clock.VIRTUAL:
+                if now - began > self.limits.test_ns / SECOND + OVERTIME_SECONDS:
+                    return "time"
+                watchdog.beat(now, sample)  # it may sleep for as long as it likes
+            elif (lab_ns := _lab_ns(launch.shared.fileno())) != seen_ns:
+                seen_ns = lab_ns
+                watchdog.beat(now, sample)
+            if strike := watchdog.look(now, sample):
+                return str(strike.value)
         return ""
 
     def _place(self, folder: Path) -> Path:
@@ -180,24 +164,14 @@ class GoTestProgram:
             (place.parent / DAEMONS).symlink_to(servers)
         return place
 
-    def _environment(self, clock: int) -> dict[str, str]:
-        """The user's, in which labs look for VERBOSE and the like, with what virtual time needs."""
-        if self.clock is not Clock.VIRTUAL:
-            return os.environ | {"GOTRACEBACK": "all"}
-        return environment(Clock.VIRTUAL, self.limits) | {"RAFTKIT_CLOCK": str(clock), "TZ": "UTC"}
+
+def _lab_ns(shared: int) -> int:
+    return max(0, int.from_bytes(os.pread(shared, CLOCK_BYTES, 0), "little") - EPOCH_NS)
 
 
-def _lab_ns(clock: int) -> int:
-    return max(0, int.from_bytes(os.pread(clock, 8, 0), "little") - EPOCH_NS)
-
-
-def _ask_for_stacks(pid: int) -> None:
+def _ask_for_stacks(test: ChildTest | IsolatedTest) -> None:
     with contextlib.suppress(OSError):  # it may have ended just now
-        kill_running_thread(pid, signal.SIGQUIT)
-    wait_for_end(pid, DUMP_SECONDS)
-
-
-def _born() -> None:
-    """In the new process: end with the parent, and write no core dump."""
-    die_with_parent(signal.SIGKILL)
-    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+        kill_running_thread(test.pid, signal.SIGQUIT)
+    deadline = time.monotonic() + DUMP_SECONDS
+    while not test.ends_within(LOOK_SECONDS) and time.monotonic() < deadline:
+        pass

@@ -3,6 +3,7 @@
 import os
 import shlex
 from contextlib import closing, suppress
+from dataclasses import replace
 from itertools import zip_longest
 from pathlib import Path
 
@@ -33,7 +34,7 @@ REPLAY_FILE = "replay.txt"
 SHOWN_CHARACTERS = 200
 
 
-def replay_gotest(folder: Path, impl: str | None) -> int:
+def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -> int:
     """Run the test of a folder again with its seed, limits and schedule, and return the exit code.
 
     Args:
@@ -44,6 +45,8 @@ def replay_gotest(folder: Path, impl: str | None) -> int:
     """
     kept = load_failure(folder)
     recipe = replayable_recipe(kept, folder)
+    if no_isolate:
+        recipe = replace(recipe, mode=replace(recipe.mode, isolate=False))
     tested = recipe.implementation
     changes = [f"this is another implementation: {impl}"] if impl else changes_since(tested)
     name = Path(tested.spec).name

@@ -37,6 +37,7 @@ from raftkit.support.paths import impls_dir
 from raftkit.support.processes.scratch_folder import ScratchFolder
 from raftkit.support.text import sanitize_line
 from raftkit.worlds.go import limits_for, setting_notes, toolchain_for
+from raftkit.worlds.sandbox import isolation_here
 
 
 def run_gotest(options: GoTestOptions) -> int:
@@ -76,13 +77,14 @@ def run_gotest(options: GoTestOptions) -> int:
 def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> GoTestProgram:
     """Build a package's tests for the limits and the mode of a run."""
     say((f"warning: {sanitize_line(note)}", "yellow") for note in setting_notes(toolchain_for(package.root)))
+    if run.mode.isolate and (warning := isolation_here().warning):
+        say([(f"warning: {warning}", "yellow")])
     with closing(open_screen()) as screen:
         screen.live(
             lambda: f"building {sanitize_line(package.folder.name)}; the first build may take a minute"
         )
-        return GoTestProgram(
-            build_tests(package, run.mode, folder), run.mode.clock, limits_for(run.limits, run.mode)
-        )
+        program, limits = build_tests(package, run.mode, folder.resolve()), limits_for(run.limits, run.mode)
+        return GoTestProgram(program, run.mode.clock, limits, run.mode.isolate, (str(package.root),))
 
 
 def _choose_package(options: GoTestOptions) -> tuple[Package, GoTestOptions]:

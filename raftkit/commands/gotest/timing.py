@@ -14,6 +14,7 @@ from raftkit.course.editions import is_package
 from raftkit.course.go.functions import heads
 from raftkit.course.go.loops import open_loops, range_bodies
 from raftkit.course.go.text import bare_code, imported_paths
+from raftkit.model import RunMode
 from raftkit.worlds.go import Replacements
 from raftkit.worlds.go.loop_turns import (
     LOOPS,
@@ -39,14 +40,13 @@ _WAITS = re.compile(r"\b(?:Sleep|After)\(")  # time.Sleep(d), time.After(d)
 
 
 def add_timing(
-    seen: Replacements, root: Path, module: str, files: Iterable[Path], *, has_daemons: bool, race: bool
+    seen: Replacements, root: Path, module: str, files: Iterable[Path], *, has_daemons: bool, mode: RunMode
 ) -> None:
     """Let the build see ``source/timing``, and calls of it in the files.
 
     Args:
         files: Those of the module that the test program is made of, and Porcupine's.
         has_daemons: Whether the tester means to start its servers as processes.
-        race: Whether the program has Go's race detector.
     """
     own_files = []
     for file in files:
@@ -65,7 +65,7 @@ def add_timing(
             seen.put(file, with_calls(text, module, found))
     for source in (LOOPS, *(SOURCE / "timing").glob("*.go")):
         seen.put(root / TIMING / source.name, source.read_text("utf-8"))
-    flags = f"const hasDaemons, seeksRaces = {json.dumps(has_daemons)}, {json.dumps(race)}"
+    flags = f"const hasDaemons, seeksRaces, isCalm = {json.dumps([has_daemons, mode.race, mode.calm])[1:-1]}"
     facts = f"{own_files_variable(own_files, root)}\n\n{flags}"
     seen.put(root / TIMING / "lab.go", f"package {TIMING}\n\n{facts}\n")
 

@@ -161,8 +161,10 @@ def declaring_file(files: Iterable[Path], declaration: str) -> Path | None:
 
 def declared_tests(folder: Path) -> list[str]:
     """Return the tests that a package's source declares."""
-    names = (name for file in files_of_tests(folder) for name in declarations(read_text(file)))
-    return [name for name in names if name.startswith("Test") and "." not in name]
+    names = (
+        name for file in files_of_tests(folder) for name in declarations(without_comments(read_text(file)))
+    )
+    return [name for name in names if re.fullmatch(r"Test(?!Main$|[a-z])\w*", name)]
 
 
 def find_make(text: str) -> re.Match[str] | None:

@@ -5,28 +5,38 @@ run; through an overlay, so that nothing is written beside it. It speaks the bou
 watched and checked like any world in a process.
 """
 
-from raftkit.worlds.go._build import build, build_notes, build_watched, compile_library
+from raftkit.worlds.go._build import build, build_notes, build_watched, compile_library, run_build
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times
 from raftkit.worlds.go._go_command import build_progress, run_go
-from raftkit.worlds.go._isolated_process import IsolatedGoProcess
+from raftkit.worlds.go._isolated_build import refuse_outside_files
+from raftkit.worlds.go._isolated_process import RESERVED_BYTES, IsolatedGoProcess
+from raftkit.worlds.go._modules import modules_at_hand, requirements
 from raftkit.worlds.go._patched_stdlib import (
     RACE_OPTIONS,
     check_toolchain,
     patch_for_races,
     patch_virtual_time,
 )
-from raftkit.worlds.go._process import GoProcess, environment, limits_for
+from raftkit.worlds.go._process import GoProcess, limits_for, runtime_settings
 from raftkit.worlds.go._refusals import refusal
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._survey import Survey
-from raftkit.worlds.go._toolchain import Toolchain, find_toolchain, setting_notes, toolchain_for, use_version
+from raftkit.worlds.go._toolchain import (
+    Toolchain,
+    find_toolchain,
+    go_line,
+    setting_notes,
+    toolchain_for,
+    use_version,
+)
 from raftkit.worlds.go._unsent_fields import unsent_fields
 from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
 from raftkit.worlds.go._world import GoWorld, RaceGoWorld, WatchedGoWorld
 
 __all__ = [
     "RACE_OPTIONS",
+    "RESERVED_BYTES",
     "GoProcess",
     "GoWorld",
     "Goroutine",
@@ -42,14 +52,19 @@ __all__ = [
     "build_watched",
     "check_toolchain",
     "compile_library",
-    "environment",
     "find_toolchain",
+    "go_line",
     "limits_for",
+    "modules_at_hand",
     "own_goroutines",
     "patch_for_races",
     "patch_virtual_time",
     "refusal",
+    "refuse_outside_files",
+    "requirements",
+    "run_build",
     "run_go",
+    "runtime_settings",
     "setting_notes",
     "toolchain_for",
     "unsent_fields",

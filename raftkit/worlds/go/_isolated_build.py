@@ -36,6 +36,7 @@ OBJECTS = "objects"
 ACTION_PREFIX = "{{printf `%.20s` .BuildID}}"
 """For ``go list -export``: a build ID begins with 15 bytes of the name of its cache entry, in base64."""
 _PACKAGE = re.compile(r"[a-z][a-z0-9]*(?:/[a-z0-9]+)*")  # math/rand/v2; never an option or a pattern
+_OF_TESTS = "testing/internal/testdeps"  # the main function that Go writes for tests imports it
 
 
 def refuse_outside_files(root: Path) -> None:
@@ -178,7 +179,7 @@ def standard_packages(names: Iterable[str], toolchain: Toolchain) -> list[str]:
         name
         for name in set(names)
         if _PACKAGE.fullmatch(name)
-        and {"cmd", "internal", "vendor", "testdata"}.isdisjoint(name.split("/"))
+        and (name == _OF_TESTS or {"cmd", "internal", "vendor", "testdata"}.isdisjoint(name.split("/")))
         and os.path.isdir(toolchain.root / "src" / name)
     )
 

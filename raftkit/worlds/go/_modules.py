@@ -13,9 +13,11 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
+from raftkit.course.go.command import go_command
 from raftkit.course.go.text import map_imports, read_text, source_files
+from raftkit.errors import ContractError
 from raftkit.worlds.go._replacements import Replacements
-from raftkit.worlds.go._toolchain import Toolchain, go_line
+from raftkit.worlds.go._toolchain import Toolchain, go_line, toolchain_for
 
 MOST_FILES = 2_000
 """The course's module has about a hundred."""
@@ -62,6 +64,30 @@ def add_missing_modules(named: list[RequiredModule], root: Path, cache: Path) ->
             found[path] = RequiredModule(path, "".join(_GO.findall(own)[:1]), folder)
             waiting += _requirements(own)
     return list(found.values())
+
+
+def modules_at_hand(root: Path) -> list[RequiredModule]:
+    """Return the modules that a trusted go.mod requires, without asking Go.
+
+    Raises:
+        ContractError: There is no Go, or one that the code imports is missing.
+    """
+    found = add_missing_modules([], root, toolchain_for(root).module_cache)
+    code = "".join(map(read_text, source_files(root, "**/*.go")[:MOST_FILES]))
+    for path, _ in _requirements(read_text(root / "go.mod")):
+        if f'"{path}' in code and path not in (module.path for module in found):
+            raise ContractError(
+                f"the module {path} is not on this machine",
+                where=str(root / "go.mod"),
+                wanted="each module in Go's module cache, or in vendor/",
+                advice=f"run {go_command('mod download')} in that folder",
+            )
+    return found
+
+
+def requirements(root: Path) -> tuple[str, ...]:
+    """Return what a go.mod requires, each as a module and a version."""
+    return tuple(map(" ".join, _requirements(read_text(root / "go.mod"))))[:MOST_MODULES]
 
 
 def _places(root: Path, cache: Path, path: str, source: list[str]) -> list[Path]:

@@ -47,6 +47,10 @@ class Replacements:
             path for path in paths if path.suffix == ".go" and root in path.parents and os.path.isfile(path)
         ]
 
+    def below(self, folder: Path) -> dict[Path, str]:
+        """Return the texts that stand in the place of files in a folder."""
+        return {path: self.read(path) for path in map(Path, self._seen) if path.is_relative_to(folder)}
+
     def added_to(self, folder: Path) -> list[Path]:
         """Return the Go files that the build sees in a folder, and that are not on the disk."""
         paths = (Path(path) for path, file in self._seen.items() if file)

@@ -11,6 +11,7 @@ from raftkit.support.processes import abnormal_exit
 from raftkit.support.processes.stats import ProcessSample
 from raftkit.worlds.sandbox._locked_process import LockedProcess
 from raftkit.worlds.sandbox._spawn_request import FOLDER_FILES, SpawnRequest
+from raftkit.worlds.sandbox._zygote_client import Files
 
 LOOK_SECONDS = 0.5
 MOST_OUTPUT_BYTES = 1 << 16
@@ -26,8 +27,7 @@ def run_command(
         seconds: Real time after which it is killed.
         folder_bytes: It is also killed when its folder holds more.
     """
-    process = _CommandProcess(order, Limits(), lambda now, sample: _NoWatchdog())
-    return process.finish(given, seconds, folder_bytes)
+    return CommandProcess(order, given).finish(seconds, folder_bytes)
 
 
 class _NoWatchdog:
@@ -39,13 +39,30 @@ class _NoWatchdog:
     def look(self, now: float, sample: ProcessSample | None) -> None: ...
 
 
-class _CommandProcess(LockedProcess):
-    def finish(self, given: bytes, seconds: float, folder_bytes: int) -> tuple[int, str, str]:
+class CommandProcess(LockedProcess):
+    """A command that has been started with a few bytes on its stdin. The caller watches it."""
+
+    def __init__(self, order: SpawnRequest, given: bytes, files: Files | None = None) -> None:
+        super().__init__(order, Limits(), lambda now, sample: _NoWatchdog(), files=files)
+        self.pid = self._pid
+        with suppress(BrokenPipeError):
+            os.write(self._requests, given)
+
+    @property
+    def code(self) -> int:
+        """Its exit code, negative for a signal."""
+        return 1 if self._status is None else os.waitstatus_to_exitcode(self._status)
+
+    def ends_within(self, seconds: float) -> bool:
+        """Wait for its end."""
+        self._wait_for_end(seconds)
+        return self._status is not None
+
+    def finish(self, seconds: float, folder_bytes: int) -> tuple[int, str, str]:
+        """See ``run_command``."""
         assert self._order.command is not None
         deadline, printed = time.monotonic() + seconds, b""
         try:
-            with suppress(BrokenPipeError):
-                os.write(self._requests, given)
             while self._status is None and time.monotonic() < deadline:
                 files, size = folder_use(self._order.command.folder)
                 if files > FOLDER_FILES or size > folder_bytes:
@@ -56,8 +73,7 @@ class _CommandProcess(LockedProcess):
             said = os.pread(self._pipes.output.fileno(), MOST_OUTPUT_BYTES, 0)
         finally:
             self.end()
-        code = 1 if self._status is None else os.waitstatus_to_exitcode(self._status)
-        return code, said.decode("utf-8", "replace").strip(), printed.decode("utf-8", "replace")
+        return self.code, said.decode("utf-8", "replace").strip(), printed.decode("utf-8", "replace")
 
     def _gone(self) -> RunFailed:
         words = self.end()

@@ -19,7 +19,7 @@ from raftkit.worlds.sandbox._spawn_request import (
     SpawnRequest,
 )
 from raftkit.worlds.sandbox._watched_process import LISTEN_MS, MakeWatch, WatchedProcess
-from raftkit.worlds.sandbox._zygote_client import ZygoteClient, zygote_client
+from raftkit.worlds.sandbox._zygote_client import Files, ZygoteClient, zygote_client
 
 KEEPER_SECONDS = 20.0
 """How long a child's birth or its end may take; the first waits for the zygote's imports."""
@@ -34,10 +34,15 @@ class LockedProcess(WatchedProcess):
     """
 
     def __init__(
-        self, order: SpawnRequest, limits: Limits, make_watch: MakeWatch, zygote: ZygoteClient | None = None
+        self,
+        order: SpawnRequest,
+        limits: Limits,
+        make_watch: MakeWatch,
+        zygote: ZygoteClient | None = None,
+        files: Files | None = None,
     ) -> None:
         self._order = order
-        self._pipes = (zygote or zygote_client).spawn(order)
+        self._pipes = (zygote or zygote_client).spawn(order, files)
         self._words = FrameReader(FromKeeper)
         self._status: int | None = None
         self._remains: CrashOutput | None = None

@@ -25,6 +25,7 @@ class Command(msgspec.Struct, frozen=True, gc=False):
         file_bytes: The largest file that it may write.
         is_build: Whether it is a compiler, which runs none of the implementation's code. It may start processes, and
             its files stay in the folder.
+        joins_output: Whether its stdout goes into the file of its stderr.
     """
 
     arguments: list[str]
@@ -32,6 +33,7 @@ class Command(msgspec.Struct, frozen=True, gc=False):
     folder: str
     file_bytes: int = FOLDER_BYTES
     is_build: bool = False
+    joins_output: bool = False
 
 
 class PythonFile(msgspec.Struct, frozen=True, gc=False):

@@ -87,7 +87,11 @@ def _live(
 ) -> NoReturn:
     """Become the world's process."""
     if order.tools is not None:
-        usual = {0: requests, 1: answers, 2: output}
+        usual = {
+            0: requests,
+            1: output if order.command and order.command.joins_output else answers,
+            2: output,
+        }
         become_program(order, isolation, usual if order.command is None else usual | {3: faults})
     try:
         _hold({REQUESTS: requests, ANSWERS: answers, FAULTS: faults, 1: output, 2: output})

@@ -8,6 +8,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import threading
 from typing import IO
 
 import msgspec
@@ -26,6 +27,8 @@ START_SECONDS = 60.0
 GOODBYE_SECONDS = 0.5
 _KEPT = ("HOME", "LANG", "LC_ALL", "LC_CTYPE", "PATH", "PYTHONHASHSEED", "PYTHONPATH", "TZ")
 """The environment variables that reach the implementation; the others may hold secrets."""
+Files = tuple[IO[bytes], IO[bytes]]
+"""The caller's own files for faults and for output."""
 
 
 class Pipes:
@@ -40,12 +43,11 @@ class Pipes:
         theirs: The other ends: requests, answers, keeper, faults, output.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, files: Files | None = None) -> None:
         requests, self.requests = os.pipe()
         self.answers, answers = os.pipe()
         self.keeper, keeper = os.pipe()
-        self.faults = _file()
-        self.output = _file()
+        self.faults, self.output = map(_file, files or (None, None))
         self.theirs = [requests, answers, keeper, self.faults.fileno(), self.output.fileno()]
         for descriptor in (self.requests, self.answers, self.keeper):
             os.set_blocking(descriptor, False)
@@ -67,8 +69,8 @@ class Pipes:
         self.output.close()
 
 
-def _file() -> IO[bytes]:
-    return tempfile.TemporaryFile(buffering=0)
+def _file(given: IO[bytes] | None) -> IO[bytes]:
+    return os.fdopen(os.dup(given.fileno()), "r+b", 0) if given else tempfile.TemporaryFile(buffering=0)
 
 
 class ZygoteClient:
@@ -81,6 +83,7 @@ class ZygoteClient:
 
     def __init__(self, at_most: Level = Level.SEALED, module: str = ZYGOTE) -> None:
         self._module = module
+        self._spawning = threading.Lock()
         self._at_most = at_most
         self._isolation: Isolation | None = None
         self.progress = 0
@@ -88,21 +91,22 @@ class ZygoteClient:
         self._zygote: subprocess.Popen[bytes] | None = None
         self._socket: socket.socket | None = None
 
-    def spawn(self, order: SpawnRequest) -> Pipes:
+    def spawn(self, order: SpawnRequest, files: Files | None = None) -> Pipes:
         """Have a process made; what comes out of its keeper says how that went.
 
         Raises:
             RaftkitError: No zygote can be started.
         """
-        for _ in range(2):
-            pipes = Pipes()
-            try:
-                self._send(order, pipes)
-                return pipes
-            except OSError as error:
-                pipes.close()
-                self.close()
-                trouble = error
+        with self._spawning:
+            for _ in range(2):
+                pipes = Pipes(files)
+                try:
+                    self._send(order, pipes)
+                    return pipes
+                except OSError as error:
+                    pipes.close()
+                    self.close()
+                    trouble = error
         raise RaftkitError(f"no process for the implementation can be started: {trouble}")
 
     def start(self) -> None:

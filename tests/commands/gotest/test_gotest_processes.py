@@ -200,7 +200,7 @@ func TestWrites2A(t *testing.T) {
 	if err := os.WriteFile("debug.log", nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	fmt.Println("VERBOSE is", os.Getenv("VERBOSE"), os.Getenv("RAFTKIT_CLOCK"))
+	fmt.Println("VERBOSE is", os.Getenv("VERBOSE"), os.Getenv("RAFTKIT_SHARED"))
 	time.Sleep(61 * time.Second)
 	log.Print("late")
 }

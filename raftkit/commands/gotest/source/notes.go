@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"os"
 	"strconv"
+	"strings"
 	"syscall"
 )
 
@@ -15,17 +16,29 @@ var raftkitNotes []byte
 // RaftkitOnTimeout is called when the test has reached its time limit, before Go's panic.
 var RaftkitOnTimeout = func() {}
 
+// Names the descriptor of a file that has the clock in its first 8 bytes, and then the notes.
+const raftkitShared = "RAFTKIT_SHARED"
+
 func init() {
 	var file syscall.Stat_t
-	if fd, err := strconv.Atoi(os.Getenv("RAFTKIT_NOTES")); err == nil && syscall.Fstat(fd, &file) == nil {
-		raftkitNotes, _ = syscall.Mmap(fd, 0, int(file.Size), syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
+	if fd, err := strconv.Atoi(os.Getenv(raftkitShared)); err == nil && syscall.Fstat(fd, &file) == nil {
+		if all, err := syscall.Mmap(fd, 0, int(file.Size), syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED); err == nil {
+			raftkitNotes = all[8:]
+		}
 		syscall.Close(fd)
 	}
-	os.Unsetenv("RAFTKIT_NOTES")
+	os.Unsetenv(raftkitShared)
 }
 
-// RaftkitNote adds a line, unless it is there already.
+// RaftkitNote adds a note of another package, which cannot tell how a test has ended.
 func RaftkitNote(kind, text string) {
+	if kind != "end" && !strings.ContainsAny(kind, ":\n") {
+		raftkitNote(kind, strings.ReplaceAll(text, "\n", " "))
+	}
+}
+
+// raftkitNote adds a line, unless it is there already.
+func raftkitNote(kind, text string) {
 	line := []byte("\n" + kind + ": " + text + "\n")
 	if end := bytes.IndexByte(raftkitNotes, 0); end >= 0 && !bytes.Contains(raftkitNotes[:end], line) {
 		copy(raftkitNotes[end:], line)
@@ -36,10 +49,10 @@ func (t *T) raftkitNoteEnd() {
 	switch {
 	case t.level != 1: // a subtest
 	case t.Failed():
-		RaftkitNote("end", "FAIL")
+		raftkitNote("end", "FAIL")
 	case t.Skipped():
-		RaftkitNote("end", "SKIP")
+		raftkitNote("end", "SKIP")
 	default:
-		RaftkitNote("end", "PASS")
+		raftkitNote("end", "PASS "+t.name)
 	}
 }

@@ -11,8 +11,6 @@ import (
 	"syscall"
 )
 
-const raftkitClock = "RAFTKIT_CLOCK"
-
 // RaftkitOnFailure is called when the test first fails.
 var RaftkitOnFailure func()
 
@@ -25,11 +23,10 @@ func raftkitFail() {
 }
 
 func init() {
-	if clock, err := strconv.Atoi(os.Getenv(raftkitClock)); err == nil {
-		runtime.RaftkitShowTime(int32(clock))
-		syscall.Close(clock)
+	// Go runs this before the init of raftkit_notes.go, which closes the file.
+	if shared, err := strconv.Atoi(os.Getenv(raftkitShared)); err == nil {
+		runtime.RaftkitShowTime(int32(shared))
 	}
-	os.Unsetenv(raftkitClock)
 	runtime.RaftkitLetTimesDiffer()
 	syscall.RaftkitPrint = raftkitPrint
 }

@@ -22,7 +22,9 @@ var isMeasuring = regexp.MustCompile(`-test\.run=\S*(Speed|Mem|Count|Bytes)`).Ma
 func init() {
 	runtime.RaftkitSetOwnFiles(ownFiles)
 	if !isMeasuring {
-		runtime.RaftkitTakeTime(chance.Uint64(), "")
+		if !isCalm {
+			runtime.RaftkitTakeTime(chance.Uint64(), "")
+		}
 		runtime.RaftkitStartWithLargeStacks() // a test of memory may have 100,000 goroutines
 	}
 	if seeksRaces {
@@ -48,7 +50,7 @@ func report(kind, text string) {
 // Travel takes the time of one request or reply. Without it, a client that asks again at once would stop the clock.
 func Travel() {
 	defer runtime.RaftkitHide()()
-	if isMeasuring {
+	if isMeasuring || isCalm {
 		time.Sleep(between(30*time.Microsecond, 70*time.Microsecond))
 	} else {
 		time.Sleep(between(50*time.Microsecond, 500*time.Microsecond))

@@ -1,0 +1,44 @@
+"""``--isolate`` changes what a test may do, and not its run. ``--calm`` lets no goroutine be late."""
+
+import pytest
+from packages import LAB, gotest, make_package, needs_go, results
+
+pytestmark = [needs_go, pytest.mark.slow]
+
+TESTS = """
+func TestReads(t *testing.T) {
+	if _, err := os.ReadFile("SOURCE"); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestWrites(t *testing.T) {
+	if err := os.WriteFile("log", nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestWaits(t *testing.T) { time.Sleep(time.Hour) }
+"""
+
+
+def test_an_isolated_test_reads_no_source_and_keeps_its_limits(tmp_path):
+    make_package(tmp_path, TESTS.replace("SOURCE", str(tmp_path / "src/raft/raft.go")), "os testing time")
+    for options, reads in (([], "passed"), (["--isolate"], "failed")):
+        verdicts = [test["verdict"] for test in results(tmp_path, *options).values()]
+        assert verdicts == [reads, "passed", "timed_out"]
+
+
+def test_isolation_changes_no_run_and_calm_does(tmp_path):
+    def run(*options):
+        (test,) = results(tmp_path, "-k", "Backup", "--impl", str(LAB), "--seed", "1", *options).values()
+        return test["verdict"], test["lab_seconds"], test["rpcs"]
+
+    usual, calm = run(), run("--calm")
+    assert run("--isolate") == usual != calm
+    assert usual[0] == calm[0] == "passed"
+
+
+def test_the_race_detector_is_refused(tmp_path):
+    done = gotest(tmp_path, "--isolate", "--race")
+    assert (done.returncode, "--isolate" in done.stderr) == (4, True)
