@@ -76,14 +76,9 @@ def from_trace(failure: Failure, events: Sequence[Event]) -> Failure:
     )
     call = failure.findings.unreturned_call if failure.kind == "TestLimitExceeded" else ""
     headline = cause.headline or (call and f"{call} has not returned")
-    summary = failure.summary
-    if (
-        failure.kind == "ImpossibleLog"
-    ):  # The check has seen only a request. Its own words stay, for the digest.
-        summary = summary.replace(" has an entry ", " sent an entry ")
     return replace(
         failure,
-        summary="; ".join(filter(None, (headline, summary))),
+        summary="; ".join(filter(None, (headline, failure.summary))),
         advice=cause.advice or failure.advice,
         details="\n".join(filter(None, (cause.thread, failure.details))),
         explanation=explanation,

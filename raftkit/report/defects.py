@@ -11,7 +11,6 @@ from typing import Any
 
 from raftkit.course.names import LAB_TESTS
 from raftkit.model import CodeBasis, Failure, Verdict
-from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import has_cause, headline, own_frames
 from raftkit.support.text import without_numbers
@@ -82,13 +81,7 @@ def find_defects(records: Iterable[ReportedResult]) -> list[Defect]:
         if reason := next((other for other in with_line if _is_likely_from(defect, other)), None):
             reason.likely += defect.records
             found.remove(defect)
-    for defect in found[::-1]:
-        if reason := next(
-            (other for other in found if other is not defect and _repeats(defect, other)), None
-        ):
-            reason.likely += [*defect.records, *defect.likely]
-            found.remove(defect)
-    return sorted(found, key=_rank)
+    return found
 
 
 def defect_key(record: ReportedResult) -> tuple[str, ...]:
@@ -128,22 +121,3 @@ def _is_likely_from(results: Defect, reason: Defect) -> bool:
         return reason.is_unwritten and reason.part == results.part
     checks = {_check(each.failure) for each in reason.records}
     return all(each.failure.is_watch_deferred and _check(each.failure) in checks for each in results.records)
-
-
-def _repeats(defect: Defect, reason: Defect) -> bool:
-    """Whether a defect is probably another one, seen at a second line.
-
-    The code has only stopped where it also stops after a known wrong step. Or both are messages that leave before the
-    save: if a Raft saves too late, the first write of each run is blamed, and that differs from test to test.
-    """
-    failure, known = defect.shown.failure, reason.shown.failure
-    if known.code is None or known.code.basis is not CodeBasis.RULE:
-        return False
-    if failure.code is None or failure.code.basis is CodeBasis.CRASH:
-        return bool(_stop(failure)) and any(_stop(each.failure) == _stop(failure) for each in reason.records)
-    return all(each.explanation and each.explanation.cause == "not_saved" for each in (failure, known))
-
-
-def _stop(failure: Failure) -> list[tuple[str, str]]:
-    frames = own_frames(failure)[:1] if has_trait(failure.kind, Trait.RAISED) else []
-    return [(PurePath(each.file).name, each.line) for each in frames]

@@ -186,9 +186,7 @@ def _cause_of(failure: Failure) -> tuple[str, str]:
     is_dated = has_trait(failure.kind, Trait.DATED | Trait.NAMES_STEP) or failure.findings.unreturned_call
     if where is None or not seen or is_dated:
         return "seen", seen
-    # A Go lab that loops cannot tell the time, so only that of the last event is known.
-    later = " or later" if failure.kind == "BusyLoop" else ""
-    return "seen", f"{seen} (t={seconds(where.at_ns)}{later})"
+    return "seen", f"{seen} (t={seconds(where.at_ns)})"
 
 
 def _general(failure: Failure) -> str:

@@ -4,7 +4,6 @@ from dataclasses import replace
 from pathlib import Path
 
 from raftkit.model import Code, CodeBasis, Explanation, Result, Verdict
-from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.runner.watch_limits import UNSENT_FIELD
 from raftkit.trace.messages import ENTRY_FIELDS, REPLY_FIELDS, REQUEST_FIELDS, key_of
 from raftkit.worlds.go import unsent_fields
@@ -24,9 +23,6 @@ def with_unsent_field(result: Result, package: Path) -> Result:
         or failure.blame
     ):
         return result
-    if has_trait(failure.kind, Trait.SAFETY) and has_trait(failure.kind, Trait.INDEX):
-        # A wrong candidate gives a term two leaders or none, which another check would have seen first.
-        missing = [name for name in missing if name != "candidate_id"]
     unsent = unsent_fields(package)
     field = next((each for name in missing for each in unsent if key_of({each.name: None}, name)), None)
     if field is None:

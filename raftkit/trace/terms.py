@@ -52,8 +52,6 @@ def term_evidence(event: Event, asked: TermEvidence | None = None) -> TermEviden
 
 def _by_request(event: RpcSent) -> TermEvidence | None:
     kind = kind_of(event.method)
-    if event.source == event.target and number(event.args, "term") == 0:
-        return None  # a server tests its own connection, with a request that it has not filled in
     if kind is MessageKind.REQUEST_VOTE:
         ballot = parse_vote_request(event)
         return (

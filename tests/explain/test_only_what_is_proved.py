@@ -1,14 +1,10 @@
-"""Only what the trace shows is told. With reads and members, a server is named only for a wrong step of its own."""
+"""Reads and members: a server is named only if the trace shows a wrong step of its own."""
 
 import pytest
 from msgspec import structs
-from oracles.history import judge
 from stories import Story
 
-from raftkit.errors import RunFailed
-from raftkit.explain.failure import from_trace
 from raftkit.model import Configuration
-from raftkit.oracles import LogMatching
 from raftkit.trace import MembersRead, ReadBegan, ReadEnded, RpcReplied
 
 
@@ -58,12 +54,3 @@ def test_two_leaders_without_a_common_voter_are_no_matter_of_votes(voter: int, c
         assert (
             "S3 had the votes of S3 and S4, and last reported voters 1 3 4" in failure.explanation.broken_by
         )
-
-
-def test_an_entry_in_a_request_is_not_told_as_one_in_the_log() -> None:
-    story = Story()
-    story.ask(0, 1, 2, vote_granted=True).send_append(0, 1, 2, (0, 0), [(1, "x")])
-    with pytest.raises(RunFailed) as caught:
-        judge(LogMatching(), story)
-    told = from_trace(caught.value.failure, story.events)
-    assert told.summary.startswith("server 0 sent an entry of term 1 at index 1")

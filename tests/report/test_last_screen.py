@@ -6,17 +6,7 @@ from typing import Any
 
 import pytest
 
-from raftkit.model import (
-    Code,
-    CodeBasis,
-    Explanation,
-    Failure,
-    FailureLocation,
-    NotJudged,
-    Result,
-    SourceLine,
-    Verdict,
-)
+from raftkit.model import Code, CodeBasis, Explanation, Failure, NotJudged, Result, SourceLine, Verdict
 from raftkit.report.console import Console
 from raftkit.report.defects import find_defects
 from raftkit.report.failure_layout import failure_text
@@ -109,32 +99,6 @@ def test_a_run_ends_with_the_defects_the_report_to_start_with_and_the_verdict() 
 def test_one_line_is_one_defect_whichever_check_has_noticed_it() -> None:
     assert grouped(failed("A2B", "X", code=code(7)), failed("B2B", "Y", code=code(7))) == [["A2B", "B2B"]]
     assert grouped(failed("A2B", "X", code=code(7)), failed("B2B", "X", code=code(8))) == [["A2B"], ["B2B"]]
-
-
-def test_a_crash_without_a_cause_goes_with_the_wrong_step_that_ends_at_the_same_line() -> None:
-    def crashed(test: str, stop: int, marked: Code) -> ReportedResult:
-        stack = f"raft.py:{stop} in f"
-        return failed(test, "IndexError", Verdict.CRASHED, code=marked, details=stack)
-
-    explained = crashed("B2B", 9, code(7))
-    assert grouped(crashed("A2B", 9, code(9, CodeBasis.CRASH)), explained) == [["B2B", "A2B"]]
-    assert grouped(crashed("A2B", 8, code(8, CodeBasis.CRASH)), explained) == [["A2B"], ["B2B"]]
-    assert grouped(crashed("A2B", 9, code(8)), explained) == [["A2B"], ["B2B"]]
-
-
-def test_messages_that_leave_before_the_save_are_likely_one_defect() -> None:
-    unsaved = replace(UNKNOWN, broken_by="S0 did it", cause="not_saved")
-    first, second = (failed(f"{line}2C", code=code(line), explanation=unsaved) for line in (7, 8))
-    (defect,) = find_defects([first, second])
-    assert (defect.records, defect.likely) == ([first], [second])
-
-
-@pytest.mark.parametrize(("kind", "time"), [("BusyLoop", "(t=0.007s or later)"), ("Wrong", "(t=0.007s)")])
-def test_a_loop_may_have_begun_after_the_last_event(kind: str, time: str) -> None:
-    record = failed(
-        "A2A", kind, observed="x", where=FailureLocation(suite="", line=1, test="", step="", at_ns=7_000_000)
-    )
-    assert f"  seen    x {time}" in short_report(record, 80)
 
 
 def test_an_unwritten_function_is_one_defect_at_any_of_its_lines() -> None:

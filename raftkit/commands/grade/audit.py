@@ -38,7 +38,7 @@ def claimable_seeds(rubric: Rubric) -> list[tuple[int, ...]]:
 
 
 def _is_hidden(test: GradedTest) -> bool:
-    is_own = not Path(test.test.suite).is_relative_to(suites_dir())
+    is_own = bool(test.test.lab) or not Path(test.test.suite).is_relative_to(suites_dir())
     return is_own or test.sees in (Visibility.POINTS, Visibility.NOTHING)
 
 

@@ -4,6 +4,7 @@ A platform that ends a grading which takes too long reads none of its results. S
 that, and what was not run is open: it says so, and the points that were earned stand.
 """
 
+import os
 import shutil
 from collections.abc import Callable, Generator, Iterable
 from dataclasses import replace
@@ -15,6 +16,8 @@ from typing import Any
 from packaging.requirements import Requirement
 
 import raftkit
+from raftkit.commands.grade.course_tests.graded_copy import write_files
+from raftkit.commands.grade.course_tests.handout import Handout
 from raftkit.commands.grade.execution.fingerprint import GradeError
 from raftkit.commands.grade.execution.machine_health import container_memory_bytes
 from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask, GradingWorker
@@ -164,6 +167,8 @@ def make_autograder(folder: Path, rubric_file: Path | None) -> Rubric:
         OSError: It cannot be written.
     """
     with_suites = _with_suites(rubric_file) if rubric_file else []
+    handout = load_rubric(rubric_file).handout if rubric_file else None
+    of_handout = _without_solution(handout) if handout else {}
     folder.mkdir(parents=True, exist_ok=True)
     for sample in SAMPLES.iterdir():
         (folder / sample.name).write_text(sample.read_text(encoding="utf-8"), encoding="utf-8")
@@ -172,6 +177,8 @@ def make_autograder(folder: Path, rubric_file: Path | None) -> Rubric:
     for source, name in with_suites:
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(source, folder / name)
+    if handout:
+        write_files(of_handout, folder / handout.named)
     package = folder / PACKAGE
     shutil.copytree(Path(raftkit.__file__).parent, package, ignore=JUNK)
     shutil.copytree(suites_dir(), package / "_data/suites", ignore=JUNK, dirs_exist_ok=True)
@@ -188,11 +195,22 @@ def requirements() -> list[str]:
     return [f"{name}=={version(name)}" for name in names] + sorted(go)
 
 
+def _without_solution(handout: Handout) -> dict[str, bytes]:
+    """What a grading takes from a handout, with its modules: the autograder has no network."""
+    parts = Path(os.path.normpath(handout.named)).parts
+    if not parts or parts[0] in ("/", "..", "package"):
+        raise GradeError(
+            f"the folder {handout.named} cannot be copied into the autograder\n"
+            "  try: put it beside the rubric, and write tests_from: handout"
+        )
+    return handout.files | handout.spare_files | handout.vendor[1] | handout.module_file()
+
+
 def _with_suites(rubric_file: Path) -> list[tuple[Path, str]]:
     """The rubric and the suites beside it, with what each is called in the folder."""
     rubric = load_rubric(rubric_file)
     beside = rubric_file.resolve().parent
-    own = {Path(test.test.suite).resolve() for test in rubric.tests}
+    own = {Path(test.test.suite).resolve() for test in rubric.suite_tests}
     found = [(rubric_file, RUBRIC_FILE)]
     for suite in sorted(suite for suite in own if not suite.is_relative_to(suites_dir().resolve())):
         if not suite.is_relative_to(beside):

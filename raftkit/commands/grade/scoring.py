@@ -9,8 +9,10 @@ from typing import Any
 
 import msgspec
 
+from raftkit.commands.grade.course_tests.runs import course_mode
 from raftkit.commands.grade.execution.counted_runs import CountedRuns, counted_runs
 from raftkit.commands.grade.execution.evidence import (
+    clock_of,
     evidence_folder,
     failure_of,
     go_version_of,
@@ -25,6 +27,7 @@ from raftkit.commands.grade.rubric import GradedTest, Rubric
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
 from raftkit.model import RunMode, Verdict
 from raftkit.report.reported_result import repeat_command
+from raftkit.runs.batch.run_folder import repeat_gotest
 from raftkit.runs.options import run_options
 from raftkit.suite import suites_dir
 
@@ -179,8 +182,13 @@ class Grader:
 
     def _repeat(self, prepared: UnpackedSubmission, test: GradedTest, seed: int, folder: Path) -> str:
         """Return the command for a student, who has the submission and perhaps the suite, and needs no isolation."""
-        options = run_options(self._rubric.limits, replace(self._mode, isolate=False))
-        repeat = repeat_command([command(test)], prepared.implementation, seed, options)
+        limits, mode = self._rubric.limits, replace(self._mode, isolate=False)
+        repeat = repeat_command([command(test)], prepared.implementation, seed, run_options(limits, mode))
+        if test.test.lab:
+            package = Path(prepared.implementation).parent.parent / test.test.lab
+            repeat = repeat_gotest(
+                test.test.id, str(package), seed, limits, course_mode(mode, clock_of(folder))
+            )
         go = go_version_of(folder) if prepared.implementation.endswith(".go") else ""
         return f"env GOTOOLCHAIN={go} {repeat}" if go else repeat  # the student's Go may be another
 

@@ -6,8 +6,8 @@ from itertools import chain, islice
 
 from raftkit.explain.by_kind import HARMS, Harm, harm_of
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Finding
-from raftkit.explain.watched.history import MOST_ENTRIES, History
+from raftkit.explain.watched.finding import STALL_NS, Finding
+from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import TraceMark, Write
 from raftkit.explain.watched.rules import NOT_BELOW_A_SERVICE, RULES, WHEN_MEMBERS_CHANGE, WITHOUT_TERM
 from raftkit.explain.watched.variables import OF_THE_LOG, Field
@@ -35,8 +35,7 @@ _OF_ENTRIES = frozenset(
         Breach.VOTE_CLEARED,
     }
 )
-"""These harm only the entries that exist when they are taken. So they explain no standstill once their server has
-applied a later entry. A wrong start of the log shifts later ones, too."""
+"""These harm only the entries that exist when they are taken. A wrong start of the log shifts later ones, too."""
 _OF_ELECTIONS = (paper.ONE_VOTE, paper.MAJORITY_OF_VOTES, paper.TERMS)
 """A later election undoes the breach of these rules, so one that is long ago explains no standstill."""
 
@@ -84,32 +83,23 @@ def _leads_to(
     """Whether a step in the causal past of a failure concerns what has failed. Almost all of a run is in that past."""
     place, step = finding.at, finding.step
     call = place.call if isinstance(place, TraceMark) else None
-    servers = (
-        {place.server, call.target} if call and finding.breach is Breach.WRONG_REQUEST else {place.server}
-    )
-    is_local = not servers.isdisjoint(failure.servers[:1] or servers)
     if has_trait(failure.kind, Trait.RAISED):
-        if call and call.is_vote and place.at_ns < history.events[-1].at_ns - ONCE_NS:
-            return False  # a vote writes no log, so only the code that handles it can crash from it
         variables = (
             (step.place.variable,)
             if isinstance(step.place, Write)
             else getattr(step, "variables", OF_THE_LOG)
         )
-        return is_local and (not inputs or any(history.name(each) in inputs for each in variables))
-    if failure.kind == "AppliedOutOfOrder" and not is_local:  # each server counts its applies by itself
-        return False
+        servers = (
+            {place.server, call.target} if call and finding.breach is Breach.WRONG_REQUEST else {place.server}
+        )
+        is_used = not inputs or any(history.name(each) in inputs for each in variables)
+        return not servers.isdisjoint(failure.servers[:1] or servers) and is_used
     if failure.term is not None and harm_of(failure) is Harm.VOTES:
         before = place.life.state_at(place.position - 1).term
         return failure.term in (before, place.state.term, call and call.term) or finding.breach in _LASTING
-    if finding.breach in _OF_ENTRIES:
-        logs = [life.state_at(place.position).log for life in history.lives]
-        last = max(log.last if log else MOST_ENTRIES for log in logs)
-        if failure.index is not None and has_trait(failure.kind, Trait.SAFETY):
-            return last + 1 >= failure.index
-        has_recovered = history.trace.reached.get(place.server, (0,))[0] > last
-        if has_recovered and not has_trait(failure.kind, Trait.SAFETY):
-            return False
+    if failure.index is not None and has_trait(failure.kind, Trait.SAFETY) and finding.breach in _OF_ENTRIES:
+        states = (life.state_at(place.position) for life in history.lives)
+        return any(each.log is None or each.log.last + 1 >= failure.index for each in states)
     return (
         has_trait(failure.kind, Trait.SAFETY)
         or place.at_ns >= since_ns

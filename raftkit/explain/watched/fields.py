@@ -231,8 +231,7 @@ class FieldReading:
     def _start_agrees(self, sample: FieldSample) -> bool | None:
         event, log = sample.event, self._numbering and self._numbering.read(sample.values)
         if type(event) is Started and event.accepted and log:
-            # A log that counts from 0 rightly adds 1 for the service. Otherwise, a difference of 1 is the bug.
-            return abs(log.last - event.index) <= 1 and not (log.base < 0 and event.index > log.last)
+            return abs(log.last - event.index) <= 1
         return None
 
 

@@ -63,7 +63,6 @@ class History:
                 self._votes[call.term, call.source].setdefault(place.server, place.position)
         replies = sum(type(each.event) is RpcReplied for each in self.emitted)
         self.reads_votes = any(self.replies(VOTE)) or replies == len([*self.replies(*MessageKind)])
-        self._claims = {(each.server, each.term_as_leader) for each in self.emitted}
         for place in self.emitted:
             if (sent := place.sent) and sent.reach > sent.index and not sent.brought:
                 sent.brought = _entries_meant(place, sent)
@@ -143,12 +142,7 @@ class History:
         return {candidate, *(voter for voter, at in given.items() if at <= position)}
 
     def has_won(self, place: Place, state: State) -> bool:
-        """Whether a server leads, or has led in this term: a leader may step down without a later term.
-
-        If neither its role nor the votes can be read, it counts as the leader of each term in which it acts as one.
-        """
-        if state.role is None and not self.reads_votes:
-            return (place.server, state.term) in self._claims
+        """Whether a server leads, or has led in this term: a leader may step down without a later term."""
         voters = self.voters(place.server, state.term or 0, place.position)
         return state.role == LEADER or self.quorum.is_majority(voters)
 

@@ -7,11 +7,11 @@ from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Any
 
-from raftkit.explain.history import VOTE, PaperCall
+from raftkit.explain.history import PaperCall
 from raftkit.explain.watched.records import Turn
 from raftkit.explain.watched.variables import Field, State
 from raftkit.model import seconds
-from raftkit.trace import Event, RpcAnswered, RpcDelivered, RpcReplied, RpcSent, Started, StateRead
+from raftkit.trace import Event, RpcAnswered, RpcDelivered, RpcReplied, RpcSent
 
 END = 1 << 62
 """A position after all records."""
@@ -87,14 +87,6 @@ class TraceMark(Place):
     def answered(self) -> PaperCall | None:
         """The call, if the server gets its reply here."""
         return self.call if type(self.event) is RpcAnswered else None
-
-    @property
-    def term_as_leader(self) -> int | None:
-        """The term in which the server acts as the leader here, if it does."""
-        event = self.event
-        if (type(event) is StateRead and event.leader) or (type(event) is Started and event.accepted):
-            return event.term
-        return self.sent.term if self.sent and self.sent.kind is not VOTE else None
 
     @property
     def named(self) -> str:

@@ -33,13 +33,17 @@ def repeat_test(
     return repeat_command([name], implementation.named, seed, run_options(limits, mode))
 
 
+def repeat_gotest(test: str, package: str, seed: int, limits: Limits, mode: RunMode) -> str:
+    """Return the ``raftkit gotest`` command that repeats a run. In real time no seed does, so it takes patience."""
+    chance = ["--until-fail"] if mode.clock is Clock.REAL else ["--seed", str(seed)]
+    options = gotest_options(one_test_limits(limits), mode)
+    return shlex.join(["raftkit", "gotest", test, "--impl", package, *options, *chance])
+
+
 def repeat_run(spec: BatchSpec, test: PlannedTest, implementation: Implementation, seed: int) -> str:
     """Return the command that makes a run again."""
     if spec.is_gotest:
-        # In real time nothing fixes what happens, so it takes patience.
-        chance = ["--until-fail"] if spec.mode.clock is Clock.REAL else ["--seed", str(seed)]
-        options = gotest_options(one_test_limits(spec.limits), spec.mode)
-        return shlex.join(["raftkit", "gotest", test.id, "--impl", implementation.named, *options, *chance])
+        return repeat_gotest(test.id, implementation.named, seed, spec.limits, spec.mode)
     if test.chaos is None:
         return repeat_test(test, implementation, seed, spec.limits, spec.mode)
     drawing = [*test.chaos.of_seed(seed).arguments(), "--impl", implementation.named, "--seeds", str(seed)]

@@ -40,6 +40,7 @@ class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
         cost: Processor time relative to an ordinary test.
         chaos: The options for drawing a suite from each seed; None if the test has a suite.
         has_clerks: Whether it tests a key/value service.
+        lab: In a grading, the folder of the Go package whose own test it is.
     """
 
     name: str
@@ -52,6 +53,7 @@ class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
     cost: float
     chaos: ChaosOptions | None = None
     has_clerks: bool = False
+    lab: str = ""
 
 
 class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):

@@ -17,7 +17,7 @@ class TaskFiles(msgspec.Struct, frozen=True):
 
     Attributes:
         implementations: Absolute specs.
-        suites: Absolute paths.
+        suites: Absolute paths. A folder stands for all files in it.
         whole_folders: Whether all files beside an implementation are sent, or only its code.
     """
 

@@ -83,16 +83,3 @@ def test_a_field_of_figure_2_that_messages_lack_is_the_cause(
     assert (told.failure.code.line, told.failure.code.headline) == (10, "Entry.command is never sent")
     assert not may_have_line(told.failure)
     assert told.not_judged[0].missing == ()
-
-
-@pytest.mark.parametrize(
-    ("kind", "is_cause"), [("ElectionSafetyViolated", True), ("StateMachineSafetyViolated", False)]
-)
-def test_an_unsent_candidate_explains_no_wrong_entry(tmp_path: Path, kind: str, is_cause: bool) -> None:
-    (tmp_path / "raft.go").write_text(LAB % "candidateId")
-    failure = Failure(kind=kind, summary="x", explanation=Explanation(source="", rule=""))
-    blind = NotJudged(what="votes", instead="Term", oracles=("one_vote",), missing=("candidate_id",))
-    result = Result(
-        id="T", part="2C", title="", verdict=Verdict.FAILED, seed=1, failure=failure, not_judged=(blind,)
-    )
-    assert (with_unsent_field(result, tmp_path) != result) == is_cause

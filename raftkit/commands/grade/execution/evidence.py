@@ -9,15 +9,23 @@ from pathlib import Path, PurePath
 
 import msgspec
 
+from raftkit.commands.grade.course_tests.graded_copy import GRADED
+from raftkit.commands.grade.course_tests.runs import course_mode
 from raftkit.commands.grade.rubric import GradedTest
 from raftkit.commands.grade.submissions.layers import spec_for
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.errors import ContractError
-from raftkit.model import Failure, Limits, Result, RunMode, Verdict
+from raftkit.model import Clock, Failure, Limits, Result, RunMode, Verdict
 from raftkit.report.source_listing import with_paths
 from raftkit.runner.recipe import Recipe, implementation, recipe
 from raftkit.runs.batch.failure_signature import FailureSignature
-from raftkit.runs.batch.run_folder import case_folder, remove_run_folder, repeat_test, write_run_folder
+from raftkit.runs.batch.run_folder import (
+    case_folder,
+    remove_run_folder,
+    repeat_gotest,
+    repeat_test,
+    write_run_folder,
+)
 from raftkit.support.paths import RESULT_FILE
 
 EVIDENCE, TRACES = "evidence", "traces"
@@ -81,6 +89,16 @@ class EvidenceKeeper:
 
     def _leave(self, folder: Path, test: GradedTest, prepared: UnpackedSubmission, result: Result) -> None:
         spec, mode = str(prepared.folder / prepared.implementation), prepared.mode(self._mode)
+        if test.test.lab:
+            package, mode = (
+                str(prepared.folder.with_name(GRADED) / test.test.lab),
+                course_mode(mode, result.clock),
+            )
+            run = recipe(implementation(package, package), "", result.seed, self._limits, mode)
+            write_run_folder(
+                folder, result, run, repeat_gotest(result.id, package, result.seed, self._limits, mode)
+            )
+            return
         with suppress(ContractError):  # then that is the failure
             spec = spec_for(spec, test.test)
         version = implementation(spec, spec)
@@ -99,6 +117,12 @@ def go_version_of(folder: Path) -> str:
     """The version of Go that built the run in a folder; empty if that is not known."""
     run = _kept(folder).recipe
     return run.implementation.go if run else ""
+
+
+def clock_of(folder: Path) -> Clock:
+    """The clock of the run in a folder."""
+    run = _kept(folder).recipe
+    return run.mode.clock if run else Clock.VIRTUAL
 
 
 def _kept(folder: Path) -> _Kept:
@@ -121,7 +145,7 @@ def own_paths(text: str, folder: Path) -> str:
 
     The text may have been made in another current folder, by which its paths were shortened.
     """
-    place = re.escape("/".join(folder.parts[-3:]))
+    place = re.escape("/".join(folder.parts[-3:-1])) + f"/(?:{re.escape(folder.name)}|{GRADED})"
     text = text.replace(f"{folder}/", "").replace(shlex.quote(sys.executable), "python")
     return re.sub(rf"[^\s'\"]*{place}/", "", text)
 

@@ -91,7 +91,7 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
 
 def key_of(test: PlannedTest) -> str:
     """Return a test's unique name in the journal."""
-    return f"{test.suite}::{test.id}"
+    return f"{test.lab or test.suite}::{test.id}"
 
 
 class GradingJournal:

@@ -10,6 +10,7 @@ from functools import cache
 from pathlib import Path
 from typing import TypeAlias
 
+from raftkit.commands.grade.course_tests.runs import run_course_test
 from raftkit.commands.grade.execution.machine_health import machine_problem, possible_machine_fault
 from raftkit.commands.grade.gradebook import STARVED
 from raftkit.commands.grade.submissions.layers import spec_for
@@ -34,12 +35,18 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
         mode: Submissions are isolated by default.
         is_watched: Whether the run repeats a failure to find its line; then it counts for nothing.
         may_claim: Whether the submission's claim that the run passes is enough, until the audit.
+        graded: For a test of the course, the digest of the graded copy. ``implementation`` is the lab's folder there.
+        is_first_lab: Whether that is the rubric's first lab: if it does not compile, the submission is refused.
+        hidden: Folders that such a test must not see.
     """
 
     student: str
     mode: RunMode = RunMode(isolate=True, apart=True, schedule=SCHEDULE)
     is_watched: bool = False
     may_claim: bool = False
+    graded: str = ""
+    is_first_lab: bool = False
+    hidden: tuple[str, ...] = ()
 
 
 GradingOutcome: TypeAlias = TaskOutcome[GradingTask]
@@ -67,6 +74,7 @@ class GradingWorker:
     ) -> None:
         self._child = RunnerClient(should_stop, cwd=cwd)
         self._isolation = isolation
+        self._should_stop = should_stop
 
     def close(self) -> None:
         """End the child."""
@@ -82,7 +90,7 @@ class GradingWorker:
         """
         if self._isolation and task.mode.isolate:
             _require_isolation(self._isolation)
-        if self._isolation and task.implementation.endswith(".go"):
+        if self._isolation and (task.graded or task.implementation.endswith(".go")):
             _require_go()
         outcome = self._make(task)
         if outcome.refusal is not Refusal.UNFINISHED:
@@ -138,11 +146,13 @@ class GradingWorker:
         folder = Path(task.folder)
         folder.mkdir(parents=True, exist_ok=True)
         try:
+            if test.lab:
+                return run_course_test(task, task.graded, task.hidden, self._should_stop)
             spec = spec_for(task.implementation, test)
             if test.has_clerks:  # the check of the submission has seen only its Raft
                 self._child.check(spec, isolate=task.mode.isolate)
         except ContractError as error:
-            if error.refusal is Refusal.UNFINISHED:
+            if error.refusal is Refusal.UNFINISHED or task.is_first_lab:
                 raise
             return _cannot_run(test, task.seed, _for_student(error, task))
         request = RunRequest(

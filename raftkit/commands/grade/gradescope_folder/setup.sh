@@ -27,3 +27,10 @@ PYTHONPATH="$root/source/package" "$root/venv/bin/python" -m raftkit --version
 XDG_CACHE_HOME="$root/cache" PYTHONPATH="$root/source/package" "$root/venv/bin/python" \
     -c 'from raftkit.worlds.go import compile_library; compile_library()' ||
     echo "Go does not work in this image: Go labs cannot be graded" >&2
+
+# The course's own tests need another build of that library. The command fails after it: the handout has no Raft.
+tests=$(find "$root/source" -name '*_test.go' -not -path "$root/source/package/*" -print -quit)
+if [ -n "$tests" ]; then
+    XDG_CACHE_HOME="$root/cache" PYTHONPATH="$root/source/package" "$root/venv/bin/python" \
+        -m raftkit gotest --impl "$(dirname "$tests")" -k NoTest >/dev/null 2>&1 || true
+fi

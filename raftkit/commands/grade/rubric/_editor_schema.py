@@ -66,6 +66,15 @@ _FIELD: dict[str, Schema] = {
         },
     },
     "points": _POINTS,
+    "tests_from": {
+        "type": "string",
+        "description": "The folder with your copy of the course's repository, whose Go tests count. Default: raftkit, "
+        "for raftkit's own tests.",
+    },
+    "lab": {
+        "type": "string",
+        "description": "With the course's tests, the lab of this part, such as kvraft.",
+    },
     "suite": {
         "type": "string",
         "description": "The file of your own suite, in the folder of the rubric. Default: the lab's part "
@@ -78,13 +87,20 @@ def schema() -> Schema:
     """Make the schema, draft 2020-12."""
     test = {"anyOf": [_POINTS, _object(TEST_FIELDS, {})]}
     tests = _named(test, "Tests with their own points or rules. The other tests share the remaining points.")
+    some = {
+        "type": "array",
+        "minItems": 1,
+        "items": {"type": "string"},
+        "description": "Only these tests run.",
+    }
+    tests = {"anyOf": [tests, some]}
     part = {"anyOf": [_POINTS, _object(PART_FIELDS, {"tests": tests}, required=["points"])]}
     parts = _named(part, "Parts of the lab, tests, or your own suites, with their points.")
     return {
         "$schema": "https://json-schema.org/draft/2020-12/schema",
         "title": "A raftkit rubric",
         "description": "Which tests run, and how many points they give. `raftkit docs grading` explains rubrics.",
-        **_object(FIELDS, {"parts": parts}, required=["title", "seeds", "parts"]),
+        **_object(FIELDS, {"parts": parts}, required=["seeds", "parts"]),
     }
 
 

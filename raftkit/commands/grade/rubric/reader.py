@@ -15,13 +15,17 @@ from typing import TypeVar
 
 import msgspec
 
+from raftkit.commands.gotest.select import part_of
+from raftkit.commands.grade.course_tests.handout import Handout, find_handout
 from raftkit.commands.grade.gradebook import Visibility
 from raftkit.commands.grade.people.late_days import LateRule
 from raftkit.commands.grade.rubric import ALL_MUST_PASS, PASS_RATE, GradedTest, PointsFor, Rubric
 from raftkit.commands.grade.tables import as_typed
+from raftkit.course.editions import shared_name
 from raftkit.course.names import name_among
-from raftkit.errors import SuiteError
+from raftkit.errors import ContractError, SuiteError
 from raftkit.model import Limits
+from raftkit.runs.batch.spec import PlannedTest
 from raftkit.runs.batch.subjects import name_tests
 from raftkit.suite import Test, find_tests, load_suite, suites_dir
 from raftkit.suite.yaml_document import (
@@ -116,10 +120,26 @@ RUBRIC = DocumentKind(
     holds="`title:`, `parts:` and `seeds:`",
     instead_of_alias="write the value again; fields at the level of `parts:` apply to all parts",
 )
-FIELDS = ("title", "seeds", "points_for", "students_see", "limits", "apart", "deadline", "late", "parts")
-PART_FIELDS = ("points", "suite", "seeds", "points_for", "students_see", "tests")
+FIELDS = (
+    "title",
+    "tests_from",
+    "seeds",
+    "points_for",
+    "students_see",
+    "limits",
+    "apart",
+    "deadline",
+    "late",
+    "parts",
+)
+PART_FIELDS = ("points", "tests_from", "lab", "suite", "seeds", "points_for", "students_see", "tests")
 TEST_FIELDS = ("points", "seeds", "points_for", "students_see")
 MOST_PARTS = 50
+OWN_TESTS = "raftkit"
+"""As a value of ``tests_from``."""
+USUAL_TITLE = "Raft lab"
+AnyTest = Test | PlannedTest
+"""One of a suite, or one of the course's."""
 
 
 def load_rubric(path: Path) -> Rubric:
@@ -133,10 +153,10 @@ def load_rubric(path: Path) -> Rubric:
         parse_document(as_typed(data, "title").encode(), str(path), RUBRIC),
         FIELDS,
         "a rubric",
-        required=("title", "seeds", "parts"),
+        required=("seeds", "parts"),
     )
     usual = _Terms(seeds_of(fields["seeds"]), PASS_RATE, Visibility.ALL).changed(fields)
-    reader = _Reader(path.parent, usual)
+    reader = _Reader(path.parent, usual, fields.get("tests_from"))
     parts = fields["parts"]
     if not isinstance(parts, Mapping) or not parts.entries:
         raise parts.place.error(
@@ -147,14 +167,21 @@ def load_rubric(path: Path) -> Rubric:
     for key, node in parts.entries.values():
         reader.part(key, node)
     return Rubric(
-        title=text(fields["title"]),
+        title=text(fields["title"]) if "title" in fields else USUAL_TITLE,
         parts=reader.points,
         tests=reader.tests(),
         limits=limits_of(fields.get("limits")),
-        apart="apart" not in fields or word(fields["apart"], ("true", "false")) == "true",
+        apart="apart" not in fields or _is_true(fields["apart"]),
         digest=hashlib.sha256(data).hexdigest(),
         late=_late_rule(fields),
+        handout=reader.handout,
     )
+
+
+def _is_true(node: YamlNode) -> bool:
+    """YAML also has ``True`` and ``TRUE``."""
+    is_word = isinstance(node, Scalar) and node.text.lower() in ("true", "false")
+    return (text(node).lower() if is_word else word(node, ("true", "false"))) == "true"
 
 
 def _late_rule(fields: dict[str, YamlNode]) -> LateRule:
@@ -192,16 +219,28 @@ class _Terms(msgspec.Struct, frozen=True):
 class _Reader:
     """Takes one part after another."""
 
-    def __init__(self, folder: Path, usual: _Terms) -> None:
+    def __init__(self, folder: Path, usual: _Terms, tests_from: YamlNode | None) -> None:
+        self.handout: Handout | None = None
+        self._tests_from = tests_from
         self.points: dict[str, Fraction] = {}
         self._folder = folder
         self._usual = usual
-        self._found: list[tuple[Test, str, Fraction, _Terms]] = []
+        self._found: list[tuple[AnyTest, str, Fraction, _Terms]] = []
         self._part_of: dict[tuple[str, str], str] = {}
 
     def tests(self) -> tuple[GradedTest, ...]:
         """All tests, each under a name of its own."""
-        named = name_tests([test for test, *_ in self._found])
+        tests = [test for test, *_ in self._found]
+        of_suites = iter(name_tests([test for test in tests if isinstance(test, Test)]))
+        ids = [test.id for test in tests]
+        named = [
+            next(of_suites)
+            if isinstance(test, Test)
+            else msgspec.structs.replace(
+                test, name=test.id + f".{shared_name(test.lab)}" * (ids.count(test.id) > 1)
+            )
+            for test in tests
+        ]
         return tuple(
             GradedTest(
                 test=msgspec.structs.replace(one, part=part),
@@ -221,8 +260,11 @@ class _Reader:
             fields = split_mapping(node, PART_FIELDS, f"`{name}`", required=("points",), place=key.place)
         self.points[name] = points = points_of(fields["points"])
         terms = self._usual.changed(fields)
-        tests = self._tests_of(key, fields.get("suite"))
-        own = _own(fields["tests"], tests, terms) if "tests" in fields else {}
+        tests = self._course_tests(key, fields) or self._tests_of(key, fields.get("suite"))
+        if isinstance(listed := fields.get("tests"), Sequence) and listed.items:
+            names = [_name_of(item, tests) for item in listed.items]
+            tests, listed = [test for test in tests if test.id in names], None
+        own = {} if listed is None else _own(listed, tests, terms)
         share = _share(name, points, tests, own, fields["points"].place)
         for test in tests:
             worth, its_terms = own.get(test.id, (None, terms))
@@ -230,8 +272,8 @@ class _Reader:
             if worth:
                 self._note(test, name, worth, its_terms, key.place)
 
-    def _note(self, test: Test, part: str, points: Fraction, terms: _Terms, place: SourceLocation) -> None:
-        first = self._part_of.setdefault((test.suite, test.id), part)
+    def _note(self, test: AnyTest, part: str, points: Fraction, terms: _Terms, place: SourceLocation) -> None:
+        first = self._part_of.setdefault((test.suite if isinstance(test, Test) else test.lab, test.id), part)
         if first != part:
             raise place.error(
                 f"{test.id} is already in part `{first}`",
@@ -239,7 +281,28 @@ class _Reader:
             )
         self._found.append((test, part, points, terms))
 
-    def _tests_of(self, key: Scalar, suite: YamlNode | None) -> list[Test]:
+    def _course_tests(self, key: Scalar, fields: dict[str, YamlNode]) -> list[AnyTest]:
+        """The tests of a part from the handout; none if it takes raftkit's, or a suite's."""
+        source = fields.get("tests_from", None if "suite" in fields else self._tests_from)
+        if source is None or text(source) == OWN_TESTS:
+            if "lab" in fields:
+                raise fields["lab"].place.error(
+                    "`lab` needs the course's tests", advice="tests_from: handout"
+                )
+            return []
+        if "suite" in fields:
+            raise source.place.error("a part takes its tests from a folder or from a suite, not from both")
+        if self.handout is None:
+            try:
+                self.handout = find_handout(text(source), self._folder / text(source))
+            except ContractError as error:
+                advice = "name your copy of the course's repository, relative to the rubric"
+                raise source.place.error(error.message, advice=advice) from None
+        elif text(source) != self.handout.named:
+            raise source.place.error(f"a rubric has one folder with tests, and that is {self.handout.named}")
+        return [*_of_part(self.handout, key, fields.get("lab"))]
+
+    def _tests_of(self, key: Scalar, suite: YamlNode | None) -> list[AnyTest]:
         if suite is not None:
             named = Path(text(suite))
             path = named if named.is_absolute() else self._folder / named
@@ -249,7 +312,7 @@ class _Reader:
                 )
             return [replace(test, suite=str(path)) for test in load_suite(path).tests]
         try:
-            return find_tests([key.text], suites_dir=suites_dir())
+            return [*find_tests([key.text], suites_dir=suites_dir())]
         except SuiteError as error:
             if error.file:
                 raise
@@ -259,19 +322,43 @@ class _Reader:
             ) from None
 
 
-def _own(node: YamlNode, tests: list[Test], terms: _Terms) -> dict[str, tuple[Fraction | None, _Terms]]:
+def _of_part(handout: Handout, key: Scalar, lab: YamlNode | None) -> list[PlannedTest]:
+    """The tests that a part's name means. Editions reuse names: 3A is Raft's in 2024, and kvraft's in 2022."""
+    labs = list(handout.labs)
+    if lab is not None:
+        labs = [shared_name(text(lab)) if shared_name(text(lab)) in labs else word(lab, tuple(labs))]
+    found = {each: tests for each in labs if (tests := handout.tests(key.text, each))}
+    if len(found) == 1 or "raft" in found:
+        return found.get("raft") or found.popitem()[1]
+    if found:
+        raise key.place.error(
+            f"`{key.text}` is in the labs {' and '.join(found)}", advice="add `lab:` with one of them"
+        )
+    if lab is not None and not (part_of(key.text) or key.text.startswith("Test")):
+        return handout.tests(labs[0], labs[0])
+    parts = {part_of(test.id): None for each in labs for test in handout.tests(each, each)}
+    raise key.place.error(
+        f"{handout.named} has no part or test `{key.text}`" + (f" in {labs[0]}" if lab else ""),
+        advice=f"write {', '.join([*filter(None, parts), *labs])}; for a part of raftkit's, add `tests_from: raftkit`",
+    )
+
+
+def _name_of(node: YamlNode, tests: list[AnyTest]) -> str:
+    known = tuple(test.id for test in tests)
+    name = text(node) if text(node) in known else name_among(text(node), known)
+    return name if name in known else word(node, known)
+
+
+def _own(node: YamlNode, tests: list[AnyTest], terms: _Terms) -> dict[str, tuple[Fraction | None, _Terms]]:
     """What tests have of their own: points, or None for a share, and terms."""
     if not isinstance(node, Mapping) or not node.entries:
         raise node.place.error(
             f"expected names of tests with their points, found {describe(node)}",
-            advice="tests: {TestFigure82C: 10}",
+            advice="tests: {TestFigure82C: 10}; or, to run only some: tests: [TestFigure82C, TestPersist12C]",
         )
-    known = tuple(test.id for test in tests)
     own: dict[str, tuple[Fraction | None, _Terms]] = {}
     for key, body in node.entries.values():
-        name = name_among(key.text, known)
-        if name not in known:
-            word(key, known)
+        name = _name_of(key, tests)
         if name in own:
             raise key.place.error(
                 f"{name} is listed twice, under two of its names", advice="remove one of the two"
@@ -287,7 +374,7 @@ def _own(node: YamlNode, tests: list[Test], terms: _Terms) -> dict[str, tuple[Fr
 def _share(
     name: str,
     points: Fraction,
-    tests: list[Test],
+    tests: list[AnyTest],
     own: dict[str, tuple[Fraction | None, _Terms]],
     place: SourceLocation,
 ) -> Fraction:

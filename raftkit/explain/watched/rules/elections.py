@@ -11,6 +11,7 @@ from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import Life, Place, TraceMark
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER, Field
 from raftkit.model import LATE_INDEX_NS
+from raftkit.trace import Started, StateRead
 from raftkit.trace.messages import number
 
 
@@ -58,10 +59,17 @@ def unelected_leaders(history: History) -> Iterator[Finding]:
     """Only a server with the votes of a majority acts as the leader of a term."""
     judged: set[tuple[Life, int]] = set()
     for act in history.emitted if history.reads_votes else ():
-        if (term := act.term_as_leader) is not None and (act.life, term) not in judged:
+        if (term := _term_as_leader(act)) is not None and (act.life, term) not in judged:
             judged.add((act.life, term))
             if not history.quorum.is_majority(history.voters(act.server, term, act.position)):
                 yield from _unelected(history, act, term)
+
+
+def _term_as_leader(act: TraceMark) -> int | None:
+    event = act.event
+    if (type(event) is StateRead and event.leader) or (type(event) is Started and event.accepted):
+        return event.term
+    return act.sent.term if act.sent and act.sent.kind is not VOTE else None
 
 
 def _unelected(history: History, act: TraceMark, term: int) -> Iterator[Finding]:

@@ -32,10 +32,7 @@ class _Wrong(NamedTuple):
 def contradictions(history: History) -> Iterator[Finding]:
     """A request may leave late, so it must agree with some state that its sender has had in the request's term."""
     for place in history.emitted:
-        call = place.sent
-        if call is None or call.target == call.source:  # which misleads no other server
-            continue
-        if place.life.born and (wrong := _contradiction(history, place, call)):
+        if (call := place.sent) and place.life.born and (wrong := _contradiction(history, place, call)):
             did = f"{place.who} sent {call.kind.value} of term {call.term} to S{call.target} {place.when}"
             harm = SAFETY if wrong.names == TERM else None
             yield Finding(
@@ -63,15 +60,11 @@ def _contradiction(history: History, place: TraceMark, call: PaperCall) -> _Wron
         return wrong if wrong and all(each.log and _of_vote(call, each.log) for each in states) else None
     if not history.leads(place, state):
         return None
-    is_append, now = call.kind is APPEND, place.state.term
-    wrong = (
-        _of_entries(history, call, state, state.log) if is_append else _of_snapshot(history, call, state.log)
+    return (
+        _of_entries(history, call, state, state.log)
+        if call.kind is APPEND
+        else _of_snapshot(history, call, state.log)
     )
-    if wrong is None or now == call.term:
-        return wrong
-    # The field may be right for the present log, as in a retry loop that keeps the old term.
-    text = f"it is in term {now} by then. The request does not fit its last state of term {call.term}"
-    return _Wrong(wrong.names, text, f"a request of term {call.term} should have only values from that term")
 
 
 def _term_named(names: str, call: PaperCall, log: Log, index: int) -> _Wrong:

@@ -168,9 +168,7 @@ def lost_snapshots(history: History) -> Iterator[Finding]:
             if each.position < born.position and each.state.log and each.state.log.base == log.base
         ]
         with_snapshot = [each for each in saves if getattr(each.event, "snapshot_bytes", None)]
-        later = saves[saves.index(with_snapshot[-1]) :] if with_snapshot and not loaded else []
-        erased = next((each for each in later if getattr(each.event, "snapshot_bytes", None) == 0), None)
-        if saves and (loaded or erased or not with_snapshot):
+        if saves and (loaded or not with_snapshot):
             text = (
                 f"{born.who} restarted {born.when} with a log that begins after index {log.base}, "
                 f"but its saved snapshot {f'ends at index {loaded}' if loaded else 'is missing'}"
@@ -179,7 +177,7 @@ def lost_snapshots(history: History) -> Iterator[Finding]:
                 Breach.SNAPSHOT_NOT_SAVED,
                 text,
                 f"the saved snapshot should end at index {log.base}, as the saved log begins there",
-                Taken(erased, flaw=Flaw.EXACT) if erased else Taken((with_snapshot or saves[:1])[-1]),
+                Taken(with_snapshot[-1] if with_snapshot else saves[0]),
             )
 
 

@@ -67,9 +67,12 @@ def pack(specs: Iterable[str], suites: Iterable[str], *, whole_folders: bool = F
         ContractError: There is no such implementation.
         ClusterError: It is too much, or cannot be read.
     """
+    named = (file for path in map(Path, suites) for file in (all_files(path) if path.is_dir() else [path]))
     try:
         files = _read(
-            dict.fromkeys([*suites, *_own_files(specs, all_files if whole_folders else python_files)])
+            dict.fromkeys(
+                [*map(str, named), *_own_files(specs, all_files if whole_folders else python_files)]
+            )
         )
     except OSError as error:
         raise ClusterError(f"{relative_path(str(error.filename))} cannot be read: {error.strerror}") from None

@@ -13,7 +13,7 @@ from raftkit.model import Result
 from raftkit.runs.batch.dask.version_check import ClusterError
 from raftkit.runs.batch.dask.worker_folder import WorkerFolder
 from raftkit.runs.batch.task import OutcomeNotes, RunTask, TaskOutcome, TaskT
-from raftkit.runs.past.history import TRACE_FILE
+from raftkit.runs.past.history import OUTPUT_FILE, TRACE_FILE
 from raftkit.support.paths import states_file
 
 MOST_TRACE_BYTES = 256 << 20
@@ -29,11 +29,13 @@ class EncodedOutcome(OutcomeNotes, frozen=True, kw_only=True):
         result: JSON.
         trace: Compressed with zlib; None if there is none, or it is not needed.
         states: The servers' states beside the trace, compressed too; None if the run was not watched.
+        output: What a Go package's own test has printed, compressed too.
     """
 
     result: bytes | None = None
     trace: bytes | None = None
     states: bytes | None = None
+    output: bytes | None = None
 
 
 class EncodedChunk(msgspec.Struct, frozen=True):
@@ -54,12 +56,16 @@ def encode_outcome(
             result = replace(result, trace_digest=hashlib.sha256(trace).hexdigest())
         if states_file(trace_file).exists():
             states = zlib.compress(states_file(trace_file).read_bytes(), 1)
+    output = trace_file and trace_file.with_name(OUTPUT_FILE)
     notes = outcome.notes()
     notes |= {name: folder.client_text(text) for name, text in notes.items() if type(text) is str}
     return EncodedOutcome(
         result=None if result is None else folder.client_json(msgspec.json.encode(result)),
         trace=None if trace is None else zlib.compress(trace, 1),
         states=states,
+        output=zlib.compress(folder.client_json(output.read_bytes()), 1)
+        if output and output.exists()
+        else None,
         **notes,
     )
 
@@ -100,7 +106,10 @@ def _receive_run(task: RunTask, encoded: bytes, files: EncodedOutcome) -> Result
         trace_file.write_bytes(trace)
         if files.states is not None:
             states_file(trace_file).write_bytes(_unpacked(files.states))
-    return replace(result, trace_file=str(trace_file))
+    if files.output is not None:
+        trace_file.parent.mkdir(parents=True, exist_ok=True)
+        trace_file.with_name(OUTPUT_FILE).write_bytes(_unpacked(files.output))
+    return result if task.test and task.test.lab else replace(result, trace_file=str(trace_file))
 
 
 def _decoded(codec: Any, data: bytes, type_: type[_Struct]) -> _Struct:

@@ -1,0 +1,93 @@
+"""One run of a course's test in a graded copy: in virtual time, or in real time if that cannot judge it."""
+
+import threading
+from collections.abc import Callable
+from dataclasses import replace
+from functools import lru_cache
+from pathlib import Path
+from weakref import finalize
+
+from raftkit.commands.gotest.build import Package, build_tests, daemons_of
+from raftkit.commands.gotest.process import GoTestProgram
+from raftkit.commands.gotest.worker import GoTestWorker
+from raftkit.contract import go_module
+from raftkit.course.go.text import files_of_tests
+from raftkit.errors import ContractError
+from raftkit.model import Clock, Failure, Result, RunMode, Verdict
+from raftkit.runs.batch.task import RunTask, StressTask
+from raftkit.support.processes.scratch_folder import ScratchFolder
+
+KEPT_BUILDS = 32
+"""Runs are made student after student, so few programs are in use at a time. Each has some megabytes."""
+NEEDS_TRUST = (
+    "its servers must run as processes in real time, which isolation forbids: grade it with --trust-go"
+)
+_choosing = threading.Lock()
+
+
+def course_mode(mode: RunMode, clock: Clock = Clock.VIRTUAL) -> RunMode:
+    """Return how the course's tests run in a grading. Nothing but their own verdict counts."""
+    return replace(mode, apart=False, fail_on_remarks=False, clock=clock, calm=clock is Clock.VIRTUAL)
+
+
+def run_course_test(
+    task: RunTask, digest: str, hidden: tuple[str, ...], should_stop: Callable[[], bool]
+) -> Result:
+    """Make a run; ``task.implementation`` is the lab's folder in the graded copy with this digest.
+
+    Raises:
+        ContractError: The lab does not compile.
+        RunCancelled: ``should_stop`` said so.
+    """
+    folder = Path(task.implementation)
+    package = Package(folder, *go_module(files_of_tests(folder)[0]))
+
+    def run(mode: RunMode) -> Result:
+        with _choosing:
+            build = _build(package, mode, digest)
+        # A lab that never waits burns a core for as long as the test takes, also under go test.
+        limits = replace(task.limits, cpu_seconds=float("inf")) if mode.clock is Clock.REAL else task.limits
+        program = GoTestProgram(build.program(), mode.clock, limits, mode.isolate, hidden)
+        one = StressTask(
+            implementation="", test=task.test, seed=task.seed, limits=limits, mode=mode, folder=task.folder
+        )
+        result = GoTestWorker(package, program, should_stop).make(one).result
+        assert result is not None
+        return result
+
+    first = run(course_mode(task.mode))
+    is_slow = first.failure is not None and first.failure.kind == "CpuLimit"
+    if first.verdict not in (Verdict.NOT_APPLICABLE, Verdict.BUSY) and not is_slow:
+        return first
+    if task.mode.isolate and daemons_of(package):
+        failure = Failure(kind="HarnessFault", summary=NEEDS_TRUST, observed=first.reason)
+        return replace(first, verdict=Verdict.ERROR, reason=NEEDS_TRUST, failure=failure)
+    real = run(course_mode(task.mode, Clock.REAL))
+    return replace(real, cpu_seconds=first.cpu_seconds + real.cpu_seconds)
+
+
+class _Build:
+    """A program that the first of several threads builds. It is removed when no run and no cache holds it."""
+
+    def __init__(self, package: Package, mode: RunMode) -> None:
+        self._package, self._mode = package, mode
+        self._building = threading.Lock()
+        self._made: Path | ContractError | None = None
+        self._scratch = ScratchFolder()
+        finalize(self, self._scratch.close)
+
+    def program(self) -> Path:
+        with self._building:
+            if self._made is None:
+                try:
+                    self._made = build_tests(self._package, self._mode, self._scratch.path.resolve())
+                except ContractError as error:
+                    self._made = error
+        if isinstance(self._made, ContractError):
+            raise self._made
+        return self._made
+
+
+@lru_cache(KEPT_BUILDS)
+def _build(package: Package, mode: RunMode, digest: str) -> _Build:
+    return _Build(package, mode)
