@@ -427,6 +427,15 @@ def a_commit_index_that_names_the_first_uncommitted():
     return _first_uncommitted().append(0, 1, 1, (1, 1), commit=2).apply(0, 1, "x").apply(1, 1, "x")
 
 
+def such_a_commit_index_with_a_command_before_any_heartbeat():
+    history = History().append(0, 1, 1, (0, 0), [(1, "x")], commit=1)
+    return history.append(0, 1, 1, (1, 1), commit=2).apply(0, 1, "x")
+
+
+def a_first_command_that_is_committed_at_once():
+    return History().append(0, 1, 1, (0, 0), [(1, "x")], commit=1, success=False).apply(0, 1, "x")
+
+
 def such_a_commit_index_without_a_majority():
     return _first_uncommitted(success=False).append(0, 2, 1, (0, 0), commit=2)
 
@@ -475,7 +484,7 @@ def a_candidate_that_counts_from_another_number():
     history = History()
     history.send(0, 1, "request_vote", term=1, candidate_id=0, last_log_index=1, last_log_term=0)
     history.send_append(0, 1, 1, (0, 0), [(1, "x")], commit=1)
-    return history
+    return history.apply(0, 1, "x")
 
 
 def an_entry_of_a_term_with_a_leader_committed_alone():
@@ -641,6 +650,7 @@ ILLEGAL = [
     ("commit_safety", committed_on_one_server_after_a_late_transfer, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", committed_by_another_reign_that_never_told, "CommittedWithoutMajority", "the leader of term 2 commits index 1 without a majority"),
     ("commit_safety", committed_on_what_was_sent, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
+    ("commit_safety", a_first_command_that_is_committed_at_once, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", such_a_commit_index_without_a_majority, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", a_commit_index_that_begins_at_1_by_mistake, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", committed_on_a_length_that_is_not_told, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
@@ -671,6 +681,7 @@ LEGAL = [
     a_follower_tells_that_where_it_tells_of_conflicts, a_refusal_tells_what_the_follower_has, a_log_that_begins_at_0, a_log_whose_first_entry_all_have,
     a_snapshot_tells_first_what_is_committed, a_log_that_begins_with_a_snapshot, a_first_leader_that_ended_before_it_sent_anything,
     a_command_that_was_offered_again, a_commit_index_that_names_the_first_uncommitted,
+    such_a_commit_index_with_a_command_before_any_heartbeat,
     a_log_that_begins_with_an_entry_of_a_term_without_a_leader, entries_that_hold_more_than_commands,
     an_acknowledgement_that_has_another_name, entries_that_have_another_name, entries_in_a_message_that_has_another_name,
 ]  # fmt: skip
