@@ -354,4 +354,6 @@ tests:
       - remark:
           when: not elected
           text: for 7 s, a candidate that could not win kept the others from electing a leader
-          advice: restart the election timer when you grant a vote, but not when you refuse one or learn of a new term
+          advice: >-
+            restart the election timer when you grant a vote, but not when you refuse one or learn of a new term. If you
+            do that already, lead as soon as a majority has voted, and do not wait for other replies or the timeout
