@@ -110,7 +110,8 @@ def _access(found: re.Match[str], root: Path) -> GoAccess | None:
         return None
     locks = Locks()
     for function, file, line in reversed(own):
-        if is_harness(text := read_text(file)) and file != own[0][1]:
+        text = read_text(file)
+        if file != own[0][1] and (is_package(file.parent, "tester") or is_harness(text)):
             continue  # the lab cannot take the tester's locks
         code = bare_code(text)
         offset = sum(len(each) + 1 for each in code.split("\n")[: line - 1])

@@ -104,12 +104,14 @@ def test_a_write_needs_more_than_a_readers_lock(tmp_path: Path) -> None:
     assert failure.advice.startswith("take Lock for the write")
 
 
-def test_a_lock_of_the_tester_is_not_named(tmp_path: Path) -> None:
-    tester = tmp_path / "config.go"
+@pytest.mark.parametrize(("folder", "kind"), [(".", "config"), ("tester1", "Server")])
+def test_a_lock_of_the_tester_is_not_named(tmp_path: Path, folder: str, kind: str) -> None:
+    tester = tmp_path / folder / "config.go"
+    tester.parent.mkdir(exist_ok=True)
     tester.write_text(
-        "package raft\ntype config struct{}\nfunc make_config() {\n\tcfg.mu.Lock()\n\trf.caller()\n}\n"
+        f"package raft\ntype {kind} struct{{}}\nfunc start() {{\n\tcfg.mu.Lock()\n\trf.caller()\n}}\n"
     )
-    above = frame("lab/raft.make_config", f"{tester}:5")
+    above = frame("lab/raft.start", f"{tester}:5")
     assert "cfg.mu" not in described(tmp_path, "rf.term++", "return rf.term", above_read=above).observed
 
 
