@@ -11,7 +11,7 @@ from raftkit.commands.gotest.go_test_output import without_dump
 from raftkit.commands.gotest.labs import find_package, names_a_lab
 from raftkit.commands.gotest.select import list_tests, select_tests
 from raftkit.commands.gotest.session import build_program, planned_test
-from raftkit.commands.gotest.worker import GoTestWorker
+from raftkit.commands.gotest.worker import NOT_KEPT, GoTestWorker
 from raftkit.errors import NoSuchRun
 from raftkit.model import Verdict
 from raftkit.model.exit_codes import Exit
@@ -72,7 +72,7 @@ def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -
         result = GoTestWorker(package, program, never_cancel).make(task).result
         assert result is not None
         before, now = _read(folder / OUTPUT_FILE), _read(Path(task.folder, OUTPUT_FILE))
-    difference = _first_difference(without_dump(before), without_dump(now))
+    difference = _first_difference(*(without_dump(text).replace(NOT_KEPT, "") for text in (before, now)))
     say([(heading(result.part, result.title), ""), (ending(result), "")])
     if not difference and (result.verdict.value, result.reason) == (kept.verdict, kept.reason):
         logs = shlex.join(["raftkit", "logs", relative_path(str(folder))])

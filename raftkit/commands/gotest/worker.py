@@ -1,6 +1,7 @@
 """How one run of a lab's own test is made, and what it leaves in its folder."""
 
 import contextlib
+import re
 import shutil
 from collections.abc import Callable
 from dataclasses import dataclass, replace
@@ -20,6 +21,8 @@ SAVED_BYTES = 1 << 26
 """Of a longer output, a folder keeps the two ends."""
 SHOWN_BYTES = 1 << 21
 MOST_HISTORIES = 10
+NOT_KEPT = " (not kept with --isolate)"
+_ISOLATED_PAGE = re.compile(r"/\S{0,1000}/run-\w+/src/package/[\w.-]+\.html")
 
 
 class GoOutcome(TaskOutcome[StressTask], frozen=True, kw_only=True):
@@ -112,7 +115,7 @@ def _renamed(text: str, histories: dict[Path, str]) -> str:
     """The tester prints where it has written a history, but that path is gone after the run."""
     for page, name in histories.items():
         text = text.replace(str(page), name)
-    return text
+    return _ISOLATED_PAGE.sub(f"history.html{NOT_KEPT}", text) if "/src/package/" in text else text
 
 
 def _save(folder: Path, output: str, histories: dict[Path, str]) -> None:

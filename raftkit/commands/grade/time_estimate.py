@@ -20,6 +20,8 @@ SAMPLE, SAMPLE_COST = "TestBackup2B", 13
 """A short test, and how many units of ``cost`` of 2A to 2D take as long as it does."""
 START_COST = 2
 """What the processes of a run add to its test's ``cost``."""
+COURSE_COST = 4
+"""One run of a course's test of Raft in isolation, with its share of the build; a mean over published labs."""
 ISOLATED, ISOLATED_APART = 1.8, 3.0
 """How many times as long the reference takes in isolation. A claim takes about as long as a run without."""
 
@@ -45,17 +47,18 @@ def estimate_lines(
     if not runnable:
         return
     usual, claim = seconds_per_cost(mode)
-    costs = [test.test.cost + START_COST for test in rubric.tests]
+    costs = [0 if test.test.lab else test.test.cost + START_COST for test in rubric.tests]
+    course_runs = sum(len(test.seeds) for test in rubric.tests if test.test.lab)
     whole = sum(cost * len(test.seeds) for cost, test in zip(costs, rubric.tests, strict=True))
     claimable = sum(cost * len(seeds) for cost, seeds in zip(costs, claimable_seeds(rubric), strict=True))
-    seconds = len(runnable) * whole * usual
+    seconds = len(runnable) * (whole * usual + course_runs * COURSE_COST * claim)
     saved = sum(one.can_claim for one in runnable) * claimable * (usual - claim - share * usual)
     yield (
         f"estimated time for {pluralize(len(runnable), 'submission')} on this machine, {jobs} at a time, "
         "from a run of the reference Raft:"
     )
     yield f"  {_rounded(seconds / jobs):>8}   by default"
-    if mode.isolate:
+    if mode.isolate and rubric.suite_tests:
         yield f"  {_rounded((seconds - saved) / jobs):>8}   with --audit {float(100 * share):g}%"
 
 

@@ -36,10 +36,15 @@ func TestRetired2B(t *testing.T) {{}}
 """
 CHECK = """package check
 
-import "testing"
+import (
+	"os"
+	"testing"
+)
 
 func Equal(t *testing.T, got, wanted int) {
 	if got != wanted {
+		page, _ := os.CreateTemp("", "porcupine-*.html")
+		println("wrote", page.Name())
 		t.Fatalf("got %d", got)
 	}
 }

@@ -55,7 +55,7 @@ class Handout:
         folder = self.labs[lab]
         planned = partial(PlannedTest, suite="", part=name, servers=0, cost=1.0, lab=folder)
         return [
-            planned(name=test, id=test, command=test, title=test)
+            planned(name=test, id=test, command=test, title=_title(test))
             for test in declared_tests(self.root / folder)
             if name in (part_of(test), test) or shared_name(name) == lab
         ]
@@ -144,6 +144,14 @@ def find_handout(named: str, folder: Path) -> Handout:
             if _labs(root):
                 return Handout(named, root.resolve())
     raise ContractError(f"{named} has no Go lab with tests, such as src/raft1/raft_test.go")
+
+
+def _title(test: str) -> str:
+    """``RPC bytes`` for ``TestRPCBytes3B``. The course's own title is known only once the test has run."""
+    words = re.findall(
+        r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+|\d+", test.removeprefix("Test").removesuffix(part_of(test))
+    )
+    return " ".join(word if word.isupper() else word.lower() for word in words) or test
 
 
 def _labs(root: Path) -> dict[str, str]:
