@@ -126,6 +126,14 @@ CASES: dict[str, tuple[Callable[[], Oracle], str, History, History]] = {
         OneChangeAtATime, "ChangeWhileOpen",
         Changes().give("13", FOUR).give("1", change("01234"), after=2),
         Changes().give("13", FOUR).give("1", change("01234"), after=2, commit=2)),
+    "a-repeated-configuration-is-no-change": (
+        OneChangeAtATime, "ChangeWhileOpen",
+        Changes().give("13", FOUR).give("1", FOUR, change("01234"), after=2),
+        Changes().give("13", FOUR).give("1", FOUR, after=2)),
+    "a-repeated-configuration-is-not-waited-for": (
+        OneChangeAtATime, "ChangeWhileOpen",
+        Changes().give("13", FOUR).give("1", FOUR, after=2).give("1", change("01234"), after=3),
+        Changes().give("13", FOUR).give("1", FOUR, after=2).give("1", change("01234"), after=3, commit=2)),
     "two-voters-need-a-joint-configuration": (
         OneChangeAtATime, "UnsafeChange", Changes().give("1", change("034")), Changes().give("1", JOINT)),
     "a-joint-configuration-ends-with-one-of-its-sets": (
