@@ -104,14 +104,12 @@ def test_a_write_needs_more_than_a_readers_lock(tmp_path: Path) -> None:
     assert failure.advice.startswith("take Lock for the write")
 
 
-@pytest.mark.parametrize(("folder", "kind"), [(".", "config"), ("tester1", "Server")])
-def test_a_lock_of_the_tester_is_not_named(tmp_path: Path, folder: str, kind: str) -> None:
+@pytest.mark.parametrize(("folder", "name"), [(".", "make_config"), ("tester1", "start")])
+def test_a_lock_of_the_tester_is_not_named(tmp_path: Path, folder: str, name: str) -> None:
     tester = tmp_path / folder / "config.go"
     tester.parent.mkdir(exist_ok=True)
-    tester.write_text(
-        f"package raft\ntype {kind} struct{{}}\nfunc start() {{\n\tcfg.mu.Lock()\n\trf.caller()\n}}\n"
-    )
-    above = frame("lab/raft.start", f"{tester}:5")
+    tester.write_text(f"package raft\n\nfunc {name}() {{\n\tcfg.mu.Lock()\n\trf.caller()\n}}\n")
+    above = frame(f"lab/raft.{name}", f"{tester}:5")
     assert "cfg.mu" not in described(tmp_path, "rf.term++", "return rf.term", above_read=above).observed
 
 
