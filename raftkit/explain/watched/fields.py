@@ -31,7 +31,7 @@ from raftkit.explain.watched.variables import (
     State,
     role_named,
 )
-from raftkit.trace import ServerCreated, Started
+from raftkit.trace import Applied, ServerCreated, Started
 from raftkit.trace.messages import normalize_name
 
 _SNAPSHOT = "includ|snap|base|offset|first|start|compact|dummy|trim|trunc"
@@ -72,6 +72,7 @@ class FieldReading:
         constants: Mapping[object, str],
         *,
         hides_entries: bool = False,
+        begins_at_zero: bool = False,
     ) -> None:
         """Choose the fields.
 
@@ -80,6 +81,7 @@ class FieldReading:
             snapshots: The indexes at which a log may begin.
             constants: The roles that numbers stand for, as far as the source has names for them.
             hides_entries: Whether the log is known to have entries that the service does not count.
+            begins_at_zero: Whether messages have an entry at index 0. The rules count from 1, so no log is read.
         """
         self._samples, self._shapes = samples, shapes
         self.snapshots, self.hides_entries = snapshots, hides_entries
@@ -88,11 +90,13 @@ class FieldReading:
         self._choose(Field.TERM, int, term_agrees)
         self._choose(Field.VOTE, int, vote_agrees)
         self._choose(Field.COMMIT, int, commit_agrees)
+        if self._commit_is_next():
+            del self.paths[Field.COMMIT]
         self._choose(Field.APPLIED, int, applied_agrees)
         self._choose(Field.NEXT, dict, next_agrees)
         self._choose(Field.MATCH, dict, match_agrees)
         self._choose_role(constants)
-        self._numbering = self._choose_log(snapshots)
+        self._numbering = None if begins_at_zero else self._choose_log(snapshots)
         self.counts_commands = (
             not hides_entries and self._numbering is not None and self._share(self._start_agrees) >= AGREEMENT
         )
@@ -227,6 +231,14 @@ class FieldReading:
         fresh = (each for each in self._samples if type(each.event) is ServerCreated)
         entries = next((each.values.get(path) for each in fresh), None)
         return type(entries) is Entries and bool(entries.runs)
+
+    def _commit_is_next(self) -> bool:
+        """Whether the commit index names the first uncommitted entry: it begins at 1, and stays above each apply."""
+        path = self.paths.get(Field.COMMIT, "")
+        seen = [(each.event, value) for each in self._samples if type(value := each.values.get(path)) is int]
+        first = {value for event, value in seen if type(event) is ServerCreated and event.incarnation == 1}
+        leads = [value > event.index for event, value in seen if type(event) is Applied]
+        return first == {1} and bool(leads) and all(leads)
 
     def _start_agrees(self, sample: FieldSample) -> bool | None:
         event, log = sample.event, self._numbering and self._numbering.read(sample.values)

@@ -106,7 +106,13 @@ def find_layout(
     if hides_entries := _hides_entries(events, calls):  # then the service's indexes say nothing of the log
         samples = [each for each in samples if not isinstance(each.event, Started | Applied)]
         snapshots = snapshots and range(sys.maxsize)
-    return FieldReading(samples, shapes, snapshots, _role_constants(recording), hides_entries=hides_entries)
+    at_zero = any(
+        call.is_append and call.index < 0 <= call.reach and call.accepted for call in calls.values()
+    )
+    roles = _role_constants(recording)
+    return FieldReading(
+        samples, shapes, snapshots, roles, hides_entries=hides_entries, begins_at_zero=at_zero
+    )
 
 
 def _hides_entries(events: Sequence[Event], calls: Mapping[int, PaperCall]) -> bool:

@@ -266,3 +266,28 @@ def test_replies_that_cannot_be_read_lead_to_no_statement(tmp_path: Path) -> Non
     )
     assert set(history.layout.paths) == set(Field)
     assert list(history.replies(VOTE, APPEND)) == []
+
+
+def test_a_log_that_begins_at_zero_is_not_read_as_one_that_begins_at_one(tmp_path: Path) -> None:
+    history = history_of(
+        tmp_path,
+        "TestAgree",
+        (
+            "self._me, prev, prev_term, entries, self.commit_index)",
+            "self._me, prev - 1, prev_term, entries, self.commit_index - 1)",
+        ),
+        ("args.prev_log_index", "(args.prev_log_index + 1)"),
+        ("args.leader_commit", "(args.leader_commit + 1)"),
+    )
+    assert (Field.LOG in history.layout.paths, Field.TERM in history.layout.paths) == (False, True)
+
+
+def test_a_commit_index_that_names_the_next_entry_is_not_read(tmp_path: Path) -> None:
+    history = history_of(
+        tmp_path,
+        "TestAgree",
+        ("self.commit_index", "(self.commit_index - 1)"),
+        ("(self.commit_index - 1) = index", "self.commit_index = index + 1"),
+        ("(self.commit_index - 1) = self.last_applied =", "self.commit_index = 1; self.last_applied ="),
+    )
+    assert set(history.layout.paths) == set(Field) - {Field.COMMIT}
