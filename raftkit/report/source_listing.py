@@ -23,7 +23,7 @@ LEAST_ROOM = 24
 GAP = "⋮"
 BASIS_WORDS = {
     CodeBasis.RULE: "a rule is broken here",
-    CodeBasis.UNWRITTEN: "not written yet",
+    CodeBasis.UNWRITTEN: "a part is not written yet",
     CodeBasis.CRASH: "it stopped here; the bug may be earlier",
 }
 _RULE = "  │ "

@@ -87,7 +87,7 @@ def test_a_run_ends_with_the_defects_the_report_to_start_with_and_the_verdict() 
         "start with 1",
         "TermNotSaved: TermNotSaved was seen",
         "  cause   S0 did it",
-        "  code    raft.go:131 in f (not written yet)",
+        "  code    raft.go:131 in f (a part is not written yet)",
         "  repeat  raftkit test C2C --seed 1",
         "  tests   2: C2C, D2C",
         "  more    `raftkit why` shows it in full, and `raftkit timeline` draws it",

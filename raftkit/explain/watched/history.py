@@ -52,6 +52,7 @@ class History:
         self.emitted = sorted((each for life in self.lives for each in life.emitted), key=_POSITION)
         started = [each for each in events if type(each) is Started and each.accepted]
         self._commands = {(each.index, each.term): repr(each.command) for each in started}
+        self._claims = {(each.server, each.term) for each in started}
         self._known_commands = set(self._commands.values()) if self.layout.counts_commands else set()
         self._restored = {
             (each.server, each.incarnation): each.index for each in events if type(each) is Restored
@@ -144,7 +145,11 @@ class History:
     def has_won(self, place: Place, state: State) -> bool:
         """Whether a server leads, or has led in this term: a leader may step down without a later term."""
         voters = self.voters(place.server, state.term or 0, place.position)
-        return state.role == LEADER or self.quorum.is_majority(voters)
+        # If neither its role nor its votes can be read, its own word in ``start`` counts.
+        has_claimed = (
+            state.role is None and not self.reads_votes and (place.server, state.term) in self._claims
+        )
+        return state.role == LEADER or has_claimed or self.quorum.is_majority(voters)
 
     def leads(self, place: Place, state: State | None = None) -> bool:
         """Whether a server takes itself for the leader; if its role was not found, whether it has won its term."""

@@ -9,7 +9,7 @@ from raftkit.explain.watched.history import History
 from raftkit.explain.watched.lines import origin_of
 from raftkit.explain.watched.lines.omitted import targets_of
 from raftkit.explain.watched.program import Program, mentions
-from raftkit.explain.watched.records import Assignment, Ran, Site
+from raftkit.explain.watched.records import Assignment, Ran, Site, SiteKind
 from raftkit.model import Code, CodeBasis
 
 MOST_LINES = 4
@@ -28,6 +28,8 @@ def unwritten_function(history: History, duty: Duty) -> tuple[Code, str] | None:
     if any(site.function in able for site in deeds):
         return None
     declared = sorted(program.declarations, key=lambda each: each[0] not in called)
+    if duty.deed:  # `heartbeatIsDue` only answers a question
+        declared = [each for each in declared if not _only_returns(program, each[0])]
     named = (each for pattern in duty.functions for each in declared if mentions(pattern, each[:1]))
 
     due = next(named, None) or next((each for each in declared if each[0] == sender), None)
@@ -97,6 +99,11 @@ def _changes(program: Program, site: Site, part: Assignment) -> bool:
     return not part.is_local and (
         bool({*part.reads} - {"true", "false"}) or program.sets_own(site, part.name)
     )
+
+
+def _only_returns(program: Program, function: str) -> bool:
+    sites = [program.sites[number] for number in program.functions.get(function, ())]
+    return bool(sites) and all(site.kind is SiteKind.RETURN and site.reads for site in sites)
 
 
 def _is_getter(function: str) -> bool:

@@ -129,3 +129,14 @@ def test_a_vacuous_test_has_the_missing_snapshot_as_its_cause(tmp_path):
 def test_a_go_function_that_is_never_started_is_named(tmp_path):
     failure = watch(go_lab(tmp_path, ("\tgo rf.applier(applyCh)\n", "")), "TestAgree", tmp_path).blamed()
     assert (failure.code.basis, failure.code.headline) == (CodeBasis.UNWRITTEN, "nothing calls applier")
+
+
+def test_a_function_that_only_answers_a_question_is_not_due(tmp_path):
+    asks = "    def heartbeat_is_due(self):\n        return self._is_dead\n\n    def start("
+    edits = [
+        ("_send_entries", "_send_heartbeat"),
+        ("    def start(", asks),
+        ("self.role != LEADER:", "self.heartbeat_is_due() or self.role != LEADER:"),
+    ]
+    failure = watch(emptied(tmp_path, "_send_heartbeat", "pass", *edits), "TestAgree", tmp_path).blamed()
+    assert failure.code.function == "_send_heartbeat"

@@ -291,3 +291,18 @@ def test_a_commit_index_that_names_the_next_entry_is_not_read(tmp_path: Path) ->
         ("(self.commit_index - 1) = self.last_applied =", "self.commit_index = 1; self.last_applied ="),
     )
     assert set(history.layout.paths) == set(Field) - {Field.COMMIT}
+
+
+def test_without_role_and_votes_a_server_that_takes_commands_leads(tmp_path: Path) -> None:
+    history = history_of(
+        tmp_path,
+        "TestAgree",
+        ("self.role", "self.job"),
+        ("class Raft:", "class Plain:"),
+        ("call(method, args)", "call(method, args)\n        reply = reply and unpacked(method, reply)"),
+        (END, END + PACKED_REPLIES),
+    )
+    taken = [place for place in history.emitted if type(place.event) is Started]
+    assert Field.ROLE not in history.layout.paths
+    assert any(place.event.accepted for place in taken)
+    assert all(history.leads(place) == place.event.accepted for place in taken)
