@@ -1,5 +1,8 @@
 """``--isolate`` changes what a test may do, and not its run. ``--calm`` lets no goroutine be late."""
 
+import shutil
+from pathlib import Path
+
 import pytest
 from packages import LAB, gotest, make_package, needs_go, results
 
@@ -42,3 +45,27 @@ def test_isolation_changes_no_run_and_calm_does(tmp_path):
 def test_the_race_detector_is_refused(tmp_path):
     done = gotest(tmp_path, "--isolate", "--race")
     assert (done.returncode, "--isolate" in done.stderr) == (4, True)
+
+
+OVERTAKES = """
+func TestReplyOvertakesAReadyGoroutine(t *testing.T) {
+	end := labrpc.ClientEnd{Network: new(labrpc.Network)}
+	for try := 0; try < 100; try++ {
+		answered, seen := false, make(chan bool, 2)
+		for i := 0; i < 2; i++ {
+			go func() { saw := answered; answered = end.Call(func() {}); seen <- saw }()
+		}
+		if first, second := <-seen, <-seen; first || second {
+			return
+		}
+	}
+	t.Fatal("both requests were always sent before the first reply")
+}
+"""
+
+
+def test_a_calm_reply_may_arrive_before_a_ready_goroutine_runs_as_under_go_test(tmp_path):
+    make_package(tmp_path, OVERTAKES, "testing 6.824/labrpc")
+    shutil.copytree(Path(__file__).with_name("kv_lab") / "src/labrpc", tmp_path / "src/labrpc")
+    (test,) = results(tmp_path, "--calm", "--seed", "1").values()
+    assert test["verdict"] == "passed", test["reason"]

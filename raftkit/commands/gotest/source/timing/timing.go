@@ -50,7 +50,13 @@ func report(kind, text string) {
 // Travel takes the time of one request or reply. Without it, a client that asks again at once would stop the clock.
 func Travel() {
 	defer runtime.RaftkitHide()()
-	if isMeasuring || isCalm {
+	if isCalm {
+		// Under go test a message is only computation, so a reply may arrive before a goroutine that is ready has run.
+		// Some leaders rely on that: after several Starts, the last request already tells the new commit index.
+		if chance.Intn(2) == 0 {
+			time.Sleep(between(60*time.Microsecond, 140*time.Microsecond))
+		}
+	} else if isMeasuring {
 		time.Sleep(between(30*time.Microsecond, 70*time.Microsecond))
 	} else {
 		time.Sleep(between(50*time.Microsecond, 500*time.Microsecond))
