@@ -64,7 +64,8 @@ def test_a_list_chooses_tests_of_raftkit_and_yaml_may_write_capitals(tmp_path):
     assert (rubric.apart, rubric.handout) == (False, None)
 
 
-def graded_copy(folder, files):
+def graded_copy(folder, files, teachers=None):
+    write(folder / "handout/src", teachers or {})
     handout = load_rubric(make_course(folder)).handout
     write(folder / "one", files)
     copy = lay_out(
@@ -92,6 +93,60 @@ def test_the_teachers_files_replace_the_submissions_and_the_solution_stays_out(t
 def test_an_unchanged_lab_gets_no_note_and_no_warning(tmp_path):
     copy, _ = graded_copy(tmp_path, COURSE | raft(more='// no "unsafe" here'))
     assert (copy.notes, copy.reaches) == ((), ())
+
+
+SHARDS = """package shardcfg
+
+import (
+	"sort"
+	"testing"
+)
+
+type Shard int
+type Number int
+
+const (
+	NShards = 12
+)
+
+type Config struct{ Shards []int }
+
+func (c *Config) Check(t *testing.T) { sort.Ints(c.Shards) }
+"""
+SHARDS_FILE = "shardkv/shardcfg/shardcfg.go"
+
+
+def test_what_a_submission_adds_to_shardcfg_counts_and_what_it_changes_does_not(tmp_path):
+    added = (
+        "const Spare = 1\n\ntype Move struct{ To Shard }\n\nfunc (c *Config) Sort() { sort.Ints(c.Shards) }\n"
+    )
+    changed = SHARDS.replace("12", "1").replace("type Shard int\ntype Number int", "type (\n\tShard int\n)")
+    copy, files = graded_copy(
+        tmp_path, COURSE | raft() | {SHARDS_FILE: changed + added}, {SHARDS_FILE: SHARDS}
+    )
+    assert (files[SHARDS_FILE], copy.reaches) == (SHARDS, ())
+    assert (
+        files["shardkv/shardcfg/raftkit_added_shardcfg.go"]
+        == f'package shardcfg\nimport sort "sort"\n{added}'
+    )
+
+
+@pytest.mark.parametrize(
+    ("name", "added", "reaches"),
+    [
+        (SHARDS_FILE, "", ()),
+        (SHARDS_FILE, "var t *testing.T\n", (f"an import of testing in {SHARDS_FILE}",)),
+        ("labrpc/labrpc.go", "func init() {}\n", ()),
+        ("check/check.go", "func init() {}\n", ()),
+        ("raft/test_test.go", "func init() {}\n", ()),
+    ],
+)
+def test_additions_are_searched_like_other_code_and_count_in_no_file_of_the_tester(
+    name, added, reaches, tmp_path
+):
+    course = COURSE | {SHARDS_FILE: SHARDS}
+    copy, files = graded_copy(tmp_path, course | raft() | {name: course[name] + added}, course)
+    assert (copy.reaches, any("raftkit_added" in each for each in files)) == (reaches, bool(reaches))
 
 
 def test_a_raft_alone_or_in_a_module_of_another_name_is_put_in_its_place(tmp_path):

@@ -12,8 +12,17 @@ from raftkit.commands.grade.course_tests.handout import Handout, digest_of
 from raftkit.commands.grade.submissions.submission import MOST_NOTED, UnpackedSubmission
 from raftkit.contract import go_module
 from raftkit.course.editions import LABS, folders_of
-from raftkit.course.go.course_files import is_harness
-from raftkit.course.go.text import declarations, map_imports, package_clause, source_files, without_comments
+from raftkit.course.go.course_files import is_course_file, is_harness
+from raftkit.course.go.text import (
+    NEXT_DECLARATION,
+    bare_code,
+    declarations,
+    imports_of,
+    map_imports,
+    package_clause,
+    source_files,
+    without_comments,
+)
 from raftkit.errors import ContractError
 from raftkit.support.text import sanitize_line
 from raftkit.worlds.go import go_line, requirements
@@ -73,6 +82,12 @@ def lay_out(handout: Handout, labs: Collection[str], prepared: UnpackedSubmissio
             continue
         if name in handout.files:
             replaced += [name] if data.split() != handout.files[name].split() else []
+            is_open = not (is_course_file(name) or folder in handout.whole_packages or is_harness(text))
+            if is_open and (added := _additions(text, handout.files[name].decode("utf-8", "replace"))):
+                files[f"{folder}/raftkit_added_{file.name}"] = _confined(
+                    added, module, handout.module
+                ).encode()
+                reaches += [f"{what} in {name}" for what in _reaches(name, added)]
         elif folder in handout.whole_packages or name.endswith("_test.go") or is_harness(text):
             left_out.append(name)
         elif name.endswith(".s") and _OTHER_INCLUDE.search(text):
@@ -116,6 +131,28 @@ def _code(handout: Handout, package: Path, is_module: bool) -> Iterator[tuple[st
             yield (raft / file.relative_to(package)).as_posix(), file
         elif (name := file.relative_to(package.parent).as_posix()).partition("/")[0] not in skipped:
             yield name, file
+
+
+def _additions(text: str, teachers: str) -> str:
+    """A file with the declarations that a submission has added to one of the teacher's; empty if there are none.
+
+    The course lets students edit ``shardcfg.go``, and some add a method. The tests rely on the rest of that file:
+    with ``NShards = 1``, hardly a shard would move.
+    """
+    code = without_comments(text)
+    known = {name for part in NEXT_DECLARATION.split(without_comments(teachers))[1:] for name in _names(part)}
+    added = "".join(part for part in NEXT_DECLARATION.split(code)[1:] if known.isdisjoint(_names(part)))
+    if not added or not (clause := package_clause(code)):
+        return ""
+    used = set(re.findall(r"(?<![.\w])(\w+)\.", bare_code(added)))
+    imports = [f'import {name} "{path}"' for name, path in imports_of(code).items() if name in used]
+    return "\n".join([f"package {clause[1]}", *imports, added])
+
+
+def _names(declaration: str) -> list[str]:
+    """What a function, a type, or a block such as ``const (...)`` declares."""
+    names = declarations(declaration) or re.findall(r"(?m)^(?:type|var|const)?[ \t(]*(\w*)", declaration)
+    return [name.removeprefix("type ") for name in names if name]
 
 
 def _confined(text: str, module: str, handout_module: str) -> str:
