@@ -47,6 +47,12 @@ def test_the_race_detector_is_refused(tmp_path):
     assert (done.returncode, "--isolate" in done.stderr) == (4, True)
 
 
+def calm_verdict(folder):
+    shutil.copytree(Path(__file__).with_name("kv_lab") / "src/labrpc", folder / "src/labrpc")
+    (test,) = results(folder, "--calm", "--seed", "1").values()
+    return test["verdict"], test["reason"]
+
+
 OVERTAKES = """
 func TestReplyOvertakesAReadyGoroutine(t *testing.T) {
 	end := labrpc.ClientEnd{Network: new(labrpc.Network)}
@@ -66,6 +72,38 @@ func TestReplyOvertakesAReadyGoroutine(t *testing.T) {
 
 def test_a_calm_reply_may_arrive_before_a_ready_goroutine_runs_as_under_go_test(tmp_path):
     make_package(tmp_path, OVERTAKES, "testing 6.824/labrpc")
-    shutil.copytree(Path(__file__).with_name("kv_lab") / "src/labrpc", tmp_path / "src/labrpc")
-    (test,) = results(tmp_path, "--calm", "--seed", "1").values()
-    assert test["verdict"] == "passed", test["reason"]
+    assert calm_verdict(tmp_path) == ("passed", "")
+
+
+SLEEPER = """package raft
+
+import "time"
+
+type Raft struct{}
+
+func Sleeper(late chan time.Duration) {
+	go func() {
+		began := time.Now()
+		time.Sleep(time.Second)
+		late <- time.Since(began) - time.Second
+	}()
+}
+"""
+DRIFTS = """
+var _ labrpc.Network
+
+func TestEqualSleepsEndApart(t *testing.T) {
+	late := make(chan time.Duration)
+	Sleeper(late)
+	Sleeper(late)
+	if a, b := <-late, <-late; a == b || b > 300*time.Microsecond {
+		t.Fatal("late by", a, "and", b)
+	}
+}
+"""
+
+
+def test_calm_servers_with_equal_timeouts_do_not_stay_in_step(tmp_path):
+    make_package(tmp_path, DRIFTS, "testing time 6.824/labrpc")
+    (tmp_path / "src/raft/raft.go").write_text(SLEEPER)
+    assert calm_verdict(tmp_path) == ("passed", "")

@@ -27,6 +27,9 @@ func init() {
 		}
 		runtime.RaftkitStartWithLargeStacks() // a test of memory may have 100,000 goroutines
 	}
+	if isCalm {
+		runtime.RaftkitLetTimersVary(chance.Uint64())
+	}
 	if seeksRaces {
 		runtime.RaftkitAddJitter()
 	}
