@@ -154,6 +154,12 @@ def declarations(text: str) -> list[str]:
     ]
 
 
+def declared_names(declaration: str) -> list[str]:
+    """Return what one function, type, or block such as ``const (...)`` declares, in code without comments."""
+    names = declarations(declaration) or re.findall(r"(?m)^(?:type|var|const)?[ \t(]*(\w*)", declaration)
+    return [name.removeprefix("type ") for name in names if name]
+
+
 def declaring_file(files: Iterable[Path], declaration: str) -> Path | None:
     """Find the first file with one of ``declarations``."""
     return next((file for file in files if declaration in declarations(read_text(file))), None)

@@ -17,6 +17,7 @@ from raftkit.course.go.text import (
     NEXT_DECLARATION,
     bare_code,
     declarations,
+    declared_names,
     imports_of,
     map_imports,
     package_clause,
@@ -140,19 +141,19 @@ def _additions(text: str, teachers: str) -> str:
     with ``NShards = 1``, hardly a shard would move.
     """
     code = without_comments(text)
-    known = {name for part in NEXT_DECLARATION.split(without_comments(teachers))[1:] for name in _names(part)}
-    added = "".join(part for part in NEXT_DECLARATION.split(code)[1:] if known.isdisjoint(_names(part)))
+    known = {
+        name
+        for part in NEXT_DECLARATION.split(without_comments(teachers))[1:]
+        for name in declared_names(part)
+    }
+    added = "".join(
+        part for part in NEXT_DECLARATION.split(code)[1:] if known.isdisjoint(declared_names(part))
+    )
     if not added or not (clause := package_clause(code)):
         return ""
     used = set(re.findall(r"(?<![.\w])(\w+)\.", bare_code(added)))
     imports = [f'import {name} "{path}"' for name, path in imports_of(code).items() if name in used]
     return "\n".join([f"package {clause[1]}", *imports, added])
-
-
-def _names(declaration: str) -> list[str]:
-    """What a function, a type, or a block such as ``const (...)`` declares."""
-    names = declarations(declaration) or re.findall(r"(?m)^(?:type|var|const)?[ \t(]*(\w*)", declaration)
-    return [name.removeprefix("type ") for name in names if name]
 
 
 def _confined(text: str, module: str, handout_module: str) -> str:
