@@ -131,6 +131,18 @@ def test_a_missing_lab_fails_only_its_tests_and_new_tests_are_run_again(tmp_path
     assert [each["points"] for each in grade(tmp_path, "--resume")[1].values()] == [111, 11]
 
 
+def test_a_module_that_this_machine_lacks_leaves_the_points_of_its_lab_undecided(tmp_path):
+    uses = {
+        "go.mod": COURSE["go.mod"] + "require a.org/b v1.0.0\n",
+        "kvraft/b.go": 'package kvraft\n\nimport _ "a.org/b"\n',
+    }
+    make_course(
+        tmp_path, {"one": raft() | SERVICE | uses}, "tests_from: handout\nseeds: 1\nparts: {2A: 1, 3A: 9}\n"
+    )
+    student = grade(tmp_path)[1]["one"]
+    assert (student["points"], [part["points"] for part in student["parts"]]) == (None, [1, None])
+
+
 def test_a_dask_worker_runs_the_courses_tests(tmp_path):
     distributed = pytest.importorskip("distributed")
     make_course(tmp_path, {"wrong": raft()})

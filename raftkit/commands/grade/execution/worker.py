@@ -154,7 +154,10 @@ class GradingWorker:
         except ContractError as error:
             if error.refusal is Refusal.UNFINISHED or task.is_first_lab:
                 raise
-            return _cannot_run(test, task.seed, _for_student(error, task))
+            result = _cannot_run(test, task.seed, _for_student(error, task))
+            # go test would download the module, so the staff decides.
+            is_open = test.lab and error.refusal is Refusal.MISSING_MODULE
+            return replace(result, verdict=Verdict.ERROR) if is_open else result
         request = RunRequest(
             suite=test.suite,
             test=test.id,
