@@ -26,7 +26,10 @@ _LOGGED = (
 VALUE_CHARACTERS = 60
 _COMPLAINTS = (
     # Since 2025, the tester prints most complaints itself, with the stack below.
-    re.compile(rb"Fatal: (?P<text>.{0,100000})\n+ +(?:\S.{0,1000}/)?(?P<place>[^/\n]{1,200}\.go:\d{1,9})\n"),
+    re.compile(
+        rb"Fatal: (?P<text>.{0,100000}(?:\n(?!Fatal: ).{1,100000}){0,5}?)"
+        rb"\n+ +(?:\S.{0,1000}/)?(?P<place>[^/\n]{1,200}\.go:\d{1,9})\n"
+    ),
     # Newer versions of Go mark what t.Fatal prints. In older ones, t.Log looks the same.
     re.compile(rb"\x0f +" + _LOGGED),
     re.compile(rb"\n    +" + _LOGGED),

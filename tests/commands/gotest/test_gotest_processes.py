@@ -107,6 +107,8 @@ def test_a_complaint_that_the_tester_prints_itself_is_read(tmp_path: Path) -> No
     )
     output = read_output(written(tmp_path, text))
     assert (output.complaint, output.place) == ("one(10) failed", "test.go:290")
+    longer = "Fatal: the lab's own line\n" + text.replace(" failed", " failed:\nwanted 1\ngot 2")
+    assert read_output(written(tmp_path, longer)).complaint == "one(10) failed: wanted 1 got 2"
 
 
 @pytest.mark.parametrize(
