@@ -36,7 +36,7 @@ OPTION_GROUPS = {
     "When to stop": "--fail-fast --watch --until-fail --for --loop",
     "What to check": "--oracles --preempt --race --fail-on-remarks --check-determinism",
     "How to run": "--jobs --dask --sequential --isolate --apart --trust --trust-go --clock --real --clock-factor "
-    "--schedule -s",
+    "--calm --schedule -s",
     "Limits": "--test-limit --total-limit --cpu-limit --memory-limit",
     "Output": "--quiet --verbose --output --out --trace --keep --archive --json --junit --page --update --headers "
     "--follow --color --pager --width --help",
