@@ -44,9 +44,9 @@ def test_no_request_to_the_zygote_has_the_seed_and_isolation_keeps_the_run(
 ) -> None:
     orders, spawn = [], zygote_client.spawn
 
-    def note(order: SpawnRequest) -> Pipes:
+    def note(order: SpawnRequest, files: None) -> Pipes:
         orders.append(order)
-        return spawn(order)
+        return spawn(order, files)
 
     def run(*, isolate: bool) -> Result:
         return run_test(
