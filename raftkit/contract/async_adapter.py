@@ -2,11 +2,13 @@
 
 It works like :class:`raftkit.contract.adapter.Adapter`, but ``open``, ``tick``, ``step``, ``propose``, ``compact``
 and the optional ``begin_`` methods are coroutines. Only one runs at a time, so none may wait for another server.
+``kill`` runs only after ``open`` has ended; if the server crashes before that, it does not run.
 """
 
 import asyncio
-from collections.abc import Coroutine, Sequence
+from collections.abc import Callable, Coroutine, Sequence
 from contextlib import suppress
+from functools import wraps
 from typing import Any
 
 from raftkit.contract import ApplyChannel, Peer, Persister
@@ -17,6 +19,11 @@ class AsyncAdapter(AdapterBase):
     """An adapter in an event loop. :class:`AdapterBase` explains its attributes."""
 
     _raftkit: "_Driver"
+
+    def __init_subclass__(cls) -> None:
+        super().__init_subclass__()
+        if all(cls.kill is not base.kill for base in cls.__bases__ if issubclass(base, AsyncAdapter)):
+            cls.kill = _after_open(cls.kill)  # type: ignore[method-assign, assignment]
 
     def __init__(
         self,
@@ -114,12 +121,23 @@ class AsyncAdapter(AdapterBase):
         return receive
 
 
+def _after_open(kill: Callable[[Any], Any]) -> Callable[[Any], Any]:
+    """Delay a subclass's ``kill`` until ``open`` has ended: it ends the tasks that ``open`` makes."""
+
+    @wraps(kill)
+    def kill_if_open(self: AsyncAdapter) -> Any:
+        return kill(self) if self._raftkit.is_open else AdapterBase.kill(self)
+
+    return kill_if_open
+
+
 class _Driver(Driver):
     """Runs an adapter in an event loop."""
 
     def __init__(self, adapter: AsyncAdapter, *arguments: Any) -> None:
         super().__init__(adapter, *arguments)
         self.lock = asyncio.Lock()
+        self.is_open = False
         self._turns = {peer: asyncio.Lock() for peer in self.others}
         self.committed = asyncio.Queue()
         self._tasks: set[asyncio.Task[None]] = set()
@@ -183,7 +201,9 @@ class _Driver(Driver):
     async def _run_ticks(self) -> None:
         async with self.lock:
             await self.method("open")()
-            self.compacted = self.applied.read()
+            self.compacted, self.is_open = self.applied.read(), True
+        if self.is_dead and asyncio.iscoroutine(ending := self.method("kill")()):
+            await ending
         while not self.is_dead:
             async with self.lock:
                 await self.method("tick")()
