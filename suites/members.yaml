@@ -139,6 +139,7 @@ tests:
     servers: 5
     voters: [0, 1, 2, 3, 4]
     must_happen: [change_overwritten]
+    ruled_out_by: [change_not_sent]
     steps:
       - {use: commit, with: {times: 1}}
       - check_one_leader: {save: a}
@@ -151,6 +152,7 @@ tests:
     servers: 5
     voters: [0, 1, 2, 3, 4]
     must_happen: [change_overwritten, restarted_with_state]
+    ruled_out_by: [change_not_sent]
     steps:
       - {use: commit, with: {times: 1}}
       - check_one_leader: {save: a}
@@ -166,6 +168,7 @@ tests:
     service: snapshotting
     must_bite: any
     must_happen: [change_overwritten, snapshot_taken, restarted_with_snapshot]
+    ruled_out_by: [change_not_sent]
     steps:
       - {use: commit, with: {times: 8}}
       - check_one_leader: {save: a}
@@ -211,7 +214,7 @@ tests:
     servers: 4
     voters: [0, 1, 2]
     must_happen: [members_changed, leader_crashed]
-    ruled_out_by: [change_refused]
+    ruled_out_by: [change_refused, change_not_sent]
     steps:
       - {use: commit, with: {times: 1}}
       - disconnect: 3
@@ -289,6 +292,7 @@ tests:
     voters: [0, 1]
     must_bite: any
     must_happen: [members_changed]
+    ruled_out_by: [change_not_sent]
     steps:
       # If a change is in force when it is appended, the command comes first.
       - {use: commit, with: {times: 1}}
@@ -317,6 +321,7 @@ tests:
     servers: 5
     voters: [0, 1, 2, 3, 4]
     must_happen: [leader_cut_off, change_overwritten]
+    ruled_out_by: [change_not_sent]
     steps:
       - agree: {command: random, servers: all, retry: true, save: last}
       - check_one_leader: {save: a}

@@ -99,7 +99,10 @@ class Diagnosis:
     def if_untested(self) -> tuple[Verdict, Failure] | None:
         """Return the verdict of a run in which nothing broke, if what the test is about never happened."""
         if missing := self._oracle_runner.facts.missing:
-            failure = required_event_missing(missing, self.where())
+            known = self._oracle_runner.record.configurations
+            failure = required_event_missing(
+                missing, self.where(), is_blind=known is not None and known.is_blind
+            )
         elif without_effect := self._oracle_runner.fault_effects.toothless:
             failure = no_fault_effect(without_effect, self.where())
         else:

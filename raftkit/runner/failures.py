@@ -35,8 +35,18 @@ _ABOUT_A_POINT = (
 )
 
 
-def required_event_missing(missing: Sequence[str], where: FailureLocation) -> Failure:
-    """A pass without the facts that its test must show."""
+def required_event_missing(missing: Sequence[str], where: FailureLocation, *, is_blind: bool) -> Failure:
+    """A pass without the facts that its test must show. ``is_blind``: no configuration entry could be read."""
+    if is_blind and "change_overwritten" in missing:
+        return Failure(
+            kind="Vacuous",
+            summary="no check failed, but raftkit found no configuration in the entries that were sent",
+            where=where,
+            expected="a run in which this happens: " + ", ".join(missing),
+            observed="raftkit cannot see whether it happened, so a pass would prove nothing",
+            advice="send each entry with the named fields `term` and `command`, and a configuration as the command "
+            '{"voters": [0, 1, 2], "learners": []}',
+        )
     told = [describe_fact(name) for name in missing]
     return Failure(
         kind="Vacuous",

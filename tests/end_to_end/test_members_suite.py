@@ -15,7 +15,7 @@ from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import load_suite, suites_dir
 from raftkit.support.paths import impls_dir
-from raftkit.trace import read_trace
+from raftkit.trace import TransferAsked, read_trace
 
 SUITE = suites_dir() / "members.yaml"
 DESIGNS = ("complete/raft.py", "sound/changes_by_joint_consensus.py", "sound/changes_when_it_applies.py")
@@ -73,6 +73,36 @@ def test_a_sound_design_passes_with_all_oracles(design: str) -> None:
     results = {test.id: run(design, test.id) for test in load_suite(SUITE).tests}
     ends = {name: (each.verdict, each.not_judged, each.remarks) for name, each in results.items()}
     assert ends == dict.fromkeys(results, (Verdict.PASSED, (), ()))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("design", "avoided"),
+    [
+        ("lets_new_servers_catch_up", {"NewVoterVotes"}),
+        (
+            "refuses_to_remove_its_leader",
+            {"OverwrittenChange", "OverwrittenAfterRestart", "LastVoter", "CutOffLeader"},
+        ),
+    ],
+)
+def test_a_design_that_delays_changes_passes_what_applies_to_it(design: str, avoided: set[str]) -> None:
+    results = [run(f"sound/{design}.py", test.id) for test in load_suite(SUITE).tests]
+    assert [
+        each.reason for each in results if not each.verdict.is_fine or each.not_judged or each.remarks
+    ] == []
+    assert {each.id for each in results if "sent no entry for it" in each.reason} == {
+        f"Test{name}Members" for name in avoided
+    }
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("design", ["reads_only_with_a_lease", "lets_new_servers_catch_up"])
+def test_a_sound_design_passes_the_reads_that_it_offers(design: str) -> None:
+    reads = suites_dir() / "reads.yaml"
+    results = [run(f"sound/{design}.py", test.id, suite=reads) for test in load_suite(reads).tests]
+    assert {each.reason.partition(":")[0] for each in results} <= {"", "NotOffered"}
+    assert [each.id for each in results if each.not_judged or each.remarks] == []
 
 
 @pytest.mark.slow
@@ -219,6 +249,73 @@ def test_configurations_in_an_unknown_form_are_not_judged(tmp_path: Path) -> Non
     result = run_steps(tmp_path, steps, str(tmp_path / "raft.py"))
     assert result.verdict is Verdict.PASSED
     assert [each.oracles for each in result.not_judged] == [("members_from_log",)]
+
+
+@pytest.mark.parametrize(
+    "edits",
+    [
+        {"@dataclass(slots=True)\nclass Entry:": "class Entry(msgspec.Struct, array_like=True):"},
+        {"wanted._asdict(), MEMBERS": "list(wanted), MEMBERS", "(**entry.command)": "(*entry.command)"},
+    ],
+    ids=["entries-without-names", "configurations-without-names"],
+)
+def test_a_change_that_cannot_be_read_is_not_blamed_on_the_seed(
+    edits: dict[str, str], tmp_path: Path
+) -> None:
+    text = (impls_dir() / DESIGNS[0]).read_text()
+    for old, new in edits.items():
+        text = text.replace(old, new)
+    (tmp_path / "raft.py").write_text(text)
+    result = run(str(tmp_path / "raft.py"), "TestOverwrittenChangeMembers")
+    assert result.verdict is Verdict.VACUOUS
+    assert result.failure.advice.startswith("send each entry with the named fields")
+
+
+def test_a_readable_change_that_is_not_overwritten_is_not_excused(tmp_path: Path) -> None:
+    keys = "voters: [0, 1, 2]\n    must_happen: [change_overwritten]\n    ruled_out_by: [change_not_sent]"
+    steps = "{agree: {command: 1, servers: all, retry: true}}, {change_members: {voters: [0, 1, 2, 3]}}, {sleep: 1s}"
+    (tmp_path / "mine.yaml").write_text(suite_text(steps, keys))
+    result = run(DESIGNS[0], "TestIt", suite=tmp_path / "mine.yaml")
+    assert result.verdict is Verdict.VACUOUS
+    assert result.failure.advice.startswith("try other seeds")
+
+
+KEEPS_ITS_LEADER = """
+    def _is_allowed(self, wanted):
+        return self._me in wanted.voters and super()._is_allowed(wanted)
+"""
+DROPS_CHANGES = """
+    def _begin_change(self, wanted):
+        pass
+"""
+
+
+@pytest.mark.parametrize(
+    ("design", "methods", "kind", "is_transferred"),
+    [
+        (DESIGNS[0], " pass", "", False),
+        (DESIGNS[0], KEEPS_ITS_LEADER, "", True),
+        (DESIGNS[1], KEEPS_ITS_LEADER, "", True),
+        (DESIGNS[0], KEEPS_ITS_LEADER + "    transfer_leadership = None", "ChangeNotFinished", False),
+        (DESIGNS[0], KEEPS_ITS_LEADER + "    def _begin_transfer(self, to): pass", "ChangeNotFinished", True),
+        (DESIGNS[0], DROPS_CHANGES, "ChangeNotFinished", False),
+    ],
+    ids=[
+        "removes-itself",
+        "refuses",
+        "refuses-jointly",
+        "has-no-transfers",
+        "ignores-transfers",
+        "drops-changes",
+    ],
+)
+def test_only_a_leader_that_refuses_its_removal_is_asked_for_a_transfer(
+    design: str, methods: str, kind: str, is_transferred: bool, tmp_path: Path
+) -> None:
+    steps = "{change_members: {voters: [3, 4], within: 3s}}"
+    result = run_steps(tmp_path, steps, changed(tmp_path, design, methods))
+    assert result.reason.partition(":")[0] == kind
+    assert any(type(each) is TransferAsked for each in read_trace(tmp_path / "trace.jsonl")) is is_transferred
 
 
 def test_a_raft_without_changes_is_not_tested() -> None:

@@ -7,6 +7,7 @@ from raftkit.oracles import FACTS, RequiredEvents, describe_fact, explain_fact
 from raftkit.trace import (
     Applied,
     ChangeAnswered,
+    ChangeAsked,
     Connected,
     Disconnected,
     FaultBegan,
@@ -36,6 +37,18 @@ BEGAN = TestBegan(0, 1, "T", "2X", 1, 3, "reliable", "plain")
 
 
 TWO = Configuration((0, 1))
+
+
+def after_request(*commands, before=1, commit=1, ms=200, term=1):
+    """Server 0 sends the first commands, is asked for a change, and later sends them all."""
+
+    def sends(at_ns, some):
+        args = {"term": 1, "prev_log_index": 0, "prev_log_term": 0, "leader_commit": commit}
+        entries = [{"term": 1, "command": command} for command in some]
+        return RpcSent(at_ns, 1, 0, 1, "append_entries", 0, args | {"entries": entries})
+
+    offered = [accepted(0, 1, "x"), accepted(0, 2, "y")]
+    return [*offered, sends(0, commands[:before]), ChangeAsked(0, 0, term, TWO), sends(ms * MS, commands)]
 
 
 def first_entry(term, command):
@@ -173,6 +186,7 @@ CASES = {
     "snapshot_taken": ([SnapshotTaken(1, 0, 9, 5)], [SnapshotApplied(1, 0, 1, 9, 1, 5)]),
     "members_changed": ([MembersRead(1, 0, TWO, 1, True)], [MembersRead(1, 0, TWO, 1, False)]),
     "change_refused": ([ChangeAnswered(1, 0, TWO, False)], [ChangeAnswered(1, 0, TWO, True)]),
+    "change_not_sent": (after_request("x"), after_request("x", {"voters": [0, 1]})),
     "change_overwritten": ([first_entry(1, {"voters": [0, 1]}), first_entry(2, None)], [first_entry(1, "x"), first_entry(2, None)]),
     "snapshot_installed": ([SnapshotApplied(1, 0, 1, 9, 1, 5)], [SnapshotApplied(1, 0, 1, 0, 0, 0)]),
 }  # fmt: skip
@@ -200,6 +214,24 @@ CUT_BY_A_FAULT = [
 def test_facts_see_links_that_a_nemesis_cuts(name, events, happens):
     """A server is cut off when nobody is left with whom messages go both ways."""
     assert (missing(name, events) == []) is happens
+
+
+@pytest.mark.parametrize(
+    ("events", "happens"),
+    [
+        pytest.param(after_request("x", "y"), True, id="it-sends-another-command"),
+        pytest.param(after_request("x", ms=199), False, id="it-has-had-no-time"),
+        pytest.param(after_request("x", term=2), False, id="it-was-asked-in-another-term"),
+        pytest.param(after_request("x", [0, 1]), False, id="an-unknown-entry-may-be-the-change"),
+        pytest.param(after_request("x", None, commit=2), False, id="also-if-it-is-committed"),
+        pytest.param(after_request("x", None, before=2), False, id="an-earlier-change-may-be-open"),
+        pytest.param(after_request("x", None, before=2, commit=2), True, id="the-earlier-one-is-committed"),
+        pytest.param(after_request(), False, id="entries-may-travel-in-other-messages"),
+        pytest.param([RpcSent(0, 9, 0, 1, "append_entries", 0, {"entries": [[1, 2]]}), *after_request("x")], False, id="some-cannot-be-read"),
+    ],
+)  # fmt: skip
+def test_a_change_counts_as_not_sent_only_if_no_entry_can_be_it(events, happens):
+    assert (missing("change_not_sent", events) == []) is happens
 
 
 def missing(name, events):

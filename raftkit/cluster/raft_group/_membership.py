@@ -37,6 +37,8 @@ class Membership:
         self._reports: dict[int, Configuration] = {}
         self._leader = (-1, -1)  # the latest term in which a server said that it leads, and that server
         self.unfinished = {first}
+        self._keeps_leader = False  # the last request was for a leader's own removal, and it refused
+        self._hands_over = False  # a leader is asked for a transfer when it refuses that
         self._cluster.trace.subscribe(self._note_leader, StateRead)
         self._cluster.trace.subscribe(self._note_leader, Started)
 
@@ -116,6 +118,10 @@ class Membership:
 
         Only a committed command shows that. A leader may also need one before it may begin a change.
 
+        Some Rafts, such as NuRaft, never let a leader remove itself: their user transfers the leadership first
+        (thesis §4.2.2). A refusal may also be for a moment. So transfers begin only after a step has been refused
+        until its time was over.
+
         Raises:
             RunFailed: ``ChangeNotFinished``, if one step takes longer than ``within_ns``.
         """
@@ -133,6 +139,10 @@ class Membership:
                     return
                 last = f"the last leader, server {leader}, used {members}, and {hindrance}"
             cluster.sleep(RETRY_NS)
+        if self._keeps_leader and cluster.parts.transfers and not self._hands_over:
+            self._hands_over = True
+            self.reach(wanted, next_command, within_ns)
+            return
         raise RunFailed.of(
             "ChangeNotFinished",
             f"the members do not become {wanted}",
@@ -142,14 +152,24 @@ class Membership:
 
     def _advance(self, leader: int, members: Configuration, wanted: Configuration, command: Any) -> str:
         """Take the next step at a leader; return what is still missing, or nothing."""
+        self._keeps_leader = False
         if members == wanted:
             is_done = self._commit(leader, command) and self.read(leader) == wanted
             return "" if is_done else "committed no command with it"
         hindrance = "did not leave this joint configuration"
         if not members.old_voters:
             is_joint = self._cluster.parts.changes is ChangeRule.JOINT
-            step = wanted if is_joint else _next_step(members, wanted, leader)
-            hindrance = f"{'began' if self.ask(leader, step) else 'refused'} the change to {step}"
+            has_no_heir = self._hands_over and set(members.voters).isdisjoint(wanted.voters)
+            step = wanted if is_joint and not has_no_heir else _next_step(members, wanted, leader)
+            is_begun = self.ask(leader, step)
+            hindrance = f"{'began' if is_begun else 'refused'} the change to {step}"
+            self._keeps_leader = not is_begun and leader in members.voters and leader not in step.voters
+            if self._keeps_leader and self._hands_over:
+                heirs = [
+                    each for each in step.voters if each in members.voters and self._cluster.answers(each)
+                ]
+                if (heir := next(filter(self._cluster.is_connected, heirs), None)) is not None:
+                    self._group.transfer_leadership(leader, heir)
         self._commit(leader, command)
         return hindrance
 

@@ -13,6 +13,7 @@ from raftkit.oracles.must_happen._run_state import RunState
 from raftkit.trace import (
     Applied,
     ChangeAnswered,
+    ChangeAsked,
     Connected,
     Disconnected,
     Event,
@@ -265,6 +266,15 @@ def change_refused(event: Event, history: RunState) -> bool:
     return type(event) is ChangeAnswered and not event.accepted
 
 
+def change_not_sent(event: Event, history: RunState) -> bool:
+    """a leader was asked for a change while none was open, and sent no entry for it within 200 ms
+
+    a leader was asked for a change of members while no change was open, and sent no entry for it within 200 ms: it
+    refused the change, or waited for a server
+    """
+    return history.unsent_changes.shows(event, history.accepted)
+
+
 def change_overwritten(event: Event, history: RunState) -> bool:
     """a leader sent a configuration, and a later leader sent another entry at its index"""
     append = parse_append_request(event.args) if type(event) is RpcSent else None
@@ -307,6 +317,7 @@ FACTS: dict[str, Fact] = {
     "crashed_during_call": crashed_during_call,
     "members_changed": members_changed,
     "change_refused": change_refused,
+    "change_not_sent": change_not_sent,
     "change_overwritten": change_overwritten,
 }
 """Every fact by the name that a suite's ``must_happen`` uses. Its docstring completes a sentence in traces; a second
@@ -326,7 +337,7 @@ class RequiredEvents:
         StateRead, Started, Applied, Connected, Disconnected, FaultBegan, FaultEnded, ServerCreated,
         ServerCrashed, SnapshotTaken, SnapshotApplied, RpcSent, RpcDelivered, RpcReplied, RpcAnswered, RpcDelayed,
         RpcDropped, OperationCalled, OperationReturned,
-        MembersRead, ChangeAnswered,
+        MembersRead, ChangeAsked, ChangeAnswered,
     )  # fmt: skip
 
     def __init__(self, names: tuple[str, ...], quorum: Quorum, voters: tuple[int, ...] | None = None) -> None:

@@ -3,7 +3,13 @@
 from collections.abc import Collection
 
 from raftkit.model import Configuration, Quorum
-from raftkit.oracles.must_happen._sound_designs import ElectionsAfterRestart, PreVotes, TermsOpened, Transfers
+from raftkit.oracles.must_happen._sound_designs import (
+    ElectionsAfterRestart,
+    PreVotes,
+    TermsOpened,
+    Transfers,
+    UnsentChanges,
+)
 from raftkit.trace import (
     Applied,
     Connected,
@@ -51,6 +57,7 @@ class RunState:
         self.openings = TermsOpened()
         self.pre_votes = PreVotes()
         self.transfers = Transfers()
+        self.unsent_changes = UnsentChanges()
         self.elections = ElectionsAfterRestart()
 
     def note(self, event: Event) -> None:

@@ -7,10 +7,11 @@ something that is sent: what only does not happen is no sign of a design, but ma
 from collections.abc import Mapping
 
 from raftkit.model import MS, SECOND
-from raftkit.trace import Event, RpcDelivered, RpcReplied, RpcSent, ServerCreated
+from raftkit.trace import ChangeAsked, Event, RpcDelivered, RpcReplied, RpcSent, ServerCreated
 from raftkit.trace.messages import (
     AppendRequest,
     MessageKind,
+    field,
     flag,
     is_pre_vote,
     kind_of,
@@ -26,6 +27,8 @@ SILENCE_NS = 145 * MS
 """A little less than the shortest election timeout in the paper (Raft §5.2)."""
 LATE_NS = 100 * MS
 """A request for votes may leave so long after its timeout has ended."""
+UNSENT_NS = 200 * MS
+"""By then a Raft has sent a new entry, even if it sends entries only with its heartbeats."""
 
 
 class TermsOpened:
@@ -78,6 +81,44 @@ class TermsOpened:
 
 def _is_offered(command: object, accepted: Mapping[int, list[object]]) -> bool:
     return any(command in commands for commands in accepted.values())
+
+
+class UnsentChanges:
+    """A leader refuses a change, or waits with it: until a new server has caught up (thesis §4.2.1), for example.
+
+    Any entry that is not a client's command may be the change, in a form that raftkit does not know.
+    """
+
+    def __init__(self) -> None:
+        self._commands: dict[tuple[int, int], object] = {}  # of all entries, by index and term, oldest first
+        self._asked: dict[tuple[int, int | None], tuple[int, int]] = {}
+        """By server and term: when it was asked, and how many entries had been sent by then."""
+        self._commit = 0
+        self._has_strange_entries = False
+
+    def shows(self, event: Event, accepted: Mapping[int, list[object]]) -> bool:
+        """Whether a leader goes on after the request, and all entries that are new or not committed are commands."""
+        if type(event) is ChangeAsked:
+            self._asked.setdefault((event.server, event.term), (event.at_ns, len(self._commands)))
+        if type(event) is not RpcSent or kind_of(event.method) is not MessageKind.APPEND_ENTRIES:
+            return False
+        self._commit = max(self._commit, number(event.args, "commit") or 0)
+        if append := parse_append_request(event.args):
+            self._commands.update(
+                zip(enumerate(append.terms, append.prev_index + 1), append.commands, strict=True)
+            )
+        elif field(event.args, "entries"):
+            self._has_strange_entries = True
+        leader = event.source, number(event.args, "term")
+        if leader not in self._asked or event.at_ns < self._asked[leader][0] + UNSENT_NS:
+            return False
+        _, old = self._asked.pop(leader)
+        others = [
+            place >= old or index > self._commit
+            for place, ((index, _), command) in enumerate(self._commands.items())
+            if not _is_offered(command, accepted)
+        ]
+        return len(others) < len(self._commands) and not any(others) and not self._has_strange_entries
 
 
 class PreVotes:

@@ -64,7 +64,8 @@ class ConfigurationStep(MembersStep):
 class ChangeMembers(ConfigurationStep):
     """Change the members, and wait until the change is committed. If the Raft changes one server at a time, the step
     asks for each change in turn. It asks again after a refusal or an election, and commits a command after each
-    request."""
+    request. If a leader refuses its own removal for all the time of `within`, the step asks it for a transfer of
+    leadership, and waits once more."""
 
     within: Expression = value(DURATION, "How long each single change may take.", default="20s")
     command: Expression = value(COMMAND, "The command to commit.", default="random")
