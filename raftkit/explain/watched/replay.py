@@ -36,7 +36,7 @@ from raftkit.trace import (
     SnapshotTaken,
     Started,
 )
-from raftkit.trace.messages import parse_append_request
+from raftkit.trace.messages import configuration_in, parse_append_request
 
 SAMPLES = 1500
 """About how many events decide which field is which variable."""
@@ -119,7 +119,9 @@ def _hides_entries(events: Sequence[Event], calls: Mapping[int, PaperCall]) -> b
     """Whether the log may have entries that the service does not count: no-ops, or configurations."""
     if any(type(each) is PartsDeclared for each in events):
         return True
-    appends = (parse_append_request(call.request.args) for call in calls.values() if call.brought)
+    appends = [parse_append_request(call.request.args) for call in calls.values() if call.brought]
+    if any(configuration_in(command) for append in appends if append for command in append.commands):
+        return True
     has_no_op = any(
         (append.term, None) in zip(append.terms, append.commands, strict=True) for append in appends if append
     )
