@@ -9,10 +9,12 @@ from raftkit.linearizability._counterexample import Counterexample, explain
 from raftkit.linearizability._history import Operation, Outcome
 from raftkit.linearizability._models import Model
 from raftkit.linearizability._refutation import decide
-from raftkit.linearizability._search import GaveUp, Refuted
+from raftkit.linearizability._search import LONG_STATE, GaveUp, Refuted
 
 BUDGET = 500_000
 """Steps of the search for one key: about a second of CPU and 100 MB of memory at most."""
+SPARE = 3
+"""A value that was read is also the state of the write before it and of the step after it."""
 
 
 class HistoryVerdict(StrEnum):
@@ -40,14 +42,14 @@ class CheckResult:
     unknown: tuple[str, ...] = ()
 
 
-def check(operations: Iterable[Operation], model: Model[Any], *, budget: int = BUDGET) -> CheckResult:
+def check(operations: Iterable[Operation], model: Model[Any], *, budget: int | None = None) -> CheckResult:
     """Judge a history.
 
     A key is a machine of its own: a history is linearizable when each of its keys is (Herlihy and Wing, 1990).
 
     Args:
         operations: In any order; failed ones count as if they had never been called.
-        budget: Steps for each key.
+        budget: Steps for each key. By default ``BUDGET``, or more for a key that needs more without any wrong turn.
     """
     by_key: dict[str, list[Operation]] = {}
     for operation in operations:
@@ -56,10 +58,11 @@ def check(operations: Iterable[Operation], model: Model[Any], *, budget: int = B
     steps, unknown = 0, []
     count = sum(map(len, by_key.values()))
     for key in sorted(by_key):
-        outcome = decide(by_key[key], model, budget)
+        allowed = max(BUDGET, SPARE * sum(map(_size, by_key[key]))) if budget is None else budget
+        outcome = decide(by_key[key], model, allowed)
         steps += outcome.steps
         if isinstance(outcome, Refuted):
-            evidence = explain(by_key[key], outcome.by, model, budget)
+            evidence = explain(by_key[key], outcome.by, model, allowed)
             return CheckResult(
                 finding=HistoryVerdict.VIOLATED, operations=count, steps=steps, counterexample=evidence
             )
@@ -67,3 +70,9 @@ def check(operations: Iterable[Operation], model: Model[Any], *, budget: int = B
             unknown.append(key)
     finding = HistoryVerdict.UNKNOWN if unknown else HistoryVerdict.LINEARIZABLE
     return CheckResult(finding=finding, operations=count, steps=steps, unknown=tuple(unknown))
+
+
+def _size(operation: Operation) -> int:
+    """Return the cost of a step whose state is the value that an operation writes or reads."""
+    found = operation.result if isinstance(operation.result, str | tuple) else ""
+    return 1 + (len(operation.action.value) + len(found)) // LONG_STATE

@@ -12,7 +12,7 @@ from typing import Any
 from raftkit.linearizability._history import Operation, Outcome
 from raftkit.linearizability._models import Model
 from raftkit.linearizability._refutation import FreedHistory, decide, known_until, uncertain
-from raftkit.linearizability._search import Found, Refuted, search
+from raftkit.linearizability._search import LONG_STATE, Found, Refuted, search
 
 MINIMISING_BUDGET = 6
 """Making a counter-example small may take this many times the steps of a search; then it stays as large as it is."""
@@ -85,7 +85,10 @@ class _Minimiser:
         self._operations = operations
         self._history = FreedHistory(operations, blocked, model)
         self._budget = budget
-        self._left = MINIMISING_BUDGET * budget
+        # Operations that are set free are placed one by one. If even one such order costs too much, most tries fail.
+        length = len(blocked.result) if isinstance(blocked.result, str | tuple) else 0
+        is_long = len(operations) * length // LONG_STATE > 2 * budget
+        self._left = budget // TRIES if is_long else MINIMISING_BUDGET * budget
 
     def minimal(self) -> list[Operation]:
         """Give operations of which none can be set free alone, unless the budget ran out before."""
@@ -101,6 +104,8 @@ class _Minimiser:
     def _without_some(self, kept: list[int], size: int) -> list[int]:
         """Try to set free each run of ``size`` operations, the latest first."""
         for start in reversed(range(0, len(kept), size)):
+            if self._left <= 0:
+                break
             rest = kept[:start] + kept[start + size :]
             if self._is_refuted(rest):
                 kept = rest

@@ -39,8 +39,9 @@ def describe_counterexample(
 ) -> list[str]:
     """Tell it operation by operation, by the moments of their calls."""
     lines = []
+    places = {operation: place for place, operation in reversed(list(enumerate(found.order, 1)))}
     for operation in found.operations:
-        place = found.order.index(operation) + 1 if operation in found.order else 0
+        place = places.get(operation, 0)
         note = (
             "impossible in any order"
             if operation is found.blocked
@@ -124,6 +125,8 @@ _GAP = 2
 
 def draw_counterexample(found: Counterexample, caller: str = "client") -> list[str]:
     """Draw it; no lines when it would be too wide to read."""
+    if len({operation.called_ns for operation in found.operations}) > WIDEST:
+        return []
     columns = _columns(found.operations)
     width = max(columns.values(), default=0) + 1
     if width > WIDEST:

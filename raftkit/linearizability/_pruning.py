@@ -15,6 +15,8 @@ from raftkit.linearizability._history import Action, Kind, Operation
 from raftkit.linearizability._models import Model
 
 State: TypeAlias = str | tuple[str, ...]
+MOST_SEARCHED = 10**9
+"""Characters in which all uncertain appends together are looked for: about a second. Beyond it, each may be there."""
 
 
 class Pruner:
@@ -109,7 +111,12 @@ class Pruner:
         """Whether an operation may have found what an action writes; lists are too long to search for it."""
         fresh = self._model.fresh(action)
         if fresh is None:
-            return not isinstance(self._model.initial, str) or action.value in self._texts
+            searched = len(self._texts) * (len(self._operations) - self._completed)
+            return (
+                not isinstance(self._model.initial, str)
+                or searched > MOST_SEARCHED
+                or action.value in self._texts
+            )
         return begins_any(fresh, self._found)
 
     def _hides(self, operation: Operation) -> bool:

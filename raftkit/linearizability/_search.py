@@ -11,12 +11,13 @@ when its turn was wrong. A place where the same operations led to the same state
 """
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import chain
+from math import inf
 from typing import Any
 
 from raftkit.linearizability._history import Kind, Operation, Outcome
-from raftkit.linearizability._models import Model
+from raftkit.linearizability._models import ListAppend, Model, Register
 from raftkit.linearizability._pruning import Pruner, State, begins
 
 FARTHEST_LOOK = 50
@@ -64,6 +65,27 @@ def search(operations: Sequence[Operation], model: Model[Any], budget: int) -> F
     return Search(operations, model).run(budget)
 
 
+def _runs(done: list[Operation], maybe: list[Operation]) -> list[list[Operation]]:
+    """Group the appends between which no other operation can be; all other operations stand alone.
+
+    The search places such a run in one step. Otherwise it would keep a longer copy of the state for each append.
+    """
+    calls = [operation.called_ns for operation in done[1:]] + [inf]
+    first_uncertain = next((o.called_ns for o in maybe if o.action.kind is not Kind.GET), inf)
+    runs: list[list[Operation]] = []
+    latest, was_alone = -inf, False
+    for operation, next_call in zip(done, calls, strict=False):
+        end = operation.returned_ns or 0
+        is_alone = latest < operation.called_ns and end < min(next_call, first_uncertain)
+        is_alone = is_alone and operation.action.kind is Kind.APPEND and operation.result is None
+        if is_alone and was_alone:
+            runs[-1].append(operation)
+        else:
+            runs.append([operation])
+        latest, was_alone = max(latest, end), is_alone
+    return runs
+
+
 @dataclass(slots=True)
 class _Node:
     """A place that the search has come to: what was placed last, and what that led to.
@@ -85,12 +107,19 @@ class _Node:
 class Search:
     """A search that can go on after it gave up; see :func:`search`.
 
-    Operations have numbers: the completed ones first, then the uncertain ones. Sets of them are bits.
+    Operations have numbers: the completed ones first, then the uncertain ones. Sets of them are bits. A run of
+    appends counts as one operation.
     """
 
     def __init__(self, operations: Sequence[Operation], model: Model[Any]) -> None:
         done = sorted((o for o in operations if o.outcome is Outcome.OK), key=lambda o: o.called_ns)
         maybe = sorted((o for o in operations if o.outcome is Outcome.INFO), key=lambda o: o.called_ns)
+        is_ours = type(model) in (Register, ListAppend)  # in a user's model, an append may do more
+        self._runs = _runs(done, maybe) if is_ours else [[operation] for operation in done]
+        done = [
+            run[0] if len(run) == 1 else replace(run[0], returned_ns=run[-1].returned_ns)
+            for run in self._runs
+        ]
         self._all = [*done, *maybe]
         self._certain = len(done)
         self._step = model.step
@@ -141,10 +170,14 @@ class Search:
                 if not path:
                     return Refuted(self._farthest_return(), self._steps)
                 self._put_back(node.number)
-        return Found(tuple(self._all[node.number] for node in path[1:]), self._steps)
+        order = (self._originals(node.number) for node in path[1:])
+        return Found(tuple(chain.from_iterable(order)), self._steps)
+
+    def _originals(self, number: int) -> list[Operation]:
+        return self._runs[number] if number < self._certain else [self._all[number]]
 
     def _farthest_return(self) -> Operation:
-        return self._all[self._number[self._furthest]]
+        return self._runs[self._number[self._furthest]][-1]
 
     def _candidates(self, state: State, used: int) -> Iterator[int]:
         """Number whatever can be next: first what must be placed, then what may be."""
@@ -167,6 +200,9 @@ class Search:
         if number < self._certain:
             if result != operation.result:
                 return None
+            if len(run := self._runs[number]) > 1:
+                values = [each.action.value for each in run[1:]]
+                state = state + "".join(values) if isinstance(state, str) else (*state, *values)
             placed |= 1 << (number - first_open)
             closed = (~placed & (placed + 1)).bit_length() - 1
             first_open, placed = first_open + closed, placed >> closed

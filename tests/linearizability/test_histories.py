@@ -17,7 +17,10 @@ from raftkit.linearizability import (
     Outcome,
     Register,
     check,
+    describe_counterexample,
+    draw_counterexample,
 )
+from raftkit.linearizability._search import search
 
 INFO, FAIL = Outcome.INFO, Outcome.FAIL
 ONE, TWO = op(0, "put 1", 0, 10), op(0, "put 2", 20, 30)
@@ -160,6 +163,57 @@ def test_long_histories_fit_into_the_budget(model: Model, operations: int) -> No
     judgement = check(history, model)
     assert judgement.finding is HistoryVerdict.LINEARIZABLE
     assert judgement.steps < 20 * operations
+
+
+@pytest.mark.parametrize("model", [Register(), ListAppend()], ids=lambda model: model.name)
+def test_appends_in_sequence_take_one_step(model: Model) -> None:
+    """Also behind operations that overlap. The order still names each of them."""
+    values = [f"{number:010}" for number in range(5_000)]
+    appends = [op(0, f"append {value}", 2 * place, 2 * place + 1) for place, value in enumerate(values)]
+    appends[0] = op(1, f"append {values[0]}", 0, 3)
+    read = op(0, "get", 10_000, 10_001, "".join(values) if model.name == "register" else tuple(values))
+    found = search([*appends, read], model, budget=1_000)
+    assert found.order == (*appends, read)
+
+
+def test_a_lost_append_among_thousands_is_found_and_told() -> None:
+    values = [f"{number:010}" for number in range(5_000)]
+    appends = [op(0, f"append {value}", 2 * place, 2 * place + 1) for place, value in enumerate(values)]
+    read = op(0, "get", 10_000, 10_001, "".join(values[:2_500] + values[2_501:]))
+    found = check([*appends, read], Register(), budget=20_000).counterexample
+    assert found.blocked is read
+    assert describe_counterexample(found)[2_500].endswith("number 2501 in the order")
+    assert draw_counterexample(found) == []
+
+
+@pytest.mark.parametrize("model", [Register(), ListAppend()], ids=lambda model: model.name)
+def test_no_order_is_lost_by_taking_appends_together(model: Model) -> None:
+    """Appends that mostly follow each other, and a read of them in almost that order."""
+    found = Counter()
+    for random in map(Random, range(150)):
+        history = [
+            op(0, f"append {value}", 3 * place, 3 * place + random.choice([1, 1, 1, 3, 7]))
+            for place, value in enumerate("abcde")
+        ]
+        values = list("abcde")
+        values.insert(random.randrange(5), values.pop(moved := random.randrange(5)))
+        if random.random() < 0.3:
+            history[moved] = replace(history[moved], outcome=INFO)
+        history.append(op(1, "get", 20, 21, "".join(values) if model.name == "register" else tuple(values)))
+        finding = check(history, model).finding
+        assert (finding is HistoryVerdict.LINEARIZABLE) is is_linearizable_obviously(history, model), history
+        found[finding] += 1
+    assert min(found[HistoryVerdict.LINEARIZABLE], found[HistoryVerdict.VIOLATED]) > 30
+
+
+@pytest.mark.parametrize(
+    ("last", "finding"), [("a", HistoryVerdict.LINEARIZABLE), ("b", HistoryVerdict.VIOLATED)]
+)
+def test_the_budget_grows_with_the_values_of_a_history(last: str, finding: HistoryVerdict) -> None:
+    value = "a" * 400_000
+    gets = [op(0, "get", 2 * place, 2 * place + 1, value) for place in range(1, 300)]
+    history = [op(0, f"put {value}", 0, 1), *gets, op(0, "get", 900, 901, value[1:] + last)]
+    assert check(history, Register()).finding is finding
 
 
 def test_a_history_that_takes_too_long_ends_as_unknown_and_always_at_the_same_step() -> None:
