@@ -402,3 +402,73 @@ def test_a_compressed_file_is_refused_with_a_way_to_read_it(tmp_path: Path) -> N
     (tmp_path / "a b.gz").write_bytes(b"\x1f\x8b\x08")
     with pytest.raises(HistoryError, match=r"a b.gz is compressed\n  try: gunzip -c '.*a b.gz' \| raftkit"):
         read_history(str(tmp_path / "a b.gz"))
+
+
+def rows(*operations: tuple[Any, ...]) -> str:
+    """One client's operations in sequence, as JSON lines. The last item of a get is its output."""
+    lines = (
+        {"client": 0, "call": 2 * place, "return": 2 * place + 1}
+        | ({"input": ["get"], "output": each[1]} if each[0] == "get" else {"input": each})
+        for place, each in enumerate(operations)
+    )
+    return "".join(json.dumps(line) + "\n" for line in lines)
+
+
+def table(*operations: tuple[str, str]) -> str:
+    lines = (
+        f"0,{2 * place},{2 * place + 1},{op},{',' * (op == 'get')}{value}\n"
+        for place, (op, value) in enumerate(operations)
+    )
+    return "client,call,return,op,value,output\n" + "".join(lines)
+
+
+def edn(*operations: tuple[str, str]) -> str:
+    return jepsen(
+        *(
+            (0, kind, op, "nil" if (kind, op) == ("invoke", "read") else value)
+            for op, value in operations
+            for kind in ("invoke", "ok")
+        )
+    )
+
+
+LONG = "v" * 200_000
+
+
+@pytest.mark.parametrize(
+    ("text", "code"),
+    [
+        pytest.param(table(("put", "1"), ("get", "1.0")), 0, id="table-whole-number"),
+        pytest.param(table(("put", "-20.00"), ("get", "-20")), 0, id="table-written-with-decimals"),
+        pytest.param(table(("append", "1.0"), ("get", "[1]")), 0, id="table-list"),
+        pytest.param(table((" put ", "1"), ("get", "1")), 0, id="table-spaces-around-a-name"),
+        pytest.param(table(("put", "1.10"), ("get", "1.1")), 1, id="table-versions"),
+        pytest.param(table(("put", "1"), ("get", "1.01")), 1, id="table-other-number"),
+        pytest.param(table(("append", "1."), ("append", "0"), ("get", "1.0")), 0, id="table-joined-text"),
+        pytest.param(table(("append", "1"), ("get", "1.0")), 1, id="table-longer-text"),
+        pytest.param(table(("put", LONG), ("get", LONG)), 0, id="table-long-value"),
+        pytest.param(table(("put", LONG), ("get", LONG + "w")), 1, id="table-other-long-value"),
+        pytest.param(table(("put", '"a\nb"'), ("get", '"a\nb"')).rstrip(), 0, id="table-closed-quotes"),
+        pytest.param(rows(("put", 1), ("get", 1.0)), 0, id="json-whole-number"),
+        pytest.param(rows(("append", 1), ("get", [1.0])), 0, id="json-list"),
+        pytest.param(rows(("put", 1.0), ("get", "1.0")), 0, id="json-number-and-its-text"),
+        pytest.param(rows(("put", "1.0"), ("get", "1")), 1, id="json-texts"),
+        pytest.param(edn(("write", "1"), ("read", '"1"')), 1, id="edn-number-and-text"),
+        pytest.param(edn(("write", '"true"'), ("read", "true")), 1, id="edn-text-and-boolean"),
+        pytest.param(edn(("write", "1"), ("read", "1.0")), 1, id="edn-decimals"),
+        pytest.param(edn(("write", "1"), ("cas", '["1" 2]')), 1, id="edn-cas"),
+        pytest.param(edn(("append", "1"), ("read", '["1"]')), 1, id="edn-list"),
+        pytest.param(edn(("write", "1"), ("cas", '[1 "1"]'), ("read", '"1"')), 0, id="edn-both-written"),
+        pytest.param(edn(("append", "1"), ("read", '"1"')), 0, id="edn-joined-text"),
+    ],
+)  # fmt: skip
+def test_which_values_are_the_same(text: str, code: int, tmp_path: Path) -> None:
+    (tmp_path / "history").write_text(text)
+    assert linearizable(str(tmp_path / "history")) == code
+
+
+@pytest.mark.parametrize("end", ["", "\n"])
+def test_an_open_quote_does_not_hide_the_rows_behind_it(end: str, tmp_path: Path) -> None:
+    (tmp_path / "h.csv").write_text(table(("put", "1"), ("put", '"2'), ("get", "3")).rstrip() + end)
+    with pytest.raises(HistoryError, match=r"h\.csv:3: a quote in this line is never closed"):
+        read_history(str(tmp_path / "h.csv"))

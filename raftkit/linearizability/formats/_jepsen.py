@@ -8,6 +8,7 @@ that is never answered. With many keys, an event has ``:key``, or its value is `
 """
 
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import Any
 
 from raftkit.linearizability._history import Kind, Outcome
@@ -36,6 +37,7 @@ def read_jepsen(found: JepsenEvents, file: str) -> Reading:
     events = found.events
     has_key_fields = any(event.key is not NO_KEY for event in events)
     has_pairs = not has_key_fields and _has_pairs(events)
+    quoted = _texts_like_numbers(events, has_pairs)
     requests: list[FileOperation] = []
     invoked: dict[int | str, JepsenEvent] = {}
     try:
@@ -56,10 +58,10 @@ def read_jepsen(found: JepsenEvents, file: str) -> Reading:
             elif event.process not in invoked:
                 raise ValueError("this process ends an operation that it has not invoked")
             else:
-                requests.append(_request(invoked.pop(event.process), event, has_pairs))
+                requests.append(_request(invoked.pop(event.process), event, has_pairs, quoted))
         for event in invoked.values():
             where = f"{found.unit} {event.number}"
-            requests.append(_request(event, None, has_pairs))
+            requests.append(_request(event, None, has_pairs, quoted))
     except ValueError as error:
         raise HistoryError(f"{file}: {sanitize_line(f'{where}: {error}')}") from None
     times = {
@@ -91,7 +93,32 @@ def _is_pair(value: Any) -> bool:
     return isinstance(value, tuple) and len(value) == 2
 
 
-def _request(call: JepsenEvent, end: JepsenEvent | None, has_pairs: bool) -> FileOperation:
+def _texts_like_numbers(events: Sequence[JepsenEvent], has_pairs: bool) -> set[str]:
+    """Return each text such as "1" that is also a value without quotes. For Jepsen, these two differ.
+
+    Where ``append`` adds to a text, there is none: all values are parts of texts.
+    """
+    texts: set[str] = set()
+    others: set[str] = set()
+    has_appends = has_lists = False
+    for event in events:
+        with suppress(ValueError):  # it is reported when the events are paired
+            name, _, value = _parts(event, has_pairs)
+            items = value if isinstance(value, tuple) else (value,)
+            texts.update(item for item in items if isinstance(item, str))
+            others.update(str(item).lower() for item in items if isinstance(item, int | float))
+            has_appends = has_appends or kind_of(name) is Kind.APPEND
+            has_lists = has_lists or (items is value and kind_of(name) is Kind.GET)
+    return set() if has_appends and not has_lists else texts & others
+
+
+def _with_quotes(value: Any, quoted: set[str]) -> Any:
+    if isinstance(value, tuple):
+        return tuple(_with_quotes(item, quoted) for item in value)
+    return f'"{value}"' if isinstance(value, str) and value in quoted else value
+
+
+def _request(call: JepsenEvent, end: JepsenEvent | None, has_pairs: bool, quoted: set[str]) -> FileOperation:
     outcome = _OUTCOMES[end.type if end else "info"]
     name, key, value = _parts(call, has_pairs)
     kind, answer = kind_of(name), None
@@ -102,6 +129,8 @@ def _request(call: JepsenEvent, end: JepsenEvent | None, has_pairs: bool) -> Fil
         if ended_key and show_value(ended_key[0]) != show_value(key[0] if key else None):
             raise ValueError("this operation ends with another key than it was invoked with")
         value = answer if value is None else value  # a client may choose what it writes after the invocation
+    if quoted:
+        value, answer = _with_quotes((value, answer), quoted)
     if kind is Kind.COMPARE_AND_SET:
         if key and not _is_pair(value):
             raise ValueError(f"{name} takes two values, such as [1 2]")

@@ -61,12 +61,14 @@ class Reading:
         moment_name: Returns what the file calls a request's moment.
         torn: Says which last line is incomplete; empty when the file is whole.
         ignored: Fields that were not read, and that might change the meaning of an operation.
+        texts: The values such as "1.0" that the file marks as texts.
     """
 
     requests: list[FileOperation]
     moment_name: Callable[[int | float], str]
     torn: str
     ignored: set[str]
+    texts: frozenset[str] = frozenset()
 
 
 def lines_of(text: str) -> Iterator[str]:
@@ -84,7 +86,7 @@ def check_count(operations: int, file: str) -> None:
 
 def kind_of(name: Any) -> Kind | None:
     """Return the kind of operation with this name, in capitals or not."""
-    return KINDS.get(name.lower()) if isinstance(name, str) else None
+    return KINDS.get(name.strip().lower()) if isinstance(name, str) else None
 
 
 def parse_action(words: Sequence[Any]) -> Action:

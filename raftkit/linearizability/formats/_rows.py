@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 from datetime import datetime
-from itertools import islice
+from itertools import chain, islice
 from typing import Any
 
 import msgspec
@@ -100,7 +100,12 @@ def read_rows(text: str, file: str) -> Reading:
         requests.append(_request(_row(fields, where), clock, where, ignored))
         ignored.update(name for name in fields.keys() - _FIELDS if fields[name] is not None)
         check_count(len(requests), file)
-    return Reading(requests=requests, moment_name=clock.name, torn="".join(torn), ignored=ignored)
+    texts = frozenset(
+        () if is_table(text) else re.findall(r'"(-?[0-9]+\.0+)"', text)
+    )  # a table may quote any cell
+    return Reading(
+        requests=requests, moment_name=clock.name, torn="".join(torn), ignored=ignored, texts=texts
+    )
 
 
 # -- three ways to write rows ------------------------------------------------------
@@ -170,13 +175,19 @@ def _table(text: str, file: str) -> _Rows:
     above, header = _header(text)
     delimiter = max(",;\t", key=header.count)
     is_padded = " " in header and any(name != name.strip() for name in header.split(delimiter))
-    reader = csv.reader(lines_of(text), delimiter=delimiter, skipinitialspace=is_padded)
+    # The reader takes an added empty line into a row only if a quote is still open.
+    last_line = text.count("\n") + (not text.endswith("\n"))
+    reader = csv.reader(chain(lines_of(text), "\n"), delimiter=delimiter, skipinitialspace=is_padded)
     rows = (cells for cells in reader if reader.line_num > above and any(map(str.strip, cells)))
+    usual_limit = csv.field_size_limit(len(text) + 1)
     try:
         columns = [name.strip().lower() for name in next(rows, [])]
         _check_columns(columns, file)
         for cells in rows:
             where = f"{file}:{reader.line_num}"
+            if reader.line_num > last_line:
+                line = text.count("\n") + 2 - cells[-1].count("\n")
+                raise HistoryError(f"{file}:{line}: a quote in this line is never closed")
             if any(map(str.strip, cells[len(columns) :])):
                 raise HistoryError(f"{where}: this row has more cells than the table has columns")
             fields = {
@@ -191,6 +202,8 @@ def _table(text: str, file: str) -> _Rows:
             yield where, fields
     except csv.Error as error:
         raise HistoryError(f"{file}:{reader.line_num}: {error}") from None
+    finally:
+        csv.field_size_limit(usual_limit)
 
 
 def _header(text: str) -> tuple[int, str]:
