@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
 from raftkit.commands.grade.course_tests.handout import Handout, digest_of
+from raftkit.commands.grade.course_tests.reaches import reaches_in
 from raftkit.commands.grade.submissions.submission import MOST_NOTED, UnpackedSubmission
 from raftkit.contract import go_module
 from raftkit.course.editions import LABS, folders_of
@@ -30,15 +31,6 @@ from raftkit.worlds.go import go_line, requirements
 
 GRADED = "graded"
 NO_GO_LAB = "the course's tests need a Go lab, and the submission is none"
-# These search the whole text and not its imports, which Go accepts in any layout and with escapes.
-_REACHES = {
-    "unsafe": r"""["`]unsafe["`]""",
-    "go:linkname": r"go:linkname",
-    "an import of testing": r"""["`]testing["`/]""",
-    "raftkit's additions to Go": r"\bRaftkit[A-Z]|raftkit_",
-    "/proc/self/mem": r"/proc/\S{0,40}/mem",  # bounded, so that hostile text cannot make the search slow
-}
-_ESCAPE = re.compile(r"\\(?:x([\da-fA-F]{2})|u([\da-fA-F]{4})|U(0000[\da-fA-F]{4})|([0-7]{3}))")
 _OTHER_INCLUDE = re.compile(r'include(?! "textflag\.h")')  # the assembler would read any file
 
 
@@ -88,7 +80,7 @@ def lay_out(handout: Handout, labs: Collection[str], prepared: UnpackedSubmissio
                 files[f"{folder}/raftkit_added_{file.name}"] = _confined(
                     added, module, handout.module
                 ).encode()
-                reaches += [f"{what} in {name}" for what in _reaches(name, added)]
+                reaches += [f"{what} in {name}" for what in reaches_in(name, added)]
         elif folder in handout.whole_packages or name.endswith("_test.go") or is_harness(text):
             left_out.append(name)
         elif name.endswith(".s") and _OTHER_INCLUDE.search(text):
@@ -96,7 +88,7 @@ def lay_out(handout: Handout, labs: Collection[str], prepared: UnpackedSubmissio
             reaches.append(f"assembly in {name}")
         else:
             files[name] = _confined(text, module, handout.module).encode()
-            reaches += [f"{what} in {name}" for what in _reaches(name, text)]
+            reaches += [f"{what} in {name}" for what in reaches_in(name, text)]
     files |= _spares(handout, files) | _after_testing(files) | handout.files | vendor
     files |= handout.module_file(go_line(root), requirements(root)) if is_module else handout.module_file()
     target = prepared.folder.resolve().with_name(GRADED)
@@ -162,16 +154,6 @@ def _confined(text: str, module: str, handout_module: str) -> str:
         text, lambda path: re.sub(f"^{re.escape(module)}/", lambda _: f"{handout_module}/", path)
     )
     return text.replace("go:embed", "go-embed")
-
-
-def _reaches(name: str, text: str) -> list[str]:
-    if name.endswith(".s"):
-        return ["assembly"]
-    code = without_comments(text).replace("\r", "")
-    code = _ESCAPE.sub(lambda sign: chr(int(sign[sign.lastindex or 0], 8 if sign[4] else 16)), code)
-    return [
-        what for what, sign in _REACHES.items() if re.search(sign, text if what == "go:linkname" else code)
-    ]
 
 
 def _spares(handout: Handout, files: dict[str, bytes]) -> dict[str, bytes]:
