@@ -345,6 +345,17 @@ def committed_by_another_reign_that_never_told():
     return history.append(2, 1, 2, (1, 1), commit=1)
 
 
+def applied_by_a_former_leader_as_a_follower():
+    history = History().append(0, 1, 1, (0, 0))
+    return history.append(2, 0, 2, (0, 0), [(2, "x")]).apply(0, 1, "x")
+
+
+def applied_by_a_leader_that_has_not_heard_of_its_successor():
+    history = History().append(0, 1, 1, (0, 0)).append(2, 1, 2, (0, 0))
+    history.send_append(0, 1, 1, (0, 0), [(1, "x")])
+    return history.apply(0, 1, "x")
+
+
 def a_follower_tells_how_far_it_agrees():
     """It takes nothing, since it knows all up to there to be committed (as in etcd)."""
     history = History().restart(2).append(0, 1, 1, (0, 0), [(1, "x")]).apply(0, 1, "x").save(1)
@@ -649,6 +660,8 @@ ILLEGAL = [
     ("commit_safety", committed_on_one_server_after_a_transfer, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", committed_on_one_server_after_a_late_transfer, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", committed_by_another_reign_that_never_told, "CommittedWithoutMajority", "the leader of term 2 commits index 1 without a majority"),
+    ("commit_safety", applied_by_a_former_leader_as_a_follower, "CommittedWithoutMajority", "server 0, the former leader of term 1, commits index 1 without a majority"),
+    ("commit_safety", applied_by_a_leader_that_has_not_heard_of_its_successor, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", committed_on_what_was_sent, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", a_first_command_that_is_committed_at_once, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", such_a_commit_index_without_a_majority, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
