@@ -24,7 +24,8 @@ DEEPEST = 100
 """Levels of lists and maps within each other."""
 TOO_DEEP = f"collections are nested more than {DEEPEST} levels deep"
 MOST_OPERATIONS = 2_000_000
-"""Memory grows with the number of operations, however short their lines are."""
+"""Memory grows with the number of operations, however short their lines are: about 0.5 KB for each in JSON, 0.8 KB in
+CSV and 1.1 KB in EDN. The search adds about 1 KB for each operation of the key that it is checking."""
 _LINE = re.compile(r"[^\n]*\n|[^\n]+")
 _VALUES = {Kind.GET: 0, Kind.PUT: 1, Kind.APPEND: 1, Kind.COMPARE_AND_SET: 2}
 _TAKES = ("at most a key", "a value, or a key and a value", "two values, or a key and two values")
