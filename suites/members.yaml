@@ -2,7 +2,7 @@
 # Changes of members (thesis §4: Ongaro's dissertation). The tests hold for changes of one voter and for joint
 # consensus, in force when appended or when applied. So they seldom say whether a server must accept a change: the
 # oracles judge what it does. A removed server keeps running, and keeps its disk if it is added again.
-#
+# Traces have the line of each step, so the steps of released tests stay in their lines.
 # `leader % 4` is a number, so that `(a + 1) % 4` is another of four voters, and never a spare server.
 
 part: members
@@ -132,7 +132,6 @@ tests:
           - start: {server: a, command: random}
       - connect: all
       - check_liveness: 10s
-
   TestOverwrittenChangeMembers:
     title: a change is overwritten, and the configuration before it holds again
     source: thesis §4.1
@@ -145,7 +144,6 @@ tests:
       - check_one_leader: {save: a}
       - {use: lose_a_change, with: {a: a}}
       - use: all_five_again
-
   TestOverwrittenAfterRestartMembers:
     title: a server restarts with a change that is not committed, and then overwritten
     source: thesis §4.1
@@ -159,7 +157,6 @@ tests:
       - {use: lose_a_change, with: {a: a}}
       - restart: [a, a + 1]
       - use: all_five_again
-
   TestOverwrittenAfterSnapshotMembers:
     title: a server takes a snapshot while it has a change that is not committed
     source: thesis §4.1, §5.1
@@ -284,7 +281,6 @@ tests:
       - sleep: 100ms
       - restart: a
       - check_majority: all
-
   TestLastVoterMembers:
     title: a leader removes the only other voter, and must then commit an open command alone
     source: thesis §4.1
@@ -314,7 +310,6 @@ tests:
       - sleep: 300ms
       - crash: b + 1
       - {use: commit_alone, with: {index: index, term: term, is_open: is_open}}
-
   TestCutOffLeaderMembers:
     title: a leader that is cut off is asked to remove all others, one after the other
     source: thesis §4.1
