@@ -11,6 +11,7 @@ from raftkit.cli.options import (
     ApartOption,
     ClockFactorOption,
     DaskOption,
+    DiskOption,
     GoRunOption,
     JobsOption,
     JsonOption,
@@ -26,7 +27,7 @@ from raftkit.cli.options import (
     read_filter,
     refuse_jobs_with,
 )
-from raftkit.model import USUAL_MODE, OracleSet
+from raftkit.model import USUAL_MODE, DiskModel, OracleSet
 from raftkit.support.option_values import parse_seeds
 
 
@@ -73,6 +74,7 @@ def bisect(
     preempt: PreemptOption = False,
     race: RaceOption = False,
     clock_factor: ClockFactorOption = 1,
+    disk: DiskOption = DiskModel.KILL,
     output: OutputOption = None,
     json: JsonOption = None,
 ) -> int:
@@ -108,6 +110,7 @@ def bisect(
                 preempt=preempt,
                 race=race,
                 clock_factor=clock_factor,
+                disk=disk,
             ),
             output=output,
             json=json,

@@ -34,7 +34,7 @@ OPTION_GROUPS = {
     "--only --all-timeouts --later-timeouts",
     "Which lines to show": "--just --ignore --server --term --from --to --around-failure --grep",
     "When to stop": "--fail-fast --watch --until-fail --for --loop",
-    "What to check": "--oracles --preempt --race --fail-on-remarks --check-determinism",
+    "What to check": "--oracles --preempt --race --disk --fail-on-remarks --check-determinism",
     "How to run": "--jobs --dask --sequential --isolate --apart --trust --trust-go --clock --real --clock-factor "
     "--calm --schedule -s",
     "Limits": "--test-limit --total-limit --cpu-limit --memory-limit",

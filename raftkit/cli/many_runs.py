@@ -13,6 +13,7 @@ from raftkit.cli.options import (
     ClockFactorOption,
     CpuLimitOption,
     DaskOption,
+    DiskOption,
     ImplOption,
     IsolateOption,
     JobsOption,
@@ -33,7 +34,7 @@ from raftkit.cli.options import (
     read_limits,
     refuse_jobs_with,
 )
-from raftkit.model import SCHEDULE, OracleSet, RunMode
+from raftkit.model import SCHEDULE, DiskModel, OracleSet, RunMode
 from raftkit.support.option_values import parse_duration, parse_seeds
 
 if TYPE_CHECKING:
@@ -85,6 +86,7 @@ class ManyRuns:
     preempt: PreemptOption = False
     race: RaceOption = False
     clock_factor: ClockFactorOption = 1
+    disk: DiskOption = DiskModel.KILL
     fail_on_remarks: RemarksOption = False
     schedule: ScheduleOption = SCHEDULE
     test_limit: TestLimitOption = "120s"
@@ -142,6 +144,7 @@ class ManyRuns:
                 preempt=self.preempt,
                 race=self.race,
                 clock_factor=self.clock_factor,
+                disk=self.disk,
                 fail_on_remarks=self.fail_on_remarks,
                 schedule=self.schedule,
             ),

@@ -10,7 +10,7 @@ from typing import Annotated, TypeVar
 import typer
 
 from raftkit.course.name_filter import NameFilter, parse_go_pattern, parse_keywords
-from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, Clock, Limits, OracleSet
+from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, Clock, DiskModel, Limits, OracleSet
 from raftkit.runs.options import RUN_OPTIONS
 from raftkit.support.files import take_standard_output
 from raftkit.support.option_values import nanoseconds, parse_duration, parse_size
@@ -95,6 +95,7 @@ RaceOption = Annotated[bool, typer.Option("--race", help=RUN_OPTIONS["--race"])]
 PreemptOption = Annotated[bool, typer.Option("--preempt", help=RUN_OPTIONS["--preempt"])]
 RemarksOption = Annotated[bool, typer.Option("--fail-on-remarks", help=RUN_OPTIONS["--fail-on-remarks"])]
 ClockOption = Annotated[Clock, typer.Option(metavar="WHICH", help=RUN_OPTIONS["--clock"])]
+DiskOption = Annotated[DiskModel, typer.Option(metavar="WHICH", help=RUN_OPTIONS["--disk"])]
 ClockFactorOption = Annotated[
     int, typer.Option(metavar="N", min=1, max=LARGEST_CLOCK_FACTOR, help=RUN_OPTIONS["--clock-factor"])
 ]

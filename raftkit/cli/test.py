@@ -14,6 +14,7 @@ from raftkit.cli.options import (
     ClockFactorOption,
     ClockOption,
     CpuLimitOption,
+    DiskOption,
     GoRunOption,
     ImplOption,
     IsolateOption,
@@ -34,7 +35,7 @@ from raftkit.cli.options import (
     required,
 )
 from raftkit.course.name_filter import NO_LAB_DEMANDS
-from raftkit.model import KV, KV_STORM, SCHEDULE, Clock, Limits, OracleSet, Profile, RunMode
+from raftkit.model import KV, KV_STORM, SCHEDULE, Clock, DiskModel, Limits, OracleSet, Profile, RunMode
 from raftkit.runs.options import RUN_OPTIONS
 from raftkit.support.files import check_writable
 from raftkit.support.option_values import (
@@ -121,6 +122,7 @@ def run_tests(
     preempt: PreemptOption = False,
     race: RaceOption = False,
     clock_factor: ClockFactorOption = 1,
+    disk: DiskOption = DiskModel.KILL,
     fail_on_remarks: RemarksOption = False,
     clock: ClockOption = Clock.VIRTUAL,
     schedule: ScheduleOption = SCHEDULE,
@@ -179,6 +181,7 @@ def run_tests(
         preempt=preempt,
         race=race,
         clock_factor=clock_factor,
+        disk=disk,
         clock=clock,
         schedule=schedule,
         fail_on_remarks=fail_on_remarks,

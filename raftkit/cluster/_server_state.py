@@ -2,11 +2,14 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 import msgspec
 
 from raftkit.simulator import Task
+
+if TYPE_CHECKING:
+    from raftkit.cluster.folders._saved import SavedFolder
 
 
 class ServiceProtocol(Protocol):
@@ -38,6 +41,8 @@ class ServerRecord:
     drift_ppm: int = 0
     state: bytes = b""
     snapshot: bytes = b""
+    folder: "SavedFolder | None" = None
+    crashed_ns: int = 0
     snapshots_saved: int = 0
     make_service: ServiceFactory | None = None
     service: ServiceProtocol | None = None

@@ -47,7 +47,8 @@ class AdapterBase:
         me: This server's number.
         others: The numbers of all other servers.
         first_voters: The voters of the first configuration, if the subclass has ``begin_change``.
-        persister: Where the node's state is kept.
+        folder: The path of this server's own folder, whose files outlive a crash. Relative paths lead there.
+        persister: Keeps the node's state instead, if the node has no files.
         applied: How many commands the service has got. If a snapshot was saved, ``open`` sets this to the number of
             commands in the snapshot. A subclass may keep a value of its own here.
     """
@@ -61,6 +62,7 @@ class AdapterBase:
     me: int
     others: list[int]
     first_voters: list[int]
+    folder: str
     persister: Persister
     applied: Any
     _raftkit: "Driver"
@@ -113,7 +115,10 @@ class AdapterBase:
         self._raftkit.committed.put_nowait(ApplyMsg(command_valid=True, command=command, command_index=index))
 
     def apply_snapshot(self, applied: int, snapshot: bytes, term: int) -> None:
-        """Give a leader's snapshot to the service: it replaces the first ``applied`` commands, up to ``term``."""
+        """Give a snapshot to the service: it replaces the first ``applied`` commands, up to ``term``.
+
+        It comes from the leader, or in ``open`` from the server's folder.
+        """
         self._raftkit.compacted = self._raftkit.applied.advance(to=applied)
         self._raftkit.committed.put_nowait(
             ApplyMsg(snapshot_valid=True, snapshot=snapshot, snapshot_term=term, snapshot_index=applied)
@@ -211,6 +216,8 @@ class Driver:
         for name, value in {"me": me, "others": [*self.others], "persister": persister}.items():
             if not callable(getattr(type(adapter), name, None)):
                 vars(adapter).setdefault(name, value)
+        if hasattr(persister, "_raftkit_folder") and not hasattr(type(adapter), "folder"):
+            vars(adapter).setdefault("folder", persister._raftkit_folder())
         if voters is not None:
             adapter.first_voters = list(voters)
 

@@ -5,7 +5,7 @@ A subclass makes the library's node, gives it messages and ticks, and passes on 
     from raftkit.contract.adapter import Adapter
 
     class Raft(Adapter):
-        def open(self): ...                        # make the node; self.persister has what was saved
+        def open(self): ...                        # make the node; self.folder has the files that it has written
         def tick(self): ...                        # time has passed: tick_seconds
         def step(self, sender, kind, message): ... # a message has come
         def propose(self, command): ...            # returns how many of the service's commands the log holds then

@@ -1,6 +1,7 @@
 """Events in a few words. Each text is made from the event itself."""
 
 from raftkit.explain.cause import at
+from raftkit.explain.file_text import change_done, loss_text
 from raftkit.explain.history import Call, Handling, RunHistory
 from raftkit.support.text import listed, short_repr
 from raftkit.trace import (
@@ -11,6 +12,7 @@ from raftkit.trace import (
     Logged,
     MembersRead,
     Persisted,
+    PowerLost,
     Raised,
     ReadBegan,
     ReadEnded,
@@ -80,6 +82,10 @@ def _step_text(event: Event) -> str:
             return f"'s service made a snapshot up to index {event.index}, {event.bytes} bytes"
         case Restored():
             return f"'s service started from the saved snapshot, which ends at index {event.index}"
+        case Persisted() if event.operation:
+            return f" {change_done(event)}"
+        case PowerLost():
+            return f" found {loss_text(event)}"
         case Persisted():
             snapshot = f", and a snapshot of {event.snapshot_bytes} bytes" if event.snapshot_bytes else ""
             return f" saved its state, {event.state_bytes} bytes{snapshot}"

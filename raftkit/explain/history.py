@@ -12,6 +12,7 @@ from raftkit.model import Quorum
 from raftkit.trace import (
     Applied,
     Event,
+    Persisted,
     Restored,
     RpcAnswered,
     RpcDelivered,
@@ -325,6 +326,11 @@ class RunHistory:
         if call is not None and type(event) is RpcDelivered:
             return call.term
         return call.original.term if call and call.original and type(event) is RpcAnswered else None
+
+    @cached_property
+    def has_files(self) -> bool:
+        """Whether servers keep their state in files. Then the trace does not show what a save holds."""
+        return any(each.operation for each in self.all(Persisted))
 
     @cached_property
     def starts(self) -> list[Started]:

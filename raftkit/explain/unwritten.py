@@ -184,7 +184,12 @@ def _no_snapshot(history: RunHistory, failure: Failure) -> _Occasion:
     taken = history.all(SnapshotTaken)
     is_needed = failure.kind == "Vacuous" or rule_of(failure.kind) in (paper.SNAPSHOT, paper.FREED_ENTRIES)
     has_effect = any(each.snapshot_bytes for each in history.all(Persisted)) or history.all(SnapshotApplied)
-    if taken and is_needed and not has_effect and not any(call.is_snapshot for call in history.calls):
+    if (
+        taken
+        and is_needed
+        and not (has_effect or history.has_files)
+        and not any(call.is_snapshot for call in history.calls)
+    ):
         return taken[
             0
         ], f"The services have called snapshot() {len(taken):,} times, and no server has saved or sent one"

@@ -3,6 +3,11 @@
 from dataclasses import dataclass
 from enum import StrEnum
 
+FILE_CAUSE = "file_"
+"""How the name of a cause begins if a crash has harmed a server's own files. A watched run adds nothing to it."""
+NEVER_SYNCS = f"{FILE_CAUSE}never_synced"
+"""One defect, although each line that writes can lose something."""
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ExplanationStep:

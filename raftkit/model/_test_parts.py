@@ -12,11 +12,13 @@ CHAOS = "chaos"
 """The part of the named scenarios, and of drawn ones."""
 READS, MEMBERS = "reads", "members"
 """The parts that test what a Raft offers beyond the lab; a test needs these by the same names."""
+DISK = "disk"
+"""The part that tests a Raft's own files."""
 
 
 def comes_last(part: str, test: str) -> bool:
     """Whether a default run makes a test wait until those of the lab have passed."""
-    return part in (CHAOS, READS, MEMBERS) or is_storm(part, test)
+    return part in (CHAOS, READS, MEMBERS, DISK) or is_storm(part, test)
 
 
 def is_storm(part: str, test: str) -> bool:

@@ -16,7 +16,16 @@ from typing import Any, TypeVar
 
 import pytest
 
-from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, Clock, Limits, OracleSet, RunMode, comes_last
+from raftkit.model import (
+    LARGEST_CLOCK_FACTOR,
+    SCHEDULE,
+    Clock,
+    DiskModel,
+    Limits,
+    OracleSet,
+    RunMode,
+    comes_last,
+)
 from raftkit.pytest_plugin.suite_files import names_suites
 from raftkit.runs.options import RUN_OPTIONS
 from raftkit.support.option_values import (
@@ -53,6 +62,7 @@ _FLAGS = ("--isolate", "--apart", "--preempt", "--race", "--fail-on-remarks", "-
 _CHOICES: dict[str, dict[str, Any]] = {
     "--oracles": {"choices": [each.value for each in OracleSet], "default": OracleSet.ALL.value},
     "--clock": {"choices": [each.value for each in Clock], "default": Clock.VIRTUAL.value},
+    "--disk": {"choices": [each.value for each in DiskModel], "default": DiskModel.KILL.value},
     "--clock-factor": {"type": int, "metavar": "N", "default": 1},
     "--schedule": {"type": int, "choices": range(1, SCHEDULE + 1), "default": SCHEDULE},
 }
@@ -179,6 +189,7 @@ def _understand(config: pytest.Config) -> Settings:
             clock=Clock(config.getoption("raftkit_clock", Clock.VIRTUAL.value)),
             schedule=config.getoption("raftkit_schedule", SCHEDULE),
             fail_on_remarks=bool(config.getoption("raftkit_fail_on_remarks", False)),
+            disk=DiskModel(config.getoption("raftkit_disk", DiskModel.KILL.value)),
             clock_factor=_clock_factor(config.getoption("raftkit_clock_factor", 1)),
         ),
         check_determinism=bool(config.getoption("raftkit_check_determinism", False)),

@@ -10,7 +10,7 @@ from pathlib import PurePath
 from typing import Any
 
 from raftkit.course.names import LAB_TESTS
-from raftkit.model import CodeBasis, Failure, Verdict
+from raftkit.model import NEVER_SYNCS, CodeBasis, Failure, Verdict
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import has_cause, headline, own_frames
 from raftkit.support.text import without_numbers
@@ -89,6 +89,8 @@ def defect_key(record: ReportedResult) -> tuple[str, ...]:
     failure, code = record.failure, record.failure.code
     if record.group:
         return record.group
+    if failure.explanation and failure.explanation.cause == NEVER_SYNCS:
+        return (NEVER_SYNCS,)
     if code and code.basis is CodeBasis.UNWRITTEN:
         return PurePath(code.file).name, code.function
     if code:

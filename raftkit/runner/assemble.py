@@ -41,6 +41,8 @@ def assemble_test(
         network_salt=request.network_salt,
         timeouts=test.timeouts,
         voters=test.voters,
+        disk=request.mode.disk,
+        repair=request.repair,
     )
     if test.clerks and (service := request.location.service) is not None:
         # One more clerk makes the calls of the checks.
@@ -59,7 +61,7 @@ def assemble_test(
 def assemble_side_run(request: RunRequest, test: Test, seed: str, trace: Trace) -> RaftGroup:
     """Return the group for a side run: the test's servers on a reliable network, with ordinary services."""
     simulation = Simulation(make_world(request, test, seed, None), seed)
-    options = ClusterOptions(servers=test.servers, voters=test.voters)
+    options = ClusterOptions(servers=test.servers, voters=test.voters, disk=request.mode.disk)
     return _group(simulation, seed, trace, test, options, ServiceOptions(snapshots=test.takes_snapshots))
 
 

@@ -5,6 +5,7 @@ import time
 from collections.abc import Callable
 from dataclasses import replace
 
+from raftkit.cluster.folders import Folders
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.contract.languages import Ability
 from raftkit.errors import RunFailed
@@ -217,7 +218,13 @@ def only_if_unsafe(verdict: Verdict, failure: Failure) -> tuple[Verdict, Failure
 
 
 def explained(
-    result: Result, request: RunRequest, test: Test, run: Callable[[RunRequest], Result], *, is_debugged: bool
+    result: Result,
+    request: RunRequest,
+    test: Test,
+    run: Callable[[RunRequest], Result],
+    *,
+    folders: Folders,
+    is_debugged: bool,
 ) -> Result:
     """Add an explanation from the trace to the result's failure. ``run`` repeats the test, if that is needed."""
     if result.failure is None or not result.trace_file or result.verdict is Verdict.ERROR:
@@ -227,6 +234,10 @@ def explained(
     with progress.reported_by(time.monotonic_ns):  # a slow explanation must not look like a hang
         events = list(read_trace(result.trace_file))
         failure = from_trace(result.failure, events)
-        if not is_debugged and lacks_candidates(failure, events):
+        if not is_debugged and result.verdict.is_failure and (folders.crashes or folders.buffered):
+            from raftkit.runner.side_runs.lost_write import with_lost_write  # only Rafts with files need it
+
+            failure = with_lost_write(replace(result, failure=failure), request, folders, events, run)
+        if not is_debugged and failure.code is None and lacks_candidates(failure, events):
             failure = with_slow_timers(failure, request, test, run)
     return replace(result, failure=failure)

@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from raftkit.model import SCHEDULE, SECOND, Clock, Limits, OracleSet, RunMode
+from raftkit.model import SCHEDULE, SECOND, Clock, DiskModel, Limits, OracleSet, RunMode
 from raftkit.support.option_values import duration_text, size_text
 
 RUN_OPTIONS = {
@@ -26,6 +26,8 @@ RUN_OPTIONS = {
     "Runs on the real clock cannot be repeated.",
     "--clock-factor": "Let the servers' clocks run N times as fast, for a Raft whose election timeouts are longer "
     "than about a second.",
+    "--disk": "What a crash does to the files of a Python adapter. With kill, every finished call survives. With "
+    "power, what was not synced may be lost or torn. With posix, a new name also needs a sync of its folder.",
     "--schedule": "The version of the rules that turn a seed into a run. Use 1 to repeat runs of an older raftkit.",
     "--check-determinism": "Run every test twice and compare the traces.",
 }
@@ -67,6 +69,7 @@ def mode_options(mode: RunMode) -> list[str]:
         "--calm": mode.calm,
         f"--clock={mode.clock.value}": mode.clock is not Clock.VIRTUAL,
         f"--clock-factor={mode.clock_factor}": mode.clock_factor != 1,
+        f"--disk={mode.disk.value}": mode.disk is not DiskModel.KILL,
         f"--schedule={mode.schedule}": mode.schedule != SCHEDULE,
         "--fail-on-remarks": mode.fail_on_remarks,
     }

@@ -5,7 +5,13 @@ source: everything follows from a seed.
 """
 
 from raftkit.model import Instrumentation
-from raftkit.simulator._audit_hook import RefusedOperation, guard, install_guard, unguard
+from raftkit.simulator._audit_hook import (
+    RefusedOperation,
+    guard,
+    install_guard,
+    refuse,
+    unguard,
+)
 from raftkit.simulator._chance import changeable_chance, random_stream
 from raftkit.simulator._clock_drift import TRUE_RATE, DriftingClock
 from raftkit.simulator._kernel import NEVER, TIMED_OUT, Kernel, Task, TaskKilled, leaked_task_count
@@ -13,10 +19,11 @@ from raftkit.simulator._module_space import ModuleSpace
 from raftkit.simulator._pauses import PausedTurn, Pauses
 from raftkit.simulator._random_streams import FIRST_DRAW_NS, BoundedRandom, ChosenDraws, DrawPlaces
 from raftkit.simulator.instrument import compile_source, forget_code, instrumented
-from raftkit.simulator.stdlib._fakes import Refused
+from raftkit.simulator.stdlib._fakes import EPOCH_SECONDS, Refused
 from raftkit.simulator.stdlib._locks import BaseLock, make_locks
 
 __all__ = [
+    "EPOCH_SECONDS",
     "FIRST_DRAW_NS",
     "NEVER",
     "TIMED_OUT",
@@ -44,5 +51,6 @@ __all__ = [
     "leaked_task_count",
     "make_locks",
     "random_stream",
+    "refuse",
     "unguard",
 ]

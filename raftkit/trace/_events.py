@@ -57,13 +57,14 @@ class Warned(Event, frozen=True, tag="warned"):
 class ServerCreated(Event, frozen=True, tag="server_created", omit_defaults=True):
     """A server has started: its constructor has returned. ``state_bytes`` and ``snapshot_bytes`` are the sizes of
     the data that the server had saved before. The event has the field ``first_index`` only if the implementation
-    declares where its log begins."""
+    declares where its log begins. With ``has_files``, ``state_bytes`` includes its folder."""
 
     server: int
     incarnation: int
     state_bytes: int
     snapshot_bytes: int
     first_index: int | None = None
+    has_files: bool = False
 
 
 class PartsDeclared(Event, frozen=True, tag="parts_declared"):
@@ -209,12 +210,35 @@ class RpcFailed(Event, frozen=True, tag="rpc_failed"):
     why: str
 
 
-class Persisted(Event, frozen=True, tag="persisted"):
-    """A server saved its Raft state. If ``snapshot_bytes`` is null, the saved snapshot did not change."""
+class Persisted(Event, frozen=True, tag="persisted", omit_defaults=True):
+    """A server saved its Raft state. If ``snapshot_bytes`` is null, the saved snapshot did not change. With an
+    ``operation``, it changed a ``file`` in its folder instead: ``create``, ``remove``, ``rename`` from ``old_file``,
+    ``append`` or ``overwrite`` of ``bytes`` at ``offset``, ``truncate`` or ``extend`` to ``offset``."""
 
     server: int
     state_bytes: int
     snapshot_bytes: int | None
+    operation: str = ""
+    file: str = ""
+    old_file: str = ""
+    offset: int = 0
+    bytes: int = 0
+
+
+class FileSynced(Event, frozen=True, tag="file_synced"):
+    """A server synced a ``file`` or a folder."""
+
+    server: int
+    file: str
+
+
+class PowerLost(Event, frozen=True, tag="power_lost"):
+    """A server restarts after a power loss. Changes of these ``files`` are ``lost`` or ``torn``."""
+
+    server: int
+    lost: int
+    torn: int
+    files: list[str]
 
 
 class SaveFailed(Event, frozen=True, tag="save_failed"):

@@ -20,6 +20,7 @@ import msgspec
 from raftkit.model import OptionalParts, seconds
 from raftkit.model.evidence import RaisedException
 from raftkit.simulator import DrawPlaces
+from raftkit.worlds.files import CallSite, FileChange, FolderImage
 
 
 class _Message(msgspec.Struct, frozen=True, gc=False):
@@ -47,7 +48,8 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     servers, in the order in which it gets them. A key/value server takes a snapshot near ``max_state`` bytes of saved
     Raft state, and none at -1. Each ``start`` that its Raft accepts returns late by the next of ``start_pauses_ns``,
     which repeat; that thread's next lock is as late.
-    ``voters`` are those of the first configuration; None means all servers.
+    ``voters`` are those of the first configuration; None means all servers. ``folder`` has the files of a
+    server that has used its own folder. The writes of the line ``flushed`` are flushed and synced before each message.
     """
 
     call: int
@@ -65,6 +67,8 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     max_state: int = -1
     voters: tuple[int, ...] | None = None
     start_pauses_ns: tuple[int, ...] = ()
+    folder: FolderImage | None = None
+    flushed: CallSite | None = None
 
 
 class KillServer(_Message, frozen=True, tag="KillServer", gc=False):
@@ -285,6 +289,15 @@ class SaveDone(_Message, frozen=True, tag="Persisted", gc=False):
     snapshot: bytes | None
 
 
+class FolderChanged(_Message, frozen=True, tag="FolderChanged", gc=False):
+    """A server has changed or synced something in its own folder. ``is_trial``: only because of ``flushed``."""
+
+    server: int
+    incarnation: int
+    change: FileChange
+    is_trial: bool = False
+
+
 class SaveRefused(_Message, frozen=True, tag="SaveFailed", gc=False):
     """A save was refused, as FailSave wanted it; the server has got an OSError."""
 
@@ -446,6 +459,7 @@ ToHarness = (
     | ApplySeen
     | SnapshotSeen
     | SaveDone
+    | FolderChanged
     | SaveRefused
     | NumberDrawn
     | LogLine

@@ -30,7 +30,7 @@ from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY
 from raftkit.runs.batch.live_page import open_page
 from raftkit.runs.batch.live_view import open_view
 from raftkit.runs.batch.loop import StopCondition, StressLoop
-from raftkit.runs.batch.offered_parts import offered_parts, tests_of_parts
+from raftkit.runs.batch.offered_parts import offered_parts, tests_of_files, tests_of_parts
 from raftkit.runs.batch.pool import Pool, open_pool
 from raftkit.runs.batch.progress import RunProgress, resume_run
 from raftkit.runs.batch.run_folder import write_timeline
@@ -114,7 +114,7 @@ def _begin(options: StressOptions, jobs: int, stack: ExitStack) -> RunProgress |
     if options.chaos is None:
         version = load_implementation(name_for(options.implementation, named_tests))
         if not options.names:
-            more = tests_of_parts(offered_parts(version.spec, options.mode))
+            more = tests_of_parts(offered_parts(version.spec, options.mode)) + tests_of_files(version.spec)
             named_tests += [test for test in more if _fits(test, options.fits)]
         tests = _planned_tests(named_tests, version)
     else:

@@ -84,7 +84,7 @@ def unsaved_term(context: FailureContext) -> Iterator[Cause]:
 def wrong_first_index(context: FailureContext) -> Iterator[Cause]:
     """After a restart, a server did not go on from its saved snapshot."""
     history, step = context.history, context.last
-    if type(step) is not Applied or (restart := history.restart(step.server)) is None:
+    if type(step) is not Applied or history.has_files or (restart := history.restart(step.server)) is None:
         return
     server, late = step.server, context.failure.findings.late_index
     if late is not None and late.delay_ns is not None:

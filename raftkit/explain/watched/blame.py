@@ -9,7 +9,13 @@ from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import STALL_NS, Finding
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import TraceMark, Write
-from raftkit.explain.watched.rules import NOT_BELOW_A_SERVICE, RULES, WHEN_MEMBERS_CHANGE, WITHOUT_TERM
+from raftkit.explain.watched.rules import (
+    NOT_BELOW_A_SERVICE,
+    NOT_WITH_FILES,
+    RULES,
+    WHEN_MEMBERS_CHANGE,
+    WITHOUT_TERM,
+)
 from raftkit.explain.watched.variables import OF_THE_LOG, Field
 from raftkit.model import SECOND, Failure
 from raftkit.model import paper_rules as paper
@@ -54,6 +60,8 @@ def wrong_steps(
         rules = WHEN_MEMBERS_CHANGE
     if failure.blame:
         rules = tuple(rule for rule in rules if rule not in NOT_BELOW_A_SERVICE)
+    if history.trace.has_files:
+        rules = tuple(rule for rule in rules if rule not in NOT_WITH_FILES)
     by_rule = [
         [*islice((each for each in rule(history) if each.harm & harm), MOST_FINDINGS)] for rule in rules
     ]

@@ -227,6 +227,8 @@ def restarted_with_state(event: Event, history: RunState) -> bool:
 
 def restarted_with_snapshot(event: Event, history: RunState) -> bool:
     """a server restarted from a snapshot that it had saved"""
+    if type(event) is SnapshotApplied:
+        return event.index in history.filed_snapshots.get(event.server, ())
     return type(event) is ServerCreated and event.incarnation > 1 and event.snapshot_bytes > 0
 
 

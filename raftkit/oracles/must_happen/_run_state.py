@@ -23,6 +23,9 @@ from raftkit.trace import (
     RpcAnswered,
     RpcDelivered,
     RpcSent,
+    ServerCreated,
+    SnapshotApplied,
+    SnapshotTaken,
     Started,
     StateRead,
 )
@@ -51,6 +54,9 @@ class RunState:
         self.missed: dict[int, int] = {}
         self.leader_was_cut_off = False
         self.open_calls = 0
+        self.filed_snapshots: dict[int, set[int]] = {}
+        """For a server that has restarted with files, and has applied nothing yet: the ends of its older snapshots."""
+        self._snapshots: dict[int, set[int]] = {}
         self._cuts: dict[int, frozenset[tuple[int, int]]] = {}
         self._heard: dict[int, set[int]] = {}
         self._self_made: set[tuple[int, int]] = set()
@@ -70,7 +76,12 @@ class RunState:
                 self._accept(event)
             case MembersRead() if event.server == self.leader and event.members.voters:
                 self.members = event.members
+            case ServerCreated() if event.has_files:
+                self.filed_snapshots[event.server] = set(self._snapshots.get(event.server, ()))
+            case SnapshotTaken() | SnapshotApplied():
+                self._snapshots.setdefault(event.server, set()).add(event.index)
             case Applied():
+                self.filed_snapshots.pop(event.server, None)
                 self.applied.setdefault(event.index, event.command)
                 self.appliers.setdefault(event.index, set()).add(event.server)
             case Disconnected():

@@ -12,6 +12,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftkit.course.names import rename_tests, shown_part
+from raftkit.explain.file_text import change_text, loss_text, path_text
 from raftkit.explain.value_text import format_value, pairs
 from raftkit.linearizability import without_padding
 from raftkit.model import MS, NEEDS
@@ -27,6 +28,7 @@ from raftkit.trace import (
     FaultBegan,
     FaultBit,
     FaultEnded,
+    FileSynced,
     LockOverCall,
     Logged,
     MembersRead,
@@ -35,6 +37,7 @@ from raftkit.trace import (
     OperationReturned,
     PartsDeclared,
     Persisted,
+    PowerLost,
     Raised,
     RanOn,
     ReadBegan,
@@ -131,7 +134,20 @@ def _by_test(
 # --- servers ---
 
 
+def _file_synced(event: FileSynced) -> Texts:
+    what = safe(path_text(event.file))
+    return _by_server(event, "PERS", f"syncs {what}", "sync", what, LineStyle.QUIET)
+
+
+def _power_lost(event: PowerLost) -> Texts:
+    what = safe(loss_text(event))
+    return _by_server(event, "PERS", f"finds {what}", "find", what)
+
+
 def _persisted(event: Persisted) -> Texts:
+    if event.operation:
+        verb, what = safe(event.operation), safe(change_text(event))
+        return _by_server(event, "PERS", f"{verb}s {what}", verb, what, LineStyle.QUIET)
     line, what = f"saves {event.state_bytes} B", f"a state of {event.state_bytes} bytes"
     if event.snapshot_bytes is not None:
         line += f", snapshot {event.snapshot_bytes} B"
@@ -371,6 +387,8 @@ def _unknown(event: UnknownEvent) -> Texts:
 
 _TEXTS: dict[type[Event], Callable[[Any], Texts]] = {
     Persisted: _persisted,
+    FileSynced: _file_synced,
+    PowerLost: _power_lost,
     SaveFailed: _save_failed,
     TimeoutDrawn: _timeout_drawn,
     ReadBegan: _read_began,

@@ -69,7 +69,7 @@ class Promises(TakesByKind):
             self._on_append(event, call.append)
         elif call.ballot is not None:
             handled = self._cluster.network.handled(event.call)
-            self._asked[event.call] = self._cluster.disk(event.target), *handled
+            self._asked[event.call] = self._cluster.saved(event.target), *handled
 
     def _on_replied(self, event: RpcReplied) -> None:
         call = self._record.calls.get(event.call)
@@ -93,7 +93,7 @@ class Promises(TakesByKind):
         if success is not None and success.next_call == event.call:
             self._successes.append(self._newest.pop(follower))
         if append.terms:
-            disk = self._cluster.disk(follower)
+            disk = self._cluster.saved(follower)
             self._newest[follower] = Success(
                 follower, event.source, append.term, append.last_index, event.at_ns, disk
             )
@@ -102,7 +102,7 @@ class Promises(TakesByKind):
         voter, candidate = event.target, event.source
         before = self._record.reigns.get(term - 1)
         if before is not None and before.leader not in (voter, candidate):
-            disks = {server: self._cluster.disk(server) for server in (voter, before.leader)}
+            disks = {server: self._cluster.saved(server) for server in (voter, before.leader)}
             self._votes.append(Vote(voter, candidate, term, event.at_ns, before.leader, disks, *asked))
 
     def find_broken(self, request: RunRequest, test: Test) -> Failure | None:
@@ -117,7 +117,7 @@ class Promises(TakesByKind):
             if broken := find_forgotten_vote(vote, new_side_run):
                 return broken
         for success in self._successes:
-            disk_now = self._cluster.disk(success.follower)
+            disk_now = self._cluster.saved(success.follower)
             accepts = _accepts(success, success.disk, new_side_run())
             # If the follower also refuses it with its latest disk, missing entries are not the reason.
             if accepts is False and _accepts(success, disk_now, new_side_run()):

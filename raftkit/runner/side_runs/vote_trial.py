@@ -89,7 +89,7 @@ def _election(
             return
         is_granted = bool(flag(event.reply, "granted")) and number(event.reply, "term") == vote.term
         if event.call in asked and result.is_granted is None:
-            result.is_granted, result.disk = is_granted, cluster.disk(vote.voter)
+            result.is_granted, result.disk = is_granted, cluster.saved(vote.voter)
             cluster.network.disable(vote.rival)  # as a leader it would be a reason to refuse the candidate
         elif event.source == vote.candidate:
             answers.append(is_granted)
@@ -109,8 +109,8 @@ def _election(
         side_run.wait(lambda: result.is_granted is not None)
         if result.is_granted:
             if not votes_first:
-                cluster.crash(vote.voter)
-                side_run.start(vote.voter, cluster.disk(vote.voter))
+                cluster.restart(vote.voter)
+                cluster.connect(vote.voter)
             ask_for_the_candidate()
             result.is_kept = not answers[-1] if len(answers) > votes_first else None
         side_run.is_over = True

@@ -8,7 +8,7 @@ from tempfile import TemporaryDirectory
 from raftkit.contract import locate
 from raftkit.contract.languages import Ability
 from raftkit.errors import ContractError
-from raftkit.model import MEMBERS, READS, OptionalParts, RunMode
+from raftkit.model import DISK, MEMBERS, READS, OptionalParts, RunMode
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.watchdog import CHECK_LIMITS
@@ -22,6 +22,8 @@ _METHODS = re.compile(rb"\b(?:read_index|change_members|begin_read|begin_change)
 """``def read_index(self)``: a class or an adapter cannot have an optional part without one of these names."""
 _DECLARATION = re.compile(rb"parts")
 """``parts: ["reads"]``: a program must write this key of the protocol to declare any."""
+_FOLDER = re.compile(rb"(?s)raftkit\.contract\.(?:async_)?adapter\b.*\bself\.folder\b(?! *=[^=])")
+"""``Store(self.folder)``, below the import of a base class for adapters."""
 _ONLY_START = "{part: parts, tests: {TestParts: {servers: 1, needs: [reads], steps: [sleep: 1ms]}}}"
 
 
@@ -47,6 +49,15 @@ def tests_of_parts(parts: OptionalParts) -> list[Test]:
     suites = [suite for suite in (READS, MEMBERS) if not parts.lacks([suite])]
     tests = find_tests(suites, suites_dir=suites_dir()) if suites else []
     return [test for test in tests if not parts.lacks(test.needs)]
+
+
+def tests_of_files(implementation: str) -> list[Test]:
+    """Return the tests of the suite ``disk`` for an adapter that names its folder; for any other Raft, none."""
+    with suppress(ContractError, OSError):
+        location = locate(load_implementation(implementation).spec).raft
+        if Ability.INLINE in location.language.can and _FOLDER.search(location.path.read_bytes()):
+            return find_tests([DISK], suites_dir=suites_dir())
+    return []
 
 
 def _ask_a_server(spec: str, mode: RunMode) -> OptionalParts:

@@ -9,7 +9,19 @@ So the verdict does not depend on the number of cores. Each part that is not the
 from collections.abc import Collection
 from dataclasses import replace
 
-from raftkit.model import CHAOS, KV, MEMBERS, READS, SECOND, STORM, TOTAL_LIMIT, Failure, Result, Verdict
+from raftkit.model import (
+    CHAOS,
+    DISK,
+    KV,
+    MEMBERS,
+    READS,
+    SECOND,
+    STORM,
+    TOTAL_LIMIT,
+    Failure,
+    Result,
+    Verdict,
+)
 
 CHAOS_SHARE = 2
 """Times the total limit: the named scenarios take almost 600 s on a sound Raft that elects slowly."""
@@ -17,7 +29,7 @@ CHAOS_SHARE = 2
 
 def account_of(part: str, seed: int) -> str:
     """The account on which a test's lab seconds are summed."""
-    return f"{part}-{seed}" if part in (STORM, CHAOS, KV, READS, MEMBERS) else str(seed)
+    return f"{part}-{seed}" if part in (STORM, CHAOS, KV, READS, MEMBERS, DISK) else str(seed)
 
 
 class ResultOrder:

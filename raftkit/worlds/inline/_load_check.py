@@ -98,12 +98,13 @@ class _Trial(InlineWorld):
         if isinstance(output, ServerRaised) and self.error is None:
             self.kernel.stop = True
             loops = f"{self.location.path.name} loops while it is imported, without ever waiting for anything"
+            is_outside = output.kind == "OutsideWorld" and not self.has_folders
             self.error = ContractError(
                 loops if output.verdict == Verdict.BUSY else output.summary,
                 where=str(self.location.path),
                 found=output.details.rstrip(),
                 wanted=output.expected,
-                advice=f"{_FOR_MAIN}. {_OWN_NETWORK}" if output.kind == "OutsideWorld" else output.advice,
+                advice=f"{_FOR_MAIN}. {_OWN_NETWORK}" if is_outside else output.advice,
             )
 
 

@@ -55,7 +55,7 @@ def report_error(server: "Server", place: str, error: BaseException) -> None:
             place,
             details,
             expected="no uncaught exception in the implementation's code",
-            by_disk=stems_from(error, DiskError),
+            by_disk=stems_from(error, DiskError) or bool(server.folder and server.folder.has_caused(error)),
             lacks_snapshots=is_missing_compact(error),
             exception=exception,
         ),
@@ -139,6 +139,19 @@ def place_of(server: "Server", task: Task) -> str:
 def _report_outside(
     server: "Server", what: str, place: str, details: str, verdict: Verdict = Verdict.FAILED
 ) -> None:
+    expected = "servers send messages only through their peers, and save only through their persister"
+    advice = (
+        "remove this call; what you print or log is in the trace anyway. "
+        f"If your Raft has its own network or storage, {ADAPTER}"
+    )
+    if server.folder is not None:
+        expected = (
+            "an adapter sends messages by self.send, and writes only in self.folder or by self.persister"
+        )
+        advice = (
+            f"keep files in self.folder ({server.folder.files.path}), by open, os, mmap or sqlite3, and send messages "
+            "by self.send. `raftkit docs library#files` lists what the folder offers"
+        )
     server.world.emit(
         ServerRaised(
             server.number,
@@ -148,9 +161,8 @@ def _report_outside(
             f"{server.name} {what}",
             place,
             details,
-            expected="servers send messages only through their peers, and save only through their persister",
-            advice="remove this call; what you print or log is in the trace anyway. "
-            f"If your Raft has its own network or storage, {ADAPTER}",
+            expected=expected,
+            advice=advice,
         )
     )
 

@@ -9,6 +9,7 @@ from collections import deque
 from collections.abc import Iterable
 from itertools import groupby, islice
 from pathlib import Path
+from posix import getcwd  # for a server with a folder, os.getcwd returns that
 from types import FrameType, MemberDescriptorType, ModuleType, TracebackType
 from typing import Any
 
@@ -220,6 +221,6 @@ def definition(cls: type | None, method: str) -> str:
 def short_path(filename: str) -> str:
     """Return a path relative to the current folder, if it lies below it."""
     try:
-        return str(Path(filename).relative_to(Path.cwd()))
+        return str(Path(filename).relative_to(getcwd()))
     except ValueError:
         return filename

@@ -21,6 +21,7 @@ from raftkit.worlds.messages import (
     Declared,
     DeliverRequest,
     FailSave,
+    FolderChanged,
     Invoke,
     LockHeld,
     LogLine,
@@ -71,7 +72,7 @@ _ANSWERS: dict[str, Callable[[bytes], Any]] = {
 _SENDERS: dict[type, tuple[Role, ...]] = {
     ApplyMessage: (Role.RAFT,),
     **dict.fromkeys((StartSeen, ApplySeen, SnapshotSeen), (Role.KV_SERVER,)),
-    **dict.fromkeys((NamesGiven, Declared, SaveDone), (Role.RAFT, Role.KV_SERVER)),
+    **dict.fromkeys((NamesGiven, Declared, SaveDone, FolderChanged), (Role.RAFT, Role.KV_SERVER)),
 }
 """The outputs that not every machine can have."""
 
@@ -102,6 +103,7 @@ class OutputValidator:
             ApplySeen: self._apply_seen,
             SnapshotSeen: self._snapshot_seen,
             SaveDone: self._persisted,
+            FolderChanged: self._folder_changed,
             SaveRefused: self._save_failed,
             NumberDrawn: self._number_drawn,
             LogLine: self._log,
@@ -211,6 +213,11 @@ class OutputValidator:
 
     def _persisted(self, output: SaveDone) -> None:
         self._from(output, output.server, output.incarnation)
+
+    def _folder_changed(self, output: FolderChanged) -> None:
+        self._from(output, output.server, output.incarnation)
+        if not output.change.is_valid:
+            raise InvalidOutput(f"a change of a file that the folder of server {output.server} cannot have")
 
     def _save_failed(self, output: SaveRefused) -> None:
         self._from(output, output.server, output.incarnation)

@@ -23,6 +23,8 @@ WHEN_MEMBERS_CHANGE = (threads.held_locks, threads.swallowed_errors)
 """The other rules assume that every server is a voter, or that every entry is a command."""
 NOT_BELOW_A_SERVICE = (applying.order, applying.due, tester.answers, tester.indexes_in_snapshots)
 """Below a key/value service, the trace shows when the service took a message or an answer, not when Raft gave it."""
+NOT_WITH_FILES = (saving.lost_at_restart, saving.lost_snapshots, saving.promised_unsaved, logs.snapshots)
+"""These take every save for whole and durable, and know which saves have a snapshot."""
 WITHOUT_TERM = (
     threads.held_locks,
     threads.swallowed_errors,

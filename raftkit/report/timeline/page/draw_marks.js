@@ -31,6 +31,8 @@ const MARKS = {
   logged: { dy: ABOVE, colour: "muted", shape: square },
   applied: { dy: BELOW, colour: "leader", shape: dot },
   persisted: { dy: BAR - 2, colour: "muted", shape: tick },
+  file_synced: { dy: BAR - 2, colour: "ink", shape: tick },
+  power_lost: { dy: ABOVE, colour: "bad", shape: cross },
   snapshot_taken: { dy: BELOW, colour: "accent", shape: diamond },
   snapshot_applied: { dy: BELOW, colour: "accent", shape: diamond },
   restored: { dy: BELOW, colour: "accent", shape: diamond },

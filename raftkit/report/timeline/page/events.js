@@ -19,6 +19,8 @@ import { brief, moment, visible } from "./text.js";
 
 /** @param {Event} e */
 const route = (e) => `${nameOf(e.source)} → ${nameOf(e.target)}`;
+/** @param {Event} e */
+const fileChange = (e) => `${e.old_file ? `${visible(e.old_file)} to ` : ""}${visible(e.file)}${e.bytes ? `: ${e.bytes} bytes at ${e.offset ?? 0}` : ""}`;
 /** The paper's names of its messages, by how a handler may be called. */
 const MESSAGES = new Map([["requestvote", "RequestVote"], ["appendentries", "AppendEntries"], ["installsnapshot", "InstallSnapshot"]]);
 
@@ -53,7 +55,9 @@ export const KINDS = {
   rpc_duplicated: { family: "Messages", lane: "source", sentence: (e) => `${route(e)}  ${method(e)}: a duplicate will arrive at ${moment(e.until_ns)}` },
   rpc_answered: { family: "Messages", lane: "source", sentence: (e) => `${nameOf(e.source)} gets ${nameOf(e.target)}’s reply to ${method(e)}` },
   rpc_failed: { family: "Messages", lane: "source", sentence: (e) => `${nameOf(e.source)} learns that ${method(e)} to ${nameOf(e.target)} failed (${visible(e.why)})` },
-  persisted: { family: "Saves", lane: "server", sentence: (e) => `${nameOf(e.server)} saves ${e.state_bytes} bytes${e.snapshot_bytes === null ? "" : ` and a snapshot of ${e.snapshot_bytes} bytes`}` },
+  persisted: { family: "Saves", lane: "server", sentence: (e) => e.operation ? `${nameOf(e.server)} ${visible(e.operation)}s ${fileChange(e)}` : `${nameOf(e.server)} saves ${e.state_bytes} bytes${e.snapshot_bytes === null ? "" : ` and a snapshot of ${e.snapshot_bytes} bytes`}` },
+  file_synced: { family: "Saves", lane: "server", sentence: (e) => `${nameOf(e.server)} syncs ${visible(e.file)}` },
+  power_lost: { family: "Faults", lane: "server", sentence: (e) => `${nameOf(e.server)} finds that a power loss has lost ${e.lost} and torn ${e.torn} of its changes, in ${visible(e.files.join(", "))}` },
   save_failed: { family: "Faults", lane: "server", sentence: (e) => `${nameOf(e.server)} cannot save: its disk fails` },
   timeout_drawn: { family: "Other", lane: "server", sentence: (e) => `${nameOf(e.server)} draws a timeout` },
   parts_declared: { family: "Test", lane: "", sentence: (e) => `the Raft’s optional parts:${inWords(e.parts)}` },

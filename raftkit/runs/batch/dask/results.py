@@ -14,7 +14,7 @@ from raftkit.runs.batch.dask.version_check import ClusterError
 from raftkit.runs.batch.dask.worker_folder import WorkerFolder
 from raftkit.runs.batch.task import OutcomeNotes, RunTask, TaskOutcome, TaskT
 from raftkit.runs.past.history import OUTPUT_FILE, TRACE_FILE
-from raftkit.support.paths import states_file
+from raftkit.support.paths import FOLDERS_FILE, states_file
 
 MOST_TRACE_BYTES = 256 << 20
 """A longer trace is not sent."""
@@ -30,12 +30,14 @@ class EncodedOutcome(OutcomeNotes, frozen=True, kw_only=True):
         trace: Compressed with zlib; None if there is none, or it is not needed.
         states: The servers' states beside the trace, compressed too; None if the run was not watched.
         output: What a Go package's own test has printed, compressed too.
+        folders: The archive with a server's folder before and after a crash.
     """
 
     result: bytes | None = None
     trace: bytes | None = None
     states: bytes | None = None
     output: bytes | None = None
+    folders: bytes | None = None
 
 
 class EncodedChunk(msgspec.Struct, frozen=True):
@@ -57,6 +59,7 @@ def encode_outcome(
         if states_file(trace_file).exists():
             states = zlib.compress(states_file(trace_file).read_bytes(), 1)
     output = trace_file and trace_file.with_name(OUTPUT_FILE)
+    folders = trace_file and trace_file.with_name(FOLDERS_FILE)
     notes = outcome.notes()
     notes |= {name: folder.client_text(text) for name, text in notes.items() if type(text) is str}
     return EncodedOutcome(
@@ -66,6 +69,7 @@ def encode_outcome(
         output=zlib.compress(folder.client_json(output.read_bytes()), 1)
         if output and output.exists()
         else None,
+        folders=folders.read_bytes() if folders and folders.exists() else None,
         **notes,
     )
 
@@ -106,6 +110,8 @@ def _receive_run(task: RunTask, encoded: bytes, files: EncodedOutcome) -> Result
         trace_file.write_bytes(trace)
         if files.states is not None:
             states_file(trace_file).write_bytes(_unpacked(files.states))
+        if files.folders is not None:
+            trace_file.with_name(FOLDERS_FILE).write_bytes(files.folders)
     if files.output is not None:
         trace_file.parent.mkdir(parents=True, exist_ok=True)
         trace_file.with_name(OUTPUT_FILE).write_bytes(_unpacked(files.output))

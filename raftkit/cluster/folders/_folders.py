@@ -1,0 +1,173 @@
+"""The folders of a cluster's servers: takes their changes, and gives each restart what its crash has left."""
+
+from collections import deque
+from dataclasses import dataclass
+
+from msgspec.structs import replace
+
+from raftkit.cluster._server_state import ServerRecord
+from raftkit.cluster.folders._power_loss import losses
+from raftkit.cluster.folders._saved import KEPT_CHANGES, FolderMoment, MadeChange, SavedFolder
+from raftkit.model import DiskModel
+from raftkit.simulator import NEVER, random_stream
+from raftkit.trace import FileSynced, Persisted, PowerLost, Trace
+from raftkit.worlds.files import MOST_BYTES, WRITES, CallSite, FileChange, FolderImage, FolderOperation
+
+PROCESS_ONLY = 0.4
+"""The share of crashes in which the power stays on. What was not synced can be read then, and can be lost later."""
+REMEMBERED_CRASHES = 60
+COPY = 0
+"""In the place of an incarnation: the copies of a server that are started after the test, to try its promises."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Repair:
+    """How a run differs from that of its seed, in order to find out which change of a file has made it fail.
+
+    Attributes:
+        server: With ``incarnation``, the crash that goes otherwise.
+        restored: The changes up to this line of the trace survive. Those that the crash has cut off count on from it.
+        dropped: The changes from this line on do not happen.
+        harmless_from_ns: From this moment on, other crashes lose nothing, and cut off no change.
+        flushed: The line of code whose writes are flushed and synced before each message.
+    """
+
+    server: int = -1
+    incarnation: int = -1
+    restored: int = 0
+    dropped: int = NEVER
+    harmless_from_ns: int = NEVER
+    flushed: CallSite | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class CrashedFolder:
+    """What a crash has done to a folder.
+
+    Attributes:
+        left: What is left of each change that has not survived whole, by its line.
+        cut_off: The changes that the server would have made next.
+    """
+
+    server: int
+    incarnation: int
+    at_ns: int
+    files: FolderMoment
+    left: dict[int, list[FileChange]]
+    cut_off: list[MadeChange]
+
+
+class Folders:
+    """The folders of all servers.
+
+    Attributes:
+        crashes: The latest crashes that have lost a change or cut one off.
+        buffered: For each line whose bytes were in a buffer during a message: the latest such server and moment.
+    """
+
+    def __init__(
+        self, model: DiskModel, repair: Repair, seed: str, trace: Trace, servers: list[ServerRecord]
+    ) -> None:
+        self.model, self.repair = model, repair
+        self.crashes: deque[CrashedFolder] = deque(maxlen=REMEMBERED_CRASHES)
+        self.buffered: dict[CallSite, tuple[int, MadeChange]] = {}
+        self._seed, self._trace, self._servers = seed, trace, servers
+        self._operations: set[FolderOperation] = set()
+
+    def take(self, server: int, change: FileChange, now_ns: int) -> None:
+        """Take an operation of a running server."""
+        machine, trace, operation = self._servers[server], self._trace, change.operation
+        folder = machine.folder = machine.folder or SavedFolder(self.model, FolderImage())
+        self._operations.add(operation)
+        if operation is FolderOperation.BUFFERED:
+            if change.site is not None and len(self.buffered) < KEPT_CHANGES:
+                self.buffered.pop(change.site, None)
+                self.buffered[change.site] = server, MadeChange(change, trace.lines, now_ns)
+        elif is_change(change):
+            folder.add(change, trace.lines + 1, now_ns)
+            where = change.path, change.old_path, change.offset, len(change.data)
+            trace.emit(Persisted(now_ns, server, len(machine.state), None, operation.value, *where))
+        else:
+            folder.sync(change, trace.lines + (operation is FolderOperation.SYNC))
+            if operation is FolderOperation.SYNC:
+                trace.emit(FileSynced(now_ns, server, change.path))
+
+    def cut_off(self, server: int, change: FileChange) -> None:
+        """Take an operation that a server would have made, had it not just crashed."""
+        folder = self._servers[server].folder
+        if folder is None or not is_change(change) or len(folder.cut_off) >= KEPT_CHANGES:
+            return
+        if sum(each.end for each in (*folder.cut_off, change)) <= 4 * MOST_BYTES:  # it bounds their memory
+            folder.cut_off.append(change)
+
+    def at_restart(self, server: int, now_ns: int) -> FolderImage | None:
+        """Return the folder with which a crashed server starts; None if it has never used one."""
+        machine = self._servers[server]
+        if (folder := machine.folder) is None:
+            return None
+        files, random = folder.saved(), random_stream(f"{self._seed}/disk/{server}/{machine.incarnation}")
+        # No code can tell which of the bytes that it reads are durable after a failed sync, and sqlite does not try.
+        may_stay = not any(each.sync_has_failed or each.change.by == "sqlite" for each in folder.pending)
+        has_power = random.random() < PROCESS_ONLY and may_stay
+        left = {} if has_power else losses(folder.pending, self.model, random)
+        cut_off = [
+            MadeChange(each, files.line + n, machine.crashed_ns) for n, each in enumerate(folder.cut_off, 1)
+        ]
+        folder.cut_off = []
+        crash = CrashedFolder(server, machine.incarnation, machine.crashed_ns, files, left, cut_off)
+        left, more = self._repaired(crash)
+        last_node = max([folder.last_node, *(each.node for each in more)])
+        image = replace(files.image(left, more), last_node=last_node)
+        if left or more or not has_power:
+            machine.folder = SavedFolder(self.model, image)
+        if left:
+            paths = sorted({each.change.path for each in files.changes if each.line in left})
+            torn = sum(map(bool, left.values()))
+            self._trace.emit(PowerLost(now_ns, server, len(left) - torn, torn, paths))
+        return image
+
+    def insert(self, server: int, image: FolderImage | None) -> None:
+        """Replace the folder of a crashed server."""
+        self._servers[server].folder = None if image is None else SavedFolder(self.model, image)
+
+    def for_copy(self, server: int, files: FolderMoment) -> FolderImage:
+        """Return the folder for a copy of a server: the power has failed, and only what was synced is left."""
+        crash = CrashedFolder(server, COPY, NEVER - 1, files, {each.line: [] for each in files.pending}, [])
+        folder = self._servers[server].folder
+        last_node = max([folder.last_node if folder else 0, *(each.change.node for each in files.changes)])
+        return replace(files.image(*self._repaired(crash)), last_node=max(last_node, files.base.last_node))
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        """What a pass does not say about the servers' files. Each text is the same in all tests."""
+        seen, has_losses = self._operations, self.model is not DiskModel.KILL
+        has_saved = any(machine.state for machine in self._servers)
+        if not seen:
+            return (f"--disk {self.model} has no effect: this Raft writes no files",) * (
+                has_losses and has_saved
+            )
+        if seen & WRITES and FolderOperation.SYNC not in seen and not has_saved:
+            return ("this Raft never syncs its files, so a power loss can take back its votes and entries",)
+        if has_losses and FolderOperation.ASSUMED_SYNC in seen:
+            return (
+                "with journal_mode=DELETE, a power loss can undo sqlite's last commit unless synchronous=EXTRA; "
+                "raftkit does not test that",
+            )
+        return ()
+
+    def _repaired(self, crash: CrashedFolder) -> tuple[dict[int, list[FileChange]], list[FileChange]]:
+        """Remember a crash; return what is left of its changes in this run, and the cut-off ones that happen."""
+        if crash.left or crash.cut_off:
+            self.crashes.append(crash)
+        repair = self.repair
+        if (crash.server, crash.incarnation) != (repair.server, repair.incarnation):
+            is_harmless = crash.at_ns >= repair.harmless_from_ns
+            return ({}, [each.change for each in crash.cut_off]) if is_harmless else (crash.left, [])
+        left = {line: pieces for line, pieces in crash.left.items() if line > repair.restored}
+        left |= {each.line: [] for each in crash.files.changes if each.line >= repair.dropped}
+        return left, [each.change for each in crash.cut_off if each.line <= repair.restored]
+
+
+def is_change(change: FileChange) -> bool:
+    """Whether an operation changes the contents of a folder."""
+    return bool(change.names) or change.operation in WRITES

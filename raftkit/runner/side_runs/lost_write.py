@@ -1,0 +1,145 @@
+"""Finds the change of a file that has made a run fail, and proves it by running the seed again.
+
+Any difference can make a rare failure go away by chance. So a change is the cause only if all of this holds:
+
+1. With the changes of one crash restored up to this one, the failure is gone. Without this one, it stays.
+2. The server had sent a message since the change, or else the failure is also gone if the update had not begun.
+   A correct store recovers either the old state or the new one, so one of these two runs repeats its failure.
+3. The whole test passes if that crash and all later ones harm no file.
+"""
+
+from bisect import bisect_left
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from raftkit.cluster.folders import CrashedFolder, Folders, MadeChange, Repair
+from raftkit.explain.history import RunHistory
+from raftkit.model import MS, Failure, Result
+from raftkit.runner.request import RunRequest
+from raftkit.runner.side_runs import lost_write_text as told
+from raftkit.runner.side_runs.folder_archive import write_archive
+from raftkit.simulator import NEVER
+from raftkit.trace import Event, FileSynced
+
+MOST_EVENTS = 600_000
+FEWEST_RUNS, MOST_RUNS = 8, 60
+"""The search ends after so many events in all its runs, but makes at least and at most so many runs."""
+SAME_MOMENT_NS = 50 * MS
+"""A failure with the same words is the same if it comes this close: a restored change can shift the schedule."""
+TRIED_BUFFERS = 3
+
+
+class _OutOfRuns(Exception):
+    """The search has used up its runs."""
+
+
+def with_lost_write(
+    result: Result,
+    request: RunRequest,
+    folders: Folders,
+    events: Sequence[Event],
+    run: Callable[[RunRequest], Result],
+) -> Failure:
+    """Return a result's failure with the change that has caused it, if one has."""
+    assert result.failure is not None
+    search = _Search(result, request, RunHistory(events), run)
+    has_lost = any(crash.left for crash in folders.crashes)
+    if has_lost and search.stays(Repair(harmless_from_ns=0)):
+        return result.failure
+    try:
+        return search.find(folders) or (told.unproved(result.failure) if has_lost else result.failure)
+    except _OutOfRuns:
+        return told.unproved(result.failure) if has_lost else result.failure
+
+
+class _Search:
+    def __init__(
+        self, result: Result, request: RunRequest, history: RunHistory, run: Callable[[RunRequest], Result]
+    ) -> None:
+        assert result.failure is not None
+        self._result, self._failure, self._history, self._run = result, result.failure, history, run
+        self._request = replace(request, trace_file="", first_trace_file=result.trace_file, live_logs=False)
+        self._results: dict[Repair, Result] = {}
+        self._events = 0
+
+    def find(self, folders: Folders) -> Failure | None:
+        """Return the failure with its cause."""
+        for site, (server, buffered) in list(folders.buffered.items())[-TRIED_BUFFERS:]:
+            if not self.stays(repair := Repair(flushed=site)) and self._passes(
+                replace(repair, harmless_from_ns=0)
+            ):
+                return told.not_flushed(self._failure, self._history, server, buffered)
+        for crash in sorted(folders.crashes, key=self._is_suspect)[::-1]:
+            if (made := self._culprit(crash)) is not None:
+                write_archive(self._result.trace_file, crash)
+                return told.lost(self._failure, self._history, crash, made)
+        return None
+
+    def stays(self, repair: Repair) -> bool:
+        """Whether a run with this repair has the same failure."""
+        again = self._again(repair)
+        return (
+            again.reason == self._result.reason and abs(again.lab_ns - self._result.lab_ns) < SAME_MOMENT_NS
+        )
+
+    def _culprit(self, crash: CrashedFolder) -> MadeChange | None:
+        harmed = [each for each in crash.files.changes if each.line in crash.left] + crash.cut_off
+        whole = Repair(server=crash.server, incarnation=crash.incarnation, restored=NEVER)
+        if not (self._is_suspect(crash) or self._update_begun(crash, harmed[0])) or self.stays(whole):
+            return None
+        # The last one is known to help, and is the same repair as the whole.
+        made = harmed[
+            bisect_left(
+                harmed[:-1], True, key=lambda each: not self.stays(replace(whole, restored=each.line))
+            )
+        ]
+        if told.promise(self._history, crash, made) is None:
+            first = self._update_begun(crash, made)
+            if not first or self.stays(replace(whole, restored=0, dropped=first)):
+                return None
+        return made if self._passes(replace(whole, harmless_from_ns=crash.at_ns)) else None
+
+    def _is_suspect(self, crash: CrashedFolder) -> bool:
+        """Whether a crash has done more than an earlier end of the process would have done."""
+        harmed = [each for each in crash.files.changes if each.line in crash.left]
+        return bool(harmed) and (
+            told.promise(self._history, crash, harmed[0]) is not None or _is_disorderly(crash, harmed[0])
+        )
+
+    def _update_begun(self, crash: CrashedFolder, made: MadeChange) -> int:
+        """Return the line of the first change of the update that ``made`` belongs to; 0 if nothing of that is left.
+
+        An update is what a server does to one file between two messages or syncs. For the server that the failure
+        is about, it may also span files: one is cut, and the other is not written yet.
+        """
+        if _is_disorderly(crash, made):
+            return made.line
+        unsent = [
+            each
+            for each in crash.files.changes
+            if each.line < made.line and told.promise(self._history, crash, each) is None
+        ]
+        syncs = [each for each in self._history.all(FileSynced) if each.server == crash.server]
+        synced = max((self._history.line(each) for each in syncs if each.at_ns <= crash.at_ns), default=0)
+        own = [each for each in unsent if told.is_same_file(each.change, made.change) and each.line > synced]
+        if not own and self._failure.servers[:1] == (crash.server,):
+            own = [each for each in unsent if told.destroys(each.change)]
+        return own[0].line if own else 0
+
+    def _passes(self, repair: Repair) -> bool:
+        verdict = self._again(repair).verdict
+        return verdict.is_fine or verdict is verdict.VACUOUS
+
+    def _again(self, repair: Repair) -> Result:
+        if repair not in self._results:
+            runs = len(self._results)
+            if runs >= MOST_RUNS or (runs >= FEWEST_RUNS and self._events > MOST_EVENTS):
+                raise _OutOfRuns
+            self._results[repair] = self._run(replace(self._request, repair=repair))
+            self._events += self._results[repair].events
+        return self._results[repair]
+
+
+def _is_disorderly(crash: CrashedFolder, made: MadeChange) -> bool:
+    """Whether a part of this change, or of a later one, has survived."""
+    return any(crash.left.get(each.line, True) for each in crash.files.changes if each.line >= made.line)

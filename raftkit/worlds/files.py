@@ -1,0 +1,178 @@
+"""A server's own folder, as data: its contents, and the changes that a world reports.
+
+A file or a folder is a *node*, as an inode is in Unix. Folders have odd numbers, files even ones, and 0 is no node.
+"""
+
+from collections import deque
+from collections.abc import Iterator
+from enum import StrEnum
+
+import msgspec
+
+ROOT = 1
+MOST_BYTES = 32 << 20
+MOST_NAMES = 10_000
+"""The limits of one server's folder."""
+LONGEST_NAME = 255
+LONGEST_PATH = 1_000
+SECTOR = 512
+
+
+class FolderOperation(StrEnum):
+    """What a server has done to its folder."""
+
+    CREATE = "create"
+    RENAME = "rename"
+    REMOVE = "remove"
+    APPEND = "append"
+    OVERWRITE = "overwrite"
+    TRUNCATE = "truncate"
+    EXTEND = "extend"
+    # The rest change no contents.
+    SYNC = "sync"
+    FAILED_SYNC = "failed_sync"
+    ASSUMED_SYNC = (
+        "assumed_sync"  # the server has made none, but raftkit takes the node's changes for durable
+    )
+    BUFFERED = "buffered"  # the server sends a message while bytes for this file are in a buffer of Python
+
+
+class CallSite(msgspec.Struct, frozen=True, gc=False):
+    """A line of the implementation. ``file`` is a path from the implementation's folder, if it lies there."""
+
+    file: str
+    line: int
+    function: str
+    text: str
+
+
+class FileChange(msgspec.Struct, frozen=True, gc=False):
+    """One operation on a node.
+
+    Attributes:
+        path: The node's path in the folder. After a rename, ``old_path`` is the one before.
+        offset: Where ``data`` goes; or the new size; or the start of the ``length`` bytes to sync, where 0 means all.
+        names: A folder, a name in it, and the node that this name now means. All change at once.
+        time_ns: The server's time of day.
+        by: ``sqlite`` or ``mmap``, if it was no call for plain files.
+    """
+
+    operation: FolderOperation
+    node: int
+    path: str
+    offset: int = 0
+    data: bytes = b""
+    length: int = 0
+    names: tuple[tuple[int, str, int], ...] = ()
+    old_path: str = ""
+    time_ns: int = 0
+    site: CallSite | None = None
+    by: str = ""
+
+    @property
+    def end(self) -> int:
+        return self.offset + len(self.data)
+
+    @property
+    def is_valid(self) -> bool:
+        """Whether a world can have reported this. An isolated world is not trusted."""
+        nodes = (self.node, *(node for folder, _, named in self.names for node in (folder, named)))
+        is_naming = self.operation in (FolderOperation.CREATE, FolderOperation.RENAME, FolderOperation.REMOVE)
+        site = self.site or CallSite("", 0, "", "")
+        return (
+            all(
+                0 <= number < 1 << 62
+                for number in (*nodes, self.offset, self.length, self.time_ns, site.line)
+            )
+            and self.end <= MOST_BYTES
+            and len(self.names) in ((1, 2) if is_naming else (0,))
+            and all(is_folder(folder) and is_name(name) for folder, name, _ in self.names)
+            and max(map(len, (self.path, self.old_path, self.by, site.file, site.function, site.text)))
+            <= LONGEST_PATH
+        )
+
+
+class FolderImage(msgspec.Struct, frozen=True, gc=False):
+    """The names in each folder, the bytes of each file, and when each was written. No node is above ``last_node``."""
+
+    folders: dict[int, dict[str, int]] = {}
+    files: dict[int, bytes] = {}
+    times_ns: dict[int, int] = {}
+    last_node: int = ROOT
+
+    @property
+    def size(self) -> int:
+        return sum(map(len, self.files.values()))
+
+    def walk(self) -> Iterator[tuple[int, str, int]]:
+        """Yield folder, name and node for all that can be reached from the root, a folder before its names."""
+        waiting, seen = deque([ROOT]), {ROOT}
+        while waiting:
+            folder = waiting.popleft()
+            for name, node in self.folders.get(folder, {}).items():
+                if node not in seen:
+                    yield folder, name, node
+                    if is_folder(node):
+                        seen.add(node)
+                        waiting.append(node)
+
+
+class FolderContents:
+    """An image that takes changes. It copies a file only when that changes."""
+
+    def __init__(self, image: FolderImage) -> None:
+        self.folders = {ROOT: {}, **{node: dict(names) for node, names in image.folders.items()}}
+        self.files: dict[int, bytes | bytearray] = dict(image.files)
+        self.times_ns = dict(image.times_ns)
+        self.last_node = image.last_node
+
+    def take(self, change: FileChange) -> None:
+        """Carry out a change."""
+        for folder, name, node in change.names:
+            if node:
+                self.folders.setdefault(folder, {})[name] = node
+            else:
+                self.folders.get(folder, {}).pop(name, None)
+        if change.operation is FolderOperation.CREATE:
+            self.times_ns.setdefault(change.node, change.time_ns)
+        if change.operation not in WRITES:
+            return
+        data = self.files.get(change.node, b"")
+        if not isinstance(data, bytearray):
+            data = self.files[change.node] = bytearray(data)
+        if change.offset > len(data):
+            data += bytes(change.offset - len(data))
+        data[change.offset : change.end if change.data else None] = change.data
+        self.times_ns[change.node] = change.time_ns
+
+    def image(self, also: frozenset[int] = frozenset()) -> FolderImage:
+        """Return the nodes that can be reached from the root, or from the nodes ``also``."""
+        nodes, waiting = set[int](), [ROOT, *also]
+        while waiting:
+            if (node := waiting.pop()) not in nodes:
+                nodes.add(node)
+                waiting += self.folders.get(node, {}).values()
+        return FolderImage(
+            {node: dict(names) for node, names in self.folders.items() if node in nodes},
+            {node: bytes(data) for node, data in self.files.items() if node in nodes},
+            {node: time_ns for node, time_ns in self.times_ns.items() if node in nodes},
+            self.last_node,
+        )
+
+
+WRITES = frozenset(
+    {FolderOperation.APPEND, FolderOperation.OVERWRITE, FolderOperation.TRUNCATE, FolderOperation.EXTEND}
+)
+"""The operations that change a file's bytes."""
+UNTRACED = frozenset({FolderOperation.FAILED_SYNC, FolderOperation.ASSUMED_SYNC, FolderOperation.BUFFERED})
+"""The operations that are neither events nor points for a crash."""
+
+
+def is_folder(node: int) -> bool:
+    """Whether a node is a folder."""
+    return node % 2 == 1
+
+
+def is_name(name: str) -> bool:
+    """Whether a folder can hold this name."""
+    return name not in ("", ".", "..") and "/" not in name and "\0" not in name and len(name) <= LONGEST_NAME

@@ -1,0 +1,278 @@
+"""The files of one incarnation of a server: paths, nodes, and the changes that it reports."""
+
+import errno
+import linecache
+import os
+import sys
+from collections import Counter
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, NoReturn
+
+from raftkit.simulator import EPOCH_SECONDS, refuse
+from raftkit.support.paths import is_harness_frame, is_stdlib_file
+from raftkit.worlds.files import (
+    LONGEST_PATH,
+    MOST_BYTES,
+    MOST_NAMES,
+    ROOT,
+    CallSite,
+    FileChange,
+    FolderContents,
+    FolderImage,
+    FolderOperation,
+    is_folder,
+    is_name,
+)
+from raftkit.worlds.inline._persister import DiskError, reach_disk
+from raftkit.worlds.inline._tracebacks import encodable
+from raftkit.worlds.messages import FolderChanged
+
+if TYPE_CHECKING:
+    from raftkit.worlds.inline._server import Server
+
+PARENT = "/proc/raftkit"
+"""No process can create this folder. So code in C, which raftkit cannot follow, writes nothing by such a path."""
+
+
+class Elsewhere(Exception):
+    """A path or a descriptor is not in the server's folder."""
+
+
+def fail(number: int, path: Any = None) -> NoReturn:
+    """Raise the error that the operating system would give."""
+    raise OSError(number, os.strerror(number), *(() if path is None else (path,)))
+
+
+class FileSystem:
+    """Files in memory.
+
+    Attributes:
+        path: The folder's absolute path.
+        before_use: Called before a file is read or changed; each reports what was stored through one map.
+        after_write: Called with each change of a file's bytes.
+        has_failed: Whether a write or a sync has failed.
+    """
+
+    def __init__(self, server: "Server", image: FolderImage) -> None:
+        self.server = server
+        self.path = f"{PARENT}/S{server.number}"
+        self.contents = FolderContents(image)
+        self.links = Counter({ROOT: 1})
+        self.opens = Counter[int]()
+        self.before_use: list[Callable[[], None]] = []
+        self.after_write: list[Callable[[FileChange], None]] = []
+        self.is_used = image.last_node > ROOT
+        self.is_closed = self.has_failed = self.is_trial = False
+        self._bytes = image.size
+        self._names = 0
+        self._places: dict[int, tuple[int, str]] = {}
+        self._sites: dict[tuple[str, int], CallSite | None] = {}
+        for folder, name, node in image.walk():
+            self._link(folder, name, node)
+
+    # -- paths -----------------------------------------------------------------
+
+    def parts(self, path: str, start: int = ROOT) -> list[str]:
+        """Return the names that lead from the root to a path. A relative path begins at the folder ``start``."""
+        if not path.startswith("/"):
+            path = f"{self.path}/{self.path_of(start)}/{path}"
+        path = os.path.normpath(path)
+        if path in (self.path, PARENT):  # careful code syncs the folder above its own, too
+            return []
+        if not path.startswith(f"{self.path}/"):
+            raise Elsewhere
+        return path[len(self.path) + 1 :].split("/")
+
+    def find(self, parts: list[str], shown: Any) -> tuple[int, str, int]:
+        """Return the folder, the name and the node of a path. The node is 0 if only the last name is missing."""
+        folder, name, node = ROOT, "", ROOT
+        for name in parts:
+            if not is_folder(node):
+                fail(errno.ENOTDIR if node else errno.ENOENT, shown)
+            folder, node = node, self.names_in(node).get(name, 0)
+        return folder, name, node
+
+    def names_in(self, folder: int) -> dict[str, int]:
+        """Return the nodes in a folder, by their names."""
+        return self.contents.folders.get(folder, {})
+
+    def path_of(self, node: int) -> str:
+        """Return the latest path of a node, from the root."""
+        names: list[str] = []
+        while node in self._places and len(names) < LONGEST_PATH:
+            node, name = self._places[node]
+            names.append(name)
+        return "/".join(reversed(names))[-LONGEST_PATH:] or "."
+
+    # -- names -----------------------------------------------------------------
+
+    def new_node(self, *, is_dir: bool = False) -> int:
+        """Return a node without a name."""
+        last = self.contents.last_node
+        self.contents.last_node += 1 if is_folder(last) != is_dir else 2
+        return self.contents.last_node
+
+    def name(self, node: int, old: tuple[int, str] | None, new: tuple[int, str] | None, by: str = "") -> None:
+        """Take a name from a node, give it a name, or both at once. A name comes with its folder."""
+        self.catch_up()
+        old_path, names = self._path_at(old), [(*old, 0)] if old else []
+        if new is not None:
+            if not is_name(new[1]) or encodable(new[1]) != new[1] or len(self._path_at(new)) > LONGEST_PATH:
+                fail(errno.ENAMETOOLONG if len(new[1]) > 99 else errno.EINVAL, new[1])
+            if old is None and self._names >= MOST_NAMES:
+                self.refuse(
+                    f"creating {self._path_at(new)!r}", f"more than {MOST_NAMES:,} files in its folder"
+                )
+            names.append((*new, node))
+            self._link(*new, node)
+        unlinked = [self.names_in(folder).get(name, 0) for folder, name, _ in names]
+        operation = (
+            FolderOperation.RENAME
+            if old and new
+            else FolderOperation.CREATE
+            if new
+            else FolderOperation.REMOVE
+        )
+        path, old_path = (self._path_at(new), old_path) if new else (old_path, "")
+        self.report(operation, node, path, names=tuple(names), old_path=old_path, by=by)
+        for each in filter(None, unlinked):
+            self.links[each] -= 1
+            self._names -= 1
+            self._forget_if_unused(each)
+
+    def release(self, node: int) -> None:
+        """Count one user less of an open node."""
+        self.opens[node] -= 1
+        self._forget_if_unused(node)
+
+    # -- bytes -----------------------------------------------------------------
+
+    def data(self, node: int) -> bytes | bytearray:
+        """Return the bytes of a file. The caller does not change them."""
+        self.catch_up()
+        return self.contents.files.get(node, b"")
+
+    def write(self, node: int, offset: int, data: bytes, site: CallSite | None = None, by: str = "") -> None:
+        """Write bytes. The test may make that fail; then none is written."""
+        size = len(self.data(node))
+        if not data:
+            return
+        self._reach_disk()
+        self._grow(node, max(0, offset + len(data) - size))
+        inside = max(0, size - offset)
+        if offset > size:
+            self.report(FolderOperation.EXTEND, node, offset=offset, site=site, by=by)
+        if inside:
+            self.report(FolderOperation.OVERWRITE, node, offset=offset, data=data[:inside], site=site, by=by)
+        if len(data) > inside:
+            self.report(
+                FolderOperation.APPEND, node, offset=offset + inside, data=data[inside:], site=site, by=by
+            )
+
+    def resize(self, node: int, size: int, by: str = "") -> None:
+        """Cut a file, or extend it with zeros."""
+        if size < 0:
+            fail(errno.EINVAL)
+        if growth := size - len(self.data(node)):
+            self._grow(node, growth)
+            self.report(
+                FolderOperation.EXTEND if growth > 0 else FolderOperation.TRUNCATE, node, offset=size, by=by
+            )
+
+    def sync(self, node: int, offset: int = 0, length: int = 0, by: str = "") -> None:
+        """Make the changes of a node durable, or with 0 those of all nodes. The test may make the former fail."""
+        self.catch_up()
+        try:
+            if node:
+                self._reach_disk()
+        except DiskError:
+            self.report(FolderOperation.FAILED_SYNC, node, by=by)
+            raise
+        self.report(FolderOperation.SYNC, node, offset=offset, length=length, by=by)
+
+    def catch_up(self) -> None:
+        """Report what was stored through maps without a call."""
+        for look in self.before_use:
+            look()
+
+    # -- reports ---------------------------------------------------------------
+
+    def report(self, operation: FolderOperation, node: int, path: str = "", **fields: Any) -> None:
+        """Carry out an operation, and tell the harness. What happens to a file without a name is never saved.
+
+        This never lets another thread run: Python may hold the lock of a file's buffer.
+        """
+        server = self.server
+        fields["site"] = fields.get("site") or self.site()
+        change = FileChange(operation, node, path or self.path_of(node), time_ns=self.now_ns(), **fields)
+        self.is_used = True
+        self.contents.take(change)
+        for copy in self.after_write:
+            copy(change)
+        if not server.cut and (self.links[node] or not node):
+            server.world.emit(FolderChanged(server.number, server.incarnation, change, self.is_trial))
+
+    def now_ns(self) -> int:
+        """Return the server's time of day."""
+        space = self.server.space
+        return max(0, EPOCH_SECONDS * 10**9 + space.clock_ns() + space.wall_ahead_ns)
+
+    def site(self) -> CallSite | None:
+        """Return the innermost line of the implementation that is running."""
+        frame: Any = sys._getframe(1)
+        while frame is not None:
+            key = frame.f_code.co_filename, frame.f_lineno
+            if key not in self._sites:
+                self._sites[key] = self._site_at(*key, frame.f_code.co_name)
+            if (site := self._sites[key]) is not None:
+                return site
+            frame = frame.f_back
+        return None
+
+    def refuse(self, call: str, what: str) -> NoReturn:
+        """End the test: the server has asked for something that its folder does not offer."""
+        refuse(self.server.world.kernel, call, what)
+
+    # -- inside ----------------------------------------------------------------
+
+    def _site_at(self, file: str, line: int, function: str) -> CallSite | None:
+        if is_harness_frame(file) or is_stdlib_file(file) or file.startswith("<"):
+            return None
+        text = linecache.getline(file, line).rstrip()
+        file = file.removeprefix(f"{self.server.world.location.raft.path.parent}/")
+        file, function, text = (encodable(each)[:LONGEST_PATH] for each in (file, function, text))
+        return CallSite(file, line or 0, function, text)
+
+    def _path_at(self, place: tuple[int, str] | None) -> str:
+        return "" if place is None else f"{self.path_of(place[0])}/{place[1]}".removeprefix("./")
+
+    def _link(self, folder: int, name: str, node: int) -> None:
+        self.links[node] += 1
+        self._names += 1
+        self._places[node] = folder, name
+
+    def _forget_if_unused(self, node: int) -> None:
+        if not self.links[node] and not self.opens[node]:
+            self._bytes -= len(self.contents.files.pop(node, b""))
+            for table in (
+                self.links,
+                self.opens,
+                self._places,
+                self.contents.folders,
+                self.contents.times_ns,
+            ):
+                table.pop(node, None)
+
+    def _grow(self, node: int, growth: int) -> None:
+        if growth > 0 and self._bytes + growth > MOST_BYTES:
+            self.refuse(
+                f"writing to {self.path_of(node)!r}", f"more than {MOST_BYTES >> 20} MiB in its folder"
+            )
+        self._bytes += growth
+
+    def _reach_disk(self) -> None:
+        try:
+            reach_disk(self.server)
+        except DiskError:
+            self.has_failed = True
+            raise

@@ -1,0 +1,188 @@
+"""Leads Python's functions for files to the folder of the server that is running.
+
+They are replaced once in a process, for all modules: ``pathlib``, ``shutil`` and most packages are shared by the
+servers. Outside a server with a folder, and for other paths, each does what it did before.
+"""
+
+import builtins
+import io
+import mmap
+import os
+import sys
+import tempfile
+from collections.abc import Callable, Iterator
+from functools import cache, update_wrapper
+from types import FunctionType, MethodType
+from typing import TYPE_CHECKING, Any
+
+from raftkit.simulator import Kernel
+from raftkit.worlds.files import CallSite, FolderImage
+from raftkit.worlds.inline._tracebacks import stems_from
+from raftkit.worlds.inline.folder._file_system import Elsewhere, FileSystem
+from raftkit.worlds.inline.folder._maps import FileMap, map_file
+from raftkit.worlds.inline.folder._os_calls import _OsCalls
+
+if TYPE_CHECKING:
+    from raftkit.worlds.inline._server import Server
+
+_BOUND_EARLY = ("bz2", "glob", "pathlib", "pathlib._os", "shutil", "tarfile", "tempfile")
+"""Standard modules that keep such functions under names of their own, as ``tempfile`` keeps ``os.unlink``."""
+_BY_OTHER_CALLS = ("shutil.rmtree", "tempfile.mkdtemp", "tempfile.mkstemp")
+"""Events of the guard for functions that change files only by further calls, which the guard sees too."""
+_folders: dict[Kernel, dict[object, "ServerFolder"]] = {}
+
+
+class ServerFolder:
+    """The folder of one incarnation of a server.
+
+    Args:
+        flushed: The line whose writes are flushed and synced before each message, in a run that tries a repair.
+        reads_cwd: Whether relative paths lead to the real current folder as long as the server has used no file.
+    """
+
+    def __init__(
+        self, server: "Server", image: FolderImage, flushed: CallSite | None, *, reads_cwd: bool
+    ) -> None:
+        self.files = FileSystem(server, image)
+        self.calls = _OsCalls(self.files, reads_cwd=reads_cwd)
+        self._flushed = flushed
+        self._is_mapping = False
+        self._leave_sqlite: Callable[[FileSystem], None] = lambda files: None
+        replaced = _install()
+        for names in (server.space.builtins, getattr(server.space.modules.get("os"), "__dict__", {})):
+            _rebind(names, replaced)
+        _folders.setdefault(server.world.kernel, {})[server.group] = self
+
+    def before_message(self) -> None:
+        """Report what the server has written, but what no call has brought to a file yet."""
+        self.files.catch_up()
+        if self.calls.descriptors.buffered:
+            self.calls.descriptors.report_buffers(self._flushed)
+
+    def allows(self, event: str, arguments: tuple[Any, ...]) -> bool:
+        """Whether something that the guard would refuse stays in this folder."""
+        if event == "sqlite3.connect":
+            return self._lead_sqlite(arguments[0])
+        if event in ("fcntl.flock", "fcntl.lockf") and arguments:  # no other process can hold such a lock
+            try:
+                return bool(self.calls.descriptors.get(arguments[0]))
+            except Elsewhere:
+                return False
+        path = os.path.normpath(arguments[0]) if event == "open" and isinstance(arguments[0], str) else ""
+        if path.startswith(f"{self.files.path}/"):  # as by io.FileIO, which would find no such file
+            self.files.refuse(
+                f"opening {path!r}", "a file of its folder, in a way that raftkit cannot follow"
+            )
+        return event in _BY_OTHER_CALLS or (event == "mmap.__new__" and self._is_mapping)
+
+    def has_caused(self, error: BaseException) -> bool:
+        """Whether an exception is the one by which sqlite passes on a write or a sync that the test has made fail."""
+        sqlite = sys.modules.get("_sqlite3")
+        return self.files.has_failed and sqlite is not None and stems_from(error, sqlite.OperationalError)
+
+    def close(self) -> None:
+        """End the incarnation's use of its folder."""
+        server = self.files.server
+        self.files.is_closed = True
+        self._leave_sqlite(self.files)
+        _folders.get(server.world.kernel, {}).pop(server.group, None)
+        if not _folders.get(server.world.kernel):
+            _folders.pop(server.world.kernel, None)
+
+    def _lead_sqlite(self, database: object) -> bool:
+        from raftkit.worlds.inline.folder import _sqlite  # only its users pay for ctypes
+
+        self._leave_sqlite = _sqlite.leave
+        if not _sqlite.lead_to_folders(_running_files) and database != ":memory:":
+            self.files.refuse(
+                "sqlite3.connect", "a database, whose syncs this build of Python hides from raftkit"
+            )
+        return True
+
+    def _map(self, fileno: int, *args: Any, **options: Any) -> FileMap:
+        opened, self._is_mapping = self.calls.descriptors.get(fileno), True
+        try:
+            return map_file(opened, *args, **options)
+        finally:
+            self._is_mapping = False
+
+    def _temporary_names(self) -> Iterator[str]:
+        return iter(lambda: self.files.server.space.random.randbytes(4).hex(), "")
+
+
+def _running() -> ServerFolder | None:
+    for kernel, folders in tuple(_folders.items()):
+        if kernel.current is not None:
+            return folders.get(kernel.current.group)
+    return None
+
+
+def _running_files() -> FileSystem:
+    if (folder := _running()) is None:
+        raise Elsewhere
+    return folder.files
+
+
+def _leading(real: Any, own: Callable[[ServerFolder], Callable[..., Any]]) -> Any:
+    def call(_: object, /, *args: Any, **options: Any) -> Any:
+        if _folders and (folder := _running()) is not None:
+            try:
+                return own(folder)(*args, **options)
+            except Elsewhere:
+                pass
+        return real(*args, **options)
+
+    # As a bound method, it may be a class attribute, as a function in C may.
+    return MethodType(update_wrapper(call, real, ("__module__", "__name__", "__qualname__", "__doc__")), real)
+
+
+class _AnyMap(type):
+    """Lets ``mmap.mmap`` stay a class, of which every map is an instance."""
+
+    def __call__(cls, *args: Any, **options: Any) -> Any:
+        return _make_map(*args, **options) if cls is mmap.mmap else super().__call__(*args, **options)
+
+    def __instancecheck__(cls, value: object) -> bool:
+        return isinstance(value, cls.__mro__[1]) if cls is mmap.mmap else super().__instancecheck__(value)
+
+
+_make_map = _leading(mmap.mmap, lambda folder: folder._map)
+
+
+@cache
+def _install() -> dict[int, Any]:
+    """Replace the functions; return the replacements by the ids of the originals."""
+    replaced: dict[int, Any] = {}
+
+    def replace(module: Any, name: str, own: Callable[[ServerFolder], Callable[..., Any]]) -> None:
+        real = getattr(module, name)
+        setattr(module, name, replaced.setdefault(id(real), _leading(real, own)))
+        for able in (os.supports_dir_fd, os.supports_fd, os.supports_follow_symlinks):
+            able.update([replaced[id(real)]] if real in able else [])
+
+    for name in vars(_OsCalls):
+        if not name.startswith("_") and hasattr(os, name):
+            replace(os, name, lambda folder, name=name: getattr(folder.calls, name))  # type: ignore[misc]
+    for module in (io, builtins):
+        replace(module, "open", lambda folder: folder.calls._open_file)
+    replace(tempfile, "_gettempdir", lambda folder: lambda: folder.files.path)
+    replace(tempfile, "_get_candidate_names", lambda folder: folder._temporary_names)
+    mmap.mmap = _AnyMap("mmap", (mmap.mmap,), {"__module__": "mmap"})  # type: ignore[misc, assignment]
+    for name in _BOUND_EARLY:
+        if name in sys.modules:
+            _rebind(vars(sys.modules[name]), replaced)
+            for cls in [each for each in vars(sys.modules[name]).values() if isinstance(each, type)]:
+                _rebind_class(cls, replaced)
+    return replaced
+
+
+def _rebind(names: dict[str, Any], replaced: dict[int, Any]) -> None:
+    names.update({name: replaced[id(value)] for name, value in names.items() if id(value) in replaced})
+
+
+def _rebind_class(cls: type, replaced: dict[int, Any]) -> None:
+    for name, value in list(vars(cls).items()):
+        if isinstance(value, staticmethod) and id(value.__func__) in replaced:
+            setattr(cls, name, staticmethod(replaced[id(value.__func__)]))
+        elif isinstance(value, FunctionType) and value.__defaults__:
+            value.__defaults__ = tuple(replaced.get(id(each), each) for each in value.__defaults__)

@@ -1,0 +1,133 @@
+"""``mmap`` on a server's folder: a real map of anonymous memory, which is kept equal to the file.
+
+Code can store into a map without calling a method, as ``struct.pack_into`` does. So each map is compared with its file
+before the server uses a file or sends a message. All bytes that differ then are one change, because their order is
+unknown.
+"""
+
+import errno
+import mmap
+import weakref
+from bisect import bisect_left
+from collections.abc import Callable
+from typing import Any
+
+from raftkit.worlds.files import WRITES, FileChange, FolderOperation
+from raftkit.worlds.inline._persister import take_time
+from raftkit.worlds.inline.folder._descriptors import OpenNode
+from raftkit.worlds.inline.folder._file_system import fail
+
+PAGE = 4096
+_REAL = mmap.mmap
+
+
+def _storing(store: Callable[..., Any]) -> Callable[..., Any]:
+    def call(self: "FileMap", *args: Any) -> Any:
+        if self._access == mmap.ACCESS_READ:
+            raise TypeError("mmap can't modify a readonly memory map.")
+        self._files.catch_up()
+        result = store(self, *args)
+        self._report_stores()
+        return result
+
+    return call
+
+
+class FileMap(mmap.mmap):
+    """A map of a file in a server's folder."""
+
+    def __new__(cls, opened: OpenNode, length: int, *_: Any, offset: int, **__: Any) -> "FileMap":
+        size = len(opened.files.data(opened.node))
+        if not size or offset >= size or offset + length > size:
+            raise ValueError("mmap length is greater than file size" if size else "cannot mmap an empty file")
+        return _REAL.__new__(cls, -1, length or size - offset, flags=mmap.MAP_PRIVATE)
+
+    def __init__(self, opened: OpenNode, length: int, *, access: int, offset: int) -> None:
+        files = self._files = opened.files
+        self._node, self._access, self._offset = opened.node, access, offset
+        if not opened.can_read or (access == mmap.ACCESS_WRITE and not opened.can_write) or offset % PAGE:
+            fail(errno.EINVAL if offset % PAGE else errno.EACCES)
+        _REAL.__setitem__(self, slice(None), files.data(self._node)[offset : offset + len(self)])
+        if access == mmap.ACCESS_COPY:
+            return
+        me = weakref.proxy(self)
+        self._hooks = (lambda: me._report_stores()), (lambda change: me._follow(change))
+        files.opens[self._node] += 1
+        files.before_use.append(self._hooks[0])
+        files.after_write.append(self._hooks[1])
+
+    __setitem__ = _storing(_REAL.__setitem__)
+    write, write_byte, move = (_storing(each) for each in (_REAL.write, _REAL.write_byte, _REAL.move))
+
+    def size(self) -> int:
+        return len(self._files.data(self._node))
+
+    def resize(self, newsize: int) -> None:
+        if self._access != mmap.ACCESS_WRITE:
+            raise TypeError("mmap can't resize a readonly or copy-on-write memory map.")
+        self._files.resize(self._node, self._offset + newsize, "mmap")
+        super().resize(newsize)
+        _REAL.__setitem__(self, slice(None), self._files.contents.files[self._node][self._offset :])
+
+    def flush(self, offset: int = 0, size: int = -1, /, **_: Any) -> None:
+        size = len(self) - offset if size < 0 else size
+        if offset < 0 or offset + size > len(self):
+            raise ValueError("flush values out of range")
+        if offset % PAGE:
+            fail(errno.EINVAL)
+        if self._access == mmap.ACCESS_WRITE and size:
+            take_time(self._files.server)
+            self._files.sync(self._node, self._offset + offset, size, "mmap")
+
+    def close(self) -> None:
+        if hooks := vars(self).pop("_hooks", None):
+            self._files.before_use.remove(hooks[0])
+            self._report_stores()
+            self._files.after_write.remove(hooks[1])
+            self._files.release(self._node)
+        super().close()
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    __del__ = close
+
+    def _report_stores(self) -> None:
+        file, start = self._files.contents.files.get(self._node, b""), self._offset
+        if self._access != mmap.ACCESS_WRITE or file.startswith(self, start):
+            return
+        with (
+            memoryview(self) as whole,
+            whole[: max(0, len(file) - start)] as mine,
+        ):  # the file may have been cut
+            places = range(len(mine))
+            first = bisect_left(places, True, key=lambda at: not file.startswith(mine[: at + 1], start))
+            end = bisect_left(places, True, first, key=lambda at: file.startswith(mine[at:], start + at))
+            data = bytes(mine[first:end])
+        if data:
+            self._files.report(
+                FolderOperation.OVERWRITE, self._node, offset=start + first, data=data, by="mmap"
+            )
+
+    def _follow(self, change: FileChange) -> None:
+        if change.node == self._node and change.operation in WRITES:
+            first = max(0, change.offset - self._offset)
+            end = min(len(self), change.end - self._offset) if change.data else len(self)
+            if first < end:
+                data = self._files.contents.files[self._node][self._offset + first : self._offset + end]
+                _REAL.__setitem__(self, slice(first, end), data.ljust(end - first, b"\0"))
+
+
+def map_file(
+    opened: OpenNode,
+    length: int,
+    flags: int = mmap.MAP_SHARED,
+    prot: int = mmap.PROT_READ | mmap.PROT_WRITE,
+    access: int = mmap.ACCESS_DEFAULT,
+    offset: int = 0,
+    **_: Any,
+) -> FileMap:
+    """Return what ``mmap.mmap`` returns for these arguments."""
+    writing = mmap.ACCESS_COPY if flags & mmap.MAP_PRIVATE else mmap.ACCESS_WRITE
+    access = access or (writing if prot & mmap.PROT_WRITE else mmap.ACCESS_READ)
+    return FileMap(opened, length, access=access, offset=offset)

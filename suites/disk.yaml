@@ -1,0 +1,116 @@
+# yaml-language-server: $schema=schema.json
+# Crashes among the operations on a server's own files. Each change and each sync counts as a save. With --disk power
+# or --disk posix, most crashes are power losses. Commands are long, so that most records cross the end of a sector.
+
+part: disk
+title: crashes among the operations on files
+shared:
+  commands:
+    parameters: [rounds]
+    steps:
+      - repeat: rounds
+        steps:
+          - start: {server: each_alive, command: random_string(400), times: 1..2}
+          - sleep: 20ms..100ms
+  # Every promise is asked for: all servers restart at once, and go on.
+  blackout:
+    steps:
+      - crash: all
+      - restart: crashed
+      - check_liveness
+  # Only the leader and the victim have the last entry. The victim restarts, and elects a leader with the third server.
+  ask_the_victim:
+    parameters: [leader]
+    steps:
+      - disconnect: leader
+      - restart: leader + 1
+      - connect: leader + 2
+      - check_one_leader
+      - connect: leader
+      - check_liveness
+
+tests:
+  TestOneServerDisk:
+    title: one server after another crashes between two operations
+    source: Raft §5.1, Figure 2
+    servers: 3
+    must_bite: any
+    must_happen: [leader_elected, restarted_with_state]
+    background:
+      - {crash: {servers: all, when: after_save, nth: 1..12, for: 100ms..250ms}, pause: 10ms..100ms}
+    steps:
+      - {use: commands, with: {rounds: 80}}
+      - heal
+      - use: blackout
+
+  TestAllServersDisk:
+    title: all servers crash at once, soon after an election or a commit
+    source: Raft §5.1, Figure 2
+    servers: 3
+    must_happen: [leader_elected, restarted_with_state]
+    steps:
+      - repeat: 6
+        steps:
+          - check_one_leader
+          - {use: commands, with: {rounds: 0..3}}
+          - use: blackout
+
+  TestRecoveryDisk:
+    title: a server crashes while it saves, while it recovers, and after it has answered again
+    source: Raft §5.1, Figure 2
+    servers: 3
+    must_bite: any
+    must_happen: [leader_elected, restarted_with_state]
+    steps:
+      - repeat: 12
+        steps:
+          - check_one_leader: {save: leader}
+          - disconnect: leader + 2
+          - crash: {servers: leader + 1, when: after_save, nth: 1, for: 100ms}
+          - start: {server: leader, command: random_string(400)}
+          - sleep: 99ms
+          - chance: 25%
+            steps:
+              - crash: {servers: leader + 1, when: after_save, nth: 1..3, for: 50ms}
+          - sleep: 400ms                                  # no new command: its sync would cover what was read
+          - {use: ask_the_victim, with: {leader: leader}}
+
+  TestSnapshotsDisk:
+    title: servers crash while they write and install snapshots
+    source: Raft §7
+    servers: 3
+    service: snapshotting
+    must_bite: any
+    must_happen: [snapshot_taken, restarted_with_snapshot]
+    steps:
+      # Ten commands make a snapshot. The followers save them, and soon afterwards write their snapshots.
+      - repeat: 10
+        as: round
+        steps:
+          - check_one_leader: {save: leader}
+          - if: round % 3 == 2
+            steps: [disconnect: leader + 1]               # it gets the leader's snapshot instead
+          - start: {server: leader, command: random_string(100), times: 10}
+          - sleep: 0ms..30ms
+          - crash: {servers: leader + 1, when: after_save, nth: round % 8 + 1, for: 400ms}
+          - connect: leader + 1
+          - sleep: 450ms
+          - agree: {command: random, servers: all, retry: true}
+          - if: round % 3 == 1
+            steps: [use: blackout]
+
+  TestFailingDisk:
+    title: a write or a sync fails, and the server crashes soon after
+    source: Raft §5.1, Figure 2
+    servers: 3
+    must_bite: any
+    must_happen: [leader_elected, restarted_with_state]
+    steps:
+      - repeat: 6
+        steps:
+          - check_one_leader: {save: leader}
+          - disconnect: leader + 2
+          - disk_error: {servers: leader + 1, nth: 1..3, for: 200ms}
+          - start: {server: leader, command: random_string(400)}
+          - sleep: 500ms
+          - {use: ask_the_victim, with: {leader: leader}}

@@ -1,0 +1,71 @@
+"""One server with a folder, and the skeleton's write-ahead log with a mistake."""
+
+import shutil
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+from textwrap import dedent, indent
+from typing import Any
+
+import pytest
+
+from raftkit.contract import locate
+from raftkit.model import SECOND, USUAL_MODE, DiskModel, Limits, Result
+from raftkit.runner.request import RunRequest
+from raftkit.runner.run_test import run_test
+from raftkit.support.paths import impls_dir, suites_dir
+from raftkit.worlds import CreateServer
+from raftkit.worlds.inline import InlineWorld
+
+ADAPTER = """
+import io, mmap, os, pathlib, shutil, sqlite3, struct, tempfile, threading, time
+from raftkit.contract.adapter import Adapter
+
+class Raft(Adapter):
+    def tick(self): pass
+    def open(self):
+"""
+
+
+@pytest.fixture
+def outputs_of(tmp_path: Path) -> Callable[[str], list[Any]]:
+    """Run some lines in the ``open`` of an adapter, and return what its world says."""
+
+    def run(code: str) -> list[Any]:
+        (tmp_path / "raft.py").write_text(ADAPTER + indent(dedent(code), " " * 8))
+        world, outputs = InlineWorld(locate(str(tmp_path / "raft.py")), "1"), []
+        world.send(CreateServer(1, 0, 1, 1, b"", b""))
+        try:
+            while more := world.run_until(SECOND).outputs:
+                outputs += more
+        finally:
+            world.close()
+        return outputs
+
+    return run
+
+
+@pytest.fixture
+def run_skeleton(tmp_path: Path) -> Callable[..., Result]:
+    """Run a test of the suite ``disk`` on the skeleton, after replacing some texts in its wal.py."""
+
+    def run(test: str, disk: str, *edits: tuple[str, str], seed: int = 1, **mode: Any) -> Result:
+        folder = shutil.copytree(impls_dir() / "skeleton_adapter", tmp_path / "mine", dirs_exist_ok=True)
+        text = (folder / "wal.py").read_text()
+        for old, new in edits:
+            assert old in text
+            text = text.replace(old, new)
+        (folder / "wal.py").write_text(text)
+        return run_test(
+            RunRequest(
+                suite=str(suites_dir() / "disk.yaml"),
+                test=test,
+                implementation=str(folder / "raft.py"),
+                seed=seed,
+                limits=Limits(),
+                trace_file=str(tmp_path / "trace.jsonl"),
+                mode=replace(USUAL_MODE, disk=DiskModel(disk), **mode),
+            )
+        )
+
+    return run

@@ -1,0 +1,141 @@
+"""Python's functions for files do in a server's folder what they do in a real one, and reach nothing else."""
+
+import os
+import sqlite3
+import subprocess
+import sys
+from collections.abc import Callable
+from pathlib import Path
+from textwrap import dedent
+from typing import Any
+
+import pytest
+
+from raftkit.worlds import FolderChanged, LogLine, ServerRaised
+
+Run = Callable[[str], list[Any]]
+SCRIPTS = {
+    "files": """
+        with open("a", "w") as f: f.write("one\\ntwo\\n")
+        with open("a", "r+b") as f: f.seek(2); f.write(b"XYZ"); f.seek(12); f.write(b"!"); f.truncate(14)
+        with open("a", "a") as f: print(f.tell(), f.name, f.mode); f.write("end")
+        fd = os.open("a", os.O_RDWR); os.pwrite(fd, b"p", 0); os.writev(fd, [b"v", b"w"]); os.fdatasync(fd)
+        os.unlink("a"); print(os.pread(fd, 99, 0), os.fstat(fd).st_nlink, os.path.exists("a")); os.close(fd)
+    """,
+    "errors": """
+        os.makedirs("d/e"); open("f", "x").close()
+        for call in (lambda: open("no"), lambda: open("f", "x"), lambda: open("d"), lambda: open("f/g", "w"),
+                     lambda: os.rmdir("d"), lambda: os.rename("d", "d/e/g"), lambda: os.rename("f", "d"),
+                     lambda: os.mkdir("no/g"), lambda: os.write(os.open("f", os.O_RDONLY), b"x")):
+            try: call()
+            except OSError as error: print(error.errno)
+    """,
+    "libraries": """
+        p = pathlib.Path("d/e"); p.mkdir(parents=True); (p / "a").write_text("text"); (p / "b").touch()
+        shutil.copytree("d", "c"); shutil.move("c/e/a", "c/z"); os.link("c/z", "h"); shutil.rmtree("d")
+        with tempfile.NamedTemporaryFile("w", dir=".", delete=False) as f: f.write("new")
+        os.replace(f.name, "t")
+        with tempfile.NamedTemporaryFile(dir="."), tempfile.TemporaryDirectory(dir="."), tempfile.TemporaryFile(): pass
+        print(sorted(map(str, pathlib.Path().rglob("*"))), pathlib.Path("h").resolve().read_text(), open("t").read())
+    """,
+    "mmap": """
+        with open("m", "w+b") as f:
+            f.truncate(16); m = mmap.mmap(f.fileno(), 0); m[:2] = b"ab"; struct.pack_into("<H", m, 4, 7)
+            os.pwrite(f.fileno(), b"z", 9); m.resize(20); m.seek(17); m.write(b"e"); m.flush()
+            print(m[:], m.size(), isinstance(m, mmap.mmap)); m.close()
+        print(open("m", "rb").read())
+    """,
+    "sqlite": """
+        for mode in ("DELETE", "WAL"):
+            one, two = (sqlite3.connect(mode, timeout=0) for _ in "12")
+            one.execute(f"PRAGMA journal_mode={mode}"); one.execute("CREATE TABLE t (v)")
+            one.executemany("INSERT INTO t VALUES (?)", [("x" * 999,)] * 20)
+            try: two.execute("DELETE FROM t")
+            except sqlite3.OperationalError as error: print(error)
+            two.rollback(); one.commit(); one.execute("VACUUM"); print(two.execute("SELECT count(*) FROM t").fetchall())
+            one.close(); two.close(); print(sorted(os.listdir()))
+    """,
+}
+
+
+@pytest.mark.parametrize("name", SCRIPTS)
+def test_calls_do_what_they_do_on_real_files(outputs_of: Run, tmp_path: Path, name: str) -> None:
+    (real := tmp_path / "real").mkdir()
+    code = "import mmap, os, pathlib, shutil, sqlite3, struct, tempfile" + dedent(SCRIPTS[name])
+    wanted = subprocess.run(
+        [sys.executable, "-c", code], cwd=real, capture_output=True, text=True, check=True
+    )
+    outputs = outputs_of(SCRIPTS[name])
+    assert [each for each in outputs if type(each) is ServerRaised] == []
+    assert [each.text for each in outputs if type(each) is LogLine] == wanted.stdout.splitlines()
+    assert all(each.change.is_valid for each in outputs if type(each) is FolderChanged)
+
+
+def test_each_operation_is_reported_with_the_line_that_wrote(outputs_of: Run) -> None:
+    outputs = outputs_of("f = open('a', 'wb')\nf.write(b'abc')\nf.flush()\nos.fsync(f)\nos.rename('a', 'b')")
+    changes = [each.change for each in outputs if type(each) is FolderChanged]
+    assert [(each.operation, each.path, each.site.text.strip()[:7]) for each in changes] == [
+        ("create", "a", "f = ope"),
+        ("append", "a", "f.write"),
+        ("sync", "a", "os.fsyn"),
+        ("rename", "b", "os.rena"),
+    ]
+
+
+def test_sqlite_waits_for_a_lock_in_virtual_time(outputs_of: Run) -> None:
+    outputs = outputs_of("""
+        one = sqlite3.connect("db"); one.execute("CREATE TABLE t (v)"); one.execute("INSERT INTO t VALUES (1)")
+        threading.Timer(0.3, one.commit).start()
+        print(sqlite3.connect("db").execute("DELETE FROM t").rowcount)
+    """)
+    assert [each.text for each in outputs if type(each) is LogLine] == ["1"]
+
+
+@pytest.mark.parametrize(
+    ("code", "what"),
+    [
+        ("open('OUT/x', 'w')", "a file to write to"),
+        ("open('../../..OUT/x', 'w')", "a file to write to"),
+        ("open(self.folder + '/../../..OUT/x', 'w')", "a file to write to"),
+        ("os.open('x', os.O_CREAT, dir_fd=os.open('OUT', os.O_RDONLY))", "a file to write to"),
+        ("open('x', 'w'); os.rename('x', 'OUT/x')", "a change to a folder"),
+        ("os.symlink('OUT', 'x')", "a symbolic link"),
+        ("sqlite3.connect('OUT/x')", "a file to write to"),
+        ("sqlite3.connect(':memory:').execute('ATTACH ? AS x', ['OUT/x'])", "a file to write to"),
+        ("open('x', 'w').truncate(32 * 2**20 + 1)", "more than 32 MiB"),
+        ("[os.mkdir(str(n)) for n in range(10_001)]", "more than 10,000 files"),
+        ("import shelve; shelve.open('x')", "raftkit cannot see"),
+        ("io.FileIO(self.folder + '/x')", "raftkit cannot follow"),
+    ],
+)
+def test_what_leaves_the_folder_is_refused_by_name(
+    outputs_of: Run, tmp_path: Path, code: str, what: str
+) -> None:
+    (out := tmp_path / "out").mkdir()
+    refusal = next(each for each in outputs_of(code.replace("OUT", str(out))) if type(each) is ServerRaised)
+    assert refusal.kind == "OutsideWorld"
+    assert what in refusal.summary
+    assert "self.folder" in refusal.advice
+    assert os.listdir(out) == []
+
+
+def test_a_folder_may_be_full_and_locked(outputs_of: Run) -> None:
+    code = "import fcntl\nfor _ in 'ab':\n f = open('x', 'w'); fcntl.flock(f, 2); f.truncate(32 * 2**20)"
+    assert [each for each in outputs_of(code) if type(each) is ServerRaised] == []
+
+
+def test_sqlite_has_real_files_only_outside_a_server(outputs_of: Run, tmp_path: Path) -> None:
+    outputs = outputs_of(f"sqlite3.connect('file:{tmp_path}/db?vfs=unix', uri=True)")
+    assert "no such vfs" in next(each for each in outputs if type(each) is ServerRaised).summary
+    assert not (tmp_path / "db").exists()
+    sqlite3.connect(tmp_path / "db").execute("CREATE TABLE t (v)").connection.close()
+    assert (tmp_path / "db").stat().st_size
+
+
+@pytest.mark.parametrize(("saves_by", "is_seen"), [("self.folder", "False"), ("self.persister", "True")])
+def test_only_an_adapter_without_files_reads_the_current_folder(
+    outputs_of: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, saves_by: str, is_seen: str
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    outputs = outputs_of(f"{saves_by}; print(os.path.exists('raft.py'))")
+    assert [each.text for each in outputs if type(each) is LogLine] == [is_seen]

@@ -1,0 +1,92 @@
+"""The suite ``disk`` passes a correct store, and names the change and the line of each mistake."""
+
+import zipfile
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+from raftkit.model import Result, Verdict
+from raftkit.runs.batch import offered_parts
+from raftkit.support.paths import impls_dir
+
+Run = Callable[..., Result]
+NO_SYNC = ("    file.flush()\n    os.fsync(file.fileno())", "    file.flush()")
+IN_PLACE = [
+    ('open(self.path + ".new", "wb")', 'open(self.path, "wb")'),
+    ('os.replace(self.path + ".new", self.path)', ""),
+]
+RETRY = "    try:\n        os.fsync(file.fileno())\n    except OSError:\n        os.fsync(file.fileno())\n"
+
+
+def test_a_correct_log_passes_with_one_trace_for_one_seed(run_skeleton: Run) -> None:
+    first, second = (run_skeleton("TestOneServerDisk", "posix") for _ in range(2))
+    assert (first.verdict, first.warnings) == (Verdict.PASSED, ())
+    assert first.trace_digest == second.trace_digest
+    assert b'"power_lost"' in Path(first.trace_file).read_bytes()
+
+
+def test_a_missing_sync_is_named_with_its_promise(run_skeleton: Run, tmp_path: Path) -> None:
+    failure = run_skeleton("TestAllServersDisk", "power", NO_SYNC).failure
+    assert failure.explanation.cause == "file_unsynced"
+    assert "without a sync of wal" in failure.explanation.broken_by
+    assert (failure.code.file, failure.code.function) == ("wal.py", "write_record")
+    with zipfile.ZipFile(tmp_path / "folders.zip") as archive:
+        before, after = (
+            archive.read(f"S{failure.explanation.servers[0]}-{when}/wal") for when in ("before", "after")
+        )
+    assert len(after) < len(before)
+
+
+def test_a_raft_that_never_syncs_is_told_so_and_passes_kill(run_skeleton: Run) -> None:
+    result = run_skeleton("TestAllServersDisk", "kill", ("os.fsync(", "("))
+    assert result.verdict is Verdict.PASSED
+    assert ["never syncs" in each for each in result.warnings] == [True]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("test", "disk", "edits", "cause", "line"),
+    [
+        ("TestAllServersDisk", "power", [("os.fsync(", "(")], "never_synced", "file.write("),
+        ("TestAllServersDisk", "kill", [("    file.flush()\n", "")], "not_flushed", "file.write("),
+        ("TestOneServerDisk", "power", [("self.file.truncate(end)", "")], "torn", "file.write("),
+        ("TestSnapshotsDisk", "posix", [("os.fsync(descriptor)", "")], "unsynced_name", "os.replace("),
+        ("TestSnapshotsDisk", "kill", IN_PLACE, "half_update", "with open("),
+        ("TestRecoveryDisk", "power", [("os.fsync(self.file.fileno())", "")], "unsynced", "file.write("),
+        (
+            "TestFailingDisk",
+            "power",
+            [("\n    os.fsync(file.fileno())\n", f"\n{RETRY}")],
+            "failed_sync",
+            "file.write(",
+        ),
+    ],
+)
+def test_a_mistake_is_proved(
+    run_skeleton: Run, test: str, disk: str, edits: list[tuple[str, str]], cause: str, line: str
+) -> None:
+    results = (run_skeleton(test, disk, *edits, seed=seed) for seed in range(1, 6))
+    failure = next(result.failure for result in results if result.verdict.is_failure)
+    assert failure.explanation.cause == f"file_{cause}"
+    assert line in next(each.text for each in failure.code.lines if each.line == failure.code.line)
+
+
+@pytest.mark.slow
+def test_a_bug_beside_correct_storage_is_not_blamed_on_a_lost_write(run_skeleton: Run) -> None:
+    forgets = ("self.records.append(pickle.loads(body))", "pass")
+    failure = run_skeleton("TestOneServerDisk", "posix", forgets).failure
+    assert failure.explanation.cause == "file_unproved" or not failure.explanation.cause.startswith("file_")
+
+
+@pytest.mark.slow
+def test_isolation_gives_the_same_trace(run_skeleton: Run) -> None:
+    plain, isolated = (run_skeleton("TestAllServersDisk", "posix", isolate=each) for each in (False, True))
+    assert (isolated.verdict, isolated.trace_digest) == (Verdict.PASSED, plain.trace_digest)
+
+
+def test_only_a_raft_with_files_gets_the_suite_by_default() -> None:
+    assert {test.part for test in offered_parts.tests_of_files(str(impls_dir() / "skeleton_adapter"))} == {
+        "disk"
+    }
+    assert offered_parts.tests_of_files(str(impls_dir() / "reference")) == []

@@ -1,0 +1,1 @@
+../../../../impls/skeleton_adapter/wal.py
