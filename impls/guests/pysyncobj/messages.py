@@ -3,13 +3,15 @@
 The library's log begins with an entry that every server has from the start: that is the paper's index 0.
 """
 
-import pickle
+import gzip
 from typing import Any
 
-from files import Entry
 from pysyncobj import syncobj
 
 from raftkit.contract.adapter import Message
+
+Entry = tuple[bytes, int, int]
+"""An entry of the library's log: data, index and term."""
 
 
 def voters_in(data: bytes) -> list[int] | None:
@@ -46,10 +48,11 @@ def to_paper(message: Message, me: int, term: int) -> tuple[str, Message]:
     elif message.get("serialized", True) is None:
         kind, message = "snapshot_not_ready", {"term": message["term"], "commit": message["commit_index"] - 1}
     elif "serialized" in message:
-        (state, last, before_last), _, _ = message.pop("serialized")
+        dump = message.pop("serialized")
+        last = syncobj.pickle.loads(gzip.decompress(dump))[1]
         kind = "install_snapshot"
         message.update(last_included_index=last[1] - 1, last_included_term=last[2])
-        message["data"] = pickle.dumps((state, last, before_last))
+        message["data"] = dump[:4] + bytes(4) + dump[8:]  # gzip has put the real time there
     elif message.get("prevLogIdx") is not None:
         message["prev_log_index"] = message.pop("prevLogIdx") - 1
         message["prev_log_term"] = message.pop("prevLogTerm")
@@ -67,7 +70,7 @@ def from_paper(kind: str, message: Message) -> Message:
     elif kind == "snapshot_not_ready":
         message.update(type="append_entries", serialized=None, commit_index=message["commit"] + 1)
     elif kind == "install_snapshot":
-        message.update(type="append_entries", serialized=(pickle.loads(message["data"]), True, True))
+        message.update(type="append_entries", serialized=(message["data"], True, True))
     elif "prev_log_index" in message:
         message["prevLogIdx"] = message.pop("prev_log_index") + 1
         message["prevLogTerm"] = message.pop("prev_log_term")
