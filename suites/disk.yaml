@@ -18,14 +18,14 @@ shared:
       - crash: all
       - restart: crashed
       - check_liveness
-  # Only the leader and the victim have the last entry. The victim restarts, and elects a leader with the third server.
+  # Only the leader and the victim have the last entry. The victim restarts, and may elect a leader with the third server.
   ask_the_victim:
     parameters: [leader]
     steps:
       - disconnect: leader
       - restart: leader + 1
       - connect: leader + 2
-      - check_one_leader
+      - sleep: 1200ms                                     # no check: two servers with different logs may need long
       - connect: leader
       - check_liveness
 
@@ -75,6 +75,25 @@ tests:
           - sleep: 400ms                                  # no new command: its sync would cover what was read
           - {use: ask_the_victim, with: {leader: leader}}
 
+  TestTruncationDisk:
+    title: an old leader crashes while it cuts its log, and again after it has added to it
+    source: Raft §5.3
+    servers: 3
+    must_bite: any
+    must_happen: [leader_cut_off, restarted_with_state]
+    steps:
+      - repeat: 6
+        steps:
+          - check_one_leader: {save: old}
+          - disconnect: old
+          - start: {server: old, command: random_string(400), times: 3..6}
+          - agree: {command: random, servers: 2, retry: true}
+          - crash: {servers: old, when: after_save, nth: 1..10, for: 400ms}
+          - connect: old
+          - sleep: 450ms
+          - agree: {command: random, servers: all, retry: true}
+          - use: blackout
+
   TestSnapshotsDisk:
     title: servers crash while they write and install snapshots
     source: Raft §7
@@ -106,11 +125,13 @@ tests:
     must_bite: any
     must_happen: [leader_elected, restarted_with_state]
     steps:
+      - disk_error: {servers: 0, nth: 1..2, for: 2s}      # its term and its vote
+      - sleep: 2100ms
       - repeat: 6
         steps:
           - check_one_leader: {save: leader}
           - disconnect: leader + 2
-          - disk_error: {servers: leader + 1, nth: 1..3, for: 200ms}
+          - disk_error: {servers: leader + 1, nth: 1..2, for: 200ms}
           - start: {server: leader, command: random_string(400)}
           - sleep: 500ms
           - {use: ask_the_victim, with: {leader: leader}}

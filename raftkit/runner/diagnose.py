@@ -234,7 +234,7 @@ def explained(
     with progress.reported_by(time.monotonic_ns):  # a slow explanation must not look like a hang
         events = list(read_trace(result.trace_file))
         failure = from_trace(result.failure, events)
-        if not is_debugged and result.verdict.is_failure and (folders.crashes or folders.buffered):
+        if not is_debugged and result.verdict.is_failure and folders.has_suspects:
             from raftkit.runner.side_runs.lost_write import with_lost_write  # only Rafts with files need it
 
             failure = with_lost_write(replace(result, failure=failure), request, folders, events, run)

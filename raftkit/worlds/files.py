@@ -16,6 +16,7 @@ MOST_NAMES = 10_000
 LONGEST_NAME = 255
 LONGEST_PATH = 1_000
 SECTOR = 512
+MOST_CALLERS = 2
 
 
 class FolderOperation(StrEnum):
@@ -30,6 +31,7 @@ class FolderOperation(StrEnum):
     EXTEND = "extend"
     # The rest change no contents.
     SYNC = "sync"
+    FAILED_WRITE = "failed_write"  # ``length`` bytes were not written; ``offset`` bytes of the same call were
     FAILED_SYNC = "failed_sync"
     ASSUMED_SYNC = (
         "assumed_sync"  # the server has made none, but raftkit takes the node's changes for durable
@@ -38,12 +40,20 @@ class FolderOperation(StrEnum):
 
 
 class CallSite(msgspec.Struct, frozen=True, gc=False):
-    """A line of the implementation. ``file`` is a path from the implementation's folder, if it lies there."""
+    """A line of the implementation. ``file`` is a path from the implementation's folder, if it lies there.
+
+    ``callers`` are the lines that have called it, the innermost first: a write is often in a small helper.
+    """
 
     file: str
     line: int
     function: str
     text: str
+    callers: tuple["CallSite", ...] = ()
+
+    @property
+    def place(self) -> tuple[str, int]:
+        return self.file, self.line
 
 
 class FileChange(msgspec.Struct, frozen=True, gc=False):
@@ -78,17 +88,17 @@ class FileChange(msgspec.Struct, frozen=True, gc=False):
         """Whether a world can have reported this. An isolated world is not trusted."""
         nodes = (self.node, *(node for folder, _, named in self.names for node in (folder, named)))
         is_naming = self.operation in (FolderOperation.CREATE, FolderOperation.RENAME, FolderOperation.REMOVE)
-        site = self.site or CallSite("", 0, "", "")
+        sites = (self.site, *self.site.callers) if self.site else ()
+        numbers = (*nodes, self.offset, self.length, self.time_ns, *(site.line for site in sites))
+        texts = (text for site in sites for text in (site.file, site.function, site.text))
         return (
-            all(
-                0 <= number < 1 << 62
-                for number in (*nodes, self.offset, self.length, self.time_ns, site.line)
-            )
+            all(0 <= number < 1 << 62 for number in numbers)
             and self.end <= MOST_BYTES
             and len(self.names) in ((1, 2) if is_naming else (0,))
             and all(is_folder(folder) and is_name(name) for folder, name, _ in self.names)
-            and max(map(len, (self.path, self.old_path, self.by, site.file, site.function, site.text)))
-            <= LONGEST_PATH
+            and max(map(len, (self.path, self.old_path, self.by, *texts))) <= LONGEST_PATH
+            and len(sites) <= 1 + MOST_CALLERS
+            and not any(caller.callers for caller in sites[1:])
         )
 
 
@@ -164,7 +174,14 @@ WRITES = frozenset(
     {FolderOperation.APPEND, FolderOperation.OVERWRITE, FolderOperation.TRUNCATE, FolderOperation.EXTEND}
 )
 """The operations that change a file's bytes."""
-UNTRACED = frozenset({FolderOperation.FAILED_SYNC, FolderOperation.ASSUMED_SYNC, FolderOperation.BUFFERED})
+UNTRACED = frozenset(
+    {
+        FolderOperation.FAILED_WRITE,
+        FolderOperation.FAILED_SYNC,
+        FolderOperation.ASSUMED_SYNC,
+        FolderOperation.BUFFERED,
+    }
+)
 """The operations that are neither events nor points for a crash."""
 
 

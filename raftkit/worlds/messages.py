@@ -20,7 +20,7 @@ import msgspec
 from raftkit.model import OptionalParts, seconds
 from raftkit.model.evidence import RaisedException
 from raftkit.simulator import DrawPlaces
-from raftkit.worlds.files import CallSite, FileChange, FolderImage
+from raftkit.worlds.files import FileChange, FolderImage
 
 
 class _Message(msgspec.Struct, frozen=True, gc=False):
@@ -68,7 +68,7 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     voters: tuple[int, ...] | None = None
     start_pauses_ns: tuple[int, ...] = ()
     folder: FolderImage | None = None
-    flushed: CallSite | None = None
+    flushed: tuple[str, int] | None = None
 
 
 class KillServer(_Message, frozen=True, tag="KillServer", gc=False):

@@ -8,36 +8,16 @@ from msgspec.structs import replace
 from raftkit.cluster._server_state import ServerRecord
 from raftkit.cluster.folders._power_loss import losses
 from raftkit.cluster.folders._saved import KEPT_CHANGES, FolderMoment, MadeChange, SavedFolder
-from raftkit.model import DiskModel
+from raftkit.model import DiskModel, Repair
 from raftkit.simulator import NEVER, random_stream
 from raftkit.trace import FileSynced, Persisted, PowerLost, Trace
-from raftkit.worlds.files import MOST_BYTES, WRITES, CallSite, FileChange, FolderImage, FolderOperation
+from raftkit.worlds.files import MOST_BYTES, WRITES, FileChange, FolderImage, FolderOperation
 
 PROCESS_ONLY = 0.4
 """The share of crashes in which the power stays on. What was not synced can be read then, and can be lost later."""
 REMEMBERED_CRASHES = 60
 COPY = 0
 """In the place of an incarnation: the copies of a server that are started after the test, to try its promises."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Repair:
-    """How a run differs from that of its seed, in order to find out which change of a file has made it fail.
-
-    Attributes:
-        server: With ``incarnation``, the crash that goes otherwise.
-        restored: The changes up to this line of the trace survive. Those that the crash has cut off count on from it.
-        dropped: The changes from this line on do not happen.
-        harmless_from_ns: From this moment on, other crashes lose nothing, and cut off no change.
-        flushed: The line of code whose writes are flushed and synced before each message.
-    """
-
-    server: int = -1
-    incarnation: int = -1
-    restored: int = 0
-    dropped: int = NEVER
-    harmless_from_ns: int = NEVER
-    flushed: CallSite | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,6 +43,7 @@ class Folders:
     Attributes:
         crashes: The latest crashes that have lost a change or cut one off.
         buffered: For each line whose bytes were in a buffer during a message: the latest such server and moment.
+        failed_writes: The latest writes that have failed, each with its server.
     """
 
     def __init__(
@@ -70,7 +51,8 @@ class Folders:
     ) -> None:
         self.model, self.repair = model, repair
         self.crashes: deque[CrashedFolder] = deque(maxlen=REMEMBERED_CRASHES)
-        self.buffered: dict[CallSite, tuple[int, MadeChange]] = {}
+        self.failed_writes: deque[tuple[int, MadeChange]] = deque(maxlen=REMEMBERED_CRASHES)
+        self.buffered: dict[tuple[str, int], tuple[int, MadeChange]] = {}
         self._seed, self._trace, self._servers = seed, trace, servers
         self._operations: set[FolderOperation] = set()
 
@@ -81,8 +63,10 @@ class Folders:
         self._operations.add(operation)
         if operation is FolderOperation.BUFFERED:
             if change.site is not None and len(self.buffered) < KEPT_CHANGES:
-                self.buffered.pop(change.site, None)
-                self.buffered[change.site] = server, MadeChange(change, trace.lines, now_ns)
+                self.buffered.pop(change.site.place, None)
+                self.buffered[change.site.place] = server, MadeChange(change, trace.lines, now_ns)
+        elif operation is FolderOperation.FAILED_WRITE:
+            self.failed_writes.append((server, MadeChange(change, trace.lines, now_ns)))
         elif is_change(change):
             folder.add(change, trace.lines + 1, now_ns)
             where = change.path, change.old_path, change.offset, len(change.data)
@@ -136,6 +120,10 @@ class Folders:
         folder = self._servers[server].folder
         last_node = max([folder.last_node if folder else 0, *(each.change.node for each in files.changes)])
         return replace(files.image(*self._repaired(crash)), last_node=max(last_node, files.base.last_node))
+
+    @property
+    def has_suspects(self) -> bool:
+        return bool(self.crashes or self.buffered or self.failed_writes)
 
     @property
     def warnings(self) -> tuple[str, ...]:

@@ -10,16 +10,17 @@ Any difference can make a rare failure go away by chance. So a change is the cau
 
 from bisect import bisect_left
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import replace
 
-from raftkit.cluster.folders import CrashedFolder, Folders, MadeChange, Repair
+from raftkit.cluster.folders import CrashedFolder, Folders, MadeChange
 from raftkit.explain.history import RunHistory
-from raftkit.model import MS, Failure, Result
+from raftkit.model import MS, Failure, Repair, Result
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs import lost_write_text as told
 from raftkit.runner.side_runs.folder_archive import write_archive
 from raftkit.simulator import NEVER
-from raftkit.trace import Event, FileSynced
+from raftkit.trace import Event, FileSynced, Persisted, ServerCrashed
 
 MOST_EVENTS = 600_000
 FEWEST_RUNS, MOST_RUNS = 8, 60
@@ -43,13 +44,11 @@ def with_lost_write(
     """Return a result's failure with the change that has caused it, if one has."""
     assert result.failure is not None
     search = _Search(result, request, RunHistory(events), run)
-    has_lost = any(crash.left for crash in folders.crashes)
-    if has_lost and search.stays(Repair(harmless_from_ns=0)):
-        return result.failure
-    try:
-        return search.find(folders) or (told.unproved(result.failure) if has_lost else result.failure)
-    except _OutOfRuns:
-        return told.unproved(result.failure) if has_lost else result.failure
+    needs_loss = any(crash.left for crash in folders.crashes) and not search.stays(Repair(harmless_from_ns=0))
+    with suppress(_OutOfRuns):
+        if (found := search.find(folders)) is not None:
+            return found
+    return told.unproved(result.failure) if needs_loss else result.failure
 
 
 class _Search:
@@ -64,11 +63,15 @@ class _Search:
 
     def find(self, folders: Folders) -> Failure | None:
         """Return the failure with its cause."""
-        for site, (server, buffered) in list(folders.buffered.items())[-TRIED_BUFFERS:]:
-            if not self.stays(repair := Repair(flushed=site)) and self._passes(
-                replace(repair, harmless_from_ns=0)
+        for place, (server, unflushed) in list(folders.buffered.items())[-TRIED_BUFFERS:]:
+            repair = Repair(flushed=place)
+            if not self.stays(repair) and self._passes(replace(repair, harmless_from_ns=0)):
+                return told.not_flushed(self._failure, self._history, server, unflushed)
+        for server, failed in reversed(folders.failed_writes):
+            if (sent := self._ignores(server, failed)) is not None and self._passes(
+                Repair(spares_disks=True)
             ):
-                return told.not_flushed(self._failure, self._history, server, buffered)
+                return told.failed_write(self._failure, self._history, server, failed, sent)
         for crash in sorted(folders.crashes, key=self._is_suspect)[::-1]:
             if (made := self._culprit(crash)) is not None:
                 write_archive(self._result.trace_file, crash)
@@ -98,6 +101,17 @@ class _Search:
             if not first or self.stays(replace(whole, restored=0, dropped=first)):
                 return None
         return made if self._passes(replace(whole, harmless_from_ns=crash.at_ns)) else None
+
+    def _ignores(self, server: int, failed: MadeChange) -> Event | None:
+        """Return what a server has promised after a failed write, unless it has written again or crashed before."""
+        for event in self._history.of(server, self._history.events[failed.line - 1]):
+            if type(event) is ServerCrashed or (
+                type(event) is Persisted and event.bytes in (0, failed.change.length)
+            ):
+                break
+            if told.is_binding(self._history, event):
+                return event
+        return None
 
     def _is_suspect(self, crash: CrashedFolder) -> bool:
         """Whether a crash has done more than an earlier end of the process would have done."""

@@ -27,8 +27,14 @@ def promise(history: RunHistory, crash: CrashedFolder, made: MadeChange) -> Even
         for event in history.of(crash.server, history.events[made.line - 1], end)
         if type(event) in (RpcSent, RpcReplied)
     ]
-    binding = (each for each in sent if type(each) is RpcSent or _accepts(history, each))
+    binding = (each for each in sent if is_binding(history, each))
     return next(binding, sent[0] if sent else None)
+
+
+def is_binding(history: RunHistory, event: Event) -> bool:
+    """Whether an event is a request, or a reply that says yes."""
+    handling = history.handling_of(event) if type(event) is RpcReplied else None
+    return type(event) is RpcSent or (handling is not None and bool(handling.accepted))
 
 
 def is_same_file(one: FileChange, other: FileChange) -> bool:
@@ -103,7 +109,7 @@ def lost(failure: Failure, history: RunHistory, crash: CrashedFolder, made: Made
     advice += f". {ARCHIVE} in the results has the folder before and after"
     shown = [history.events[each.line - 1] for each in (made, *others) if each.line <= crash.files.line]
     shown += filter(None, (sent, _crash_event(history, crash)))
-    marked = others[0] if name == "half_update" and destroys(others[0].change) else made
+    marked = others[0] if name == "half_update" and not others[0].change.data else made
     code = _code(marked, [made, *others])
     return _explained(failure, history, crash.server, name, text, advice, shown, code)
 
@@ -120,6 +126,22 @@ def not_flushed(failure: Failure, history: RunHistory, server: int, made: MadeCh
     return _explained(
         failure, history, server, "not_flushed", text, advice, [sent] if sent else [], _code(made, [])
     )
+
+
+def failed_write(
+    failure: Failure, history: RunHistory, server: int, made: MadeChange, sent: Event
+) -> Failure:
+    """Return a failure whose cause is a write that has failed, and that the server took for done."""
+    change = made.change
+    how = f"wrote only {change.offset} B" if change.offset else "raised an OSError"
+    text = (
+        f"S{server}'s write of {change.offset + change.length} B to {path_text(change.path)} {how} at "
+        f"t={seconds(made.at_ns)}, and S{server} {_promised(history, sent)}. If no write fails, the failure is gone"
+    )
+    advice = (
+        "repeat the write until all bytes are written" if change.offset else "let this error stop the server"
+    )
+    return _explained(failure, history, server, "failed_write", text, advice, [sent], _code(made, []))
 
 
 def unproved(failure: Failure) -> Failure:
@@ -181,11 +203,10 @@ def _step(history: RunHistory, server: int, event: Event) -> str:
 def _code(marked: MadeChange, also: list[MadeChange]) -> Code | None:
     if (site := marked.change.site) is None:
         return None
-    sites = {each.change.site for each in (marked, *also)}
-    lines = [
-        SourceLine(file=e.file, line=e.line, function=e.function, text=e.text) for e in sites if e is not None
-    ]
-    lines.sort(key=lambda line: (line.file, line.line))
+    sites = (site, *(each.change.site for each in also), *site.callers)
+    lines = dict.fromkeys(
+        SourceLine(file=e.file, line=e.line, function=e.function, text=e.text) for e in sites if e
+    )
     return Code(file=site.file, line=site.line, function=site.function, lines=tuple(lines))
 
 
@@ -215,11 +236,6 @@ def _fate(crash: CrashedFolder, made: MadeChange, is_first: bool | None = None) 
     if left and size == len(change.data):
         how = "left other bytes in place of some of these"
     return f"A power loss at t={seconds(crash.at_ns)} {how}"
-
-
-def _accepts(history: RunHistory, reply: Event) -> bool:
-    handling = history.handling_of(reply)
-    return handling is not None and bool(handling.accepted)
 
 
 def _promised(history: RunHistory, sent: Event, *, dated: bool = True) -> str:

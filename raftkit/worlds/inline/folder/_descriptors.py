@@ -45,12 +45,13 @@ class OpenNode:
             fail(errno.EINVAL if self.can_write else errno.EBADF)
         if self.flags & os.O_APPEND:
             start = len(self.files.data(self.node))
-        self.files.write(self.node, start, data, site)
+        # A buffer writes the rest itself, so a short write would be no fault there.
+        size = self.files.write(self.node, start, data, site, may_be_short=site is None)
         if self.flags & _SYNCING:
             self.files.sync(self.node)
         if offset is None:
-            self.position = start + len(data)
-        return len(data)
+            self.position = start + size
+        return size
 
     def seek(self, offset: int, whence: int) -> int:
         """Move the position."""
@@ -100,13 +101,13 @@ class Descriptors:
         self.files.release(self.get(descriptor).node)
         del self._open[descriptor]
 
-    def report_buffers(self, flushed: CallSite | None) -> None:
+    def report_buffers(self, flushed: tuple[str, int] | None) -> None:
         """Report bytes that are still in buffers. Those from the line ``flushed`` are flushed and synced instead."""
         for file in list(self.buffered.values()):
             raw, node = file.unbuffered, file.unbuffered.opened.node
             if raw.site is None or raw.closed:
                 continue
-            if raw.site == flushed:
+            if raw.site.place == flushed:
                 self.files.is_trial = True
                 try:
                     file.flush()

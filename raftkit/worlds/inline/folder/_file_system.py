@@ -8,11 +8,14 @@ from collections import Counter
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NoReturn
 
+from msgspec.structs import replace
+
 from raftkit.simulator import EPOCH_SECONDS, refuse
 from raftkit.support.paths import is_harness_frame, is_stdlib_file
 from raftkit.worlds.files import (
     LONGEST_PATH,
     MOST_BYTES,
+    MOST_CALLERS,
     MOST_NAMES,
     ROOT,
     CallSite,
@@ -32,6 +35,8 @@ if TYPE_CHECKING:
 
 PARENT = "/proc/raftkit"
 """No process can create this folder. So code in C, which raftkit cannot follow, writes nothing by such a path."""
+SHORT_WRITES = 0.5
+"""The share of failing calls of ``os.write`` that write a part and raise nothing, as write(2) allows."""
 
 
 class Elsewhere(Exception):
@@ -66,7 +71,7 @@ class FileSystem:
         self._bytes = image.size
         self._names = 0
         self._places: dict[int, tuple[int, str]] = {}
-        self._sites: dict[tuple[str, int], CallSite | None] = {}
+        self._sites: dict[tuple[str, int, int], CallSite | None] = {}
         for folder, name, node in image.walk():
             self._link(folder, name, node)
 
@@ -152,12 +157,27 @@ class FileSystem:
         self.catch_up()
         return self.contents.files.get(node, b"")
 
-    def write(self, node: int, offset: int, data: bytes, site: CallSite | None = None, by: str = "") -> None:
-        """Write bytes. The test may make that fail; then none is written."""
-        size = len(self.data(node))
+    def write(
+        self,
+        node: int,
+        offset: int,
+        data: bytes,
+        site: CallSite | None = None,
+        by: str = "",
+        *,
+        may_be_short: bool = False,
+    ) -> int:
+        """Write bytes, and return how many. The test may make that fail, or write only a part, as on a full disk."""
+        size, missing = len(self.data(node)), 0
         if not data:
-            return
-        self._reach_disk()
+            return 0
+        try:
+            self._reach_disk()
+        except DiskError:
+            if not (may_be_short and len(data) > 1 and self.server.space.random.random() < SHORT_WRITES):
+                self.report(FolderOperation.FAILED_WRITE, node, length=len(data), site=site, by=by)
+                raise
+            data, missing = data[: len(data) // 2], len(data) - len(data) // 2
         self._grow(node, max(0, offset + len(data) - size))
         inside = max(0, size - offset)
         if offset > size:
@@ -168,6 +188,9 @@ class FileSystem:
             self.report(
                 FolderOperation.APPEND, node, offset=offset + inside, data=data[inside:], site=site, by=by
             )
+        if missing:
+            self.report(FolderOperation.FAILED_WRITE, node, offset=len(data), length=missing, site=site)
+        return len(data)
 
     def resize(self, node: int, size: int, by: str = "") -> None:
         """Cut a file, or extend it with zeros."""
@@ -220,14 +243,15 @@ class FileSystem:
     def site(self) -> CallSite | None:
         """Return the innermost line of the implementation that is running."""
         frame: Any = sys._getframe(1)
-        while frame is not None:
-            key = frame.f_code.co_filename, frame.f_lineno
+        found: list[CallSite] = []
+        while frame is not None and len(found) <= MOST_CALLERS:
+            key = frame.f_code.co_filename, frame.f_lasti, frame.f_code.co_firstlineno
             if key not in self._sites:
-                self._sites[key] = self._site_at(*key, frame.f_code.co_name)
+                self._sites[key] = self._site_at(key[0], frame.f_lineno, frame.f_code.co_name)
             if (site := self._sites[key]) is not None:
-                return site
+                found.append(site)
             frame = frame.f_back
-        return None
+        return replace(found[0], callers=tuple(found[1:])) if found else None
 
     def refuse(self, call: str, what: str) -> NoReturn:
         """End the test: the server has asked for something that its folder does not offer."""

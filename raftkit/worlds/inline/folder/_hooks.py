@@ -16,7 +16,7 @@ from types import FunctionType, MethodType
 from typing import TYPE_CHECKING, Any
 
 from raftkit.simulator import Kernel
-from raftkit.worlds.files import CallSite, FolderImage
+from raftkit.worlds.files import FolderImage
 from raftkit.worlds.inline._tracebacks import stems_from
 from raftkit.worlds.inline.folder._file_system import Elsewhere, FileSystem
 from raftkit.worlds.inline.folder._maps import FileMap, map_file
@@ -41,7 +41,7 @@ class ServerFolder:
     """
 
     def __init__(
-        self, server: "Server", image: FolderImage, flushed: CallSite | None, *, reads_cwd: bool
+        self, server: "Server", image: FolderImage, flushed: tuple[str, int] | None, *, reads_cwd: bool
     ) -> None:
         self.files = FileSystem(server, image)
         self.calls = _OsCalls(self.files, reads_cwd=reads_cwd)
