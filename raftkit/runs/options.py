@@ -26,8 +26,7 @@ RUN_OPTIONS = {
     "Runs on the real clock cannot be repeated.",
     "--clock-factor": "Let the servers' clocks run N times as fast, for a Raft whose election timeouts are longer "
     "than about a second.",
-    "--disk": "What a crash does to the files of a Python adapter. With kill, every finished call survives. With "
-    "power, what was not synced may be lost or torn. With posix, a new name also needs a sync of its folder.",
+    "--disk": "How crashes treat an adapter's files: kill, power or posix.",
     "--schedule": "The version of the rules that turn a seed into a run. Use 1 to repeat runs of an older raftkit.",
     "--check-determinism": "Run every test twice and compare the traces.",
 }

@@ -212,8 +212,8 @@ class RpcFailed(Event, frozen=True, tag="rpc_failed"):
 
 class Persisted(Event, frozen=True, tag="persisted", omit_defaults=True):
     """A server saved its Raft state. If ``snapshot_bytes`` is null, the saved snapshot did not change. With an
-    ``operation``, it changed a ``file`` in its folder instead: ``create``, ``remove``, ``rename`` from ``old_file``,
-    ``append`` or ``overwrite`` of ``bytes`` at ``offset``, ``truncate`` or ``extend`` to ``offset``."""
+    ``operation``, it changed a ``file`` instead: ``bytes`` at ``offset``, the size to ``offset``, or the name from
+    ``old_file``."""
 
     server: int
     state_bytes: int
@@ -226,14 +226,14 @@ class Persisted(Event, frozen=True, tag="persisted", omit_defaults=True):
 
 
 class FileSynced(Event, frozen=True, tag="file_synced"):
-    """A server synced a ``file`` or a folder."""
+    """A server synced a ``file``."""
 
     server: int
     file: str
 
 
 class PowerLost(Event, frozen=True, tag="power_lost"):
-    """A server restarts after a power loss. Changes of these ``files`` are ``lost`` or ``torn``."""
+    """A power loss has ``lost`` or ``torn`` changes of ``files``."""
 
     server: int
     lost: int

@@ -13,6 +13,7 @@ import pytest
 
 from raftkit.worlds import FolderChanged, LogLine, ServerRaised
 
+pytestmark = pytest.mark.filterwarnings("ignore::ResourceWarning")  # a server ends with open connections
 Run = Callable[[str], list[Any]]
 SCRIPTS = {
     "files": """
@@ -35,6 +36,8 @@ SCRIPTS = {
         shutil.copytree("d", "c"); shutil.move("c/e/a", "c/z"); os.link("c/z", "h"); shutil.rmtree("d")
         with tempfile.NamedTemporaryFile("w", dir=".", delete=False) as f: f.write("new")
         os.replace(f.name, "t")
+        import dbm.dumb
+        with dbm.dumb.open("k") as db: db["a"] = "b"; print(db["a"])
         with tempfile.NamedTemporaryFile(dir="."), tempfile.TemporaryDirectory(dir="."), tempfile.TemporaryFile(): pass
         print(sorted(map(str, pathlib.Path().rglob("*"))), pathlib.Path("h").resolve().read_text(), open("t").read())
     """,

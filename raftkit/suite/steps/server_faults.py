@@ -60,8 +60,8 @@ class FreezeStep(OutageStep):
 @dataclass(frozen=True, kw_only=True)
 class DiskErrorStep(OutageStep):
     """Make servers fail to save their state: each failed save raises OSError, and nothing is saved. If a server
-    crashes because of this error, it restarts when the fault ends. In an adapter's folder, a write or a sync fails,
-    and `os.write` may write only a part instead."""
+    crashes because of this error, it restarts when the fault ends. With files, a write fails or is short,
+    or a sync fails."""
 
     nth: Expression | None = value(
         NUMBER,

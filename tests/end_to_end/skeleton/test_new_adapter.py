@@ -90,7 +90,7 @@ def test_a_missing_part_earns_no_points_and_needs_no_decision(
 def test_the_last_line_names_the_missing_parts(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    file = new(tmp_path, "python", DECLARE["python"], ("self.persister.save_state_and_snapshot", "slice"))
+    file = new(tmp_path, "python", DECLARE["python"], ("self.wal.append", "slice"))
     monkeypatch.chdir(tmp_path)
     assert (
         run(["test", "TestBasicAgree2B", "2C", "2D", "-k", "not Unreliable", "--impl", str(file), "-j", "1"])
@@ -126,7 +126,8 @@ def test_all_mismatches_of_a_python_adapter_are_named(tmp_path: Path) -> None:
     [
         pytest.param([("def propose(", "def later(")], id="only-elections"),
         pytest.param(
-            [("def tick(", "def beat("), ("self.saved = None", "self.tick = self.beat")], id="assigned"
+            [("def tick(", "def beat("), ("self.wal = Write", "self.tick = self.beat; self.wal = Write")],
+            id="assigned",
         ),
     ],
 )

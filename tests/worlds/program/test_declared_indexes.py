@@ -10,7 +10,7 @@ from raftkit.errors import ContractError
 from raftkit.model import Verdict
 
 LIBRARY = Path(__file__).parent / "library"
-BEGINS_AT_6 = ("stand_in.py", "state or (0, None, 0, 0, [])", "state or (0, None, 5, 1, [])")
+BEGINS_AT_6 = ("raft.py", "(0, None, 0, 0), []", "(0, None, 5, 1), []")
 """Five entries of term 1 that all servers have from the start. The first leader has this term, too."""
 TELLS_TWO_INDEXES = ("stand_in.py", "next=agreed + 1)", "next=agreed + 1, has=agreed, wants=agreed + 1)")
 COUNTS_ONE_MORE = ("stand_in.py", "most = sorted([self.last, *self.match.values()])[len(self.others) // 2]",
