@@ -82,13 +82,14 @@ tests:
     must_bite: any
     must_happen: [leader_cut_off, restarted_with_state]
     steps:
-      - repeat: 6
+      - for_each: [1, 10, 10, 10, 10, 10]                 # a store with few operations crashes at least once
+        as: most
         steps:
           - check_one_leader: {save: old}
           - disconnect: old
           - start: {server: old, command: random_string(400), times: 3..6}
           - agree: {command: random, servers: 2, retry: true}
-          - crash: {servers: old, when: after_save, nth: 1..10, for: 400ms}
+          - crash: {servers: old, when: after_save, nth: 1..most, for: 400ms}
           - connect: old
           - sleep: 450ms
           - agree: {command: random, servers: all, retry: true}
