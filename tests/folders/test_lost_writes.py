@@ -75,6 +75,23 @@ def test_a_mistake_is_proved(
 
 
 @pytest.mark.slow
+def test_an_update_that_pauses_is_proved_by_leaving_it_out(run_skeleton: Run) -> None:
+    """The crash cuts off only one further change, so no run can restore the whole update."""
+    check = (
+        "        self.file.seek(0)\n",
+        "        self.file.seek(0)\n        assert not os.path.exists('b')\n",
+    )
+    steps = "open('b', 'w'); os.truncate('b', 1); __import__('time').sleep(0.001); os.remove('b')"
+    update = (
+        "        write_record(self.file, record)\n",
+        f"        {steps}\n        write_record(self.file, record)\n",
+    )
+    results = (run_skeleton("TestRecoveryDisk", "kill", check, update, seed=seed) for seed in range(1, 6))
+    causes = (each.failure.explanation.broken_by for each in results if each.verdict.is_failure)
+    assert any("If this update has not begun" in cause for cause in causes)
+
+
+@pytest.mark.slow
 def test_a_bug_beside_correct_storage_is_not_blamed_on_a_lost_write(run_skeleton: Run) -> None:
     forgets = ("self.records.append(pickle.loads(body))", "pass")
     failure = run_skeleton("TestOneServerDisk", "posix", forgets).failure

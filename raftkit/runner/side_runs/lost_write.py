@@ -6,6 +6,9 @@ Any difference can make a rare failure go away by chance. So a change is the cau
 2. The server had sent a message since the change, or else the failure is also gone if the update had not begun.
    A correct store recovers either the old state or the new one, so one of these two runs repeats its failure.
 3. The whole test passes if that crash and all later ones harm no file.
+
+A crash cuts off only the changes up to the thread's next pause, which may not complete the update. Then it is enough
+that the server raises while it starts from this folder, and does not if the update has not begun.
 """
 
 from bisect import bisect_left
@@ -16,11 +19,12 @@ from dataclasses import replace
 from raftkit.cluster.folders import CrashedFolder, Folders, MadeChange
 from raftkit.explain.history import RunHistory
 from raftkit.model import MS, Failure, Repair, Result
+from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs import lost_write_text as told
 from raftkit.runner.side_runs.folder_archive import write_archive
 from raftkit.simulator import NEVER
-from raftkit.trace import Event, FileSynced, Persisted, ServerCrashed
+from raftkit.trace import Event, FileSynced, Persisted, ServerCrashed, ServerCreated
 
 MOST_EVENTS = 600_000
 FEWEST_RUNS, MOST_RUNS = 8, 60
@@ -76,6 +80,10 @@ class _Search:
             if (made := self._culprit(crash)) is not None:
                 write_archive(self._result.trace_file, crash)
                 return told.lost(self._failure, self._history, crash, made)
+        for crash in list(folders.crashes)[-1:]:
+            if self._prevents_start(crash):
+                write_archive(self._result.trace_file, crash)
+                return told.lost(self._failure, self._history, crash, crash.cut_off[0], is_undone=True)
         return None
 
     def stays(self, repair: Repair) -> bool:
@@ -101,6 +109,18 @@ class _Search:
             if not first or self.stays(replace(whole, restored=0, dropped=first)):
                 return None
         return made if self._passes(replace(whole, harmless_from_ns=crash.at_ns)) else None
+
+    def _prevents_start(self, crash: CrashedFolder) -> bool:
+        """Whether a server has raised while it started, because of the update that this crash has interrupted."""
+        started = self._history.latest(ServerCreated, crash.server)
+        is_starting = started is not None and started.incarnation == crash.incarnation
+        has_raised = has_trait(self._failure.kind, Trait.RAISED) and self._failure.servers[:1] == (
+            crash.server,
+        )
+        first = is_starting and has_raised and crash.cut_off and self._update_begun(crash, crash.cut_off[0])
+        if not first or crash.left:
+            return False
+        return not self.stays(Repair(server=crash.server, incarnation=crash.incarnation, dropped=first))
 
     def _ignores(self, server: int, failed: MadeChange) -> Event | None:
         """Return what a server has promised after a failed write, unless it has written again or crashed before."""

@@ -47,8 +47,13 @@ def destroys(change: FileChange) -> bool:
     return change.operation not in (FolderOperation.CREATE, FolderOperation.APPEND, FolderOperation.EXTEND)
 
 
-def lost(failure: Failure, history: RunHistory, crash: CrashedFolder, made: MadeChange) -> Failure:
-    """Return a failure with the change that a crash has lost, torn or cut off as its cause."""
+def lost(
+    failure: Failure, history: RunHistory, crash: CrashedFolder, made: MadeChange, *, is_undone: bool = False
+) -> Failure:
+    """Return a failure with the change that a crash has lost, torn or cut off as its cause.
+
+    ``is_undone``: the proof has left out the first part of the update, and has restored nothing.
+    """
     change, sent, server = made.change, promise(history, crash, made), f"S{crash.server}"
     file, changes = path_text(change.path), crash.files.changes
     kept = [each for each in changes if crash.left.get(each.line, True)]
@@ -105,7 +110,8 @@ def lost(failure: Failure, history: RunHistory, crash: CrashedFolder, made: Made
             NEVER_SYNCS,
             f"no server has ever synced a file. Before each message, {_how_to_sync(change)}",
         )
-    text += ". With this change restored, the failure is gone"
+    proof = "If this update has not begun" if is_undone else "With this change restored"
+    text += f". {proof}, the failure is gone"
     advice += f". {ARCHIVE} in the results has the folder before and after"
     shown = [history.events[each.line - 1] for each in (made, *others) if each.line <= crash.files.line]
     shown += filter(None, (sent, _crash_event(history, crash)))
