@@ -665,3 +665,70 @@ tests:
             steps:
               - call: {kind: refused, clerk: me, bytes: 500}
       - check_service
+
+  # The seed draws the dimensions: see swarm.yaml. By default these run last, with one seed.
+  TestSwarmKV:
+    title: calls in a storm with drawn dimensions, and then at every server
+    source: Raft §7, §8
+    draw:
+      servers: [3, 3, 3, 3, 4, 5, 5, 7]
+      clerks: [3, 3, 3, 3, 3, 3, 5, 9]
+      max_raft_state: [-1, 1000, 1000, 3000]
+      faults_last: [50ms..300ms, 300ms..900ms, 600ms..1500ms]
+      links:
+        none: []
+        leader cut off: {partition: {shape: isolate, around: current_leader, for: $faults_last}, pause: 500ms..1200ms}
+        server cut off: {partition: {shape: isolate, for: $faults_last}, pause: 100ms..500ms}
+        leader hears nothing: {partition: {shape: isolate, around: current_leader, lost: received, for: $faults_last}, pause: 500ms..1200ms}
+      messages:
+        late: {delay: {chance: 10%, by: 1ms..300ms}}
+        snapshots twice: [{duplicate: {rpc: install_snapshot, after: 50ms..600ms}}, {drop: {chance: 5%}}]
+        answers lost: {drop: {rpc: clerk, reply: true, chance: 25%}}
+        calls late: {delay: {rpc: clerk, chance: 25%, by: 50ms..3s, times_out: true}}
+      machines:
+        none: []
+        crashes at saves: {crash: {servers: all, when: after_save, nth: 1..20, for: $faults_last}, pause: 300ms..700ms}
+        crashes at snapshots: {crash: {servers: all, when: after_snapshot, for: $faults_last}, pause: 100ms..500ms}
+        restarts: {down: {servers: 0..n - 1, for: $faults_last}, pause: 200ms..700ms}
+        all restart: {down: {servers: all, for: 20ms..200ms}, pause: 1500ms..2500ms}
+        leader pauses: {freeze: {servers: current_leader, for: $faults_last}, pause: 600ms..1200ms}
+        saves fail: {disk_error: {servers: all, chance: 5%, for: $faults_last}, pause: 100ms..500ms}
+        services stall: {stall: {servers: current_leader, for: 300ms..2s}, pause: 300ms..900ms}
+      retry_after: [20ms, 200ms, 1s, 2s, 4s, 8s, 20s, 1min]
+      outage:
+        server down: {down: {servers: 0..n - 1, for: 1s..3s}}
+        leader cut off: {partition: {shape: isolate, around: current_leader, for: 1s..3s}}
+        server paused: {freeze: 0..n - 1}
+        service stalled: {stall: 0..n - 1}
+    servers: $servers
+    clerks: $clerks
+    max_raft_state: $max_raft_state
+    cost: 15
+    must_bite: any
+    must_happen: [write_acknowledged]
+    not_judged_by: [rpc_flood]
+    background: [$links, $messages, $machines]
+    steps:
+      - start_clerks: {keys: 2, pause: 50ms..500ms}
+      - sleep: 3500ms
+      - heal
+      - restart: crashed
+      - connect: disconnected
+      - check_service
+      # The answer to a write is lost, and its clerk reaches no server for a while. Another clerk goes on.
+      - call: {kind: get, clerk: 1}
+      - drop: {rpc: clerk, reply: true}
+      - call: {kind: append, clerk: 1, key: 1, wait: false}
+      - sleep: 30ms
+      - limit_clerk: {clerk: 1, to: []}
+      - heal
+      - $outage
+      - call: {kind: put, clerk: 2, key: 100, bytes: 400, wait: false}
+      - sleep: $retry_after
+      - heal: stall
+      - heal: freeze
+      - repeat: 4
+        steps:
+          - call: {kind: append, key: 0..1, bytes: 200}
+      - heal
+      - check_service: {every_server: true}

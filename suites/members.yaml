@@ -476,3 +476,97 @@ tests:
       - {use: commit, with: {times: 11}}
       - restart: all
       - check_liveness
+
+  # The seed draws the dimensions: see swarm.yaml.
+  TestSwarmMembers:
+    title: random changes in a storm with drawn dimensions
+    source: thesis §4, §5.1
+    draw:
+      servers: [4, 4, 5, 5, 5, 7]
+      voters: {one: [0], two: [0, 1], three: [0, 1, 2]}
+      snapshot_every: [never, never, 1, 3, 10, 25]
+      faults_last: [20ms..300ms, 300ms..900ms, 600ms..1500ms]
+      links:
+        none: []
+        leader cut off: {partition: {shape: isolate, around: current_leader, for: $faults_last}, pause: 400ms..1200ms}
+        server cut off: {partition: {shape: isolate, for: $faults_last}, pause: 100ms..500ms}
+        leader in minority: {partition: {shape: minority, around: current_leader, for: $faults_last}, pause: 400ms..1200ms}
+        leader hears nothing: {partition: {shape: isolate, around: current_leader, lost: received, for: $faults_last}, pause: 400ms..1200ms}
+        minority unheard: {partition: {shape: minority, lost: sent, for: $faults_last}, pause: 200ms..700ms}
+      messages:
+        late: {delay: {chance: 15%, by: 1ms..300ms}}
+        lost: {drop: {chance: 10%}}
+        twice: {duplicate: {chance: 15%, after: 1ms..600ms}}
+      machines:
+        none: []
+        crashes at saves: {crash: {servers: all, when: after_save, nth: 1..15, for: $faults_last}, pause: 200ms..600ms}
+        all restart: {down: {servers: all, for: 20ms..200ms}, pause: 1500ms..2500ms}
+        leader pauses: {freeze: {servers: current_leader, for: $faults_last}, pause: 600ms..1200ms}
+        saves fail: {disk_error: {servers: all, chance: 5%, for: $faults_last}, pause: 100ms..500ms}
+        restarts: {down: {servers: 0..n - 1, for: $faults_last}, pause: 200ms..700ms}
+      snapshots:
+        none: []
+        unreadable: {unreadable_snapshot: {servers: all, for: 200ms..600ms}, pause: 300ms..900ms}
+      services:
+        none: []
+        stall: {stall: {servers: 0..n - 1, for: 300ms..3s}, pause: 10ms..300ms}
+      calls:
+        changes:
+          - ask_random_change
+          - start: {server: each_alive, command: random, times: 0..2}
+          - sleep: 20ms..200ms
+        all:
+          - {if_offered: reads, steps: [{read: each_alive}]}
+          - ask_random_change
+          - start: {server: each_alive, command: random, times: 0..2}
+          - {if_offered: transfer, steps: [{chance: 8%, steps: [{transfer_leadership: {server: current_leader, to: 0..n - 1}}]}]}
+          - sleep: 20ms..200ms
+      outage_lasts: [500ms, 1s, 2s, 4s, 10s, 1min]
+      outage:
+        server cut off: {partition: isolate}
+        leader cut off: {partition: {shape: minority, around: leader}}
+        server down: {down: 0..n - 1}
+        leader paused: {freeze: leader}
+        followers' services stalled: {stall: {servers: [leader + 1, leader + 2, leader + 3], for: length + 3s}}
+        restart with stalled services: [{stall: {servers: [leader - 1, leader - 2, leader - 3], for: length + 3s}}, {restart: leader - 1}]
+      before_it_ends:
+        leader cut off: {partition: {shape: isolate, around: current_leader}}
+        leader down: {down: current_leader}
+        leader in minority: {partition: {shape: minority, around: current_leader}}
+      ending:
+        disk replaced:
+          - {repeat: 2, steps: [{replace_disk: n - 1}, check_liveness]}  # the first time, the server may be the leader
+        others leave:
+          - change_members: {voters: [n - 2, n - 1]}
+          - restart: [n - 2, n - 1]
+          - check_liveness: 10s
+    servers: $servers
+    voters: $voters
+    snapshot_every: $snapshot_every
+    cost: 3
+    must_bite: any
+    must_happen: [leader_elected, members_changed]
+    not_judged_by: [rpc_flood]
+    background: [$links, $messages, $machines, $snapshots, $services]
+    steps:
+      - let: {end: now + 5250ms}
+      - {repeat: 35, steps: [{if: now < end, steps: $calls}]}
+      - heal
+      - restart: crashed
+      - connect: disconnected
+      - check_liveness: 10s
+      - check_one_leader: {save: leader}
+      - let: {length: $outage_lasts, until: now + length}
+      - $outage
+      - let: {end: now + 1500ms}
+      - {repeat: 10, steps: [{if: now < end, steps: $calls}]}
+      - {if: now < until, steps: [{sleep: until - now}]}
+      - $before_it_ends
+      - let: {end: now + 2100ms}
+      - {repeat: 14, steps: [{if: now < end, steps: $calls}]}
+      - heal
+      - restart: crashed
+      - connect: disconnected
+      - use: calm
+      - {if_offered: reads, steps: [check_reads]}
+      - $ending

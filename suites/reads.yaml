@@ -458,3 +458,103 @@ tests:
       - use: storm
       - change_members: {voters: all}
       - check_reads
+
+  # The seed draws the dimensions: see swarm.yaml.
+  TestSwarmReads:
+    title: reads in a storm with drawn dimensions
+    source: thesis §6.4
+    draw:
+      servers: [3, 3, 4, 5, 7]
+      snapshot_every: [never, never, 1, 3, 10]
+      faults_last: [50ms..400ms, 600ms..1200ms, 800ms..2s]
+      links:
+        leader cut off: {partition: {shape: isolate, around: current_leader, for: $faults_last}, pause: 400ms..1s}
+        leader in minority: {partition: {shape: minority, around: current_leader, for: $faults_last}, pause: 400ms..1s}
+        leader hears nothing: {partition: {shape: isolate, around: current_leader, lost: received, for: $faults_last}, pause: 400ms..1s}
+        leader unheard: {partition: {shape: isolate, around: current_leader, lost: sent, for: $faults_last}, pause: 400ms..1s}
+        bridge: {partition: {shape: bridge, for: $faults_last}, pause: 100ms..500ms}
+      messages:
+        none: []
+        late: {delay: {chance: 15%, by: 1ms..400ms}}
+        late replies: {delay: {reply: true, chance: 40%, by: 1ms..1500ms}}
+        lost: {drop: {chance: 15%}}
+        twice: {duplicate: {chance: 15%, after: 1ms..1s}}
+      machines:
+        none: []
+        restarts: {down: {servers: 0..n - 1, for: 10ms..200ms}, pause: 200ms..700ms}
+        leader pauses: {freeze: {servers: current_leader, for: $faults_last}, pause: 400ms..1s}
+        saves fail: {disk_error: {servers: all, chance: 5%, for: $faults_last}, pause: 100ms..500ms}
+        services stall: {stall: {servers: 0..n - 1, for: 300ms..2s}, pause: 10ms..300ms}
+      calls:
+        reads and writes:
+          - start: {server: each_alive, command: random, times: 0..1}
+          - sleep: 0ms..4ms
+          - read: each_alive
+          - sleep: 10ms..130ms
+        with transfers:
+          - start: {server: each_alive, command: random, times: 0..1}
+          - {if_offered: transfer, steps: [{chance: 6%, steps: [{transfer_leadership: {server: current_leader, to: 0..n - 1}}]}]}
+          - sleep: 0ms..4ms
+          - read: each_alive
+          - sleep: 10ms..130ms
+      outage_lasts: [1s, 1s, 2s, 6s, 1min]
+      outage:
+        leader cut off: {partition: {shape: minority, around: current_leader}}
+        leader paused: {freeze: current_leader}
+        server cut off: {partition: isolate}
+        no links: {disconnect: all}
+        service stalled: {stall: {servers: current_leader, for: $outage_lasts}}
+    servers: $servers
+    snapshot_every: $snapshot_every
+    cost: 2
+    must_bite: any
+    must_happen: [read_allowed]
+    not_judged_by: [rpc_flood]
+    background: [$links, $messages, $machines]
+    steps:
+      - let: {end: now + 5500ms}
+      - {repeat: 55, steps: [{if: now < end, steps: $calls}]}
+      - heal
+      - restart: crashed
+      - connect: disconnected
+      - check_liveness: 10s
+      - let: {length: $outage_lasts, until: now + length}
+      - $outage
+      - let: {end: now + 1000ms}
+      - {repeat: 10, steps: [{if: now < end, steps: $calls}]}
+      - {if: now < until, steps: [{sleep: until - now}]}
+      - let: {end: now + 400ms}
+      - {repeat: 4, steps: [{if: now < end, steps: $calls}]}
+      - heal
+      - restart: crashed
+      - connect: disconnected
+      - let: {end: now + 200ms}
+      - {repeat: 2, steps: [{if: now < end, steps: $calls}]}
+      - check_liveness: 10s
+      - check_reads
+
+  TestSwarmReadsWithChanges:
+    title: reads are open at each change, while the voters grow and shrink
+    source: thesis §4, §6.4
+    draw:
+      servers: [3, 4, 5]
+      at_each_change:
+        messages lost: {drop: {for: 50ms..300ms}}
+        replies late: {delay: {reply: true, by: 50ms..600ms, for: 300ms}}
+        leader cut off: {partition: {shape: isolate, around: current_leader, for: 200ms..1200ms}}
+    servers: $servers
+    voters: [0]
+    cost: 2
+    must_bite: any
+    must_happen: [read_allowed, members_changed]
+    steps:
+      - change_members: {voters: all}
+      - check_one_leader: {save: a}
+      - for_each: [[a, a + 1, a + 2], [a, a + 1], [a], [a, a + 1], [a + 1], all]
+        as: next
+        steps:
+          - $at_each_change
+          - read: each_alive
+          - change_members: {voters: next}
+          - read: each_alive
+          - check_reads

@@ -35,7 +35,18 @@ from raftkit.cli.options import (
     required,
 )
 from raftkit.course.name_filter import NO_LAB_DEMANDS
-from raftkit.model import KV, KV_STORM, SCHEDULE, Clock, DiskModel, Limits, OracleSet, Profile, RunMode
+from raftkit.model import (
+    KV,
+    KV_STORM,
+    SCHEDULE,
+    SWARM_TEST,
+    Clock,
+    DiskModel,
+    Limits,
+    OracleSet,
+    Profile,
+    RunMode,
+)
 from raftkit.runs.options import RUN_OPTIONS
 from raftkit.support.files import check_writable
 from raftkit.support.option_values import (
@@ -205,7 +216,8 @@ def run_tests(
 
         return debug_session(names, impl, chosen, limits, mode)
     if no_storm and is_whole_service:
-        keyword = f"({keyword}) and not {KV_STORM}" if keyword else f"not {KV_STORM}"
+        no_storms = f"not {KV_STORM} and not {SWARM_TEST}"
+        keyword = f"({keyword}) and {no_storms}" if keyword else no_storms
     wanted, fits = keyword, read_filter(keyword, go_run)
     if profile is Profile.LIBRARY:
         wanted = f"({keyword}) and {NO_LAB_DEMANDS}" if keyword else NO_LAB_DEMANDS

@@ -9,6 +9,7 @@ class CrashPoint(StrEnum):
 
     SAVING = "saving"  # it hands bytes to its persister: the disk has not got them yet
     FAILED = "failed"  # it was told that its disk has not taken a save
+    UNREADABLE = "unreadable"  # it was told that its snapshot cannot be read
     SAVED = "saved"  # the disk has them; whatever follows in that thread has not been heard of
     SNAPSHOT_SAVED = "snapshot saved"  # the same, if the disk has a new snapshot
     REPLYING = "replying"  # a handler has returned; its reply has not left

@@ -16,6 +16,7 @@ class ServiceProtocol(Protocol):
     """What the cluster needs of the service above one incarnation of a server."""
 
     def offer(self, message: Any, /) -> None: ...
+    def resume(self) -> None: ...
     def stop(self) -> None: ...
 
 
@@ -29,6 +30,11 @@ class ServerRecord:
 
     It *runs* from the moment it is created, and is *alive* when its constructor has returned: only
     then can it be asked, or reached by its peers.
+
+    Attributes:
+        stalls: How many faults keep its service from taking messages.
+        stall_ended_ns: When the last of them ended.
+        bad_reads: How many faults make its saved snapshot unreadable.
     """
 
     incarnation: int = 0
@@ -37,6 +43,9 @@ class ServerRecord:
     connected: bool = False
     frozen: bool = False
     disk_failed: bool = False
+    stalls: int = 0
+    stall_ended_ns: int = 0
+    bad_reads: int = 0
     ahead_ns: int = 0
     drift_ppm: int = 0
     state: bytes = b""

@@ -92,13 +92,20 @@ class Cause:
         return [*([self.step] if self.step else []), *self.proofs]
 
     def is_proved(self, history: RunHistory) -> bool:
-        """Whether all events are in the trace, all absences hold, and each server has a part in one of them."""
+        """Whether all events are in the trace, all absences hold, and each server has a part in one of them.
+
+        What a server had before its disk was replaced proves nothing about it afterwards.
+        """
         events = self.events
+        lines = [history.line(event) for event in events]
+        wiped = history.wiped.get(self.servers[0], 0) if self.servers else 0
+        if min(lines, default=0) < wiped < max(lines, default=0):
+            return False
         involved = {absence.server for absence in self.absences} | {
             server for event in events for server in (server_of(event), *_ends_of_call(event))
         }
         return (
-            all(history.line(event) for event in events)
+            all(lines)
             and involved.issuperset(self.servers)
             and all(absence.holds(history) for absence in self.absences)
         )

@@ -289,6 +289,11 @@ class RunHistory:
         """Return the handling that a delivery begins, or that a reply ends."""
         return self._handlings.get(id(event))
 
+    @property
+    def wiped(self) -> dict[int, int]:
+        """For each server that has lost its disk, the line at which that first happened."""
+        return {each.server: self.line(each) for each in reversed(self.all(ServerCrashed)) if each.is_wiped}
+
     def all(self, kind: type[_E]) -> Sequence[_E]:
         """Return all events of a type."""
         return self._by_type[kind]

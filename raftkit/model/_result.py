@@ -84,6 +84,7 @@ class Result:
         not_judged: What a pass says nothing about, since oracles could not see it.
         remarks: What oracles noticed that does not fail the test, once for each kind.
         clock: By which it ran. By the real one ``lab_ns`` is real time, and its seed does not repeat it.
+        drawn: The dimensions that the seed has drawn, if the test has any.
     """
 
     id: str
@@ -108,6 +109,7 @@ class Result:
     remarks: tuple[Remark, ...] = ()
     clock: Clock = Clock.VIRTUAL
     printed_lines: int = 0
+    drawn: str = ""
 
     @property
     def lab_seconds(self) -> float:

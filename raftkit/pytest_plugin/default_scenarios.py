@@ -1,4 +1,15 @@
-"""The named scenarios that ``raftkit test`` runs after the lab's tests and the storms."""
+"""The storms and the named scenarios that ``raftkit test`` runs after the lab's tests."""
+
+DEFAULT_STORMS = (
+    "storm::TestLateMessagesStorm",
+    "storm::TestLateRepliesStorm",
+    "storm::TestSnapshotCrashStorm",
+    "storm::TestMinorityStorm",
+    "storm::TestOldSnapshotStorm",
+    "storm::TestSlowServiceStorm",
+    "swarm",
+)
+"""The other two tests of ``storm`` are left out: they convict no further mutant of the zoo."""
 
 DEFAULT_SCENARIOS = (
     "chaos/terms::TestOldRepliesChaos",
@@ -10,11 +21,14 @@ DEFAULT_SCENARIOS = (
     "chaos/crashes::TestCrashBeforeRepairChaos",
     "chaos/snapshots::TestEntriesBehindSnapshotChaos",
     "chaos/snapshots::TestEmptyLogAfterRestartChaos",
+    "chaos/snapshots::TestTwoSnapshotsChaos",
+    "chaos/snapshots::TestSnapshotNotSavedChaos",
+    "chaos/tails::TestHalfReplacedTailChaos",
     "chaos/partitions::TestRefusedVotesChaos",
 )
 """With one seed and about half a second of CPU time, each finds a safety bug of the zoo that the other tests miss or
 find by chance. The last one can only make a remark, on the commonest mistake with the election timer.
 
-Left out are scenarios that fail a Raft for more than the lab asks: progress without new commands, even cluster sizes,
-wrong clocks, pauses, or failing disks.
+Left out are scenarios that fail a Raft for more than the lab asks: progress without new commands, quick elections in
+every situation, or clocks that jump.
 """

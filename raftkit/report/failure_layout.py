@@ -48,6 +48,7 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
     rows = (
         ("code", deferred_watch(record) if failure.is_watch_deferred else ""),
         ("where", _places(where_text(failure.where), width)),
+        ("drawn", _prose(result.drawn, room)),
         ("expected", _prose(short_server_names(failure.expected), room)),
         ("observed", _prose(short_server_names(failure.observed), room)),
         *(("also seen", _prose(text, room)) for text in also_seen),

@@ -78,6 +78,8 @@ def json_test(record: ReportedResult) -> dict[str, Any]:
     }
     if result.clock is Clock.REAL:
         fields["clock"] = result.clock.value
+    if result.drawn:
+        fields["drawn"] = result.drawn
     if result.not_judged:
         fields["not_judged"] = msgspec.to_builtins(result.not_judged)
     if result.remarks:

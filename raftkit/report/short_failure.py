@@ -68,6 +68,7 @@ def short_report(
         *in_short(record, width, detail),
         *(line for text in also_seen for line in _row("also", text, room, LONGEST_HEAD)),
         *(line for text in warnings for line in _row("warning", text, room, min(detail.prose, 3))),
+        *_row("drawn", record.result.drawn, room, detail.prose),
         *_row("assumes", ASSUMES if failure.learned else "", room, LONGEST_HEAD),
         _whole("again" if record.result.clock is Clock.REAL else "repeat", record.repeat),
         *(_row("tests", _tests(alike), room, LONGEST_HEAD) if len(alike) > 1 and detail.has_extras else []),

@@ -51,6 +51,7 @@ def assemble_test(
         )
     service_options = ServiceOptions(
         snapshots=test.takes_snapshots,
+        every=test.snapshot_every,
         staggered=test.service in ("staggered", "slow"),
         slow=test.service == "slow",
         loose_applies=edition_of(request.location).allows_loose_applies,

@@ -16,6 +16,7 @@ from raftkit.model import (
     NOT_OFFERED,
     SECOND,
     STORM,
+    SWARM,
     Failure,
     FailureLocation,
     Result,
@@ -118,7 +119,10 @@ class Diagnosis:
         while True:
             self._cluster.sleep(DEADLOCK_LOOK_NS)
             overdue = self._cluster.now_ns - PATIENCE_NS
-            stuck_for_long = any(query.since_ns < overdue for query in self._cluster.unanswered())
+            stuck_for_long = any(
+                query.since_ns < overdue and not self._cluster.is_stalled(query.server, overdue)
+                for query in self._cluster.unanswered()
+            )
             chain = self._world.deadlock(certain=self._only_safety or not stuck_for_long)
             if chain:
                 raise RunFailed(self._deadlock(chain), Verdict.DEADLOCKED)
@@ -130,7 +134,7 @@ class Diagnosis:
             failure = replace(failure, where=self.where())
         if fact := self._oracle_runner.excuse(error.unless):
             return Verdict.NOT_APPLICABLE, ruled_out(failure, fact)
-        if self._test.part in (STORM, CHAOS) and failure.findings.lacks_snapshots:
+        if self._test.part in (STORM, SWARM, CHAOS) and failure.findings.lacks_snapshots:
             return Verdict.NOT_APPLICABLE, no_snapshots(failure)
         if failure.kind == MemoryError.__name__:  # Python gives it no message
             limit = size_text(ADDRESS_FACTOR * self._request.limits.memory_bytes, gap=" ")

@@ -1,22 +1,33 @@
 """Finds the test of a request in its suite."""
 
+from contextlib import suppress
+from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
 
 from raftkit.errors import RaftkitError
+from raftkit.model import Result
 from raftkit.runner.request import RunRequest
-from raftkit.suite import Suite, Test, load_suite
+from raftkit.suite import Suite, Test, load_drawn, load_suite
 
 SUITES_KEPT = 16
 """The lab has four suites; each random suite is read only once."""
 
 
 def find_test(request: RunRequest) -> Test:
-    """Return the request's test from its suite."""
+    """Return the request's test from its suite, as the request's seed draws it."""
     for test in _read_suite(request.suite, Path(request.suite).stat().st_mtime_ns).tests:
         if test.id == request.test:
-            return test
+            return load_drawn(test, request.seed)
     raise RaftkitError(f"{request.suite} has no test {request.test}")
+
+
+def with_drawn(result: Result, request: RunRequest) -> Result:
+    """Add what the seed has drawn to the result of a run that could not report it, such as one that hung."""
+    with suppress(RaftkitError, OSError):  # the file may be gone by now
+        if (test := find_test(request)).drawn:
+            return replace(result, drawn=test.drawn, servers=test.servers)
+    return result
 
 
 @lru_cache(maxsize=SUITES_KEPT)

@@ -40,8 +40,13 @@ def _owner(edition: Edition) -> str:
 
 def tests_for(edition: Edition, tests: Sequence[Test]) -> tuple[list[Test], str]:
     """Return the tests that an edition can run, and a line about the others; the line is empty without others."""
-    kept = [test for test in tests if not lacking(edition, test)]
-    reasons = Counter(filter(None, (lacking(edition, test) for test in tests)))
+    lacks = [lacking(edition, test) for test in tests]
+    # Whether a drawn test takes snapshots depends on the seed, so its run decides.
+    lacks = [
+        "" if test.drawn and lack == "no snapshots" else lack for test, lack in zip(tests, lacks, strict=True)
+    ]
+    kept = [test for test, lack in zip(tests, lacks, strict=True) if not lack]
+    reasons = Counter(filter(None, lacks))
     if not reasons:
         return kept, ""
     counted = [f"{reason} ({count} test{'s' * (count > 1)})" for reason, count in reasons.most_common()]

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from raftkit.oracles import describe_fact, describe_oracle
+from raftkit.suite._loader import LISTED_SEED
 from raftkit.suite._model import Test
 from raftkit.suite._step import Step
 from raftkit.support.text import pluralize
@@ -15,6 +16,8 @@ def describe_test(test: Test) -> str:
     """Tell a test step by step, numbered as failures number its steps: 3, 3.1, 3.2."""
     title = "" if test.title == test.id else f": {test.title}"
     lines = [f"{test.id}{title}", f"  {test.suite}:{test.line}, {_cluster(test)}", ""]
+    if test.drawn:
+        lines[-1:] = [f"  each seed draws another test; seed {LISTED_SEED} draws {test.drawn}", ""]
     for number, line in enumerate(_steps(test.steps, "", 1, test.servers)):
         if number >= MAX_LINES:
             lines.append("  ...")
@@ -51,7 +54,8 @@ def _cluster(test: Test) -> str:
     elif test.takes_snapshots:
         staggered = ", at different indexes on each server" if test.service in ("staggered", "slow") else ""
         slow = ", and is sometimes slow" if test.service == "slow" else ""
-        parts.append(f"a service that takes a snapshot every ten entries{staggered}{slow}")
+        every = "ten" if test.snapshot_every == 10 else test.snapshot_every
+        parts.append(f"a service that takes a snapshot every {every} entries{staggered}{slow}")
     if test.deviations is not None:
         parts.append(f"the order of threads is random only for the first {test.deviations} choices")
     if test.schedule is not None:

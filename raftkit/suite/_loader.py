@@ -1,7 +1,7 @@
 """From a file to a checked suite. Nothing of a suite runs before all of it has been checked."""
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import lru_cache
 from pathlib import Path
 from typing import Any, get_args
@@ -10,6 +10,7 @@ from raftkit.model import NEEDS, SCHEDULE
 from raftkit.oracles import FACTS, ORACLES
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import read_plagues
+from raftkit.suite._draw import draw_tests
 from raftkit.suite._field_types import ExpressionSpec, identifier, text, word, words
 from raftkit.suite._model import (
     HandlerPace,
@@ -36,6 +37,7 @@ from raftkit.suite._yaml_nodes import (
     suggest,
 )
 from raftkit.suite.expressions import DURATION, MAX_NESTING, Budget, Duration, Scope, ValueKind, Variable
+from raftkit.suite.steps.control_flow import IfOffered
 from raftkit.suite.steps.members import MembersStep
 
 assert _steps
@@ -46,6 +48,8 @@ MAX_SHARED = 50
 MAX_COST = 1_000.0
 MAX_NAME = 80
 SUITES_KEPT = 16
+LISTED_SEED = 1
+"""Drawn tests are listed, selected and shown as this seed draws them."""
 FIXED_TIME = ExpressionSpec(doc="A time since the beginning of the test.", want=DURATION)
 _TEST_NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]*", re.ASCII)
 _PART = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,19}", re.ASCII)
@@ -65,6 +69,22 @@ def load_suite(path: str | Path, *, text: bytes | None = None) -> Suite:
     return _read_file(str(path), data) if text is None else _read(str(path), data)
 
 
+def load_drawn(test: Test, seed: int) -> Test:
+    """Return a test as a seed draws it; most tests are the same for all seeds.
+
+    Raises:
+        SuiteError: The values that this seed has drawn do not fit together.
+    """
+    if not test.drawn or seed == LISTED_SEED:
+        return test
+    return _read_drawn(test.suite, read_bytes(Path(test.suite)), test.id, seed)
+
+
+@lru_cache(maxsize=SUITES_KEPT)
+def _read_drawn(file: str, data: bytes, test: str, seed: int) -> Test:
+    return _SuiteReader(file).suite(parse_document(data, file), seed, only=test).tests[0]
+
+
 def _read(file: str, data: bytes) -> Suite:
     return _SuiteReader(file).suite(parse_document(data, file))
 
@@ -82,8 +102,9 @@ class _SuiteReader:
         self.depth = 0
         self.budget = Budget()
 
-    def suite(self, node: YamlNode) -> Suite:
-        """Read the whole document."""
+    def suite(self, node: YamlNode, seed: int = LISTED_SEED, only: str = "") -> Suite:
+        """Read the whole document, or all but its other tests."""
+        node, drawn = draw_tests(node, seed)
         fields = split_mapping(node, _SUITE_FIELDS, "a suite", required=("part", "tests"))
         part = _matching(fields["part"], _PART, "a part such as `2C`")
         title = text(fields["title"]) if "title" in fields else part
@@ -98,14 +119,18 @@ class _SuiteReader:
             path=self.file,
             part=part,
             title=title,
-            tests=tuple(self.test(key, body, part) for key, body in tests.values()),
+            tests=tuple(
+                self.test(key, body, part, drawn.get(name, ""))
+                for name, (key, body) in tests.items()
+                if only in ("", name)
+            ),
         )
 
-    def test(self, key: Scalar, node: YamlNode, part: str) -> Test:
+    def test(self, key: Scalar, node: YamlNode, part: str, drawn: str) -> Test:
         """Read one test and check its steps."""
         test_id = _matching(key, _TEST_NAME, "a name such as `TestBasicAgree2B`")
         fields = split_mapping(
-            node, tuple(_TEST_FIELDS), f"`{test_id}`", required=("servers", "steps"), place=key.place
+            node, (*_TEST_FIELDS, "draw"), f"`{test_id}`", required=("servers", "steps"), place=key.place
         )
         values = {name: _TEST_FIELDS[name](item) for name, item in fields.items() if name not in _READ_LATER}
         values.setdefault("title", test_id)
@@ -125,9 +150,12 @@ class _SuiteReader:
         _check_members_steps(steps, values)
         if values.get("max_raft_state", -1) > 0:
             values["service"] = "snapshotting"
-        called = (need for step in every_step(steps) for need in step.needs)
-        values["needs"] = tuple(dict.fromkeys((*values.get("needs", ()), *called)))
-        test = Test(id=test_id, part=part, suite=self.file, line=key.place.line, steps=steps, **values)
+        if "snapshot_every" in values:
+            _check_snapshots(values, fields["snapshot_every"])
+        values["needs"] = tuple(dict.fromkeys((*values.get("needs", ()), *_needs(steps))))
+        test = Test(
+            id=test_id, part=part, suite=self.file, line=key.place.line, steps=steps, drawn=drawn, **values
+        )
         check_service_test(test, fields)
         return test
 
@@ -225,6 +253,30 @@ def _voters(node: YamlNode, servers: int) -> tuple[int, ...]:
     return tuple(sorted(voters))
 
 
+def _needs(steps: tuple[Step, ...]) -> Iterator[str]:
+    """The optional parts that steps call, whether or not the Raft has them."""
+    for step in steps:
+        inner = (need for block in step.blocks() for need in _needs(block.steps))
+        yield from step.needs
+        yield from (need for need in inner if not (isinstance(step, IfOffered) and need == step.part))
+
+
+def _snapshot_every(node: YamlNode) -> int:
+    if isinstance(node, Scalar) and node.text == "never":
+        return 0
+    if (entries := _whole_number(node)) < 1:
+        raise node.place.error("expected at least 1 entry between snapshots, or `never`")
+    return entries
+
+
+def _check_snapshots(values: dict[str, Any], node: YamlNode) -> None:
+    service = values.setdefault("service", "staggered" if values["snapshot_every"] else "plain")
+    if (service == "plain") != (values["snapshot_every"] == 0):
+        raise node.place.error(
+            f"`snapshot_every` contradicts `service: {service}`", advice="remove one of them"
+        )
+
+
 def _check_members_steps(steps: tuple[Step, ...], values: dict[str, Any]) -> None:
     for step in every_step(steps):
         if isinstance(step, MembersStep) and "voters" not in values:
@@ -270,6 +322,7 @@ _TEST_FIELDS: dict[str, Callable[[YamlNode], Any]] = {
     "servers": _servers,
     "network": lambda node: word(node, get_args(NetworkKind)),
     "service": lambda node: word(node, get_args(ServiceKind)),
+    "snapshot_every": _snapshot_every,
     "needs": lambda node: words(node, tuple(NEEDS)),
     "clerks": read_clerks,
     "max_raft_state": read_max_raft_state,

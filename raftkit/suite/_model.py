@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
 from raftkit.cluster import TimeoutOrder
+from raftkit.cluster.raft_group import SNAPSHOT_EVERY
 from raftkit.suite._background_faults import BackgroundFault
 from raftkit.suite._fields import expressions_of
 from raftkit.suite._step import Step
@@ -19,7 +20,9 @@ FIRST_SCHEDULE = 1
 ROUGH_PARTS = ("2B", "2C", "2D")
 """Parts in whose tests messages may be late, or come twice."""
 COUNTING_STEPS = frozenset({"check_rpcs", "check_bytes"})
-PERSISTER_STEPS = frozenset({"crash", "down", "disk_error", "check_saved_state"})
+PERSISTER_STEPS = frozenset(
+    {"crash", "down", "disk_error", "unreadable_snapshot", "replace_disk", "check_saved_state"}
+)
 Share: TypeAlias = Literal["each", "any"]
 Judgement: TypeAlias = Literal["all", "safety"]
 
@@ -36,6 +39,8 @@ class Test:
         suite: The file, as it was named.
         network: The kind of network at the beginning.
         service: Whether the service takes snapshots, and whether all servers take them at the same indexes.
+        snapshot_every: After how many entries it takes one, if it does.
+        drawn: What the seed has drawn, in words, if the test comes from one with ``draw``.
         clerks: How many clerks its steps can use; with any, it is a test of a key/value service.
         max_raft_state: The bytes of Raft state at which that service takes a snapshot; -1 for never.
         handlers: Whether the threads of that service are sometimes held up when ``start`` returns.
@@ -63,6 +68,8 @@ class Test:
     servers: int
     network: NetworkKind = "reliable"
     service: ServiceKind = "plain"
+    snapshot_every: int = SNAPSHOT_EVERY
+    drawn: str = ""
     clerks: int = 0
     max_raft_state: int = -1
     handlers: HandlerPace = "usual"
@@ -119,9 +126,9 @@ class Test:
 
     @property
     def draws(self) -> bool:
-        """Whether its steps take random values from ranges; those in commands change nothing."""
+        """Whether it is drawn, or its steps take random values from ranges; those in commands change nothing."""
         found = (each for step in every_step(self.steps) for each in expressions_of(step))
-        return any(each.draws and each.want is not COMMAND for each in found)
+        return bool(self.drawn) or any(each.draws and each.want is not COMMAND for each in found)
 
     @property
     def steps_assume_pushed_entries(self) -> bool:

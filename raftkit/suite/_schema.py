@@ -11,6 +11,7 @@ from raftkit.model import NEEDS, SCHEDULE, TIMEOUT_LENGTHS
 from raftkit.oracles import FACTS, ORACLES, describe_oracle, explain_fact
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import PAUSE
+from raftkit.suite._draw import MAX_VALUES
 from raftkit.suite._field_types import MAX_TEXT, Schema
 from raftkit.suite._fields import object_schema, specs
 from raftkit.suite._loader import MAX_COST, MAX_SERVERS
@@ -28,6 +29,20 @@ _CHOSEN_TIMEOUT: Schema = {
     "properties": {"server": {"type": "integer"}, "at": _TEXT, "length": {"enum": list(TIMEOUT_LENGTHS)}},
     "required": ["server", "at", "length"],
     "additionalProperties": False,
+}
+_DRAW: Schema = {
+    "type": "object",
+    "minProperties": 1,
+    "additionalProperties": {
+        "type": ["array", "object"],
+        "maxItems": MAX_VALUES,
+        "maxProperties": MAX_VALUES,
+    },
+}
+_ANY_TEST: Schema = {  # with `draw`, any value may be a `$name`
+    "if": {"type": "object", "required": ["draw"]},
+    "then": {"properties": {"draw": _DRAW}},
+    "else": {"$ref": "#/$defs/test"},
 }
 _STEPS: Schema = {"$ref": "#/$defs/steps"}
 
@@ -51,7 +66,7 @@ def schema() -> dict[str, Any]:
                     "Steps that several tests can use. Each list of steps has a name.",
                 ),
                 "tests": _described(
-                    {"type": "object", "minProperties": 1, "additionalProperties": {"$ref": "#/$defs/test"}},
+                    {"type": "object", "minProperties": 1, "additionalProperties": _ANY_TEST},
                     "The tests, each under its name. If only one test runs at a time, they run in this order.",
                 ),
             },
@@ -85,6 +100,14 @@ def _test() -> Schema:
         {
             "title": _described(_TEXT, "The title that reports show."),
             "source": _described(_TEXT, "The section of the Raft paper that this test checks."),
+            "draw": _described(
+                _DRAW,
+                f"Dimensions whose values the seed chooses, each with up to {MAX_VALUES} values: single words in a "
+                "list, or any values under their names. Write `$name` in place of a whole value of the test. In a "
+                "list, a drawn list gives its items. A value may use earlier dimensions of single words. The test "
+                "becomes as many tests as the longest dimension has values, with 1, 2 and so on after its name. The "
+                "seed deals out each dimension's values among them. Reports leave out values with the name `none`.",
+            ),
             "servers": _described(
                 {"type": "integer", "minimum": 1, "maximum": MAX_SERVERS},
                 f"The size of the cluster, 1 to {MAX_SERVERS}.",
@@ -102,6 +125,11 @@ def _test() -> Schema:
                 "every ten entries, but at different indexes on each server. `slow` is like "
                 "`staggered`, but the service of one server waits 250 ms after some entries. The "
                 "slow server changes during the test. Default: plain.",
+            ),
+            "snapshot_every": _described(
+                {"anyOf": [{"type": "integer", "minimum": 1}, {"const": "never"}]},
+                "The service takes a snapshot after this many entries, instead of ten. With a number, the default "
+                "of `service` is `staggered`.",
             ),
             "clerks": _described(
                 {"type": "integer", "minimum": 1, "maximum": MAX_CLERKS},

@@ -3,6 +3,7 @@
 Every node knows its line and column, so that a refusal can point at it.
 """
 
+from raftkit.suite._draw import draw_tests
 from raftkit.suite._field_types import text, word
 from raftkit.suite._yaml_nodes import (
     DocumentKind,
@@ -25,6 +26,7 @@ __all__ = [
     "SourceLocation",
     "YamlNode",
     "describe",
+    "draw_tests",
     "parse_document",
     "read_bytes",
     "split_mapping",

@@ -22,7 +22,8 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     field ``schedule``, the run used version 1, in which code takes no time. ``clerks`` counts the clerks of a key/value
     service; their machines have the numbers after those of the servers. Such a test also has the fields
     ``data_model`` (``append`` or ``versions``) and, if the service is to take snapshots, ``max_raft_state``. Only a
-    test that changes members has the field ``voters``: its first configuration."""
+    test that changes members has the field ``voters``: its first configuration. Only a test with ``draw`` has the field
+    ``drawn``: what the seed has drawn."""
 
     __test__ = False
     schema_version: int
@@ -38,6 +39,7 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     data_model: str = ""
     max_raft_state: int = -1
     voters: tuple[int, ...] | None = None
+    drawn: str = ""
 
 
 class StepBegan(Event, frozen=True, tag="step_began"):
@@ -73,11 +75,12 @@ class PartsDeclared(Event, frozen=True, tag="parts_declared"):
     parts: OptionalParts
 
 
-class ServerCrashed(Event, frozen=True, tag="server_crashed"):
-    """A server crashed. It lost everything that it had not saved."""
+class ServerCrashed(Event, frozen=True, tag="server_crashed", omit_defaults=True):
+    """A server crashed. It lost everything that it had not saved. With ``is_wiped``, it also lost its disk."""
 
     server: int
     incarnation: int
+    is_wiped: bool = False
 
 
 class Connected(Event, frozen=True, tag="connected"):

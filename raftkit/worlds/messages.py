@@ -112,6 +112,26 @@ class FailSave(_Message, frozen=True, tag="FailSave", gc=False):
     after: int
 
 
+class FailReads(_Message, frozen=True, tag="FailReads", gc=False):
+    """Let each read of the server's saved snapshot raise OSError, or no longer. ReadRefused reports such a read.
+
+    A world ignores this if its persister cannot report an error. A new incarnation cancels it.
+    """
+
+    server: int
+    is_failing: bool
+
+
+class StallService(_Message, frozen=True, tag="StallService", gc=False):
+    """Hold up a key/value server when it has taken a message from its Raft, or let it go on.
+
+    A new incarnation cancels it.
+    """
+
+    server: int
+    is_stalled: bool
+
+
 class Start(_Message, frozen=True, tag="Start", gc=False):
     """Offer a command (MessagePack). Answered with ``[index, term, is_leader]``."""
 
@@ -305,6 +325,13 @@ class SaveRefused(_Message, frozen=True, tag="SaveFailed", gc=False):
     incarnation: int
 
 
+class ReadRefused(_Message, frozen=True, tag="ReadRefused", gc=False):
+    """A read of the snapshot was refused, as FailReads wanted it; the server has got an OSError."""
+
+    server: int
+    incarnation: int
+
+
 class NumberDrawn(_Message, frozen=True, tag="NumberDrawn", gc=False):
     """A server has drawn a number whose place CreateServer had chosen; sent once for each moment."""
 
@@ -374,8 +401,8 @@ class ServerRaised(_Message, frozen=True, tag="ServerRaised", gc=False):
 
     ``verdict`` is a Verdict value (crashed, busy, deadlocked, failed); ``place`` says where (constructor, a
     handler, thread Thread-3); ``details`` holds the traceback or the threads' stacks. ``observed`` says what was
-    seen where that is more than kind and place. ``by_disk``: it raised over a save that was made to fail, as a process
-    may that has lost its disk.
+    seen where that is more than kind and place. ``by_disk``: it raised over a save or read that was made to fail, as a
+    process may that has lost its disk.
     ``lacks_snapshots``: it has no method that takes a snapshot. A data race has ``accesses`` instead of ``details``.
     ``variant`` is that of ``Failure``; by default it is the exception's message.
     """
@@ -440,6 +467,8 @@ ToWorld = (
     | ThawServer
     | SetClock
     | FailSave
+    | FailReads
+    | StallService
     | Start
     | GetState
     | Snapshot
@@ -461,6 +490,7 @@ ToHarness = (
     | SaveDone
     | FolderChanged
     | SaveRefused
+    | ReadRefused
     | NumberDrawn
     | LogLine
     | LockHeld

@@ -15,12 +15,13 @@ pytestmark = pytest.mark.slow
 
 LAB = 28
 """Tests of 2A-2D."""
-STORMS = 8
+STORMS = 6
+SWARM = [f"TestSwarm{number}" for number in range(1, 9)]
 SEEDS = 4
 SCENARIOS = sorted(name.partition("::")[2] for name in DEFAULT_SCENARIOS)
 AS_THEIR_PART = (
-    "part = {'part': request.test[-5:].lower(), 'title': request.test} "
-    "if request.test.endswith(('Storm', 'Chaos')) else {}"
+    "part = {'part': request.test.rstrip('12345678')[-5:].lower(), 'title': request.test} "
+    "if request.test.rstrip('12345678').endswith(('Storm', 'Swarm', 'Chaos')) else {}"
 )
 PASS = (AS_THEIR_PART, "return part")
 ONE_FAILS = (AS_THEIR_PART, "return part | ({'verdict': Verdict.FAILED} if request.test == %r else {})")
@@ -44,12 +45,14 @@ def test_storms_follow_with_four_seeds(lab, raftkit, jobs: str) -> None:
     seeds = ran(folder)
     storms = {test: found for test, found in seeds.items() if "Storm" in test}
     assert list(storms.values()) == [[7, 8, 9, 10]] * STORMS
-    assert [found for test, found in seeds.items() if "Storm" not in test] == [[7]] * (LAB + len(SCENARIOS))
+    assert [found for test, found in seeds.items() if "Storm" not in test] == [[7]] * (
+        LAB + len(SWARM + SCENARIOS)
+    )
     assert list(seeds)[LAB : LAB + STORMS] == list(storms)
-    assert sorted(list(seeds)[LAB + STORMS :]) == SCENARIOS
+    assert sorted(list(seeds)[LAB + STORMS :]) == sorted(SWARM + SCENARIOS)
     assert len(re.findall(r"Test \(storm\)", done.stdout)) == STORMS
     assert re.search(rf"\nstorm +{STORMS * SEEDS}/{STORMS * SEEDS} ", done.stdout)
-    assert f"\nPASS  {LAB + STORMS * SEEDS + len(SCENARIOS)} passed  " in done.stdout
+    assert f"\nPASS  {LAB + STORMS * SEEDS + len(SWARM + SCENARIOS)} passed  " in done.stdout
 
 
 def test_no_storm_runs_only_the_labs_tests(lab, raftkit) -> None:
@@ -71,11 +74,11 @@ def test_after_a_failure_there_are_none(lab, raftkit) -> None:
 
 def test_a_storm_that_fails_fails_the_run(lab, raftkit) -> None:
     """The others run all the same, and the command repeats it with the first of the seeds that failed."""
-    folder = lab(ONE_FAILS[0], ONE_FAILS[1] % "TestCrashStorm")
+    folder = lab(ONE_FAILS[0], ONE_FAILS[1] % "TestMinorityStorm")
     done = raftkit("test", "--seed", "7", "-j", "1", "--json", "r.json")
     assert done.returncode == 1
     assert len(ran(folder)["TestSnapshotCrashStorm"]) == 4
-    assert "raftkit test TestCrashStorm --impl raft.py --seed 7" in done.stdout
+    assert "raftkit test TestMinorityStorm --impl raft.py --seed 7" in done.stdout
 
 
 @pytest.mark.parametrize(

@@ -119,7 +119,7 @@ def test_heal_ends_all_or_one_sort() -> None:
         ("clock: {servers: 0}", "`clock` changes no clock"),
         ("clock: {servers: 0, fast: 1%, slow: 2%}", "use only one of `fast` and `slow`"),
         ("crash: {servers: 0, nth: 2}", "`nth` needs `when`"),
-        ("heal: everything", "expected `partition` or"),
+        ("heal: everything", "choose from clock, crash"),
     ],
 )
 def test_what_cannot_be_is_refused_before_anything_runs(step: str, says: str) -> None:

@@ -5,6 +5,7 @@ from random import Random
 
 from raftkit.cluster import Cluster, ClusterTask
 from raftkit.cluster.clerks._calls import CallKind, Calls
+from raftkit.cluster.clerks._every_server import GetState, ServerTour
 from raftkit.cluster.clerks._failures import (
     never_returned,
     not_linearizable,
@@ -83,6 +84,25 @@ class Clerks:
         self._is_stopping = False
         self.judge()
         self._check_sizes(snapshot_bytes)
+        self._read_all()
+
+    def check_every_server(self, get_state: GetState) -> None:
+        """After :meth:`check`, read each key at each server. A server that does not become leader gets a warning.
+
+        Raises:
+            RunFailed: A call does not return, or the history is not linearizable.
+        """
+
+        def write() -> None:
+            if not self.is_busy(0):
+                self.call(0, CallKind.PUT, "other", wait=False)
+
+        for server in ServerTour(self._cluster, get_state, write, self._read_all).run():
+            self._cluster.warn(f"the state of server {server} was not read, because it did not become leader")
+        self._wait([0], writer=self.count)
+        self.judge()
+
+    def _read_all(self) -> None:
         for key in list(self._calls.versions):
             self.call(self.count, CallKind.GET, key, wait=True)
         self._wait([0], writer=None)

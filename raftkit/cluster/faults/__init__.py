@@ -22,8 +22,10 @@ from raftkit.cluster.faults._server_faults import (
     CrashAtPoint,
     CrashServers,
     FailDisks,
+    FailSnapshotReads,
     Freeze,
     SkewClocks,
+    StallServices,
 )
 
 __all__ = [
@@ -37,6 +39,7 @@ __all__ = [
     "Drop",
     "Duplicate",
     "FailDisks",
+    "FailSnapshotReads",
     "Fault",
     "FaultInjector",
     "Freeze",
@@ -45,6 +48,7 @@ __all__ = [
     "OnEffect",
     "Shape",
     "SkewClocks",
+    "StallServices",
     "among_voters",
     "around_server",
     "between",

@@ -1,4 +1,4 @@
-"""Faults of servers: crashes now or at a certain point, a process that stands still, wrong clocks and failing disks."""
+"""Faults of servers: crashes now or at a certain point, pauses, stalled services, wrong clocks and failing disks."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -243,3 +243,56 @@ class FailDisks(Fault):
         while good < MOST_SAVES and random.random() >= self.chance:
             good += 1
         return good
+
+
+@dataclass(frozen=True, kw_only=True)
+class FailSnapshotReads(Fault):
+    """Let reads of the saved snapshot raise OSError. A server that goes down over that comes back at the end."""
+
+    kind: ClassVar[str] = "unreadable_snapshot"
+
+    def begin(self, cluster: Cluster, random: Random, bite: OnEffect) -> End:
+        """Let reads fail from now on."""
+        struck: dict[int, bool] = {}
+
+        def watch(server: int, point: CrashPoint) -> None:
+            if point is CrashPoint.UNREADABLE and server in self.servers:
+                bite(f"S{server} cannot read its snapshot")
+                struck.setdefault(server, cluster.is_connected(server))
+
+        remove = cluster.points.watch(watch)
+        for server in self.servers:
+            cluster.fail_reads(server, begins=True)
+
+        def end() -> None:
+            remove()
+            for server in self.servers:
+                cluster.fail_reads(server, begins=False)
+            restart_and_connect(cluster, list(struck.items()))
+
+        return end
+
+
+@dataclass(frozen=True, kw_only=True)
+class StallServices(Fault):
+    """Keep services from taking what their Rafts apply, as during a long write. It bites when a message waits."""
+
+    kind: ClassVar[str] = "stall"
+
+    def begin(self, cluster: Cluster, random: Random, bite: OnEffect) -> End:
+        """Stop them."""
+
+        def watch(server: int, point: CrashPoint) -> None:
+            if point is CrashPoint.APPLYING and server in self.servers:
+                bite(f"a message for the service of S{server} has to wait")
+
+        remove = cluster.points.watch(watch)
+        for server in self.servers:
+            cluster.stall(server, begins=True)
+
+        def end() -> None:
+            remove()
+            for server in self.servers:
+                cluster.stall(server, begins=False)
+
+        return end

@@ -20,9 +20,10 @@ from raftkit.cluster.raft_group._group import RaftGroup
 from raftkit.cluster.raft_group._membership import Membership
 from raftkit.cluster.raft_group._observed import ObservedGroup
 from raftkit.cluster.raft_group._reads import Reads
-from raftkit.cluster.raft_group._service import ServiceOptions
+from raftkit.cluster.raft_group._service import SNAPSHOT_EVERY, ServiceOptions
 
 __all__ = [
+    "SNAPSHOT_EVERY",
     "AppliedLogs",
     "ApplyObserver",
     "Membership",

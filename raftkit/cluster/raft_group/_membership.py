@@ -16,6 +16,8 @@ READ_EVERY_NS = 200 * MS
 """Shorter than an election, so that a wrong configuration is seen before it has done harm."""
 LOOK_NS = 20 * MS
 RETRY_NS = 100 * MS
+SWAP_NS = 1_000 * MS
+"""How long a server is cut off before it loses its disk, so that its last messages do not speak for the empty one."""
 FEWEST_RANDOM_VOTERS = 2
 """A single voter would commit whatever the faults are."""
 _MEMBERS = msgspec.msgpack.Decoder(tuple[list[int], list[int], list[int]])
@@ -183,6 +185,40 @@ class Membership:
         while group.last_applied(leader) < index and self._cluster.now_ns < since_ns + AGREE_WAIT_NS:
             self._cluster.sleep(LOOK_NS)
         return is_same(group.logs.applied[leader].get(index), command)
+
+    def why_not_replaceable(self, server: int) -> str:
+        """Say why even a correct Raft could lose data if this server came back empty; nothing if it could not."""
+        if server in self._first.voters:
+            return f"with an empty disk, server {server} would begin as a first voter again"
+        if len(self.unfinished) > 1:
+            return "a change of members may be under way"
+        (members,) = self.unfinished
+        if members.voters == (server,):
+            return f"server {server} is the only voter"
+        for other in set(self._group.quorum.members) - {server, *members.servers}:
+            if server in (self.read(other) or members).servers:
+                return (
+                    f"the removed server {other} could be elected with the vote of the empty server {server}"
+                )
+        return ""
+
+    def replace_disk(self, server: int, next_command: Callable[[], Any], within_ns: int) -> None:
+        """Remove a server, empty its disk once all members know that, and give it its former role again.
+
+        Raises:
+            RunFailed: ``ChangeNotFinished`` or ``MembersDiffer``.
+        """
+        cluster, (before,) = self._cluster, self.unfinished
+        without = _with_role(before, server, votes=False, learns=False)
+        self.reach(without, next_command, within_ns)
+        self.check(without.servers, without, within_ns)
+        cluster.disconnect(server)
+        cluster.sleep(SWAP_NS)
+        cluster.crash(server, wipes=True)
+        self._group.logs.applied[server].clear()
+        cluster.restart(server)
+        cluster.connect(server)
+        self.reach(before, next_command, within_ns)
 
     def check(self, servers: Iterable[int], wanted: Configuration, within_ns: int) -> None:
         """Wait until each of some servers reports a configuration.

@@ -70,6 +70,9 @@ class _ObservedService:
                 Started(self._cluster.now_ns, self._server, command, message.index, message.term, True)
             )
 
+    def resume(self) -> None:
+        """Do nothing: the world ends a stall of this service."""
+
     def stop(self) -> None:
         """Do nothing: the world ends the service."""
 

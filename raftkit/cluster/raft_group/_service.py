@@ -43,13 +43,15 @@ class ServiceOptions:
     """How the services of a group behave.
 
     Attributes:
-        snapshots: Whether a service makes a snapshot every ten applied entries.
+        snapshots: Whether a service makes snapshots.
+        every: After how many applied entries it makes the next.
         staggered: Whether each service makes its snapshots at different indexes.
         slow: Whether one service at a time is slow for some entries.
         loose_applies: Whether a service allows what the lab's tester allowed until 2021; see :class:`TesterService`.
     """
 
     snapshots: bool = False
+    every: int = SNAPSHOT_EVERY
     staggered: bool = False
     slow: bool = False
     loose_applies: bool = False
@@ -110,6 +112,10 @@ class TesterService:
     def offer(self, message: ApplyMessage) -> None:
         """The server wants to hand over a message."""
         self._inbox.append(message)
+        self.resume()
+
+    def resume(self) -> None:
+        """Look again whether there is a message to take."""
         if self._task.waits_for is _READING:
             self._cluster.kernel.wake(self._task)
 
@@ -147,7 +153,7 @@ class TesterService:
 
     def _read(self) -> None:
         while True:
-            if not self._inbox:
+            if not self._inbox or self._cluster.is_stalled(self._server):
                 self._cluster.kernel.park(_READING)
                 continue
             message = self._inbox.popleft()
@@ -173,7 +179,7 @@ class TesterService:
         self._log.append(command)
         for observer in self._logs.observers:
             observer.apply(self._server, command)
-        if self._options.snapshots and (index + 1 + self._offset) % SNAPSHOT_EVERY == 0:
+        if self._options.snapshots and (index + 1 + self._offset) % self._options.every == 0:
             self._take_snapshot(index)
 
     def _take_snapshot(self, index: int) -> None:

@@ -157,7 +157,9 @@ def run_shrink(options: ShrinkOptions) -> int:
         name = rename_tests(target.request.test)
         path = options.output or _free(Path(f"{name}-{target.request.seed}.yaml"))
         check_writable("--output", path)
-        tree = isolate_test(Path(target.request.suite), target.request.test, target.request.mode.schedule)
+        tree = isolate_test(
+            Path(target.request.suite), target.request.test, target.request.mode.schedule, target.request.seed
+        )
         shrinking = Shrinking(
             target,
             tree,

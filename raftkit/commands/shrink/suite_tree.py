@@ -8,7 +8,7 @@ from typing import TypeAlias, cast
 
 from raftkit.errors import SuiteError
 from raftkit.suite import FIRST_SCHEDULE
-from raftkit.suite.yaml_document import Scalar, Sequence, YamlNode, parse_document, read_bytes
+from raftkit.suite.yaml_document import Scalar, Sequence, YamlNode, draw_tests, parse_document, read_bytes
 
 # -- Reading and editing
 
@@ -97,8 +97,8 @@ def the_test(tree: Tree) -> dict[str, Tree]:
     return cast("dict[str, Tree]", at(tree, test_path(tree)))
 
 
-def isolate_test(suite: Path, test: str, schedule: int) -> dict[str, Tree]:
-    """Read a suite, and keep only one test and the shared steps that it uses.
+def isolate_test(suite: Path, test: str, schedule: int, seed: int = 1) -> dict[str, Tree]:
+    """Read a suite, and keep only one test, as the seed draws it, and the shared steps that it uses.
 
     The suite must be one that the loader accepts.
 
@@ -107,7 +107,7 @@ def isolate_test(suite: Path, test: str, schedule: int) -> dict[str, Tree]:
     Raises:
         SuiteError: There is no such test.
     """
-    tree = tree_of(parse_document(read_bytes(suite), str(suite)))
+    tree = tree_of(draw_tests(parse_document(read_bytes(suite), str(suite)), seed)[0])
     assert isinstance(tree, dict)
     tests = tree["tests"]
     assert isinstance(tests, dict)

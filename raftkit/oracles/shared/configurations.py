@@ -358,6 +358,8 @@ class Configurations(TakesByKind):
             state.applied, state.changed_ns = index, event.at_ns
 
     def _on_crashed(self, event: ServerCrashed) -> None:
+        if event.is_wiped:
+            self._servers[event.server] = _Server(changed_ns=event.at_ns)
         state = self._servers[event.server]
         state.ends = state.ends.union(*state.arriving.values())
         state.arriving, state.applied = {}, 0

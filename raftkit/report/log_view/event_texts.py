@@ -314,7 +314,9 @@ def _server_created(event: ServerCreated) -> Texts:
 
 
 def _server_crashed(event: ServerCrashed) -> Texts:
-    return _changed(event, event.server, "crashed", "crash")
+    return _changed(
+        event, event.server, "crashed, and lost its disk" if event.is_wiped else "crashed", "crash"
+    )
 
 
 def _connected(event: Connected) -> Texts:
@@ -354,6 +356,7 @@ def _test_began(event: TestBegan) -> Texts:
     weather = f"{event.network} network" + ("" if event.service == "plain" else f", {event.service} service")
     test = f"{rename_tests(event.test)}  part {shown_part(event.part)}"
     line = f"{test}  seed {event.seed}  {event.servers} servers, {weather}"
+    line += f"; drawn: {event.drawn}" if event.drawn else ""
     what = f"with seed {event.seed} and {event.servers} servers"
     return _by_test(event, line, "begin", what, LineStyle.TEST)
 

@@ -151,7 +151,11 @@ class RunnerClient:
         """
         answer = self._ask(RunCommand(request), request, about, on_log)
         assert isinstance(answer, Result), answer
-        return answer if answer.trace_digest else with_first_blame(answer, request)  # else the child has
+        if answer.trace_digest:  # the child has added all this
+            return answer
+        from raftkit.runner.find_test import with_drawn  # slow to import
+
+        return with_first_blame(with_drawn(answer, request), request)
 
     def watch(self, request: RunRequest, result: Result, seconds: float = WATCH_SECONDS) -> Result:
         """Repeat a failed run watched, and return its result with what was found. Only its ``failure`` can change.

@@ -17,6 +17,7 @@ from raftkit.model import (
     READS,
     SECOND,
     STORM,
+    SWARM,
     TOTAL_LIMIT,
     Failure,
     Result,
@@ -29,7 +30,7 @@ CHAOS_SHARE = 2
 
 def account_of(part: str, seed: int) -> str:
     """The account on which a test's lab seconds are summed."""
-    return f"{part}-{seed}" if part in (STORM, CHAOS, KV, READS, MEMBERS, DISK) else str(seed)
+    return f"{part}-{seed}" if part in (STORM, SWARM, CHAOS, KV, READS, MEMBERS, DISK) else str(seed)
 
 
 class ResultOrder:

@@ -46,6 +46,7 @@ class TestReport(msgspec.Struct):
     repeat: str = ""
     folder: str = ""
     warnings: tuple[str, ...] = ()
+    drawn: str = ""
     failure: dict[str, Any] | None = None
     recipe: dict[str, Any] | None = None
 

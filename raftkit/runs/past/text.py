@@ -242,4 +242,5 @@ def _result(test: TestReport) -> Result:
         reason=test.reason,
         failure=read_failure(test.failure),
         warnings=test.warnings,
+        drawn=test.drawn,
     )

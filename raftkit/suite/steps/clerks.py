@@ -124,11 +124,22 @@ class CheckService(ClerkStep):
     snapshot_bytes: Expression | None = value(
         NUMBER, "The largest size that a saved snapshot may have. Default: no limit.", optional=True
     )
+    every_server: Expression = value(
+        TRUTH,
+        "Whether to read each key at each server. For that, the step disconnects servers so that each is elected in "
+        "turn.",
+        default="false",
+    )
 
     def run(self, context: Context) -> None:
         refuse_faults(self, context)
         bound = None if self.snapshot_bytes is None else context.number(self.snapshot_bytes)
         self.clerks(context).check(bound)
+        if context.truth(self.every_server):
+            self.clerks(context).check_every_server(context.group.get_state)
 
     def words(self, n: int | None) -> str:
-        return "stop the clerks; check that calls return, that logs are trimmed, and that the history is linearizable"
+        checks = "check that calls return, that logs are trimmed, and that the history is linearizable"
+        return f"stop the clerks; {checks}" + (
+            "; read at every server" if self.every_server.constant(n) else ""
+        )

@@ -4,8 +4,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from fractions import Fraction
 
+from raftkit.model import NEEDS
 from raftkit.suite._context import Context
-from raftkit.suite._field_types import AssignmentsSpec, Saved, SharedSpec
+from raftkit.suite._field_types import AssignmentsSpec, Saved, SharedSpec, WordSpec
 from raftkit.suite._fields import Fielded, GroupSpec, declared, value
 from raftkit.suite._step import Block, Shared, Step, check_steps, step
 from raftkit.suite.expressions import CHANCE, TRUTH, VALUE, Expression, Percentage, Scope, Variable
@@ -38,6 +39,28 @@ class If(Step):
 
     def blocks(self) -> tuple[Block, ...]:
         return two_ways(self.steps, self.else_)
+
+
+@step("if_offered", main="part", beside=True)
+@dataclass(frozen=True, kw_only=True)
+class IfOffered(Step):
+    """Run steps if the Raft has an optional part of the contract. The test then also applies to a Raft without it."""
+
+    part: str = declared(WordSpec(doc="The part, as in the test's field `needs`.", words=tuple(NEEDS)))
+    steps: tuple[Step, ...] = steps_field("The steps.")
+
+    def check(self, scope: Scope) -> None:
+        """Check the steps; the variables that they set may stay unset."""
+        check_ways(scope, [self.steps, ()])
+
+    def run(self, context: Context) -> None:
+        run_one_way(context, not context.cluster.parts.lacks([self.part]), self.steps, None)
+
+    def words(self, n: int | None) -> str:
+        return f"if the Raft has {NEEDS[self.part][0]}"
+
+    def blocks(self) -> tuple[Block, ...]:
+        return (Block(self.steps),)
 
 
 @step("chance", main="chance", beside=True)

@@ -161,6 +161,8 @@ class Heal(Step):
                 "freeze",
                 "clock",
                 "disk_error",
+                "stall",
+                "unreadable_snapshot",
             ),
         ),
         optional=True,

@@ -15,10 +15,12 @@ from raftkit.suite.expressions import (
     DURATION,
     MAYBE_SERVER,
     MAYBE_SERVERS,
+    SERVER,
     SERVERS,
     Expression,
     ValueKind,
 )
+from raftkit.suite.steps.checks import refuse_faults
 
 
 class MembersStep(Step):
@@ -110,6 +112,31 @@ class AskRandomChange(MembersStep):
 
     def words(self, n: int | None) -> str:
         return f"ask the leaders among {self.server.words(n)} for a random change of members"
+
+
+@step("replace_disk", main="server")
+@dataclass(frozen=True, kw_only=True)
+class ReplaceDisk(MembersStep):
+    """Remove a server from the members, restart it with an empty disk, and add it again. All faults must have ended,
+    and the last change must have come from `change_members`. The server must not be a first voter: it comes back as a
+    spare server."""
+
+    server: Expression = value(SERVER, "Which server.")
+    within: Expression = value(DURATION, "How long each single change may take.", default="20s")
+    command: Expression = value(COMMAND, "The command to commit after each change.", default="random")
+
+    def run(self, context: Context) -> None:
+        refuse_faults(self, context)
+        membership, server = self.membership(context), context.server(self.server)
+        if reason := membership.why_not_replaceable(server):
+            raise self.place.error(
+                f"this disk cannot be replaced safely: {reason}",
+                advice="choose a server that is not among the test's `voters`, after change_members: {voters: all}",
+            )
+        membership.replace_disk(server, lambda: context.command(self.command), context.duration(self.within))
+
+    def words(self, n: int | None) -> str:
+        return f"remove {self.server.words(n)}, empty its disk, and add it again"
 
 
 @step("check_members")

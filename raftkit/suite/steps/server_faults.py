@@ -4,7 +4,15 @@
 
 from dataclasses import dataclass
 
-from raftkit.cluster.faults import CrashServers, FailDisks, Fault, Freeze, SkewClocks
+from raftkit.cluster.faults import (
+    CrashServers,
+    FailDisks,
+    FailSnapshotReads,
+    Fault,
+    Freeze,
+    SkewClocks,
+    StallServices,
+)
 from raftkit.suite._context import Context
 from raftkit.suite._fields import value
 from raftkit.suite._step import Step, step
@@ -54,6 +62,35 @@ class FreezeStep(OutageStep):
 
     def what(self, n: int | None) -> str:
         return f"let {self.servers.words(n)} stand still"
+
+
+@step("stall", main="servers")
+@dataclass(frozen=True, kw_only=True)
+class StallStep(OutageStep):
+    """Stop the services of servers, also after a restart: they execute nothing that their Rafts apply. The Rafts go
+    on. The handlers of a key/value service go on, too."""
+
+    def make(self, context: Context) -> Fault | None:
+        servers, names = self.struck(context)
+        return StallServices(text=f"services stall: {names}", servers=servers) if servers else None
+
+    def what(self, n: int | None) -> str:
+        return f"stall the services of {self.servers.words(n)}"
+
+
+@step("unreadable_snapshot", main="servers")
+@dataclass(frozen=True, kw_only=True)
+class UnreadableSnapshotStep(OutageStep):
+    """Make `persister.read_snapshot()` raise OSError if a snapshot is saved, also after a restart. If a server crashes
+    because of this error, it restarts when the fault ends. This has an effect only in Python: the other persisters
+    cannot report an error."""
+
+    def make(self, context: Context) -> Fault | None:
+        servers, names = self.struck(context)
+        return FailSnapshotReads(text=f"unreadable snapshots: {names}", servers=servers) if servers else None
+
+    def what(self, n: int | None) -> str:
+        return f"make the snapshots of {self.servers.words(n)} unreadable"
 
 
 @step("disk_error")

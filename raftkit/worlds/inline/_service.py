@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from raftkit.worlds.inline._world import InlineWorld
 
 _encode = msgspec.msgpack.Encoder().encode
+STALL_POLL_NS = 20_000_000
 _GET_WAIT = Wait("the next ApplyMsg of its Raft")
 
 
@@ -143,12 +144,13 @@ class ServiceChannel(LocalApplyChannel):
         receivers: The first two threads that have called ``get``. If there is only one, a ``put`` depends on it.
     """
 
-    __slots__ = ("_messages", "_waiting", "receivers")
+    __slots__ = ("_messages", "_waiting", "is_stalled", "receivers")
     _server: ServiceServer
 
     def __init__(self, server: ServiceServer) -> None:
         super().__init__(server)
         self.receivers: list[Task] = []
+        self.is_stalled = False
         self._messages: deque[tuple[ApplyMessage, Any]] = deque()  # in step with the server's ``puts``
         self._waiting: deque[Task] = deque()
 
@@ -175,6 +177,8 @@ class ServiceChannel(LocalApplyChannel):
         world.take_over(server.service)
         size = len(put.snapshot or b"")
         world.emit(ApplySeen(server.number, server.incarnation, put.index, put.command, size, put.term))
+        while self.is_stalled:
+            world.kernel.sleep(STALL_POLL_NS)
         if put.snapshot is None:
             return ApplyMsg(
                 command_valid=True, command=server.commands.decode(command), command_index=put.index

@@ -20,6 +20,7 @@ from raftkit.worlds.messages import (
     CreateServer,
     Declared,
     DeliverRequest,
+    FailReads,
     FailSave,
     FolderChanged,
     Invoke,
@@ -27,6 +28,7 @@ from raftkit.worlds.messages import (
     LogLine,
     NamesGiven,
     NumberDrawn,
+    ReadRefused,
     Recorded,
     Role,
     RpcReply,
@@ -92,6 +94,7 @@ class OutputValidator:
         self._delivered: dict[int, tuple[int, int]] = {}
         self._last_call = 0
         self._may_fail: set[int] = set()
+        self._may_not_read: set[int] = set()
         self._is_watched = False
         self._checks: dict[type, Callable[[Any], None]] = {
             NamesGiven: self._names,
@@ -105,6 +108,7 @@ class OutputValidator:
             SaveDone: self._persisted,
             FolderChanged: self._folder_changed,
             SaveRefused: self._save_failed,
+            ReadRefused: self._read_failed,
             NumberDrawn: self._number_drawn,
             LogLine: self._log,
             LockHeld: self._lock_held,
@@ -122,6 +126,8 @@ class OutputValidator:
             self._delivered[message.call] = message.target, self._incarnations[message.target]  # type: ignore[union-attr]
         elif isinstance(message, FailSave):
             self._may_fail.add(message.server)
+        elif isinstance(message, FailReads):
+            self._may_not_read.add(message.server)
         elif isinstance(message, Invoke):
             self._asked[message.call] = message.server, message.method
         elif kind.__name__ in _ANSWERS:
@@ -224,6 +230,11 @@ class OutputValidator:
         if output.server not in self._may_fail:
             raise InvalidOutput(f"a save of server {output.server} failed without a disk fault")
         self._may_fail.remove(output.server)
+
+    def _read_failed(self, output: ReadRefused) -> None:
+        self._from(output, output.server, output.incarnation)
+        if output.server not in self._may_not_read:
+            raise InvalidOutput(f"a read of server {output.server} failed without a disk fault")
 
     def _number_drawn(self, output: NumberDrawn) -> None:
         self._from(output, output.server, output.incarnation)

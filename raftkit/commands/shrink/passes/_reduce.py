@@ -47,6 +47,9 @@ def servers(failing: Candidate) -> Iterator[Tree]:
 
 def network_and_service(failing: Candidate) -> Iterator[Tree]:
     """Simplify the network (no loss, no delay) and the service (snapshots at the same indexes, or none)."""
+    for field in ("snapshot_every", "max_raft_state"):
+        if field in the_test(failing.tree):
+            yield without(failing.tree, (*test_path(failing.tree), field))
     for field, known in (("network", NETWORKS), ("service", SERVICES)):
         for simpler in known[: known.index(word_of(failing.tree, field)) + 1]:
             if simpler != USUAL[field]:

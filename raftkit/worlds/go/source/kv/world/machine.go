@@ -79,6 +79,8 @@ func (m *machine) take(message map[string]interface{}) bool {
 			defer m.caller.step()
 			return view(m.clerk(method, args))
 		})
+	case "StallService":
+		m.stalled.Store(message["is_stalled"].(bool))
 	case "KillServer":
 		m.kill()
 	default:

@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"runtime"
 	"sync/atomic"
+	"time"
 	"unsafe"
 
 	messages "RAFTKIT_MESSAGES"
@@ -21,6 +22,7 @@ type observed struct {
 	applied int64
 	pauses  []interface{} // in nanoseconds: after each accepted Start, the next one
 	starts  atomic.Int64
+	stalled atomic.Bool
 }
 
 type offeredSnapshot struct{ index, term, size int64 }
@@ -30,6 +32,9 @@ func init() {
 		defer runtime.RaftkitHide()()
 		if m := running(); m != nil && m.applyCh == channel {
 			m.received(reflect.ValueOf(*(*messages.ApplyMsg)(value)))
+			for m.stalled.Load() && !m.cut.Load() {
+				time.Sleep(20 * time.Millisecond)
+			}
 		}
 	}
 	raft.RaftkitObserver = observer{}

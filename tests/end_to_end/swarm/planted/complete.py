@@ -1,0 +1,1 @@
+../../../../impls/complete/raft.py
