@@ -5,7 +5,8 @@ Any difference can make a rare failure go away by chance. So a change is the cau
 1. With the changes of one crash restored up to this one, the failure is gone. Without this one, it stays.
 2. The server had sent a message since the change, or else the failure is also gone if the update had not begun.
    A correct store recovers either the old state or the new one, so one of these two runs repeats its failure.
-3. The whole test passes if that crash and all later ones harm no file.
+3. The whole test passes if that crash and all later ones harm no file. A Raft may have further bugs: so after both
+   runs of 2, a failure of another kind is enough, if the first failure is about the server that has crashed.
 
 A crash cuts off only the changes up to the thread's next pause, which may not complete the update. Then it is enough
 that the server raises while it starts from this folder, and does not if the update has not begun.
@@ -98,17 +99,21 @@ class _Search:
         whole = Repair(server=crash.server, incarnation=crash.incarnation, restored=NEVER)
         if not (self._is_suspect(crash) or self._update_begun(crash, harmed[0])) or self.stays(whole):
             return None
-        # The last one is known to help, and is the same repair as the whole.
-        made = harmed[
-            bisect_left(
-                harmed[:-1], True, key=lambda each: not self.stays(replace(whole, restored=each.line))
-            )
-        ]
+
+        def helps(made: MadeChange) -> bool:
+            return made is harmed[-1] or not self.stays(replace(whole, restored=made.line))
+
+        # The first is tried first: a file that is rewritten twice is whole, empty, and whole again.
+        made = harmed[0 if helps(harmed[0]) else bisect_left(harmed, True, key=helps)]
+        harmless = replace(whole, harmless_from_ns=crash.at_ns)
         if told.promise(self._history, crash, made) is None:
             first = self._update_begun(crash, made)
             if not first or self.stays(replace(whole, restored=0, dropped=first)):
                 return None
-        return made if self._passes(replace(whole, harmless_from_ns=crash.at_ns)) else None
+            other = self._again(harmless).failure
+            if other and other.kind != self._failure.kind and self._failure.servers[:1] == (crash.server,):
+                return made
+        return made if self._passes(harmless) else None
 
     def _prevents_start(self, crash: CrashedFolder) -> bool:
         """Whether a server has raised while it started, because of the update that this crash has interrupted."""
