@@ -25,6 +25,7 @@ class Raft(Joint):
         return self._wanted is None and super()._may_begin_change()
 
     def _begin_change(self, wanted: Members) -> None:
+        self._forget_strangers()
         self._wanted, self._goal = wanted, self.log.last_index
         self._answered_at = dict.fromkeys(self._joining(), time.monotonic())
         for peer in self._joining():
