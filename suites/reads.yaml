@@ -550,7 +550,8 @@ tests:
     steps:
       - change_members: {voters: all}
       - check_one_leader: {save: a}
-      - for_each: [[a, a + 1, a + 2], [a, a + 1], [a], [a, a + 1], [a + 1], all]
+      # The leader is the last voter: etcd's raft documents that it may stop if the leader of two voters leaves.
+      - for_each: [[a, a + 1, a + 2], [a, a + 1], [a], [a, a + 1], all]
         as: next
         steps:
           - $at_each_change
