@@ -142,3 +142,18 @@ def test_only_an_adapter_without_files_reads_the_current_folder(
     monkeypatch.chdir(tmp_path)
     outputs = outputs_of(f"{saves_by}; print(os.path.exists('raft.py'))")
     assert [each.text for each in outputs if type(each) is LogLine] == [is_seen]
+
+
+@pytest.mark.slow
+def test_python_can_exit_with_a_connection_of_a_crashed_server(outputs_of: Run, tmp_path: Path) -> None:
+    outputs_of("self.db = sqlite3.connect('db'); self.db.execute('CREATE TABLE t (v)')")
+    code = f"""
+        from raftkit.contract import locate
+        from raftkit.worlds import CreateServer
+        from raftkit.worlds.inline import InlineWorld
+        world = InlineWorld(locate({str(tmp_path / "raft.py")!r}), "1")
+        world.send(CreateServer(1, 0, 1, 1, b"", b""))
+        while world.run_until(10**9).outputs: pass
+        world.close()
+    """
+    assert subprocess.run([sys.executable, "-c", dedent(code)], check=False).returncode == 0

@@ -294,6 +294,8 @@ def _load() -> Any:
 
 
 _LIBRARY = _load()
+# Python closes the connections of crashed servers while it exits, and may have freed this module by then.
+ctypes.pythonapi.Py_IncRef(ctypes.py_object((_METHODS, _VFS, _open)))
 
 
 def lead_to_folders(running: Callable[[], FileSystem]) -> bool:
