@@ -43,15 +43,15 @@ def options_of(files: str, arguments: str, monkeypatch: pytest.MonkeyPatch) -> s
 @pytest.mark.parametrize(
     ("files", "arguments", "named", "first", "last", "storms_last"),
     [
-        ("kv.py", "", "kv.py", "TestBasic3A", "StormKV", True),
+        ("kv.py", "", "kv.py", "TestBasic3A", "SwarmKV8", True),
         ("kv.py", "--no-storm", "kv.py", "TestBasic3A", "3B", False),
         ("kv.py", "3B", "kv.py", "TestSnapshotRPC3B", "3B", False),
         ("kv.py", "2A", "reference", "TestInitialElection2A", "2A", False),
-        ("kv.py raft.py", "kv", "kv.py", "TestBasic3A", "StormKV", True),
+        ("kv.py raft.py", "kv", "kv.py", "TestBasic3A", "SwarmKV8", True),
         ("kv.py raft.py", "3A", "raft.py", "TestInitialElection2A", "2A", False),
         ("kv.py raft.py", "4a", "kv.py", "TestBasic3A", "3A", False),
         ("kv.py raft.py", "2A --impl kv.py", "raft.py", "TestInitialElection2A", "2A", False),
-        ("raft.py", "kv", "raft.py", "TestBasic3A", "StormKV", True),
+        ("raft.py", "kv", "raft.py", "TestBasic3A", "SwarmKV8", True),
     ],
 )
 def test_the_tests_choose_the_half(
@@ -97,7 +97,7 @@ def test_after_the_raft_comes_the_service(files: str, command: str, monkeypatch:
 
 def test_parts_and_tests_have_the_names_of_the_services_edition() -> None:
     choose_service_naming(SERVICE_NAMINGS[2025], is_in_service=True)
-    own = [test.id for test in find_tests(["kv"], suites_dir=suites_dir()) if not test.id.endswith("StormKV")]
+    own = [test.id for test in find_tests(["kv"], suites_dir=suites_dir()) if "KV" not in test.id]
     assert [test.id for test in find_tests(["4B", "4C"], suites_dir=suites_dir())] == own
     assert [rename_tests(name) for name in own] == [
         name[:-2] + {"A": "4B", "B": "4C"}[name[-1]] for name in own

@@ -26,6 +26,7 @@ STAYS = (
     "write reply = ",
     "start_workload",
     "must_happen",
+    "journal_mode",
     "os._exit",
     "StateRead",
     "'NoneType'",

@@ -145,7 +145,7 @@ def schema_words(file: Path, name: str) -> Tree:
             found.setdefault(key, {}).update(words([*_values(schema), *keys]))
             for each, value in keys.items():
                 look(value, each)
-            for part in ("anyOf", "oneOf", "allOf", "items", "additionalProperties"):
+            for part in ("anyOf", "oneOf", "allOf", "else", "items", "additionalProperties"):
                 look(schema.get(part), key)
 
     look(whole, name)

@@ -31,7 +31,8 @@ from raftkit.trace import (
 )
 
 TEXTS = frozenset({"test", "part", "network", "service", "step", "text", "method", "lost", "why", "topic"}) | {
-    "kind", "summary", "verdict", "reason", "lock", "over", "thread", "key", "value", "expected", "outcome"
+    "kind", "summary", "verdict", "reason", "lock", "over", "thread", "key", "value", "expected", "outcome",
+    "operation", "file", "old_file",
 }  # fmt: skip
 EVENTS = [
     kind
@@ -223,7 +224,7 @@ def test_another_seed_is_a_choice_and_no_event(write, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("kind", EVENTS, ids=lambda kind: kind.__name__)
 def test_every_kind_of_event_has_a_deed(kind: type[Event]) -> None:
-    values = {"at_ns": 5, "fields": {}, "unreliable": True, "parts": OptionalParts()}
+    values = {"at_ns": 5, "fields": {}, "files": ["x"], "unreliable": True, "parts": OptionalParts()}
     fields = [
         values.get(name, True if name in ("accepted", "leader") else 1) for name in kind.__struct_fields__
     ]

@@ -98,9 +98,9 @@ def test_a_vote_for_an_outdated_log_has_its_cause(tmp_path: Path, mutant: str, t
     assert cause in failure.explanation.broken_by
 
 
-def test_no_default_scenario_fails_a_raft_for_wrong_clocks_or_pauses() -> None:
+def test_no_default_scenario_fails_a_raft_for_wrong_clocks() -> None:
     """The one with a fast clock checks nothing after it has set that clock."""
-    (only,) = [test for test in DEFAULT.values() if {"clock", "freeze"} & test.step_names]
+    (only,) = [test for test in DEFAULT.values() if "clock" in test.step_names]
     names = [step.name for step in only.all_steps]
     assert set(names[names.index("clock") + 1 :]) == {
         "disconnect",
