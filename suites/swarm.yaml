@@ -70,13 +70,27 @@ tests:
       outage_lasts: [500ms, 1s, 1s, 2s, 3s, 6s, 12s, 1min]
       backlog: [1, 1, 1, 5, 5, 20, 20, 80]
       outage:
-        server cut off: [{partition: isolate}, {use: outage, with: {length: $outage_lasts, backlog: $backlog}}]
-        leader cut off: [{partition: {shape: minority, around: current_leader}}, {use: outage, with: {length: $outage_lasts, backlog: $backlog}}]
-        no links: [{disconnect: all}, {use: outage, with: {length: $outage_lasts, backlog: $backlog}}]
-        server down: [{down: 0..n - 1}, {use: outage, with: {length: $outage_lasts, backlog: $backlog}}]
-        leader paused: [{freeze: current_leader}, {use: outage, with: {length: $outage_lasts, backlog: $backlog}}]
-        service stalled: [{stall: {servers: 0..n - 1, for: $outage_lasts}}, {use: outage, with: {length: $outage_lasts, backlog: $backlog}}]
-        server unheard: [{partition: {shape: isolate, lost: sent}}, {use: outage, with: {length: $outage_lasts, backlog: $backlog}}]
+        server cut off:
+          - partition: isolate
+          - {use: outage, with: {length: $outage_lasts, backlog: $backlog}}
+        leader cut off:
+          - partition: {shape: minority, around: current_leader}
+          - {use: outage, with: {length: $outage_lasts, backlog: $backlog}}
+        no links:
+          - disconnect: all
+          - {use: outage, with: {length: $outage_lasts, backlog: $backlog}}
+        server down:
+          - down: 0..n - 1
+          - {use: outage, with: {length: $outage_lasts, backlog: $backlog}}
+        leader paused:
+          - freeze: current_leader
+          - {use: outage, with: {length: $outage_lasts, backlog: $backlog}}
+        service stalled:
+          - stall: {servers: 0..n - 1, for: $outage_lasts}
+          - {use: outage, with: {length: $outage_lasts, backlog: $backlog}}
+        server unheard:
+          - partition: {shape: isolate, lost: sent}
+          - {use: outage, with: {length: $outage_lasts, backlog: $backlog}}
         # The link comes back for calls in one direction. The server can answer, so it must catch up.
         server can only answer:
           - check_liveness: 10s
