@@ -344,6 +344,10 @@ class Configurations(TakesByKind):
         state.led = max(state.led, event.term)
         state.asked.append(event.members)
         self._begun += 1
+        if self.members[ROOT].voters == (
+            event.server,
+        ):  # it leads without a message, and perhaps without a command
+            self._record.note_election(event.term)
 
     def _on_answered(self, event: ChangeAnswered) -> None:
         asked = self._servers[event.server].asked

@@ -8,13 +8,15 @@ import pytest
 from raftkit_command import run_raftkit
 
 from raftkit.contract import locate
-from raftkit.model import USUAL_MODE, Limits, Verdict
+from raftkit.model import USUAL_MODE, Configuration, Limits, Verdict
+from raftkit.oracles import Configurations, Record
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import find_tests, load_suite, suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.trace import (
     Applied,
+    ChangeAsked,
     FaultBegan,
     FaultEnded,
     ServerCrashed,
@@ -194,3 +196,11 @@ def test_a_single_voter_that_adds_others_was_rightly_elected(tmp_path):
     assert (
         run_own(tmp_path, COMPLETE, f"servers: 3, voters: [0], steps: [{steps}]")[0].verdict is Verdict.PASSED
     )
+
+
+@pytest.mark.parametrize(("first", "is_led"), [((0,), True), ((0, 1), False)])
+def test_a_single_voter_may_have_made_entries_that_no_message_has_shown(first, is_led):
+    """Else its unsent change would count among the entries that every server has from the start."""
+    record = Record()
+    Configurations(record, Configuration(first))(ChangeAsked(5, 0, 1, Configuration((0, 1, 2))))
+    assert record.may_have_led(1) is is_led
