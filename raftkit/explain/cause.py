@@ -98,8 +98,8 @@ class Cause:
         """
         events = self.events
         lines = [history.line(event) for event in events]
-        wiped = history.wiped.get(self.servers[0], 0) if self.servers else 0
-        if min(lines, default=0) < wiped < max(lines, default=0):
+        wipes = history.wipes(self.servers[0]) if self.servers else []
+        if any(min(lines, default=0) < wipe < max(lines, default=0) for wipe in wipes):
             return False
         involved = {absence.server for absence in self.absences} | {
             server for event in events for server in (server_of(event), *_ends_of_call(event))

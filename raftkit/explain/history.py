@@ -289,10 +289,11 @@ class RunHistory:
         """Return the handling that a delivery begins, or that a reply ends."""
         return self._handlings.get(id(event))
 
-    @property
-    def wiped(self) -> dict[int, int]:
-        """For each server that has lost its disk, the line at which that first happened."""
-        return {each.server: self.line(each) for each in reversed(self.all(ServerCrashed)) if each.is_wiped}
+    def wipes(self, server: int) -> list[int]:
+        """Return the lines at which a server has lost its disk."""
+        return [
+            self.line(each) for each in self.all(ServerCrashed) if each.is_wiped and each.server == server
+        ]
 
     def all(self, kind: type[_E]) -> Sequence[_E]:
         """Return all events of a type."""

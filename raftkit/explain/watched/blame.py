@@ -62,10 +62,12 @@ def wrong_steps(
         rules = tuple(rule for rule in rules if rule not in NOT_BELOW_A_SERVICE)
     if history.trace.has_files:
         rules = tuple(rule for rule in rules if rule not in NOT_WITH_FILES)
-    wiped = history.trace.wiped  # the rules would blame such a server for what it has lost
 
     def counts(each: Finding) -> bool:
-        return bool(each.harm & harm) and each.at.line <= wiped.get(each.at.server, each.at.line)
+        # The rules would blame a server with a new disk for what it has lost.
+        return bool(each.harm & harm) and all(
+            each.at.line <= wipe for wipe in history.trace.wipes(each.at.server)
+        )
 
     by_rule = [[*islice(filter(counts, rule(history)), MOST_FINDINGS)] for rule in rules]
     lines = _last_lines(events, failure)

@@ -172,6 +172,16 @@ def test_the_empty_server_is_not_blamed_for_what_it_has_lost(tmp_path):
     assert result.failure.explanation.servers[:1] != (3,)
 
 
+def test_nor_is_it_blamed_after_a_second_replacement(tmp_path):
+    lead = (
+        "{transfer_leadership: {server: current_leader, to: 3}}, sleep: 1s"  # the next leader knows no match
+    )
+    steps = f"{lead}, replace_disk: 3, check_liveness, replace_disk: 3"
+    result, events = run_own(tmp_path, PLANTED / "remembers_a_removed_server.py", REPLACE % steps)
+    assert (result.failure.kind, len(of(events, ServerCrashed))) == ("NotCaughtUp", 2)
+    assert result.failure.explanation.servers[:1] != (3,)
+
+
 @pytest.mark.parametrize(
     ("steps", "words"),
     [
