@@ -131,6 +131,7 @@ def requests_a_vote(method="request_vote", **args):
         pytest.param(requests_a_vote(Term=3, CandidateIndex=2), id="with-an-index"),
         pytest.param(requests_a_vote(term=3, id=77, lastLogIndex=4), id="with-a-number-of-its-own"),
         pytest.param(requests_a_vote(term=3, candidate=2, is_pre_vote=False, seq=7, group="lab"), id="with-more"),
+        pytest.param(requests_a_vote(term=3, candidate=2, kind="request_vote"), id="of-an-adapter"),
     ],
 )  # fmt: skip
 def test_a_ballot_is_understood(request_):
@@ -149,6 +150,9 @@ def test_a_ballot_is_understood(request_):
         pytest.param(requests_a_vote(term=3, candidate_id=2, PreVote=True), id="a-flag"),
         pytest.param(requests_a_vote(term=3, candidate_id=2, stage="pre-election"), id="a-text"),
         pytest.param(requests_a_vote(term=3, candidate_id=2, type=1), id="a-kind"),
+        pytest.param(
+            requests_a_vote(term=3, candidate=2, kind="request_vote", pre=True), id="an-adapters-flag"
+        ),
         pytest.param(requests_a_vote(term=3, candidate_id=2, VoteType=0), id="a-kind-of-vote"),
     ],
 )
