@@ -101,8 +101,11 @@ class Node:
 
     def step(self, sender, kind, message):
         if message["term"] > self.term:
+            if (
+                self.leads
+            ):  # a follower's timer goes on, or a candidate that cannot win would keep it from standing
+                self.rest()
             self.term, self.vote, self.leads, self.votes = message["term"], None, False, None
-            self.rest()
         if message["term"] == self.term:
             getattr(self, f"on_{kind}")(sender, message)
         elif kind == "request_vote":
