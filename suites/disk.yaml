@@ -39,7 +39,7 @@ tests:
     background:
       - {crash: {servers: all, when: after_save, nth: 1..12, for: 100ms..250ms}, pause: 10ms..100ms}
     steps:
-      - {use: commands, with: {rounds: 80}}
+      - {use: commands, with: {rounds: 200}}
       - heal
       - use: blackout
 
