@@ -9,6 +9,8 @@ from enum import StrEnum
 
 import msgspec
 
+PARENT = "/proc/raftkit"
+"""Where the servers' folders seem to be. No process can create this, so code in C writes nothing by such a path."""
 ROOT = 1
 MOST_BYTES = 32 << 20
 MOST_NAMES = 10_000
@@ -37,6 +39,9 @@ class FolderOperation(StrEnum):
         "assumed_sync"  # the server has made none, but raftkit takes the node's changes for durable
     )
     BUFFERED = "buffered"  # the server sends a message while bytes for this file are in a buffer of Python
+    SNAPSHOT_WRITTEN = (
+        "snapshot_written"  # it sends its first message since a snapshot and a change of a file
+    )
 
 
 class CallSite(msgspec.Struct, frozen=True, gc=False):
@@ -180,6 +185,7 @@ UNTRACED = frozenset(
         FolderOperation.FAILED_SYNC,
         FolderOperation.ASSUMED_SYNC,
         FolderOperation.BUFFERED,
+        FolderOperation.SNAPSHOT_WRITTEN,
     }
 )
 """The operations that are neither events nor points for a crash."""

@@ -47,9 +47,11 @@ def outputs_of(tmp_path: Path) -> Callable[[str], list[Any]]:
 
 @pytest.fixture
 def run_skeleton(tmp_path: Path) -> Callable[..., Result]:
-    """Run a test of the suite ``disk`` on the skeleton, after replacing some texts in its wal.py."""
+    """Run a test on the skeleton, after replacing some texts in its wal.py."""
 
-    def run(test: str, disk: str, *edits: tuple[str, str], seed: int = 1, **mode: Any) -> Result:
+    def run(
+        test: str, disk: str, *edits: tuple[str, str], seed: int = 1, suite: str = "disk", **mode: Any
+    ) -> Result:
         folder = shutil.copytree(impls_dir() / "skeleton_adapter", tmp_path / "mine", dirs_exist_ok=True)
         text = (folder / "wal.py").read_text()
         for old, new in edits:
@@ -58,7 +60,7 @@ def run_skeleton(tmp_path: Path) -> Callable[..., Result]:
         (folder / "wal.py").write_text(text)
         return run_test(
             RunRequest(
-                suite=str(suites_dir() / "disk.yaml"),
+                suite=str(suites_dir() / f"{suite}.yaml"),
                 test=test,
                 implementation=str(folder / "raft.py"),
                 seed=seed,

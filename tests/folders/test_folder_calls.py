@@ -135,6 +135,15 @@ def test_sqlite_has_real_files_only_outside_a_server(outputs_of: Run, tmp_path: 
     assert (tmp_path / "db").stat().st_size
 
 
+def test_sqlite_is_refused_if_python_hides_its_functions(
+    outputs_of: Run, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("raftkit.worlds.inline.folder._sqlite._LIBRARY", None)
+    assert [each for each in outputs_of("sqlite3.connect(':memory:')") if type(each) is ServerRaised] == []
+    refusal = next(each for each in outputs_of("sqlite3.connect('db')") if type(each) is ServerRaised)
+    assert (refusal.kind, "sqlite3.connect" in refusal.summary) == ("OutsideWorld", True)
+
+
 @pytest.mark.parametrize(("saves_by", "is_seen"), [("self.folder", "False"), ("self.persister", "True")])
 def test_only_an_adapter_without_files_reads_the_current_folder(
     outputs_of: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, saves_by: str, is_seen: str

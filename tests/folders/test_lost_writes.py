@@ -21,7 +21,7 @@ RETRY = "    try:\n        os.fsync(file.fileno())\n    except OSError:\n       
 
 
 def test_a_correct_log_passes_with_one_trace_for_one_seed(run_skeleton: Run) -> None:
-    first, second = (run_skeleton("TestOneServerDisk", "posix") for _ in range(2))
+    first, second = (run_skeleton("TestOneServerDisk", "posix", seed=3) for _ in range(2))
     assert (first.verdict, first.warnings) == (Verdict.PASSED, ())
     assert first.trace_digest == second.trace_digest
     assert b'"power_lost"' in Path(first.trace_file).read_bytes()
@@ -109,3 +109,10 @@ def test_only_a_raft_with_files_gets_the_suite_by_default() -> None:
         "disk"
     }
     assert offered_parts.tests_of_files(str(impls_dir() / "reference")) == []
+
+
+@pytest.mark.parametrize("test", ["TestSnapshotRecover3B", "TestRestartAfterSnapshotStormKV"])
+def test_a_service_takes_snapshots_on_a_raft_with_files(run_skeleton: Run, test: str) -> None:
+    result = run_skeleton(test, "posix", suite="kv")
+    assert result.verdict is Verdict.PASSED
+    assert any("not checked for files" in each for each in result.warnings)

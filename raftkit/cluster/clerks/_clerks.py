@@ -165,7 +165,7 @@ class Clerks:
             return server, len(cluster.disk(server)[part])
 
         until_ns = cluster.now_ns + TRIM_NS
-        while limit > 0 and largest(0)[1] > STATE_FACTOR * limit:
+        while limit > 0 and cluster.largest_saved_state() > STATE_FACTOR * limit:
             if cluster.now_ns >= until_ns:
                 raise state_too_large(*largest(0), limit, STATE_FACTOR, TRIM_NS)
             cluster.sleep(LOOK_NS)

@@ -44,6 +44,7 @@ class Folders:
         crashes: The latest crashes that have lost a change or cut one off.
         buffered: For each line whose bytes were in a buffer during a message: the latest such server and moment.
         failed_writes: The latest writes that have failed, each with its server.
+        has_size_limit: Whether the test has limited the size of the saved state.
     """
 
     def __init__(
@@ -53,6 +54,7 @@ class Folders:
         self.crashes: deque[CrashedFolder] = deque(maxlen=REMEMBERED_CRASHES)
         self.failed_writes: deque[tuple[int, MadeChange]] = deque(maxlen=REMEMBERED_CRASHES)
         self.buffered: dict[tuple[str, int], tuple[int, MadeChange]] = {}
+        self.has_size_limit = False
         self._seed, self._trace, self._servers = seed, trace, servers
         self._operations: set[FolderOperation] = set()
 
@@ -130,18 +132,21 @@ class Folders:
         """What a pass does not say about the servers' files. Each text is the same in all tests."""
         seen, has_losses = self._operations, self.model is not DiskModel.KILL
         has_saved = any(machine.state for machine in self._servers)
-        if not seen:
-            return (f"--disk {self.model} has no effect: this Raft writes no files",) * (
-                has_losses and has_saved
-            )
-        if seen & WRITES and FolderOperation.SYNC not in seen and not has_saved:
-            return ("this Raft never syncs its files, so a power loss can take back its votes and entries",)
-        if has_losses and FolderOperation.ASSUMED_SYNC in seen:
-            return (
-                "with journal_mode=DELETE, a power loss can undo sqlite's last commit unless synchronous=EXTRA; "
-                "raftkit does not test that",
-            )
-        return ()
+        saves_in_files = bool(seen & WRITES) and not has_saved
+        texts = {
+            f"--disk {self.model} has no effect: this Raft writes no files": has_losses
+            and has_saved
+            and not seen,
+            "this Raft never syncs its files, so a power loss can take back its votes and entries": (
+                saves_in_files and FolderOperation.SYNC not in seen
+            ),
+            "with journal_mode=DELETE, a power loss can undo sqlite's last commit unless synchronous=EXTRA; "
+            "raftkit does not test that": has_losses and FolderOperation.ASSUMED_SYNC in seen,
+            "the limits on the size of the saved log and snapshot are not checked for files": (
+                saves_in_files and self.has_size_limit
+            ),
+        }
+        return tuple(text for text, holds in texts.items() if holds)
 
     def _repaired(self, crash: CrashedFolder) -> tuple[dict[int, list[FileChange]], list[FileChange]]:
         """Remember a crash; return what is left of its changes in this run, and the cut-off ones that happen."""

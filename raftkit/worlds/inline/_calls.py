@@ -119,6 +119,8 @@ def ask_for_snapshot(server: Server, message: Snapshot) -> None:
         server.world.take_over(server.service)
         if server.world.recorder is not None:
             server.world.recorder.received(server, message.line)
+        if server.folder is not None:
+            server.folder.expect_snapshot()
         return server.method("snapshot")(message.index, message.snapshot)
 
     server.snapshot_task = invoke(server, "snapshot()", call, answer)

@@ -9,9 +9,11 @@ from raftkit.simulator import BaseLock, Kernel, Refused, Task
 from raftkit.simulator.race import Race
 from raftkit.worlds.inline._persister import DiskError
 from raftkit.worlds.inline._race_report import describe_race
+from raftkit.worlds.inline._stores_in_c import store_in_c
 from raftkit.worlds.inline._tracebacks import (
     describe_error,
     is_missing_compact,
+    presentable,
     stack_of,
     stems_from,
     type_name,
@@ -44,6 +46,10 @@ def report_error(server: "Server", place: str, error: BaseException) -> None:
         if not server.refused:
             server.refused = True
             _report_outside(server, f"imports {error.name}, in {place}", place, details)
+        return
+    if server.folder is not None and (store := store_in_c(error)):
+        what = f"uses {presentable(store, 80)}, which handles files in C, where raftkit cannot follow, in {place}"
+        _report_outside(server, what, place, f"{details}{summary}\n", error=error)
         return
     server.world.emit(
         ServerRaised(
@@ -137,7 +143,12 @@ def place_of(server: "Server", task: Task) -> str:
 
 
 def _report_outside(
-    server: "Server", what: str, place: str, details: str, verdict: Verdict = Verdict.FAILED
+    server: "Server",
+    what: str,
+    place: str,
+    details: str,
+    verdict: Verdict = Verdict.FAILED,
+    error: BaseException | None = None,
 ) -> None:
     expected = "servers send messages only through their peers, and save only through their persister"
     advice = (
@@ -163,7 +174,8 @@ def _report_outside(
             details,
             expected=expected,
             advice=advice,
-        )
+        ),
+        error,
     )
 
 

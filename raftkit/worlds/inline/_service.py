@@ -19,7 +19,6 @@ from raftkit.worlds.inline._apply_channel import LocalApplyChannel
 from raftkit.worlds.inline._calls import call_raft
 from raftkit.worlds.inline._command_text import CommandText
 from raftkit.worlds.inline._handler import Handler
-from raftkit.worlds.inline._persister import LocalPersister
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._tracebacks import safe_repr
 from raftkit.worlds.inline._waits import Wait
@@ -59,7 +58,7 @@ class ServiceServer(Server):
 
     def construct_service(self, message: CreateServer) -> None:
         """Construct the ``KVServer``, after its Raft; its own exceptions pass through."""
-        persister = ReadOnlyPersister(self.persister)
+        persister = ReadOnlyPersister(self)
         raft = ObservedRaft(self, message.start_pauses_ns)
         self.kv = self.kv_class(raft, ServiceApplyChannel(self.apply_ch), persister, message.max_state)
 
@@ -123,6 +122,9 @@ class ObservedRaft:
             server.world.emit(
                 SnapshotSeen(server.number, server.incarnation, int(index), len(snapshot), crc32(snapshot))
             )
+        server.apply_ch.forget_up_to(index)
+        if server.folder is not None:
+            server.folder.expect_snapshot()
         call_raft(server, "snapshot", index, snapshot)
 
     def kill(self) -> None:
@@ -142,15 +144,18 @@ class ServiceChannel(LocalApplyChannel):
 
     Attributes:
         receivers: The first two threads that have called ``get``. If there is only one, a ``put`` depends on it.
+        command_bytes: The size of the commands that the service has taken, and that are in no snapshot.
     """
 
-    __slots__ = ("_messages", "_waiting", "is_stalled", "receivers")
+    __slots__ = ("_messages", "_sizes", "_waiting", "command_bytes", "is_stalled", "receivers")
     _server: ServiceServer
 
     def __init__(self, server: ServiceServer) -> None:
         super().__init__(server)
         self.receivers: list[Task] = []
         self.is_stalled = False
+        self.command_bytes = 0
+        self._sizes: deque[tuple[int, int]] = deque()  # of these commands, with their indexes
         self._messages: deque[tuple[ApplyMessage, Any]] = deque()  # in step with the server's ``puts``
         self._waiting: deque[Task] = deque()
 
@@ -179,6 +184,11 @@ class ServiceChannel(LocalApplyChannel):
         world.emit(ApplySeen(server.number, server.incarnation, put.index, put.command, size, put.term))
         while self.is_stalled:
             world.kernel.sleep(STALL_POLL_NS)
+        if put.snapshot is not None:
+            self.forget_up_to(put.index)
+        elif server.folder is not None:
+            self._sizes.append((put.index, len(put.command)))
+            self.command_bytes += len(put.command)
         if put.snapshot is None:
             return ApplyMsg(
                 command_valid=True, command=server.commands.decode(command), command_index=put.index
@@ -186,6 +196,11 @@ class ServiceChannel(LocalApplyChannel):
         return ApplyMsg(
             snapshot_valid=True, snapshot=put.snapshot, snapshot_term=put.term, snapshot_index=put.index
         )
+
+    def forget_up_to(self, index: int) -> None:
+        """Count the commands of a snapshot no longer."""
+        while self._sizes and self._sizes[0][0] <= index:
+            self.command_bytes -= self._sizes.popleft()[1]
 
     def _offer(self, output: ApplyMessage, command: Any) -> None:
         self._messages.append((output, command))
@@ -212,9 +227,16 @@ class ServiceApplyChannel:
 class ReadOnlyPersister:
     """``persister``, as the service has it. A save would overwrite the Raft's."""
 
-    def __init__(self, persister: LocalPersister) -> None:
+    def __init__(self, server: ServiceServer) -> None:
+        self._server, persister = server, server.persister
         self.read_raft_state, self.read_snapshot = persister.read_raft_state, persister.read_snapshot
-        self.raft_state_size, self.snapshot_size = persister.raft_state_size, persister.snapshot_size
+        self.snapshot_size = persister.snapshot_size
+
+    def raft_state_size(self) -> int:
+        """Bytes of saved Raft state. Files may hold a snapshot or spare room, too: there, its commands count."""
+        server = self._server
+        has_files = server.folder is not None and server.folder.files.is_used
+        return server.persister.raft_state_size() or (server.apply_ch.command_bytes if has_files else 0)
 
     def save_raft_state(self, *_: Any, **__: Any) -> NoReturn:
         """Refuse to save."""

@@ -6,10 +6,9 @@ import re
 import sys
 import traceback
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from itertools import groupby, islice
 from pathlib import Path
-from posix import getcwd  # for a server with a folder, os.getcwd returns that
 from types import FrameType, MemberDescriptorType, ModuleType, TracebackType
 from typing import Any
 
@@ -17,6 +16,7 @@ from raftkit.model.evidence import RaisedException
 from raftkit.simulator import Kernel, Task
 from raftkit.support.paths import is_harness_frame, is_stdlib_file
 from raftkit.support.text import pluralize
+from raftkit.worlds.inline._current_folder import current_folder
 
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
 MAX_TEXT = 8_000
@@ -44,13 +44,18 @@ def clip(text: str, limit: int = MAX_TEXT) -> str:
     return text if len(text) <= limit else text[:limit] + f"… ({len(text) - limit} more characters)"
 
 
+def causes(error: BaseException | None) -> Iterator[BaseException]:
+    """Yield an exception, and then its causes or contexts."""
+    for _ in range(MAX_FRAMES):
+        if error is None:
+            return
+        yield error
+        error = error.__cause__ or error.__context__
+
+
 def stems_from(error: BaseException | None, kind: type[BaseException]) -> bool:
     """Whether an exception, or one of its causes or contexts, is of the given class."""
-    for _ in range(MAX_FRAMES):
-        if error is None or isinstance(error, kind):
-            return error is not None
-        error = error.__cause__ or error.__context__
-    return False
+    return any(isinstance(each, kind) for each in causes(error))
 
 
 def type_name(value: object) -> str:
@@ -221,6 +226,6 @@ def definition(cls: type | None, method: str) -> str:
 def short_path(filename: str) -> str:
     """Return a path relative to the current folder, if it lies below it."""
     try:
-        return str(Path(filename).relative_to(getcwd()))
+        return str(Path(filename).relative_to(current_folder()))
     except ValueError:
         return filename

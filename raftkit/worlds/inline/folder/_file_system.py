@@ -17,7 +17,9 @@ from raftkit.worlds.files import (
     MOST_BYTES,
     MOST_CALLERS,
     MOST_NAMES,
+    PARENT,
     ROOT,
+    WRITES,
     CallSite,
     FileChange,
     FolderContents,
@@ -33,8 +35,6 @@ from raftkit.worlds.messages import FolderChanged
 if TYPE_CHECKING:
     from raftkit.worlds.inline._server import Server
 
-PARENT = "/proc/raftkit"
-"""No process can create this folder. So code in C, which raftkit cannot follow, writes nothing by such a path."""
 SHORT_WRITES = 0.5
 """The share of failing calls of ``os.write`` that write a part and raise nothing, as write(2) allows."""
 
@@ -56,6 +56,7 @@ class FileSystem:
         before_use: Called before a file is read or changed; each reports what was stored through one map.
         after_write: Called with each change of a file's bytes.
         has_failed: Whether a write or a sync has failed.
+        changes: How often the bytes of a file have changed.
     """
 
     def __init__(self, server: "Server", image: FolderImage) -> None:
@@ -68,6 +69,7 @@ class FileSystem:
         self.after_write: list[Callable[[FileChange], None]] = []
         self.is_used = image.last_node > ROOT
         self.is_closed = self.has_failed = self.is_trial = False
+        self.changes = 0
         self._bytes = image.size
         self._names = 0
         self._places: dict[int, tuple[int, str]] = {}
@@ -229,6 +231,7 @@ class FileSystem:
         fields["site"] = fields.get("site") or self.site()
         change = FileChange(operation, node, path or self.path_of(node), time_ns=self.now_ns(), **fields)
         self.is_used = True
+        self.changes += operation in WRITES
         self.contents.take(change)
         for copy in self.after_write:
             copy(change)

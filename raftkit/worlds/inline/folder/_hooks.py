@@ -16,10 +16,10 @@ from types import FunctionType, MethodType
 from typing import TYPE_CHECKING, Any
 
 from raftkit.simulator import Kernel
-from raftkit.worlds.files import FolderImage
+from raftkit.worlds.files import ROOT, FolderImage, FolderOperation
 from raftkit.worlds.inline._tracebacks import stems_from
 from raftkit.worlds.inline.folder._file_system import Elsewhere, FileSystem
-from raftkit.worlds.inline.folder._maps import FileMap, map_file
+from raftkit.worlds.inline.folder._maps import FileMap, make_struct, map_file
 from raftkit.worlds.inline.folder._os_calls import _OsCalls
 
 if TYPE_CHECKING:
@@ -47,10 +47,13 @@ class ServerFolder:
         self.calls = _OsCalls(self.files, reads_cwd=reads_cwd)
         self._flushed = flushed
         self._is_mapping = False
+        self._changes_at_snapshot: int | None = None
         self._leave_sqlite: Callable[[FileSystem], None] = lambda files: None
         replaced = _install()
         for names in (server.space.builtins, getattr(server.space.modules.get("os"), "__dict__", {})):
             _rebind(names, replaced)
+        if not reads_cwd:
+            server.space.modules.setdefault("struct", make_struct())
         _folders.setdefault(server.world.kernel, {})[server.group] = self
 
     def before_message(self) -> None:
@@ -58,6 +61,14 @@ class ServerFolder:
         self.files.catch_up()
         if self.calls.descriptors.buffered:
             self.calls.descriptors.report_buffers(self._flushed)
+        if self._changes_at_snapshot not in (None, self.files.changes):
+            self._changes_at_snapshot = None
+            self.files.report(FolderOperation.SNAPSHOT_WRITTEN, ROOT)
+
+    def expect_snapshot(self) -> None:
+        """Note that the Raft gets a snapshot. Files do not show it, so it counts as saved with the next changes."""
+        if self._changes_at_snapshot is None:
+            self._changes_at_snapshot = self.files.changes
 
     def allows(self, event: str, arguments: tuple[Any, ...]) -> bool:
         """Whether something that the guard would refuse stays in this folder."""

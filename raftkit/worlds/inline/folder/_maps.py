@@ -1,40 +1,54 @@
 """``mmap`` on a server's folder: a real map of anonymous memory, which is kept equal to the file.
 
-Code can store into a map without calling a method, as ``struct.pack_into`` does. So each map is compared with its file
-before the server uses a file or sends a message. All bytes that differ then are one change, because their order is
+A store by a method of the map, or by ``struct``, is reported at once, and costs only as much as its bytes. Code that
+has got the map's memory, as by ``memoryview``, can store without a call. From then on, the map is compared with its
+file before the server uses a file or sends a message. All bytes that differ are one change, because their order is
 unknown.
 """
 
 import errno
 import mmap
+import struct
 import weakref
 from bisect import bisect_left
 from collections.abc import Callable
+from types import ModuleType
 from typing import Any
 
 from raftkit.worlds.files import WRITES, FileChange, FolderOperation
 from raftkit.worlds.inline._persister import take_time
 from raftkit.worlds.inline.folder._descriptors import OpenNode
 from raftkit.worlds.inline.folder._file_system import fail
+from raftkit.worlds.inline.folder._lending import LendingMap
 
 PAGE = 4096
 _REAL = mmap.mmap
 
 
-def _storing(store: Callable[..., Any]) -> Callable[..., Any]:
+def _storing(store: Callable[..., Any], places: Callable[..., range]) -> Callable[..., Any]:
+    """Wrap a method that stores. After it, ``places`` gets its arguments, and returns where it has stored."""
+
     def call(self: "FileMap", *args: Any) -> Any:
         if self._access == mmap.ACCESS_READ:
             raise TypeError("mmap can't modify a readonly memory map.")
         self._files.catch_up()
         result = store(self, *args)
-        self._report_stores()
+        if stored := places(self, *args):
+            self._report_stores(min(stored[0], stored[-1]), max(stored[0], stored[-1]) + 1)
         return result
 
     return call
 
 
-class FileMap(mmap.mmap):
+def _items(self: "FileMap", key: Any, _: Any) -> range:
+    places = range(len(self))[key]
+    return places if isinstance(places, range) else range(places, places + 1)
+
+
+class FileMap(LendingMap):  # type: ignore[misc]
     """A map of a file in a server's folder."""
+
+    was_lent = False
 
     def __new__(cls, opened: OpenNode, length: int, *_: Any, offset: int, **__: Any) -> "FileMap":
         size = len(opened.files.data(opened.node))
@@ -51,13 +65,17 @@ class FileMap(mmap.mmap):
         if access == mmap.ACCESS_COPY:
             return
         me = weakref.proxy(self)
-        self._hooks = (lambda: me._report_stores()), (lambda change: me._follow(change))
+        self._hooks = (lambda: me._report_unseen()), (lambda change: me._follow(change))
         files.opens[self._node] += 1
         files.before_use.append(self._hooks[0])
         files.after_write.append(self._hooks[1])
 
-    __setitem__ = _storing(_REAL.__setitem__)
-    write, write_byte, move = (_storing(each) for each in (_REAL.write, _REAL.write_byte, _REAL.move))
+    __setitem__ = _storing(_REAL.__setitem__, _items)
+    write = _storing(
+        _REAL.write, lambda self, data: range(self.tell() - memoryview(data).nbytes, self.tell())
+    )
+    write_byte = _storing(_REAL.write_byte, lambda self, _: range(self.tell() - 1, self.tell()))
+    move = _storing(_REAL.move, lambda self, to, _, count: range(to, to + count))
 
     def size(self) -> int:
         return len(self._files.data(self._node))
@@ -82,7 +100,7 @@ class FileMap(mmap.mmap):
     def close(self) -> None:
         if hooks := vars(self).pop("_hooks", None):
             self._files.before_use.remove(hooks[0])
-            self._report_stores()
+            self._report_unseen()
             self._files.after_write.remove(hooks[1])
             self._files.release(self._node)
         super().close()
@@ -92,19 +110,22 @@ class FileMap(mmap.mmap):
 
     __del__ = close
 
-    def _report_stores(self) -> None:
-        file, start = self._files.contents.files.get(self._node, b""), self._offset
-        if self._access != mmap.ACCESS_WRITE or file.startswith(self, start):
+    def _report_unseen(self) -> None:
+        if self.was_lent and not self._files.contents.files.get(self._node, b"").startswith(
+            self, self._offset
+        ):
+            self._report_stores(0, len(self))
+
+    def _report_stores(self, begin: int, end: int) -> None:
+        """Report the bytes of this part that differ from the file."""
+        if self._access != mmap.ACCESS_WRITE:
             return
-        with (
-            memoryview(self) as whole,
-            whole[: max(0, len(file) - start)] as mine,
-        ):  # the file may have been cut
-            places = range(len(mine))
-            first = bisect_left(places, True, key=lambda at: not file.startswith(mine[: at + 1], start))
-            end = bisect_left(places, True, first, key=lambda at: file.startswith(mine[at:], start + at))
-            data = bytes(mine[first:end])
-        if data:
+        file, start = self._files.contents.files.get(self._node, b""), self._offset + begin
+        mine = memoryview(self[begin:end])[: max(0, len(file) - start)]  # the file may have been cut
+        places = range(len(mine))
+        first = bisect_left(places, True, key=lambda at: not file.startswith(mine[: at + 1], start))
+        last = bisect_left(places, True, first, key=lambda at: file.startswith(mine[at:], start + at))
+        if data := bytes(mine[first:last]):
             self._files.report(
                 FolderOperation.OVERWRITE, self._node, offset=start + first, data=data, by="mmap"
             )
@@ -131,3 +152,20 @@ def map_file(
     writing = mmap.ACCESS_COPY if flags & mmap.MAP_PRIVATE else mmap.ACCESS_WRITE
     access = access or (writing if prot & mmap.PROT_WRITE else mmap.ACCESS_READ)
     return FileMap(opened, length, access=access, offset=offset)
+
+
+class _Struct(struct.Struct):
+    def pack_into(self, buffer: Any, offset: int, /, *values: Any) -> None:
+        if type(buffer) is FileMap and 0 <= offset <= len(buffer) - self.size:
+            buffer[offset : offset + self.size] = self.pack(*values)
+        else:
+            super().pack_into(buffer, offset, *values)
+
+
+def make_struct() -> ModuleType:
+    """Return a module ``struct`` that packs into a map by the map's own method."""
+    module = ModuleType("struct")
+    vars(module).update(
+        vars(struct), Struct=_Struct, pack_into=lambda layout, *args: _Struct(layout).pack_into(*args)
+    )
+    return module
