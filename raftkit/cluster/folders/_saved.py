@@ -27,7 +27,10 @@ from raftkit.worlds.files import (
 PAGE = 4096
 KEPT_CHANGES = 256
 KEPT_BYTES = MOST_BYTES // 4
-"""Beyond twice as much, the older changes become durable without a sync: an operating system writes them in time."""
+"""Beyond twice as much, the older changes become durable without a sync: an operating system writes them in time.
+
+That copies the files, so each page of the image allows one change more: a change then costs the same in any folder.
+"""
 
 
 @dataclass(slots=True, eq=False)
@@ -96,7 +99,7 @@ class SavedFolder:
         self._log: list[MadeChange] = []
         self._sizes = {node: len(data) for node, data in base.files.items()}
         self._weights: list[int] = []
-        self._weight = 0
+        self._weight, self._pages = 0, base.size // PAGE
 
     def saved(self) -> FolderMoment:
         """Return the folder as it is now."""
@@ -114,7 +117,7 @@ class SavedFolder:
             self._sizes[change.node] = max(size, change.end) if change.data else change.end
         self._weights.append(max(len(change.data), change.end - size))
         self._weight += self._weights[-1]
-        if len(self._log) > 2 * KEPT_CHANGES or self._weight > 2 * KEPT_BYTES:
+        if len(self._log) > 2 * KEPT_CHANGES + self._pages or self._weight > 2 * KEPT_BYTES:
             self._write_back()
 
     def sync(self, sync: FileChange, line: int) -> None:
@@ -174,7 +177,7 @@ class SavedFolder:
         else:
             raise RunFailed.of("OutsideWorld", "a server has reported more files than its folder can hold")
         self._base, self._log, self._weights = base, self._log[old:], self._weights[old:]
-        self._weight = sum(self._weights)
+        self._weight, self._pages = sum(self._weights), base.size // PAGE
         self._sizes = {node: len(data) for node, data in base.files.items()} | {
             each.change.node: self._sizes.get(each.change.node, 0) for each in self._log
         }

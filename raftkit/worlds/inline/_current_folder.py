@@ -5,31 +5,38 @@ would share its files.
 """
 
 import os
+import posix  # for a server with a folder, the functions of os lead there
 from collections.abc import Callable
-from functools import cache
-from posix import chdir, getcwd  # for a server with a folder, os.getcwd returns that
 
+_ONLY_TO_ENTER = getattr(os, "O_PATH", os.O_RDONLY)
 _left = ""
 
 
 def current_folder() -> str:
     """Return the user's current folder, also while servers run in another."""
-    return _left or getcwd()
+    return _left or posix.getcwd()
 
 
-def run_elsewhere(run: Callable[[int], object], until_ns: int) -> None:
-    """Call ``run`` in a current folder in which no file can be created."""
-    global _left
-    _left = getcwd()
-    try:
-        chdir(_without_files())
-        run(until_ns)
-    finally:
-        chdir(_left)
-        _left = ""
+class RunElsewhere:
+    """Calls ``run`` in a current folder in which no file can be created. That happens at each step, so it is quick."""
 
+    def __init__(self, run: Callable[[int], object]) -> None:
+        self._run, self._path = run, posix.getcwd()
+        # macOS and raftkit's sandbox have no /proc, but a read-only root.
+        paths = (".", "/proc" if os.path.isdir("/proc") else "/")
+        self._here, self._there = self._descriptors = [posix.open(path, _ONLY_TO_ENTER) for path in paths]
 
-@cache
-def _without_files() -> str:
-    """Return a folder that takes no files. macOS and raftkit's sandbox have no /proc, but a read-only root."""
-    return "/proc" if os.path.isdir("/proc") else "/"
+    def __call__(self, until_ns: int) -> None:
+        global _left
+        try:
+            _left = self._path
+            posix.fchdir(self._there)
+            self._run(until_ns)
+        finally:
+            posix.fchdir(self._here)
+            _left = ""
+
+    def close(self) -> None:
+        """Give up both folders."""
+        while self._descriptors:
+            posix.close(self._descriptors.pop())

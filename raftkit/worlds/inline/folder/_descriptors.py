@@ -73,11 +73,13 @@ class Descriptors:
 
     Attributes:
         buffered: The file objects that have a buffer for writing.
+        unflushed: The descriptors whose buffers have bytes.
     """
 
     def __init__(self, files: FileSystem) -> None:
         self.files = files
         self.buffered: WeakValueDictionary[int, Any] = WeakValueDictionary()
+        self.unflushed = set[int]()
         self._open: dict[int, OpenNode] = {}
         # A finalizer of a crashed server may close a descriptor while another server runs.
         self._last = FIRST_DESCRIPTOR + (files.server.incarnation % 32 * 32 + files.server.number % 32 << 20)
@@ -100,10 +102,11 @@ class Descriptors:
         """Give a descriptor up."""
         self.files.release(self.get(descriptor).node)
         del self._open[descriptor]
+        self.unflushed.discard(descriptor)
 
     def report_buffers(self, flushed: tuple[str, int] | None) -> None:
         """Report bytes that are still in buffers. Those from the line ``flushed`` are flushed and synced instead."""
-        for file in list(self.buffered.values()):
+        for file in filter(None, map(self.buffered.get, sorted(self.unflushed))):
             raw, node = file.unbuffered, file.unbuffered.opened.node
             if raw.site is None or raw.closed:
                 continue
@@ -155,7 +158,13 @@ class _RawFile(io.RawIOBase):
     def write(self, buffer: Any) -> int:
         size = self._checked().write(buffer, site=self.site)
         self.site, self.is_reported = None, False
+        self._descriptors.unflushed.discard(self._number)
         return size
+
+    def note_write(self) -> None:
+        """Remember the line that is writing to the buffer above."""
+        self.site = self.opened.files.site()
+        self._descriptors.unflushed.add(self._number)
 
     def seek(self, offset: int, whence: int = 0) -> int:
         return self._checked().seek(offset, whence)
@@ -185,7 +194,7 @@ class _NotesWrites:
     def write(self, data: Any, /) -> int:
         raw = self.unbuffered
         if raw.site is None and data:
-            raw.site = raw.opened.files.site()
+            raw.note_write()
         return super().write(data)  # type: ignore[misc, no-any-return]
 
 

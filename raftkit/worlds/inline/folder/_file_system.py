@@ -248,9 +248,10 @@ class FileSystem:
         frame: Any = sys._getframe(1)
         found: list[CallSite] = []
         while frame is not None and len(found) <= MOST_CALLERS:
-            key = frame.f_code.co_filename, frame.f_lasti, frame.f_code.co_firstlineno
+            code = frame.f_code
+            key = code.co_filename, frame.f_lasti, code.co_firstlineno
             if key not in self._sites:
-                self._sites[key] = self._site_at(key[0], frame.f_lineno, frame.f_code.co_name)
+                self._sites[key] = self._site_at(key[0], frame.f_lineno, code.co_name)
             if (site := self._sites[key]) is not None:
                 found.append(site)
             frame = frame.f_back

@@ -59,7 +59,7 @@ class ServerFolder:
     def before_message(self) -> None:
         """Report what the server has written, but what no call has brought to a file yet."""
         self.files.catch_up()
-        if self.calls.descriptors.buffered:
+        if self.calls.descriptors.unflushed:
             self.calls.descriptors.report_buffers(self._flushed)
         if self._changes_at_snapshot not in (None, self.files.changes):
             self._changes_at_snapshot = None

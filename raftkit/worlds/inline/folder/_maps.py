@@ -22,6 +22,8 @@ from raftkit.worlds.inline.folder._file_system import fail
 from raftkit.worlds.inline.folder._lending import LendingMap
 
 PAGE = 4096
+PART = 16 * PAGE
+"""The search for a store begins with parts of this size."""
 _REAL = mmap.mmap
 
 
@@ -111,10 +113,13 @@ class FileMap(LendingMap):  # type: ignore[misc]
     __del__ = close
 
     def _report_unseen(self) -> None:
-        if self.was_lent and not self._files.contents.files.get(self._node, b"").startswith(
-            self, self._offset
-        ):
-            self._report_stores(0, len(self))
+        file, start = self._files.contents.files.get(self._node, b""), self._offset
+        if not self.was_lent or file.startswith(self, start):
+            return
+        with memoryview(self) as mine:
+            parts = range(0, len(mine), PART)
+            changed = [at for at in parts if not file.startswith(mine[at : at + PART], start + at)]
+        self._report_stores(changed[0], changed[-1] + PART)
 
     def _report_stores(self, begin: int, end: int) -> None:
         """Report the bytes of this part that differ from the file."""
