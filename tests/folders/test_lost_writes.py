@@ -92,6 +92,23 @@ def test_an_update_that_pauses_is_proved_by_leaving_it_out(run_skeleton: Run) ->
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("check", "is_named"), [("len(body) == size", True), ("not data", False)])
+def test_an_update_that_a_failed_write_has_ended_is_named(
+    run_skeleton: Run, check: str, is_named: bool
+) -> None:
+    """With the second check, the server cannot start from any log: the failed write is not the cause."""
+    in_two = ("zlib.crc32(body)) + body)", "zlib.crc32(body))); file.flush(); file.write(body)")
+    no_retry = ('"a+b")', '"a+b", buffering=0)')
+    strict = ("            if not size", f"            assert {check}\n            if not size")
+    results = (
+        run_skeleton("TestFailingDisk", "kill", in_two, no_retry, strict, seed=seed) for seed in range(1, 4)
+    )
+    causes = {each.failure.explanation.cause for each in results if each.verdict.is_failure}
+    assert causes
+    assert ("file_half_written" in causes) == is_named
+
+
+@pytest.mark.slow
 def test_a_bug_beside_correct_storage_is_not_blamed_on_a_lost_write(run_skeleton: Run) -> None:
     forgets = ("self.records.append(pickle.loads(body))", "pass")
     failure = run_skeleton("TestOneServerDisk", "posix", forgets).failure

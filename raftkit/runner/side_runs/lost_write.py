@@ -9,7 +9,8 @@ Any difference can make a rare failure go away by chance. So a change is the cau
    runs of 2, a failure of another kind is enough, if the first failure is about the server that has crashed.
 
 A crash cuts off only the changes up to the thread's next pause, which may not complete the update. Then it is enough
-that the server raises while it starts from this folder, and does not if the update has not begun.
+that the server raises while it starts from this folder, and does not if the update has not begun. The same holds
+for an update that a failed write has ended.
 """
 
 from bisect import bisect_left
@@ -25,7 +26,7 @@ from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs import lost_write_text as told
 from raftkit.runner.side_runs.folder_archive import write_archive
 from raftkit.simulator import NEVER
-from raftkit.trace import Event, FileSynced, Persisted, ServerCrashed, ServerCreated
+from raftkit.trace import Event, FileSynced, Persisted, RpcReplied, RpcSent, ServerCrashed
 
 MOST_EVENTS = 600_000
 FEWEST_RUNS, MOST_RUNS = 8, 60
@@ -77,6 +78,8 @@ class _Search:
                 Repair(spares_disks=True)
             ):
                 return told.failed_write(self._failure, self._history, server, failed, sent)
+            if (begun := self._leaves_half(server, failed)) is not None:
+                return told.half_written(self._failure, self._history, server, failed, begun)
         for crash in sorted(folders.crashes, key=self._is_suspect)[::-1]:
             if (made := self._culprit(crash)) is not None:
                 write_archive(self._result.trace_file, crash)
@@ -117,15 +120,35 @@ class _Search:
 
     def _prevents_start(self, crash: CrashedFolder) -> bool:
         """Whether a server has raised while it started, because of the update that this crash has interrupted."""
-        started = self._history.latest(ServerCreated, crash.server)
-        is_starting = started is not None and started.incarnation == crash.incarnation
-        has_raised = has_trait(self._failure.kind, Trait.RAISED) and self._failure.servers[:1] == (
-            crash.server,
-        )
-        first = is_starting and has_raised and crash.cut_off and self._update_begun(crash, crash.cut_off[0])
+        is_starting = crash.cut_off and self._raises_at_start(crash.server, crash.files.line)
+        first = is_starting and self._update_begun(crash, crash.cut_off[0])
         if not first or crash.left:
             return False
         return not self.stays(Repair(server=crash.server, incarnation=crash.incarnation, dropped=first))
+
+    def _leaves_half(self, server: int, failed: MadeChange) -> Persisted | None:
+        """Return the first change of an update that a failed write has ended, if the server cannot start from it."""
+        history, begun = self._history, None
+        if not self._raises_at_start(server, failed.line):
+            return None
+        for event in history.of(server, None, history.events[failed.line]):
+            if type(event) is Persisted:
+                begun = begun or event
+            elif type(event) in (RpcSent, RpcReplied, FileSynced, ServerCrashed):
+                begun = None
+        crashes = (each for each in history.of(server, begun) if type(each) is ServerCrashed)
+        if begun is None or (crash := next(crashes, None)) is None:
+            return None
+        without = Repair(server=server, incarnation=crash.incarnation, dropped=history.line(begun))
+        other = self._again(Repair(spares_disks=True)).failure  # a server may raise at any restart
+        return None if (other and other.kind == self._failure.kind) or self.stays(without) else begun
+
+    def _raises_at_start(self, server: int, line: int) -> bool:
+        """Whether the failure is an exception of this server, which has sent nothing since a line of the trace."""
+        if not has_trait(self._failure.kind, Trait.RAISED) or self._failure.servers[:1] != (server,):
+            return False
+        since = self._history.of(server, self._history.events[line - 1])
+        return not any(type(event) in (RpcSent, RpcReplied) for event in since)
 
     def _ignores(self, server: int, failed: MadeChange) -> Event | None:
         """Return what a server has promised after a failed write, unless it has written again or crashed before."""

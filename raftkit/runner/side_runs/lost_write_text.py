@@ -138,16 +138,25 @@ def failed_write(
     failure: Failure, history: RunHistory, server: int, made: MadeChange, sent: Event
 ) -> Failure:
     """Return a failure whose cause is a write that has failed, and that the server took for done."""
-    change = made.change
-    how = f"wrote only {change.offset} B" if change.offset else "raised an OSError"
-    text = (
-        f"S{server}'s write of {change.offset + change.length} B to {path_text(change.path)} {how} at "
-        f"t={seconds(made.at_ns)}, and S{server} {_promised(history, sent)}. If no write fails, the failure is gone"
-    )
+    text = f"{_failed(server, made)}, and S{server} {_promised(history, sent)}. If no write fails, the failure is gone"
     advice = (
-        "repeat the write until all bytes are written" if change.offset else "let this error stop the server"
+        "repeat the write until all bytes are written"
+        if made.change.offset
+        else "let this error stop the server"
     )
     return _explained(failure, history, server, "failed_write", text, advice, [sent], _code(made, []))
+
+
+def half_written(
+    failure: Failure, history: RunHistory, server: int, made: MadeChange, begun: Persisted
+) -> Failure:
+    """Return a failure whose cause is an update that a failed write has left incomplete."""
+    text = (
+        f"S{server} {change_done(begun)}. Then {_failed(server, made)}, and the restart did not recover from that. "
+        "If this update has not begun, the failure is gone"
+    )
+    advice = f"a write can fail at any point: {_ATOMIC}, or cut an incomplete last record off after a restart"
+    return _explained(failure, history, server, "half_written", text, advice, [begun], _code(made, []))
 
 
 def unproved(failure: Failure) -> Failure:
@@ -230,6 +239,13 @@ def _event(made: MadeChange) -> Persisted:
 
 def _done(made: MadeChange, when: str | None = None) -> str:
     return change_done(_event(made)) + (f" at t={seconds(made.at_ns)}" if when is None else when)
+
+
+def _failed(server: int, made: MadeChange) -> str:
+    change = made.change
+    how = f"wrote only {change.offset} B" if change.offset else "raised an OSError"
+    size = change.offset + change.length
+    return f"S{server}'s write of {size} B to {path_text(change.path)} {how} at t={seconds(made.at_ns)}"
 
 
 def _fate(crash: CrashedFolder, made: MadeChange, is_first: bool | None = None) -> str:
