@@ -34,6 +34,8 @@ FEWEST_RUNS, MOST_RUNS = 8, 60
 SAME_MOMENT_NS = 50 * MS
 """A failure with the same words is the same if it comes this close: a restored change can shift the schedule."""
 TRIED_BUFFERS = 3
+OWN_PROMISES = frozenset({"AnsweredBeforeSaving", "TermWentBack", "VoteNotKept", "VotedTwice"})
+"""The failures in which a server goes back on its own word. A change of another server's files only hides them."""
 
 
 class _OutOfRuns(Exception):
@@ -73,7 +75,7 @@ class _Search:
             repair = Repair(flushed=place)
             if not self.stays(repair) and self._passes(replace(repair, harmless_from_ns=0)):
                 return told.not_flushed(self._failure, self._history, server, unflushed)
-        for server, failed in reversed(folders.failed_writes):
+        for server, failed in reversed([each for each in folders.failed_writes if self._may_blame(each[0])]):
             if (sent := self._ignores(server, failed)) is not None and self._passes(
                 Repair(spares_disks=True)
             ):
@@ -81,7 +83,7 @@ class _Search:
             if (begun := self._leaves_half(server, failed)) is not None:
                 return told.half_written(self._failure, self._history, server, failed, begun)
         for crash in sorted(folders.crashes, key=self._is_suspect)[::-1]:
-            if (made := self._culprit(crash)) is not None:
+            if self._may_blame(crash.server) and (made := self._culprit(crash)) is not None:
                 write_archive(self._result.trace_file, crash)
                 return told.lost(self._failure, self._history, crash, made)
         for crash in list(folders.crashes)[-1:]:
@@ -96,6 +98,9 @@ class _Search:
         return (
             again.reason == self._result.reason and abs(again.lab_ns - self._result.lab_ns) < SAME_MOMENT_NS
         )
+
+    def _may_blame(self, server: int) -> bool:
+        return self._failure.kind not in OWN_PROMISES or self._failure.servers[:1] == (server,)
 
     def _culprit(self, crash: CrashedFolder) -> MadeChange | None:
         harmed = [each for each in crash.files.changes if each.line in crash.left] + crash.cut_off
