@@ -422,3 +422,16 @@ def test_a_number_that_cannot_be_sent_is_left_out(watch: Watch) -> None:
     seen = watch(in_begin("self.a = [1, 1 << 70]", "self.log = [(1, 1 << 70)]", "self.b = 1"))
     assert seen.recording.is_complete
     assert (seen.values("a"), seen.entries("log[1]"), seen.values("b")) == ([{0: 1}], [], [1])
+
+
+def test_fields_that_an_installed_base_class_writes_are_not_recorded(
+    watch: Watch, tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Its statements are not watched, so a field would keep its old value until another statement writes."""
+    packages = tmp_path_factory.mktemp("lib") / "site-packages"
+    packages.mkdir()
+    (packages / "unwatched_base.py").write_text("import threading\nclass Base:\n    term = 1\n")
+    monkeypatch.syspath_prepend(packages)
+    definitions = "import unwatched_base\nclass Node(unwatched_base.Base): pass\nclass Own:\n    term = 1\n"
+    watched = watch(in_begin("self.node, self.own = Node(), Own()"), definitions)
+    assert (watched.values("node.term"), watched.values("own.term")) == ([], [1])

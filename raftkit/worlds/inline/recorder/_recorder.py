@@ -204,8 +204,11 @@ class Recorder:
         self._watched.add(server.number)
 
         def is_own(kind: type) -> bool:
-            module = space.modules.get(kind.__module__)
-            return space.owns(kind) and getattr(module, "__file__", None) in self.sources
+            # A base class from an installed package is not watched, so its writes would be seen too late.
+            modules = (space.modules.get(base.__module__) for base in kind.__mro__ if space.owns(base))
+            return space.owns(kind) and all(
+                getattr(each, "__file__", None) in self.sources for each in modules
+            )
 
         space.compile_own = self.sources.compile
         space.on_spawn = partial(self._on_spawn, server)
