@@ -11,6 +11,7 @@ import tempfile
 from typing import Any
 
 from pysyncobj import FAIL_REASON, SyncObj, SyncObjConf, replicated, syncobj
+from pysyncobj.journal import FileJournal
 from pysyncobj.node import Node
 from pysyncobj.transport import Transport
 
@@ -287,8 +288,19 @@ def keeps_a_change_in_its_snapshot() -> None:
         print(f"  A used {before} before its restart, and now uses {servers['A'].members()}")
 
 
+def takes_a_large_command() -> None:
+    """A new journal gets a command of 5,000 bytes."""
+    with tempfile.TemporaryDirectory() as folder:
+        try:
+            FileJournal(f"{folder}/journal").add(bytes(5000), 1, 1)
+            print("  it is saved")
+        except IndexError as error:
+            print(f"  IndexError: {error}")
+
+
 for finding in (
     forgets_its_vote,
+    takes_a_large_command,
     counts_an_old_answer,
     commits_without_comparing,
     drops_its_log_at_a_restart,
