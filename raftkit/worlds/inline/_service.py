@@ -186,7 +186,7 @@ class ServiceChannel(LocalApplyChannel):
             world.kernel.sleep(STALL_POLL_NS)
         if put.snapshot is not None:
             self.forget_up_to(put.index)
-        elif server.folder is not None:
+        elif server.folder is not None and put.command is not None:
             self._sizes.append((put.index, len(put.command)))
             self.command_bytes += len(put.command)
         if put.snapshot is None:

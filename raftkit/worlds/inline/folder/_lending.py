@@ -39,7 +39,7 @@ def _get_buffer(lender: Any, view: int, flags: int) -> int:
         return -1
 
 
-_SLOTS = (_TypeSlot * 2)((_GET_BUFFER_SLOT, _GetBuffer(_get_buffer)))
+_SLOTS = (_TypeSlot * 2)(_TypeSlot(_GET_BUFFER_SLOT, _GetBuffer(_get_buffer)))
 _SPEC = _TypeSpec(b"mmap.mmap", (0, 0), _MAY_BE_BASE, _SLOTS)
 ctypes.pythonapi.Py_IncRef(
     py_object(_SPEC)

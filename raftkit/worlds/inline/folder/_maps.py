@@ -100,7 +100,7 @@ class FileMap(LendingMap):  # type: ignore[misc]
             self._files.sync(self._node, self._offset + offset, size, "mmap")
 
     def close(self) -> None:
-        if hooks := vars(self).pop("_hooks", None):
+        if hooks := self.__dict__.pop("_hooks", None):
             self._files.before_use.remove(hooks[0])
             self._report_unseen()
             self._files.after_write.remove(hooks[1])
