@@ -626,6 +626,17 @@ def its_own_entry_comes_back():
     )
 
 
+def accepts_behind_its_entry_of_a_silent_term(granted=True):
+    """It won term 1, saved an empty entry, and crashed. As the leader of term 2, it passed that entry on."""
+    history = History().vote(1, 0, term=1, granted=granted).save(1).restart(1)
+    history.vote(1, 0, term=2).append(1, 0, 2, (0, 0), [(1, None)])
+    return history.vote(0, 1, term=3).append(0, 1, 3, (1, 1), [(3, "x")])
+
+
+def accepts_behind_an_entry_of_a_term_that_it_lost():
+    return accepts_behind_its_entry_of_a_silent_term(granted=False)
+
+
 def its_snapshot_covers_the_entry():
     return (
         History().restart(2).install(0, 1, 1, 5, 1).append(0, 1, 1, (3, 1), [(1, "d"), (1, "e")], saves=False)
@@ -648,6 +659,7 @@ ILLEGAL = [
     ("log_matching", terms_that_fall, "ImpossibleLog", "server 0 has an entry of term 1 after an entry of the later term 3"),
     ("log_matching", an_entry_that_nobody_made, "ImpossibleLog", "server 0 has an entry of term 1 at index 1, but no leader of that term created it"),
     ("consistency_check", accepts_behind_a_gap, "AcceptedOnAnotherLog", "server 1 accepts entries, but lacks the entry before them (index 2, term 1)"),
+    ("consistency_check", accepts_behind_an_entry_of_a_term_that_it_lost, "AcceptedOnAnotherLog", "server 1 accepts entries, but lacks the entry before them (index 1, term 1)"),
     ("consistency_check", accepts_behind_an_entry_of_another_term, "AcceptedOnAnotherLog", "server 1 accepts entries, but lacks the entry before them (index 1, term 2)"),
     ("commit_safety", committed_on_a_heartbeat_that_was_accepted_blindly, "AcceptedOnAnotherLog", "server 2 accepts entries, but lacks the entry before them (index 1, term 1)"),
     ("commit_safety", committed_on_a_heartbeat_that_overtakes_the_disk, "AnsweredBeforeSaving", "server 1 acknowledged index 1 without saving its log"),
@@ -685,6 +697,7 @@ LEGAL = [
     a_heartbeat_accepted_blindly_that_nobody_counts, committed_on_a_heartbeat_that_comes_after_the_disk,
     an_entry_that_its_leader_never_sent, one_leader_a_term, votes_once_a_term, entries_replaced_by_a_later_term, a_later_leader_has_it, committed_on_a_majority,
     a_late_vote_for_a_leader_that_was_noted_and_saved, an_old_term_committed_along_with_a_new_one, an_old_term_committed_when_every_server_has_it, a_snapshot_is_committed, all_saved, nothing_is_ever_saved_nor_restarted,
+    accepts_behind_its_entry_of_a_silent_term,
     its_own_entry_comes_back, its_snapshot_covers_the_entry, messages_with_names_of_their_own,
     committed_in_a_reign_that_ended_before_anybody_heard, an_old_message_leaves_with_what_was_committed_since, a_follower_tells_how_far_it_agrees,
     crashes_before_it_has_written_its_candidacy, votes_late_for_the_leader_that_it_follows,
