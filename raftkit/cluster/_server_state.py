@@ -32,6 +32,7 @@ class ServerRecord:
     then can it be asked, or reached by its peers.
 
     Attributes:
+        has_bad_disk: Whether a fault makes its saves fail.
         stalls: How many faults keep its service from taking messages.
         stall_ended_ns: When the last of them ended.
         bad_reads: How many faults make its saved snapshot unreadable.
@@ -42,6 +43,7 @@ class ServerRecord:
     alive: bool = False
     connected: bool = False
     frozen: bool = False
+    has_bad_disk: bool = False
     disk_failed: bool = False
     stalls: int = 0
     stall_ended_ns: int = 0

@@ -61,6 +61,20 @@ def test_declared_replies_may_come_later(run_lab: Callable[..., Result], adapter
     assert result.not_judged == ()
 
 
+def test_a_server_that_goes_down_after_a_disk_fault_is_restarted() -> None:
+    """The exception of its task is reported a second after the failed save, when the fault is over."""
+    result = run_test(
+        RunRequest(
+            suite=str(ROOT / "suites/chaos/snapshots.yaml"),
+            test="TestSnapshotNotSavedChaos",
+            implementation=str(LIBRARY / "with_asyncio.py"),
+            seed=1,
+            limits=Limits(),
+        )
+    )
+    assert result.verdict is Verdict.PASSED, result.reason
+
+
 def changed_library(folder: Path, file: str, old: str, new: str) -> Path:
     copy = shutil.copytree(LIBRARY, folder / "library")
     text = (copy / file).read_text()
