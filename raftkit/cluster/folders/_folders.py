@@ -133,20 +133,21 @@ class Folders:
         seen, has_losses = self._operations, self.model is not DiskModel.KILL
         has_saved = any(machine.state for machine in self._servers)
         saves_in_files = bool(seen & WRITES) and not has_saved
-        texts = {
-            f"--disk {self.model} has no effect: this Raft writes no files": has_losses
-            and has_saved
-            and not seen,
-            "this Raft never syncs its files, so a power loss can take back its votes and entries": (
-                saves_in_files and FolderOperation.SYNC not in seen
-            ),
-            "with journal_mode=DELETE, a power loss can undo sqlite's last commit unless synchronous=EXTRA; "
-            "raftkit does not test that": has_losses and FolderOperation.ASSUMED_SYNC in seen,
-            "the limits on the size of the saved log and snapshot are not checked for files": (
-                saves_in_files and self.has_size_limit
-            ),
-        }
-        return tuple(text for text, holds in texts.items() if holds)
+        texts = []
+        if has_losses and has_saved and not seen:
+            texts.append(f"--disk {self.model} has no effect: this Raft writes no files")
+        if saves_in_files and FolderOperation.SYNC not in seen:
+            texts.append(
+                "this Raft never syncs its files, so a power loss can take back its votes and entries"
+            )
+        if has_losses and FolderOperation.ASSUMED_SYNC in seen:
+            texts.append(
+                "with journal_mode=DELETE, a power loss can undo sqlite's last commit unless synchronous=EXTRA; "
+                "raftkit does not test that"
+            )
+        if saves_in_files and self.has_size_limit:
+            texts.append("the limits on the size of the saved log and snapshot are not checked for files")
+        return tuple(texts)
 
     def _repaired(self, crash: CrashedFolder) -> tuple[dict[int, list[FileChange]], list[FileChange]]:
         """Remember a crash; return what is left of its changes in this run, and the cut-off ones that happen."""

@@ -34,7 +34,7 @@ def store_in_c(error: BaseException) -> str:
             last = last.tb_next
         if last is None or is_harness_frame(last.tb_frame.f_code.co_filename):
             continue
-        modules = (type(each).__module__, str(last.tb_frame.f_globals.get("__name__")))
+        modules = (str(type(each).__module__), str(last.tb_frame.f_globals.get("__name__")))
         file, module = next(((file, name) for name in modules if (file := _extension_file(name))), ("", ""))
         # Some stores say only "Unknown error". Parsers in C, such as msgspec and pydantic, never sync a file.
         if file and (_misses_a_file(each) or _syncs_files(file)):

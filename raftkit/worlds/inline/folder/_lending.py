@@ -30,9 +30,8 @@ _real_get_buffer = _GetBuffer(_get_slot(mmap.mmap, _GET_BUFFER_SLOT))
 
 def _get_buffer(lender: Any, view: int, flags: int) -> int:
     try:
-        if (
-            flags
-        ):  # functions that only read, such as crc32 and unpack_from, ask with PyBUF_SIMPLE, which is 0
+        # Functions that only read, such as crc32 and unpack_from, ask with PyBUF_SIMPLE, which is 0.
+        if flags:
             lender.was_lent = True
         return int(_real_get_buffer(lender, view, flags))
     except BaseException:  # no exception can pass through C; the caller raises its own
