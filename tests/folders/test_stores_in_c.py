@@ -50,6 +50,7 @@ def test_a_call_in_c_that_finds_no_file_is_named(outputs_of, code):
         ("open('x')", "FileNotFoundError"),
         ("raise FileNotFoundError(2, os.strerror(2), self.folder)", "FileNotFoundError"),
         ("import posix; posix.stat('/no/such/file')", "FileNotFoundError"),
+        ("self.persister; import posix; posix.stat('no-such-file')", "FileNotFoundError"),
         ("{}[self.folder]", "KeyError"),
         ("import msgspec; msgspec.json.decode(b'{')", "DecodeError"),
     ],

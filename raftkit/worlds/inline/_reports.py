@@ -47,7 +47,8 @@ def report_error(server: "Server", place: str, error: BaseException) -> None:
             server.refused = True
             _report_outside(server, f"imports {error.name}, in {place}", place, details)
         return
-    if server.folder is not None and (store := store_in_c(error)):
+    has_files = server.folder is not None and not server.world.file_use.is_without_files
+    if has_files and (store := store_in_c(error)):
         what = f"uses {presentable(store, 80)}, which handles files in C, where raftkit cannot follow, in {place}"
         _report_outside(server, what, place, f"{details}{summary}\n", error=error)
         return
