@@ -81,9 +81,9 @@ class ServerTour:
         others = [each for each in range(cluster.n) if each not in (leader, successor)]
         for server in others:
             cluster.disconnect(server)
-        saved, until_ns = cluster.disk(successor), cluster.now_ns + ENTRY_NS
+        saved, until_ns = cluster.saved(successor), cluster.now_ns + ENTRY_NS
         self._write()
-        while cluster.disk(successor) == saved and cluster.now_ns < until_ns:
+        while cluster.saved(successor) == saved and cluster.now_ns < until_ns:
             cluster.sleep(LOOK_NS)
         cluster.disconnect(leader)
         # A server that falls behind may get a snapshot, which would repair its state before it is read.
