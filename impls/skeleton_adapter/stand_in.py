@@ -101,9 +101,8 @@ class Node:
 
     def step(self, sender, kind, message):
         if message["term"] > self.term:
-            if (
-                self.leads
-            ):  # a follower's timer goes on, or a candidate that cannot win would keep it from standing
+            # A follower's timer goes on, or a candidate that cannot win would keep it from standing.
+            if self.leads:
                 self.rest()
             self.term, self.vote, self.leads, self.votes = message["term"], None, False, None
         if message["term"] == self.term:
