@@ -152,11 +152,14 @@ class LivePage:
                 return self._picture(int(number[:6]))
         return _NOTHING
 
+    def note_sent(self, content: bytes) -> None:
+        """Take an answer that has been written. After the last state, the process may exit."""
+        if content.startswith(b'{"is_over": true'):
+            self._has_told_the_end.set()
+
     def _answer_state(self) -> bytes:
         self._asked_at = time.monotonic()
         is_over, state = self._is_over, self._state
-        if is_over:
-            self._has_told_the_end.set()
         return b'{"is_over": %s, "progress": %s}' % (b"true" if is_over else b"false", state)
 
     def _picture(self, number: int) -> tuple[HTTPStatus, str, bytes]:
@@ -192,6 +195,7 @@ def _server(shown: LivePage) -> ThreadingHTTPServer:
             self.send_header("X-Frame-Options", "DENY")
             self.end_headers()
             self.wfile.write(content)
+            shown.note_sent(content)
 
         def log_message(self, format: str, *args: Any) -> None:
             """Say nothing: the terminal belongs to the run."""

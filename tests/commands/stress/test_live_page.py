@@ -2,10 +2,12 @@
 
 import json
 import re
+import threading
 import time
 import urllib.error
 import urllib.request
 from collections.abc import Iterator
+from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 from typing import Any
 
@@ -119,3 +121,23 @@ def test_a_stress_run_shows_itself(lab, tmp_path: Path) -> None:
     out, _ = running.communicate(timeout=60)
     assert running.returncode == 1
     assert "60 ×  Broken" in out
+
+
+def test_the_page_is_closed_only_after_its_last_answer_is_written(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The process exits next, and would cut that answer off."""
+    shown, order, end_headers = LivePage(), [], BaseHTTPRequestHandler.end_headers
+    get(f"{shown.address}state")
+
+    def slowly(handler: BaseHTTPRequestHandler) -> None:
+        time.sleep(0.4)
+        order.append("answer")
+        end_headers(handler)
+
+    monkeypatch.setattr(BaseHTTPRequestHandler, "end_headers", slowly)
+    closing = threading.Thread(target=lambda: (shown.close(), order.append("closed")))
+    closing.start()
+    while not shown._is_over:
+        time.sleep(0.001)
+    assert json.loads(get(f"{shown.address}state")[1])["is_over"]
+    closing.join()
+    assert order == ["answer", "closed"]
