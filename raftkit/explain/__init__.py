@@ -1,10 +1,12 @@
-"""Why a run failed. ``failure.py`` is the entry, and ``history.py`` pairs the calls for all that follows.
+"""Why a run failed. ``failure.py`` is the entry, and has the finders of causes in their order:
 
-- ``from_trace/`` proposes causes from the trace alone, and ``cause.py`` checks each proposal against the trace.
-  ``by_kind.py`` says which finders are asked. ``moments/`` tells what led to the failure.
+- ``story.py`` needs only the trace, which ``history.py`` indexes. ``from_trace/`` proposes causes, ``by_kind.py`` says
+  which of these are asked, and ``cause.py`` checks each proposal. ``moments/`` tells what led to the failure, and
+  ``service/`` explains the failures of a key/value service.
+- ``files/`` and ``slow_timers.py`` prove a cause by repeating the run with one difference.
+- ``go_source.py`` finds two mistakes in the text of a Go lab.
 - ``watched/`` finds the wrong step and its line in a run that has recorded the servers' statements and fields.
-- ``service/`` explains the failures of a key/value service.
 
-Both ways are needed: programs and long runs cannot be watched, and few watched rules hold while members change. A new
-cause for a Raft with fixed members is a watched rule. Add a finder only if watching cannot see the bug.
+Programs and long runs cannot be watched, and few watched rules hold while members change. A new cause for a Raft with
+fixed members is a watched rule. Add one to ``from_trace/`` only if watching cannot see the bug.
 """

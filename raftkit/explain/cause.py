@@ -1,11 +1,11 @@
 """A cause is a statement about events. It is shown only if the trace has these, and lacks those that it denies."""
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
 from raftkit.explain.history import Call, RunHistory
-from raftkit.model import MS, Failure, seconds
+from raftkit.model import MS, Code, ExplanationStep, Failure, seconds
 from raftkit.model.paper_rules import PaperRule
 from raftkit.support.text import listed
 from raftkit.trace import Event, RpcSent
@@ -61,7 +61,7 @@ class Cause:
     """What went wrong, with the events that prove it.
 
     Attributes:
-        name: The kind of cause. Failures are grouped by it.
+        name: The kind of cause. Failures are grouped by it. Without one, only the code is added to an earlier cause.
         servers: The servers that it is about, the one to look at first; none if it is about all of them.
         text: Which server did what, and when.
         advice: What a value should have been, and what it was; empty if the trace shows no such value. It is never a
@@ -73,6 +73,10 @@ class Cause:
         headline: What went wrong, for the first line, where the check has seen only that nothing happens.
         thread: The thread that did it, with its stack.
         is_bare: Whether the text names only the server and the moment of the step.
+        step_ns: The time of a wrong step that is no event. Then ``step`` is the event before it.
+        moments: What led to the failure; None keeps what an earlier finder has told. The same holds for ``key_lines``.
+        evidence: Lines of the trace by which the failure shows.
+        is_final: Whether no later finder is asked.
     """
 
     name: str
@@ -86,6 +90,13 @@ class Cause:
     headline: str = ""
     thread: str = ""
     is_bare: bool = False
+    step_ns: int | None = None
+    code: Code | None = None
+    moments: Sequence[ExplanationStep] | None = None
+    key_lines: Collection[int] | None = None
+    evidence: Collection[int] = ()
+    also_seen: Sequence[str] = ()
+    is_final: bool = False
 
     @property
     def events(self) -> list[Event]:

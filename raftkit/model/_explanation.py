@@ -3,9 +3,7 @@
 from dataclasses import dataclass
 from enum import StrEnum
 
-FILE_CAUSE = "file_"
-"""How the name of a cause begins if a crash has harmed a server's own files. A watched run adds nothing to it."""
-NEVER_SYNCS = f"{FILE_CAUSE}never_synced"
+NEVER_SYNCS = "file_never_synced"
 """One defect, although each line that writes can lose something."""
 
 
@@ -68,6 +66,7 @@ class Explanation:
             no cause is known, and in results of older versions.
         servers: The servers that the cause is about, the one to look at first; none if it is about the whole cluster.
         also_seen: A sentence for each other kind of wrong step in the run. They are not known to lead to this failure.
+        is_final: Whether each wrong step that a watched run could find would only follow from this cause.
     """
 
     source: str
@@ -84,6 +83,7 @@ class Explanation:
     cause: str = ""
     servers: tuple[int, ...] = ()
     also_seen: tuple[str, ...] = ()
+    is_final: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

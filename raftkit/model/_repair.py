@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-_NEVER = 1 << 62
+from raftkit.model.file_changes import NEVER
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -21,7 +21,7 @@ class Repair:
     server: int = -1
     incarnation: int = -1
     restored: int = 0
-    dropped: int = _NEVER
-    harmless_from_ns: int = _NEVER
+    dropped: int = NEVER
+    harmless_from_ns: int = NEVER
     flushed: tuple[str, int] | None = None
     spares_disks: bool = False

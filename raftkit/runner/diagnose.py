@@ -1,31 +1,23 @@
 """Finds the verdict of a run that did not pass, and adds to its failure what the world and the trace still show."""
 
 import signal
-import time
-from collections.abc import Callable
 from dataclasses import replace
 
-from raftkit.cluster.folders import Folders
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.contract.languages import Ability
 from raftkit.errors import RunFailed
-from raftkit.explain.failure import from_trace, lacks_candidates
 from raftkit.model import (
     CHAOS,
-    MISSING_PARTS,
-    NOT_OFFERED,
     SECOND,
     STORM,
     SWARM,
     Failure,
     FailureLocation,
-    Result,
     Verdict,
     seconds,
 )
 from raftkit.model.evidence import Evidence
 from raftkit.model.failure_kinds import is_overdue, is_unsafe
-from raftkit.runner import progress
 from raftkit.runner.failures import (
     deadlock,
     deadlock_with_service,
@@ -45,10 +37,8 @@ from raftkit.runner.failures import (
 from raftkit.runner.idle_threads import with_idle_threads
 from raftkit.runner.oracle_runner import OracleRunner
 from raftkit.runner.request import ADDRESS_FACTOR, RunRequest
-from raftkit.runner.side_runs.slow_timers import with_slow_timers
 from raftkit.suite import StepMark, Test
 from raftkit.support.option_values import size_text
-from raftkit.trace import read_trace
 from raftkit.worlds import StuckThread
 
 DEADLOCK_LOOK_NS = 1 * SECOND
@@ -219,29 +209,3 @@ def only_if_unsafe(verdict: Verdict, failure: Failure) -> tuple[Verdict, Failure
     if not verdict.is_failure or is_unsafe(verdict, failure.kind):
         return verdict, failure
     return Verdict.VACUOUS, not_a_matter_of_safety(failure)
-
-
-def explained(
-    result: Result,
-    request: RunRequest,
-    test: Test,
-    run: Callable[[RunRequest], Result],
-    *,
-    folders: Folders,
-    is_debugged: bool,
-) -> Result:
-    """Add an explanation from the trace to the result's failure. ``run`` repeats the test, if that is needed."""
-    if result.failure is None or not result.trace_file or result.verdict is Verdict.ERROR:
-        return result
-    if result.failure.kind in (*MISSING_PARTS, NOT_OFFERED):  # no rule was broken
-        return result
-    with progress.reported_by(time.monotonic_ns):  # a slow explanation must not look like a hang
-        events = list(read_trace(result.trace_file))
-        failure = from_trace(result.failure, events)
-        if not is_debugged and result.verdict.is_failure and folders.has_suspects:
-            from raftkit.runner.side_runs.lost_write import with_lost_write  # only Rafts with files need it
-
-            failure = with_lost_write(replace(result, failure=failure), request, folders, events, run)
-        if not is_debugged and failure.code is None and lacks_candidates(failure, events):
-            failure = with_slow_timers(failure, request, test, run)
-    return replace(result, failure=failure)

@@ -15,6 +15,7 @@ from raftkit.model.failure_kinds import KINDS
 from raftkit.support.text import LONGEST_SHAPE
 
 _BARE_CAUSE = re.compile(r"S(\d{1,9})(?: at|: it has done nothing since) t=(\d{1,12})\.(\d{1,9})s")
+_FINAL_CAUSES = ("file_", "unsent_field")
 _THREAD = re.compile(r"server \d+, thread ")
 _VALUES = re.compile(r"^ +where (.*)\n?\Z", re.MULTILINE)
 _FOUND = re.compile(r"\n *found +(.*)")
@@ -54,6 +55,8 @@ def read_failure(stored: Any) -> Failure | None:
         failure = msgspec.convert(stored, Failure)
     except msgspec.ValidationError:
         return None
+    if (known := failure.explanation) and known.cause.startswith(_FINAL_CAUSES):
+        failure = replace(failure, explanation=replace(known, is_final=True))
     if "thread_lines" in stored:
         return failure
     lines = enumerate(failure.details.splitlines())

@@ -19,8 +19,8 @@ import msgspec
 
 from raftkit.model import OptionalParts, seconds
 from raftkit.model.evidence import RaisedException
+from raftkit.model.files import FileChange, FolderImage
 from raftkit.simulator import DrawPlaces
-from raftkit.worlds.files import FileChange, FolderImage
 
 
 class _Message(msgspec.Struct, frozen=True, gc=False):

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import raftkit
-from raftkit.explain.failure import go_text, result_in_go
+from raftkit.explain.go_words import go_text, result_in_go
 from raftkit.model import Failure, Remark, Result, Verdict
 
 ROOT = Path(raftkit.__file__).parent

@@ -9,8 +9,8 @@ from raftkit.cluster.folders._power_loss import losses
 from raftkit.cluster.folders._saved import KEPT_CHANGES, SavedFolder
 from raftkit.errors import RunFailed
 from raftkit.model import DiskModel
-from raftkit.worlds.files import MOST_BYTES, ROOT, FileChange, FolderImage
-from raftkit.worlds.files import FolderOperation as Op
+from raftkit.model.files import MOST_BYTES, ROOT, FileChange, FolderImage
+from raftkit.model.files import FolderOperation as Op
 
 CREATE = FileChange(Op.CREATE, 2, "a", names=((ROOT, "a", 2),))
 SYNC, SYNC_FOLDER = FileChange(Op.SYNC, 2, "a"), FileChange(Op.SYNC, ROOT, ".")

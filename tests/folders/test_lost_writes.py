@@ -7,9 +7,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftkit.model import Limits, Result, Verdict
-from raftkit.runner.request import RunRequest
-from raftkit.runner.side_runs.lost_write import _Search
+from raftkit.explain.files.search import _Search
+from raftkit.model import Result, Verdict
 from raftkit.runs.batch import offered_parts
 from raftkit.support.paths import impls_dir
 
@@ -113,10 +112,8 @@ def test_an_update_that_a_failed_write_has_ended_is_named(
 
 @pytest.mark.parametrize(("kind", "blamed"), [("VotedTwice", [2]), ("LeaderCompletenessViolated", [0, 1, 2])])
 def test_a_broken_promise_is_blamed_only_on_the_servers_own_files(kind: str, blamed: list[int]) -> None:
-    result = SimpleNamespace(failure=SimpleNamespace(kind=kind, servers=(2, 0)), trace_file="")
-    search = _Search(
-        result, RunRequest(suite="", test="", implementation="", seed=1, limits=Limits()), None, None
-    )
+    failure = SimpleNamespace(kind=kind, servers=(2, 0))
+    search = _Search(SimpleNamespace(result=None, failure=failure, history=None), None)
     assert [server for server in range(3) if search._may_blame(server)] == blamed
 
 

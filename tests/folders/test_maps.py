@@ -4,8 +4,8 @@ import random
 
 import pytest
 
+from raftkit.model.files import FolderContents, FolderImage
 from raftkit.worlds import FolderChanged, LogLine, ServerRaised
-from raftkit.worlds.files import FolderContents, FolderImage
 
 MAP = "f = open('m', 'w+b'); f.truncate(64); m = mmap.mmap(f.fileno(), 0)\n"
 STORES = (

@@ -1,40 +1,21 @@
 """The folders of a cluster's servers: takes their changes, and gives each restart what its crash has left."""
 
 from collections import deque
-from dataclasses import dataclass
 
 from msgspec.structs import replace
 
 from raftkit.cluster._server_state import ServerRecord
 from raftkit.cluster.folders._power_loss import losses
-from raftkit.cluster.folders._saved import KEPT_CHANGES, FolderMoment, MadeChange, SavedFolder
+from raftkit.cluster.folders._saved import KEPT_CHANGES, SavedFolder
 from raftkit.model import DiskModel, Repair
+from raftkit.model.file_changes import COPY, CrashedFolder, FolderMoment, MadeChange
+from raftkit.model.files import MOST_BYTES, WRITES, FileChange, FolderImage, FolderOperation
 from raftkit.simulator import NEVER, random_stream
 from raftkit.trace import FileSynced, Persisted, PowerLost, Trace
-from raftkit.worlds.files import MOST_BYTES, WRITES, FileChange, FolderImage, FolderOperation
 
 PROCESS_ONLY = 0.4
 """The share of crashes in which the power stays on. What was not synced can be read then, and can be lost later."""
 REMEMBERED_CRASHES = 60
-COPY = 0
-"""In the place of an incarnation: the copies of a server that are started after the test, to try its promises."""
-
-
-@dataclass(frozen=True, slots=True)
-class CrashedFolder:
-    """What a crash has done to a folder.
-
-    Attributes:
-        left: What is left of each change that has not survived whole, by its line.
-        cut_off: The changes that the server would have made next.
-    """
-
-    server: int
-    incarnation: int
-    at_ns: int
-    files: FolderMoment
-    left: dict[int, list[FileChange]]
-    cut_off: list[MadeChange]
 
 
 class Folders:

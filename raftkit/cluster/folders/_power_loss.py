@@ -28,9 +28,10 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftkit.cluster.folders._saved import MadeChange, name_orders
+from raftkit.cluster.folders._saved import name_orders
 from raftkit.model import DiskModel
-from raftkit.worlds.files import SECTOR, FileChange, FolderOperation
+from raftkit.model.file_changes import MadeChange
+from raftkit.model.files import SECTOR, FileChange, FolderOperation
 
 CHANCES = (0.0, 0.5, 0.5, 0.8)
 """The chance of each change to survive, drawn for each loss. 0 finds a missing sync, the others a wrong order."""

@@ -9,13 +9,10 @@ What a sync covers (``_power_loss`` has the sources):
   server has written to the same page again (Rebello et al., "Can Applications Recover from fsync Failures?", 2020).
 """
 
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
-
 from raftkit.errors import RunFailed
 from raftkit.model import DiskModel
-from raftkit.simulator import NEVER
-from raftkit.worlds.files import (
+from raftkit.model.file_changes import FolderMoment, MadeChange
+from raftkit.model.files import (
     MOST_BYTES,
     MOST_NAMES,
     FileChange,
@@ -23,6 +20,7 @@ from raftkit.worlds.files import (
     FolderImage,
     FolderOperation,
 )
+from raftkit.simulator import NEVER
 
 PAGE = 4096
 KEPT_CHANGES = 256
@@ -31,57 +29,6 @@ KEPT_BYTES = MOST_BYTES // 4
 
 That copies the files, so each page of the image allows one change more: a change then costs the same in any folder.
 """
-
-
-@dataclass(slots=True, eq=False)
-class MadeChange:
-    """A change, with its line in the trace.
-
-    Attributes:
-        durable_from: The line from which a power loss leaves it as it is.
-        sync_has_failed: Whether a sync that covered it has failed.
-    """
-
-    change: FileChange
-    line: int
-    at_ns: int
-    durable_from: int = NEVER
-    sync_has_failed: bool = False
-
-
-@dataclass(frozen=True, slots=True, eq=False)
-class FolderMoment:
-    """A folder at a line of the trace. Taking one costs nothing: it shares the list, which only grows."""
-
-    base: FolderImage
-    log: list[MadeChange]
-    line: int
-
-    @property
-    def changes(self) -> list[MadeChange]:
-        return [each for each in self.log if each.line <= self.line]
-
-    @property
-    def pending(self) -> list[MadeChange]:
-        return [each for each in self.changes if each.durable_from > self.line]
-
-    def image(self, left: Mapping[int, Sequence[FileChange]], more: Iterable[FileChange] = ()) -> FolderImage:
-        """Return the contents, if only these pieces are ``left`` of the changes at some lines, and ``more`` follow."""
-        contents = FolderContents(self.base)
-        pieces = [piece for each in self.changes for piece in left.get(each.line, (each.change,))]
-        for piece in (*pieces, *more):
-            contents.take(piece)
-        return contents.image()
-
-    def __eq__(self, other: object) -> bool:
-        """Whether both have the same durable bytes."""
-        return isinstance(other, FolderMoment) and self._durable() == other._durable()
-
-    def __hash__(self) -> int:
-        return 0
-
-    def _durable(self) -> list[bytes]:
-        return sorted(self.image({each.line: () for each in self.pending}).files.values())
 
 
 class SavedFolder:

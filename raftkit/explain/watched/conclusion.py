@@ -1,4 +1,4 @@
-"""Puts what a watched run has found into a failure. The first of these that exists is its cause:
+"""Chooses the cause among what a watched run has found. It is the first of these that exists:
 
 1. a function that is not written yet, unless a forbidden step leads to the failure before that function is due;
 2. the first forbidden step that leads to the failure, or the step whose delays explain it;
@@ -8,6 +8,7 @@
 
 from dataclasses import replace
 
+from raftkit.explain.cause import Cause
 from raftkit.explain.unwritten import missed_duties
 from raftkit.explain.watched.blame import wrong_steps
 from raftkit.explain.watched.finding import Finding, Omitted
@@ -17,50 +18,47 @@ from raftkit.explain.watched.life import Place, TraceMark
 from raftkit.explain.watched.lines import Origin, origin_of
 from raftkit.explain.watched.own_step import SHORT_TIMEOUT, blocked_send, own_step
 from raftkit.explain.watched.unwritten import never_set, unwritten_function
-from raftkit.model import CodeBasis, Explanation, Failure
+from raftkit.model import CodeBasis, Failure
 from raftkit.model.failure_kinds import Trait, has_trait
-from raftkit.model.paper_rules import PaperRule
 
 MOST_OTHERS = 3
 """Other kinds of wrong steps that are named. After the first few, most follow from the earlier ones."""
 
 
-def with_wrong_step(failure: Failure, history: History) -> Failure:
-    """Return the failure with the cause, the line and the advice that a watched run shows."""
+def wrong_step(failure: Failure, history: History) -> Cause:
+    """Return the cause, the line and the advice that a watched run shows."""
     own = own_step(history, failure)
     shown = origin_of(history, own.step, own.about) if own else None
     inputs = shown.inputs if shown and has_trait(failure.kind, Trait.RAISED) else ()
     finding, others = wrong_steps(history, failure, inputs)
-    known = failure.explanation or Explanation(source="", rule="")
-    failure = replace(
-        failure, explanation=replace(known, also_seen=tuple(e.text for e in others[:MOST_OTHERS]))
-    )
-    if unwritten := _with_unwritten(failure, history, finding):
+    if unwritten := _unwritten(failure, history, finding):
         return unwritten
-    if finding and finding.delay_ns and known.cause == SHORT_TIMEOUT:  # the delays follow from that timeout
+    known, also_seen = failure.explanation, [each.text for each in others[:MOST_OTHERS]]
+    if finding and finding.delay_ns and known and known.cause == SHORT_TIMEOUT:  # the delays follow from it
         finding = None
     if finding is None and shown:
         finding = wrong_input(history, shown, failure.kind)
     if finding is None:
-        return replace(failure, code=shown.code("") if shown else None)
-    return _with_finding(failure, history, finding, (shown,) if shown and inputs else ())
+        return Cause("", (), "", code=shown.code("") if shown else None, also_seen=also_seen)
+    return replace(
+        _of_finding(failure, history, finding, (shown,) if shown and inputs else ()), also_seen=also_seen
+    )
 
 
-def _with_unwritten(failure: Failure, history: History, finding: Finding | None) -> Failure | None:
+def _unwritten(failure: Failure, history: History, finding: Finding | None) -> Cause | None:
     for duty, cause in missed_duties(history.trace, failure):
         line = history.trace.line(cause.step) if cause.step else 0
         is_forbidden = finding and finding.delay_ns is None and finding.breach.rule is not duty.rule
         if finding and is_forbidden and finding.at.line < line:
             continue
         if found := unwritten_function(history, duty):
-            explanation = _explained(failure, duty.rule, f"{cause.text}. {found[1]}", duty.name, line, {line})
             return replace(
-                failure, explanation=replace(explanation, also_seen=()), advice=duty.task, code=found[0]
+                cause, text=f"{cause.text}. {found[1]}", code=found[0], key_lines=_with_end(failure, {line})
             )
     return None
 
 
-def _with_finding(failure: Failure, history: History, finding: Finding, uses: tuple[Origin, ...]) -> Failure:
+def _of_finding(failure: Failure, history: History, finding: Finding, uses: tuple[Origin, ...]) -> Cause:
     """``uses`` are the statements at which the wrong step has shown."""
     origin = origin_of(history, finding.step, _about(finding))
     if origin is None and finding.delay_ns and (waits := blocked_send(history, failure)):
@@ -70,22 +68,19 @@ def _with_finding(failure: Failure, history: History, finding: Finding, uses: tu
         finding, uses = replace(earlier, text=f"{earlier.text}. Then {finding.text}"), (origin,)
         origin = origin_of(history, finding.step, _about(finding))
     breach, place = finding.breach, finding.step.place
-    text = finding.text + (origin.remark if origin else "")
-    explanation = _explained(
-        failure, breach.rule, text, breach.name.lower(), place.line, _key_lines(history, place)
-    )
     code = origin.code(f"{finding.at.who} {breach.words}", uses) if origin else None
     if code and isinstance(finding.step, Omitted) and (name := never_set(history, finding.step)):
         code = replace(code, basis=CodeBasis.UNWRITTEN, headline=f"nothing sets {name} yet")
-    return replace(
-        failure,
-        explanation=replace(
-            explanation,
-            servers=(finding.at.server,),
-            cause_ns=None if isinstance(place, TraceMark) else place.at_ns,
-        ),
-        advice=finding.due,
+    return Cause(
+        breach.name.lower(),
+        (finding.at.server,),
+        finding.text + (origin.remark if origin else ""),
+        finding.due,
+        history.events[min(max(place.line, 1), len(history.events)) - 1],
+        rule=breach.rule,
+        step_ns=None if isinstance(place, TraceMark) else place.at_ns,
         code=code,
+        key_lines=_with_end(failure, _key_lines(history, place)),
     )
 
 
@@ -93,23 +88,8 @@ def _about(finding: Finding) -> str:
     return finding.about or finding.breach.about or str(finding.step.value)
 
 
-def _explained(
-    failure: Failure, rule: PaperRule, text: str, cause: str, line: int, keys: set[int]
-) -> Explanation:
-    known = failure.explanation
-    assert known is not None
-    return replace(
-        known,
-        source=rule.source,
-        rule=rule.text,
-        broken_by=text,
-        cause=cause,
-        servers=(),
-        look="",
-        cause_line=max(line, 1),
-        key_lines=tuple(sorted({*keys, *known.evidence[-1:]})),
-        bare_cause=None,
-    )
+def _with_end(failure: Failure, lines: set[int]) -> list[int]:
+    return sorted({*lines, *(failure.explanation.evidence[-1:] if failure.explanation else ())})
 
 
 def _key_lines(history: History, place: Place) -> set[int]:

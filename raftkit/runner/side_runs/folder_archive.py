@@ -7,16 +7,14 @@ import zipfile
 from contextlib import suppress
 from pathlib import Path
 
-from raftkit.cluster.folders import CrashedFolder
-from raftkit.support.paths import FOLDERS_FILE as ARCHIVE
-from raftkit.worlds.files import LONGEST_PATH, MOST_BYTES, ROOT, is_folder
-
-__all__ = ["ARCHIVE", "write_archive"]
+from raftkit.model.file_changes import CrashedFolder
+from raftkit.model.files import LONGEST_PATH, MOST_BYTES, ROOT, is_folder
+from raftkit.support.paths import FOLDERS_FILE
 
 
 def write_archive(trace_file: str, crash: CrashedFolder) -> None:
     """Write ``S1-before/`` and ``S1-after/``. A result is complete without them, so an error is ignored."""
-    path = Path(trace_file).with_name(ARCHIVE)
+    path = Path(trace_file).with_name(FOLDERS_FILE)
     with suppress(OSError), zipfile.ZipFile(path, "w", zipfile.ZIP_DEFLATED) as archive:
         for when, left in (("before", {}), ("after", crash.left)):
             image, paths, room = crash.files.image(left), {ROOT: f"S{crash.server}-{when}"}, 2 * MOST_BYTES

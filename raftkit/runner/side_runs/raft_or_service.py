@@ -11,14 +11,14 @@ from dataclasses import replace
 from math import comb
 
 from raftkit.errors import ContractError
-from raftkit.explain.failure import follows_service, from_trace
 from raftkit.explain.service import BEYOND_RAFT
+from raftkit.explain.story import follows_service
 from raftkit.model import Basis, Blame, Failure, Layer, Result, Verdict
+from raftkit.runner.explained import explained
 from raftkit.runner.first_blame import breaks_raft
-from raftkit.runner.go_lab import in_own_words
 from raftkit.runner.request import RunRequest
 from raftkit.support.text import pluralize
-from raftkit.trace import TraceError, read_trace
+from raftkit.trace import TraceError
 
 EVENTS_A_SECOND = 8_000
 """About as many events as are simulated in a second of processor time."""
@@ -54,8 +54,10 @@ def with_final_blame(
     if failure.explanation and (is_reversed or follows_service(blamed) != follows_service(failure)):
         with suppress(TraceError):
             advice = "" if first.layer is Layer.RAFT else blamed.advice  # it was about Raft
-            blamed = from_trace(replace(blamed, advice=advice), list(read_trace(result.trace_file)))
-    return in_own_words(replace(result, failure=blamed), request.location)
+            return explained(
+                replace(result, failure=replace(blamed, advice=advice, explanation=None)), request
+            )
+    return replace(result, failure=blamed)
 
 
 class _BudgetSpent(Exception):

@@ -1,18 +1,12 @@
 """Watches a run that has failed, and adds the line that took the wrong step to its failure."""
 
-import time
-from contextlib import suppress
 from dataclasses import replace
 
-from raftkit.explain.failure import from_watched_run
-from raftkit.explain.watched.states import write_states
 from raftkit.model import Result
-from raftkit.runner import progress
-from raftkit.runner.go_lab import in_own_words
+from raftkit.runner.explained import explained
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
 from raftkit.runner.side_runs.watched_run import record
-from raftkit.trace import read_trace
 
 
 def watch_failure(request: RunRequest, result: Result) -> Result:
@@ -30,8 +24,4 @@ def watch_failure(request: RunRequest, result: Result) -> Result:
         return result
     if again.trace_digest != result.trace_digest:
         return again
-    with progress.reported_by(time.monotonic_ns):  # a slow explanation must not look like a hang
-        failure, states = from_watched_run(result.failure, list(read_trace(result.trace_file)), recording)
-        with suppress(OSError):
-            write_states(result.trace_file, states)
-    return in_own_words(replace(result, failure=failure), request.location)
+    return explained(result, request, recording=recording)

@@ -30,7 +30,6 @@ from raftkit.worlds.go._toolchain import (
     toolchain_for,
     use_version,
 )
-from raftkit.worlds.go._unsent_fields import unsent_fields
 from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
 from raftkit.worlds.go._world import GoWorld, RaceGoWorld, WatchedGoWorld
 
@@ -67,7 +66,6 @@ __all__ = [
     "runtime_settings",
     "setting_notes",
     "toolchain_for",
-    "unsent_fields",
     "unusable_for_snapshots",
     "unusable_method",
     "use_version",

@@ -16,8 +16,8 @@ from importlib.machinery import EXTENSION_SUFFIXES
 from pathlib import Path
 from types import TracebackType
 
+from raftkit.model.files import PARENT
 from raftkit.support.paths import is_harness_frame, is_stdlib_file
-from raftkit.worlds.files import PARENT
 from raftkit.worlds.inline._tracebacks import causes, safe_str
 
 _MISSING = re.compile("|".join([*map(os.strerror, (errno.ENOENT, errno.EROFS, errno.EBADF)), "fdopen"]))

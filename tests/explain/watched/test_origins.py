@@ -5,7 +5,6 @@ from dataclasses import replace
 import pytest
 from watching import REFERENCE, edited, marked, watch
 
-from raftkit.explain.watched.conclusion import with_wrong_step
 from raftkit.explain.watched.program import split_at_commas
 from raftkit.explain.watched.rules.tester import indexes_in_snapshots
 from raftkit.model import CodeBasis
@@ -116,7 +115,7 @@ def test_a_short_timeout_is_marked_where_it_is_drawn(tmp_path):
     line = [line for line, event in enumerate(run.events, 1) if type(event) is RpcSent][-1]
     failure = run.result.failure
     known = replace(failure.explanation, cause="short_timeout", cause_line=line)
-    failure = with_wrong_step(replace(failure, explanation=known), run.history())
+    failure = replace(run, result=replace(run.result, failure=replace(failure, explanation=known))).blamed()
     assert failure.explanation.cause == "short_timeout"
     assert "random.uniform" in marked(failure)
 

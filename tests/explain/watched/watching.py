@@ -9,7 +9,7 @@ import pytest
 
 from raftkit.contract import locate
 from raftkit.errors import ContractError
-from raftkit.explain.failure import from_watched_run
+from raftkit.explain.failure import explain
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import STALL_NS
 from raftkit.explain.watched.history import History
@@ -38,7 +38,7 @@ class WatchedRun:
     def blamed(self) -> Failure:
         """Return the run's failure as ``blame`` explains it."""
         assert self.result.failure, f"the run has not failed: {self.result.verdict}"
-        return from_watched_run(self.result.failure, self.events, self.recording)[0]
+        return explain(self.result, self.events, self.recording)[0].failure
 
 
 def watch(implementation: Path, test: str, folder: Path, seed: int = 1) -> WatchedRun:

@@ -4,10 +4,10 @@ from pathlib import Path
 
 import pytest
 
+from raftkit.course.go.unsent_fields import unsent_fields
+from raftkit.explain.failure import explain
 from raftkit.model import Explanation, Failure, NotJudged, Result, Verdict
-from raftkit.runner.unsent_field import with_unsent_field
 from raftkit.runner.watch_limits import may_have_line
-from raftkit.worlds.go import unsent_fields
 
 LAB = """package raft
 
@@ -74,7 +74,7 @@ def test_a_field_of_figure_2_that_messages_lack_is_the_cause(
     result = Result(
         id="T", part="2B", title="", verdict=verdict, seed=1, failure=failure, not_judged=(blind,)
     )
-    told = with_unsent_field(result, tmp_path)
+    told = explain(result, [], go_package=tmp_path)[0]
     if not is_cause:
         assert told == result
         return

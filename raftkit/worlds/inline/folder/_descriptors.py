@@ -6,7 +6,7 @@ import os
 from typing import Any
 from weakref import WeakValueDictionary
 
-from raftkit.worlds.files import CallSite, FolderOperation, is_folder
+from raftkit.model.files import CallSite, FolderOperation, is_folder
 from raftkit.worlds.inline.folder._file_system import Elsewhere, FileSystem, fail
 
 FIRST_DESCRIPTOR = 1 << 30

@@ -10,9 +10,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from msgspec.structs import replace
 
-from raftkit.simulator import EPOCH_SECONDS, refuse
-from raftkit.support.paths import is_harness_frame, is_stdlib_file
-from raftkit.worlds.files import (
+from raftkit.model.files import (
     LONGEST_PATH,
     MOST_BYTES,
     MOST_CALLERS,
@@ -28,6 +26,8 @@ from raftkit.worlds.files import (
     is_folder,
     is_name,
 )
+from raftkit.simulator import EPOCH_SECONDS, refuse
+from raftkit.support.paths import is_harness_frame, is_stdlib_file
 from raftkit.worlds.inline._persister import DiskError, reach_disk
 from raftkit.worlds.inline._tracebacks import encodable
 from raftkit.worlds.messages import FolderChanged

@@ -15,8 +15,8 @@ from functools import cache, update_wrapper
 from types import FunctionType, MethodType
 from typing import TYPE_CHECKING, Any
 
+from raftkit.model.files import ROOT, FolderImage, FolderOperation
 from raftkit.simulator import Kernel
-from raftkit.worlds.files import ROOT, FolderImage, FolderOperation
 from raftkit.worlds.inline._tracebacks import stems_from
 from raftkit.worlds.inline.folder._file_system import Elsewhere, FileSystem
 from raftkit.worlds.inline.folder._maps import FileMap, make_struct, map_file

@@ -15,7 +15,7 @@ from collections.abc import Callable
 from types import ModuleType
 from typing import Any
 
-from raftkit.worlds.files import WRITES, FileChange, FolderOperation
+from raftkit.model.files import WRITES, FileChange, FolderOperation
 from raftkit.worlds.inline._persister import take_time
 from raftkit.worlds.inline.folder._descriptors import OpenNode
 from raftkit.worlds.inline.folder._file_system import fail

@@ -7,7 +7,7 @@ import zlib
 from collections.abc import Iterator
 from typing import Any, Self
 
-from raftkit.worlds.files import MOST_BYTES, MOST_NAMES, ROOT, SECTOR, is_folder
+from raftkit.model.files import MOST_BYTES, MOST_NAMES, ROOT, SECTOR, is_folder
 from raftkit.worlds.inline._persister import take_time
 from raftkit.worlds.inline.folder._descriptors import (
     BUFFER_BYTES,

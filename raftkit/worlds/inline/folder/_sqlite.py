@@ -12,7 +12,7 @@ from ctypes import CFUNCTYPE, POINTER, c_char_p, c_double, c_int, c_int64, c_voi
 from dataclasses import dataclass, field
 from typing import Any
 
-from raftkit.worlds.files import FolderOperation, is_folder
+from raftkit.model.files import FolderOperation, is_folder
 from raftkit.worlds.inline.folder._file_system import Elsewhere, FileSystem
 
 BY = "sqlite"

@@ -14,18 +14,15 @@ for an update that a failed write has ended.
 """
 
 from bisect import bisect_left
-from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from raftkit.cluster.folders import CrashedFolder, Folders, MadeChange
-from raftkit.explain.history import RunHistory
-from raftkit.model import MS, Failure, Repair, Result
+from raftkit.explain.cause import Cause
+from raftkit.explain.failed_run import FailedRun, Variations
+from raftkit.explain.files import causes, losses
+from raftkit.model import MS, Repair, Result
 from raftkit.model.failure_kinds import Trait, has_trait
-from raftkit.runner.request import RunRequest
-from raftkit.runner.side_runs import lost_write_text as told
-from raftkit.runner.side_runs.folder_archive import write_archive
-from raftkit.simulator import NEVER
+from raftkit.model.file_changes import NEVER, CrashedFolder, MadeChange
 from raftkit.trace import Event, FileSynced, Persisted, RpcReplied, RpcSent, ServerCrashed
 
 MOST_EVENTS = 600_000
@@ -42,54 +39,48 @@ class _OutOfRuns(Exception):
     """The search has used up its runs."""
 
 
-def with_lost_write(
-    result: Result,
-    request: RunRequest,
-    folders: Folders,
-    events: Sequence[Event],
-    run: Callable[[RunRequest], Result],
-) -> Failure:
-    """Return a result's failure with the change that has caused it, if one has."""
-    assert result.failure is not None
-    search = _Search(result, request, RunHistory(events), run)
-    needs_loss = any(crash.left for crash in folders.crashes) and not search.stays(Repair(harmless_from_ns=0))
+def lost_write(run: FailedRun) -> Cause | None:
+    """Return the change that has caused a failure, if one has."""
+    variations = run.variations
+    if variations is None or not (run.result.verdict.is_failure and variations.folders.has_suspects):
+        return None
+    search, crashes = _Search(run, variations), variations.folders.crashes
+    needs_loss = any(crash.left for crash in crashes) and not search.stays(Repair(harmless_from_ns=0))
     with suppress(_OutOfRuns):
-        if (found := search.find(folders)) is not None:
+        if found := search.find():
             return found
-    return told.unproved(result.failure) if needs_loss else result.failure
+    return causes.unproved(run.failure, run.history) if needs_loss else None
 
 
 class _Search:
-    def __init__(
-        self, result: Result, request: RunRequest, history: RunHistory, run: Callable[[RunRequest], Result]
-    ) -> None:
-        assert result.failure is not None
-        self._result, self._failure, self._history, self._run = result, result.failure, history, run
-        self._request = replace(request, trace_file="", first_trace_file=result.trace_file, live_logs=False)
+    def __init__(self, run: FailedRun, variations: Variations) -> None:
+        self._result, self._failure, self._history = run.result, run.failure, run.history
+        self._variations = variations
         self._results: dict[Repair, Result] = {}
         self._events = 0
 
-    def find(self, folders: Folders) -> Failure | None:
-        """Return the failure with its cause."""
+    def find(self) -> Cause | None:
+        """Return the first change that is proved."""
+        folders = self._variations.folders
         for place, (server, unflushed) in list(folders.buffered.items())[-TRIED_BUFFERS:]:
             repair = Repair(flushed=place)
             if not self.stays(repair) and self._passes(replace(repair, harmless_from_ns=0)):
-                return told.not_flushed(self._failure, self._history, server, unflushed)
+                return causes.not_flushed(self._history, server, unflushed)
         for server, failed in reversed([each for each in folders.failed_writes if self._may_blame(each[0])]):
             if (sent := self._ignores(server, failed)) is not None and self._passes(
                 Repair(spares_disks=True)
             ):
-                return told.failed_write(self._failure, self._history, server, failed, sent)
+                return causes.failed_write(self._history, server, failed, sent)
             if (begun := self._leaves_half(server, failed)) is not None:
-                return told.half_written(self._failure, self._history, server, failed, begun)
+                return causes.half_written(self._history, server, failed, begun)
         for crash in sorted(folders.crashes, key=self._is_suspect)[::-1]:
             if self._may_blame(crash.server) and (made := self._culprit(crash)) is not None:
-                write_archive(self._result.trace_file, crash)
-                return told.lost(self._failure, self._history, crash, made)
+                self._variations.keep_folder(crash)
+                return causes.lost(self._history, crash, made)
         for crash in list(folders.crashes)[-1:]:
             if self._prevents_start(crash):
-                write_archive(self._result.trace_file, crash)
-                return told.lost(self._failure, self._history, crash, crash.cut_off[0], is_undone=True)
+                self._variations.keep_folder(crash)
+                return causes.lost(self._history, crash, crash.cut_off[0], is_undone=True)
         return None
 
     def stays(self, repair: Repair) -> bool:
@@ -114,7 +105,7 @@ class _Search:
         # The first is tried first: a file that is rewritten twice is whole, empty, and whole again.
         made = harmed[0 if helps(harmed[0]) else bisect_left(harmed, True, key=helps)]
         harmless = replace(whole, harmless_from_ns=crash.at_ns)
-        if told.promise(self._history, crash, made) is None:
+        if losses.promise(self._history, crash, made) is None:
             first = self._update_begun(crash, made)
             if not first or self.stays(replace(whole, restored=0, dropped=first)):
                 return None
@@ -162,7 +153,7 @@ class _Search:
                 type(event) is Persisted and event.bytes in (0, failed.change.length)
             ):
                 break
-            if told.is_binding(self._history, event):
+            if losses.is_binding(self._history, event):
                 return event
         return None
 
@@ -170,7 +161,7 @@ class _Search:
         """Whether a crash has done more than an earlier end of the process would have done."""
         harmed = [each for each in crash.files.changes if each.line in crash.left]
         return bool(harmed) and (
-            told.promise(self._history, crash, harmed[0]) is not None or _is_disorderly(crash, harmed[0])
+            losses.promise(self._history, crash, harmed[0]) is not None or _is_disorderly(crash, harmed[0])
         )
 
     def _update_begun(self, crash: CrashedFolder, made: MadeChange) -> int:
@@ -184,13 +175,15 @@ class _Search:
         unsent = [
             each
             for each in crash.files.changes
-            if each.line < made.line and told.promise(self._history, crash, each) is None
+            if each.line < made.line and losses.promise(self._history, crash, each) is None
         ]
         syncs = [each for each in self._history.all(FileSynced) if each.server == crash.server]
         synced = max((self._history.line(each) for each in syncs if each.at_ns <= crash.at_ns), default=0)
-        own = [each for each in unsent if told.is_same_file(each.change, made.change) and each.line > synced]
+        own = [
+            each for each in unsent if losses.is_same_file(each.change, made.change) and each.line > synced
+        ]
         if not own and self._failure.servers[:1] == (crash.server,):
-            own = [each for each in unsent if told.destroys(each.change)]
+            own = [each for each in unsent if losses.destroys(each.change)]
         return own[0].line if own else 0
 
     def _passes(self, repair: Repair) -> bool:
@@ -202,7 +195,7 @@ class _Search:
             runs = len(self._results)
             if runs >= MOST_RUNS or (runs >= FEWEST_RUNS and self._events > MOST_EVENTS):
                 raise _OutOfRuns
-            self._results[repair] = self._run(replace(self._request, repair=repair))
+            self._results[repair] = self._variations.with_repair(repair)
             self._events += self._results[repair].events
         return self._results[repair]
 

@@ -2,8 +2,8 @@
 
 import pytest
 
+from raftkit.explain.failure import explain
 from raftkit.model import CodeBasis, Failure, Result, Verdict
-from raftkit.runner.empty_ticker import with_empty_ticker
 
 SOURCE = "package raft\n\nfunc (rf *Raft) ticker() {\n\tfor !rf.killed() {\n\t\t%s\n\t}\n}\n"
 
@@ -14,7 +14,7 @@ def explained(folder, body, rpcs=0):
         kind="BusyLoop", summary="", details=f"raft.(*Raft).ticker(...)\n    {folder}/raft.go:4"
     )
     result = Result(id="T", part="2A", title="", verdict=Verdict.BUSY, seed=1, rpcs=rpcs, failure=failure)
-    return with_empty_ticker(result, folder).failure
+    return explain(result, [], go_package=folder)[0].failure
 
 
 def test_an_empty_loop_is_not_written_yet(tmp_path):

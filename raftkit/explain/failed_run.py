@@ -1,0 +1,65 @@
+"""What the finders of causes are given, whoever has run the test."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING, Protocol
+
+from raftkit.explain.history import RunHistory
+from raftkit.model import Failure, Repair, Result
+from raftkit.model.file_changes import CrashedFolder, MadeChange
+
+if TYPE_CHECKING:
+    from raftkit.explain.watched.history import History
+
+
+class FileFaults(Protocol):
+    """What crashes and failed writes have done to the servers' files; ``cluster.folders.Folders`` explains each."""
+
+    @property
+    def has_suspects(self) -> bool: ...
+    @property
+    def crashes(self) -> Sequence[CrashedFolder]: ...
+    @property
+    def buffered(self) -> Mapping[tuple[str, int], tuple[int, MadeChange]]: ...
+    @property
+    def failed_writes(self) -> Sequence[tuple[int, MadeChange]]: ...
+
+
+class Variations(Protocol):
+    """Repeats the failed run with one difference."""
+
+    @property
+    def folders(self) -> FileFaults: ...
+    @property
+    def clock_factor(self) -> int: ...
+
+    def with_repair(self, repair: Repair) -> Result:
+        """Return the result with other contents of the servers' files."""
+
+    def with_clock_factor(self, factor: int) -> Result:
+        """Return the result with faster clocks."""
+
+    def first_timeouts(self) -> list[int]:
+        """Return how long servers that hear nothing wait before their first request; none if one sends nothing."""
+
+    def keep_folder(self, crash: CrashedFolder) -> None:
+        """Store a server's folder beside the trace, as it was before and after a crash."""
+
+
+@dataclass(frozen=True, slots=True)
+class FailedRun:
+    """A run that did not pass. A finder whose input is None is not asked.
+
+    Attributes:
+        failure: That of the result, as the finders so far have explained it.
+        watched: The servers' statements and fields.
+        go_package: The folder of the Raft, if it is a Go lab.
+    """
+
+    result: Result
+    failure: Failure
+    history: RunHistory
+    watched: "History | None" = None
+    go_package: Path | None = None
+    variations: Variations | None = None

@@ -1,0 +1,219 @@
+"""Says what happened to the change of a file that has made a run fail, and what would have kept it."""
+
+from dataclasses import replace
+
+from raftkit.explain.cause import Cause, at
+from raftkit.explain.file_text import change_done, change_text, path_text
+from raftkit.explain.files.losses import Loss, classify, crash_event, promise
+from raftkit.explain.history import RunHistory
+from raftkit.model import NEVER_SYNCS, Code, ExplanationStep, Failure, SourceLine, seconds
+from raftkit.model.failure_kinds import Trait, has_trait
+from raftkit.model.file_changes import COPY, CrashedFolder, MadeChange
+from raftkit.model.files import FileChange, FolderOperation
+from raftkit.model.paper_rules import PERSISTENCE
+from raftkit.support.paths import FOLDERS_FILE
+from raftkit.trace import Event, FileSynced, Persisted, RpcReplied, RpcSent, ServerCrashed
+from raftkit.trace.messages import message_name
+
+_HALF_UPDATE = "file_half_update"
+_ATOMIC = "write a new file, sync it, and rename it over the old one"
+
+
+def lost(history: RunHistory, crash: CrashedFolder, made: MadeChange, *, is_undone: bool = False) -> Cause:
+    """Return the cause for a change that a crash has lost, torn or cut off.
+
+    ``is_undone``: the proof has left out the first part of the update, and has restored nothing.
+    """
+    sent, (loss, others) = promise(history, crash, made), classify(history, crash, made)
+    name, text, advice = _words(history, crash, made, loss, others)
+    if sent is not None and not history.all(FileSynced):
+        name = NEVER_SYNCS
+        advice = f"no server has ever synced a file. Before each message, {_how_to_sync(made.change)}"
+    proof = "If this update has not begun" if is_undone else "With this change restored"
+    text += f". {proof}, the failure is gone"
+    advice += f". {FOLDERS_FILE} in the results has the folder before and after"
+    shown = [history.events[each.line - 1] for each in (made, *others) if each.line <= crash.files.line]
+    shown += filter(None, (sent, crash_event(history, crash)))
+    marked = others[0] if name == _HALF_UPDATE and not others[0].change.data else made
+    return _cause(history, crash.server, name, text, advice, shown, _code(marked, [made, *others]))
+
+
+def _words(
+    history: RunHistory, crash: CrashedFolder, made: MadeChange, loss: Loss, others: list[MadeChange]
+) -> tuple[str, str, str]:
+    """The name, the text and the advice for a kind of loss."""
+    change, sent, server = made.change, promise(history, crash, made), f"S{crash.server}"
+    file, did, fate = path_text(change.path), f"{server} {_done(made)}", _fate(crash, made)
+    name, is_append = f"file_{loss}", change.operation is FolderOperation.APPEND
+    match loss:
+        case Loss.CUT_OFF:
+            text = f"{server} {_done(others[0])}, and crashed before it could {change.operation} "
+            text += change_text(_event(made))
+            advice = f"a crash can come between any two calls: {_ATOMIC}, and remove old data last"
+            if is_append and others[0].change.operation is FolderOperation.APPEND:
+                advice = "after a restart, find an incomplete last record by its length and checksum, and cut it off"
+            return _HALF_UPDATE, text, advice
+        case Loss.FAILED_SYNC:
+            advice = "after a failed sync, stop the server or write the data again: a second sync does not write it"
+            return name, f"{did}, and the sync of {file} failed. {_went_on(history, sent)}{fate}", advice
+        case Loss.RENAME_BEFORE_SYNC:
+            text = (
+                f"{did}, and {_done(others[0], '')} without a sync of {file}. {fate}, but the rename survived"
+            )
+            return name, text, f"sync {file} before the rename: flush(), then os.fsync"
+        case Loss.UNSYNCED:
+            assert sent is not None
+            what, advice = (
+                f"the folder of {file}" if change.names else file,
+                f"before the next message: {_how_to_sync(change)}",
+            )
+            if history.restart(crash.server, history.events[made.line - 1], sent):
+                did, advice = (
+                    f"{did}, restarted",
+                    "after a restart, too: what a process reads may not be on the disk yet",
+                )
+            text = f"{did}, and {_promised(history, sent)} without a sync of {what}. {fate}"
+            return f"{name}_name" if change.names else name, text, f"sync {what} {advice}"
+        case Loss.EMPTIED:
+            return _HALF_UPDATE, f"{server} {_done(others[0])}, and {_done(made, '')}. {fate}", _ATOMIC
+        case Loss.TORN:
+            advice = "after a restart, find a torn last record by its checksum, and cut the file before it"
+            text = f"{did}. {fate}, and the restart did not recover from that"
+            return name, text, advice if is_append else f"do not overwrite saved data: {_ATOMIC}"
+    first, second = sorted((made, others[0]), key=lambda each: each.line)
+    text = f"{server} {_done(first)}, and {_done(second, '')}. {_fate(crash, made, first is made)}"
+    return (
+        name,
+        text,
+        f"sync the first change before the second: {_how_to_sync(change)}" if first is made else _ATOMIC,
+    )
+
+
+def not_flushed(history: RunHistory, server: int, made: MadeChange) -> Cause:
+    """Return the cause for a write that stayed in a buffer of Python."""
+    later = history.of(server, history.events[made.line - 1])
+    sent = next((event for event in later if type(event) in (RpcSent, RpcReplied)), None)
+    text = (
+        f"S{server} wrote to {path_text(made.change.path)}, and {_promised(history, sent) if sent else 'went on'} "
+        "while the bytes were still in Python's buffer, which a crash loses. With this write flushed, the test passes"
+    )
+    advice = "call flush() on the file before the next message, and before os.fsync"
+    return _cause(history, server, "file_not_flushed", text, advice, [sent] if sent else [], _code(made, []))
+
+
+def failed_write(history: RunHistory, server: int, made: MadeChange, sent: Event) -> Cause:
+    """Return the cause for a write that has failed, and that the server took for done."""
+    text = f"{_failed(server, made)}, and S{server} {_promised(history, sent)}. If no write fails, the failure is gone"
+    advice = (
+        "repeat the write until all bytes are written"
+        if made.change.offset
+        else "let this error stop the server"
+    )
+    return _cause(history, server, "file_failed_write", text, advice, [sent], _code(made, []))
+
+
+def half_written(history: RunHistory, server: int, made: MadeChange, begun: Persisted) -> Cause:
+    """Return the cause for an update that a failed write has left incomplete."""
+    text = (
+        f"S{server} {change_done(begun)}. Then {_failed(server, made)}, and the restart did not recover from that. "
+        "If this update has not begun, the failure is gone"
+    )
+    advice = f"a write can fail at any point: {_ATOMIC}, or cut an incomplete last record off after a restart"
+    return _cause(history, server, "file_half_written", text, advice, [begun], _code(made, []))
+
+
+def unproved(failure: Failure, history: RunHistory) -> Cause:
+    """Return what replaces a cause that takes every save for durable. An exception is a fact on any disk."""
+    advice = (
+        "a power loss has lost changes that were not synced, but no single one is proved to be the cause. "
+        "Try other seeds, and mend the failures of --disk kill first"
+    )
+    cause, known = Cause("file_unproved", (), "", advice, is_final=True), failure.explanation
+    if not (known and known.cause_line and has_trait(failure.kind, Trait.RAISED)):
+        return cause
+    step, is_bare = history.events[known.cause_line - 1], known.bare_cause is not None
+    return replace(cause, servers=known.servers, text=known.broken_by, step=step, is_bare=is_bare)
+
+
+def _cause(
+    history: RunHistory, server: int, name: str, text: str, advice: str, shown: list[Event], code: Code | None
+) -> Cause:
+    lines = sorted(map(history.line, shown))
+    moments = [
+        ExplanationStep(text=_step(history, server, each), at_ns=each.at_ns, line=history.line(each))
+        for each in sorted(shown, key=history.line)
+    ]
+    cause = Cause(name, (server,), text, advice, next(iter(shown), None), rule=PERSISTENCE, is_final=True)
+    return replace(cause, code=code, moments=moments, key_lines=lines, evidence=lines)
+
+
+def _step(history: RunHistory, server: int, event: Event) -> str:
+    if type(event) is Persisted:
+        return f"S{server} {change_done(event)}"
+    return (
+        f"S{server} {'crashed' if type(event) is ServerCrashed else _promised(history, event, dated=False)}"
+    )
+
+
+def _code(marked: MadeChange, also: list[MadeChange]) -> Code | None:
+    if (site := marked.change.site) is None:
+        return None
+    sites = (site, *(each.change.site for each in also), *site.callers)
+    lines = dict.fromkeys(
+        SourceLine(file=e.file, line=e.line, function=e.function, text=e.text) for e in sites if e
+    )
+    return Code(file=site.file, line=site.line, function=site.function, lines=tuple(lines))
+
+
+def _event(made: MadeChange) -> Persisted:
+    change = made.change
+    return Persisted(
+        0, 0, 0, None, change.operation, change.path, change.old_path, change.offset, len(change.data)
+    )
+
+
+def _done(made: MadeChange, when: str | None = None) -> str:
+    return change_done(_event(made)) + (f" at t={seconds(made.at_ns)}" if when is None else when)
+
+
+def _failed(server: int, made: MadeChange) -> str:
+    change = made.change
+    how = f"wrote only {change.offset} B" if change.offset else "raised an OSError"
+    size = change.offset + change.length
+    return f"S{server}'s write of {size} B to {path_text(change.path)} {how} at t={seconds(made.at_ns)}"
+
+
+def _fate(crash: CrashedFolder, made: MadeChange, is_first: bool | None = None) -> str:
+    left, change = crash.left.get(made.line), made.change
+    size = sum(len(each.data) for each in left or ())
+    what = "this change" if is_first is None else f"only the {'first' if is_first else 'second'}"
+    if crash.incarnation == COPY:
+        return f"A power loss at the reply loses {what}"
+    how = f"lost {what}" if not left else f"left only {size} B of it"
+    if left and size == len(change.data):
+        how = "left other bytes in place of some of these"
+    return f"A power loss at t={seconds(crash.at_ns)} {how}"
+
+
+def _promised(history: RunHistory, sent: Event, *, dated: bool = True) -> str:
+    assert isinstance(sent, RpcSent | RpcReplied)
+    when, handling = f" at {at(sent)}" * dated, history.handling_of(sent)
+    if type(sent) is RpcSent:
+        return f"sent {message_name(sent.method)} to S{sent.target}{when}"
+    if handling is not None and handling.accepted and handling.call.is_vote:
+        return f"granted its vote to S{sent.source}{when}"
+    if handling is not None and handling.accepted and handling.call.last:
+        return f"acknowledged index {handling.call.last} to S{sent.source}{when}"
+    return f"answered {message_name(sent.method)} from S{sent.source}{when}"
+
+
+def _went_on(history: RunHistory, sent: Event | None) -> str:
+    return "" if sent is None else f"It {_promised(history, sent)}. "
+
+
+def _how_to_sync(change: FileChange) -> str:
+    if change.by == "sqlite":
+        return "use PRAGMA synchronous=FULL"
+    if change.names:
+        return "call os.fsync on os.open(folder, os.O_RDONLY)"
+    return "call flush() on the map" if change.by == "mmap" else "call flush(), then os.fsync"

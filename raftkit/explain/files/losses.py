@@ -1,0 +1,88 @@
+"""Decides what kind of mistake has let a crash harm a change of a file."""
+
+from enum import StrEnum
+from typing import NamedTuple
+
+from raftkit.explain.history import RunHistory
+from raftkit.model.file_changes import CrashedFolder, MadeChange
+from raftkit.model.files import FileChange, FolderOperation
+from raftkit.trace import Event, RpcReplied, RpcSent, ServerCrashed
+
+
+class Loss(StrEnum):
+    """How a change was lost."""
+
+    CUT_OFF = "cut_off"  # the crash came before it, in the middle of an update
+    FAILED_SYNC = "failed_sync"
+    RENAME_BEFORE_SYNC = "rename_before_sync"
+    UNSYNCED = "unsynced"  # a message has left before its sync
+    EMPTIED = "emptied"  # the old contents were removed first
+    TORN = "torn"
+    WRONG_ORDER = "wrong_order"
+
+
+class LostChange(NamedTuple):
+    """``others`` has the change that makes the loss harmful, if there is one."""
+
+    loss: Loss
+    others: list[MadeChange]
+
+
+def classify(history: RunHistory, crash: CrashedFolder, made: MadeChange) -> LostChange:
+    """Return the first kind of loss that fits a change."""
+    change = made.change
+    kept = [each for each in crash.files.changes if crash.left.get(each.line, True)]
+    earlier = [each for each in kept if each.line < made.line and promise(history, crash, each) is None]
+    emptied = [each for each in earlier if is_same_file(each.change, change) and not each.change.data][-1:]
+    later = [each for each in kept if each.line > made.line]
+    renamed = [each for each in later if each.change.node == change.node and each.change.old_path][:1]
+    if made.line > crash.files.line:
+        destroying = [each for each in earlier if destroys(each.change)]
+        return LostChange(Loss.CUT_OFF, emptied or destroying[-1:] or earlier[-1:])
+    if made.sync_has_failed:
+        return LostChange(Loss.FAILED_SYNC, [])
+    if renamed and not change.names:
+        return LostChange(Loss.RENAME_BEFORE_SYNC, renamed)
+    if promise(history, crash, made) is not None:
+        return LostChange(Loss.UNSYNCED, [])
+    if emptied and destroys(emptied[0].change):
+        return LostChange(Loss.EMPTIED, emptied)
+    if crash.left[made.line]:
+        return LostChange(Loss.TORN, [])
+    return LostChange(Loss.WRONG_ORDER, later[:1] or earlier[-1:])
+
+
+def promise(history: RunHistory, crash: CrashedFolder, made: MadeChange) -> Event | None:
+    """Return a message that the server has sent between a change and the crash; None if it has sent none."""
+    if made.line > crash.files.line:
+        return None
+    end = crash_event(history, crash)
+    sent = [
+        event
+        for event in history.of(crash.server, history.events[made.line - 1], end)
+        if type(event) in (RpcSent, RpcReplied)
+    ]
+    binding = (each for each in sent if is_binding(history, each))
+    return next(binding, sent[0] if sent else None)
+
+
+def is_binding(history: RunHistory, event: Event) -> bool:
+    """Whether an event is a request, or a reply that says yes."""
+    handling = history.handling_of(event) if type(event) is RpcReplied else None
+    return type(event) is RpcSent or (handling is not None and bool(handling.accepted))
+
+
+def is_same_file(one: FileChange, other: FileChange) -> bool:
+    """Whether two changes are about one node, or one name."""
+    return one.node == other.node or one.path == other.path
+
+
+def destroys(change: FileChange) -> bool:
+    """Whether a change can take away what was saved."""
+    return change.operation not in (FolderOperation.CREATE, FolderOperation.APPEND, FolderOperation.EXTEND)
+
+
+def crash_event(history: RunHistory, crash: CrashedFolder) -> Event | None:
+    """Return the event of a crash; None for that of a copy, after the test."""
+    crashes = (each for each in history.all(ServerCrashed) if each.server == crash.server)
+    return next((each for each in crashes if each.incarnation == crash.incarnation), None)

@@ -1,0 +1,41 @@
+"""Hands a run that has ended to the explainer."""
+
+import time
+from contextlib import suppress
+from typing import TYPE_CHECKING
+
+from raftkit.explain.go_words import result_in_go
+from raftkit.model import MISSING_PARTS, NOT_OFFERED, Result, Verdict
+from raftkit.runner import progress
+from raftkit.runner.go_lab import go_package
+from raftkit.runner.request import RunRequest
+from raftkit.trace import read_trace
+
+if TYPE_CHECKING:
+    from raftkit.explain.failed_run import Variations
+    from raftkit.explain.watched.records import Recording
+
+
+def explained(
+    result: Result,
+    request: RunRequest,
+    variations: "Variations | None" = None,
+    recording: "Recording | None" = None,
+) -> Result:
+    """Return a result with the explanation of its failure. The states of a recording are written beside the trace."""
+    failure, package = result.failure, go_package(request.location)
+    if failure is None or result.verdict is Verdict.ERROR or failure.kind in (*MISSING_PARTS, NOT_OFFERED):
+        return result_in_go(result) if package else result  # no rule was broken
+    # A run that passes has no need of these.
+    from raftkit.explain.failure import explain
+    from raftkit.explain.watched.states import write_states
+
+    with progress.reported_by(time.monotonic_ns):  # a slow explanation must not look like a hang
+        events = list(read_trace(result.trace_file)) if result.trace_file else []
+        result, states = explain(
+            result, events, recording, go_package=package, variations=variations if events else None
+        )
+        if recording is not None:
+            with suppress(OSError):
+                write_states(result.trace_file, states)
+    return result
