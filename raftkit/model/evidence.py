@@ -86,6 +86,7 @@ class Evidence:
         changes: The last configuration in a server's log; then the one before it, or the one that it uses instead.
         is_change_replaced: Whether the one that it uses instead is not in its log any more.
         operations: The numbers of the clerks' calls that it is about; the first is impossible, or has not returned.
+        traced_as: The kind and summary with which the trace ends, if they differ: a seed's trace never changes.
     """
 
     exception: RaisedException | None = None
@@ -105,6 +106,7 @@ class Evidence:
     is_change_replaced: bool = False
     count: Count | None = None
     operations: tuple[int, ...] = ()
+    traced_as: str = ""
 
 
 NO_EVIDENCE = Evidence()

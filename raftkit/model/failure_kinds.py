@@ -84,6 +84,9 @@ KINDS = {
     "ElectedWithoutMajority": FailureKind(
         rules.MAJORITY_OF_VOTES, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.TERM | _T.NAMES_STEP
     ),
+    "WrongTermReturned": FailureKind(
+        rules.CONTRACT, _T.SAFETY | _T.IN_MESSAGES | _T.OWN_STEP | _T.NAMES_STEP
+    ),
     "VotedTwice": FailureKind(
         rules.ONE_LEADER, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.TERM | _T.NAMES_STEP
     ),

@@ -52,6 +52,8 @@ def term_evidence(event: Event, asked: TermEvidence | None = None) -> TermEviden
 
 def _by_request(event: RpcSent) -> TermEvidence | None:
     kind = kind_of(event.method)
+    if event.source == event.target and (number(event.args, "term") or 0) <= 0:
+        return None  # a probe: no server stands or leads in such a term
     if kind is MessageKind.REQUEST_VOTE:
         ballot = parse_vote_request(event)
         return (

@@ -209,7 +209,10 @@ def test_a_server_that_went_back_is_convicted(history):
         judge(TermsNeverGoBack(), history())
     failure = caught.value.failure
     assert failure.kind == "TermWentBack"
-    assert failure.summary.startswith("server 1 went back from term ")
+    is_only_sent = history is it_stood_in_a_later_term
+    assert failure.summary.startswith(
+        "server 1 sent term " if is_only_sent else "server 1 went back from term "
+    )
     assert failure.summary.endswith("after a restart") == ("restart" in history.__name__)
 
 
