@@ -199,7 +199,7 @@ class TakeApply(_Message, frozen=True, tag="TakeApply", gc=False):
 
 
 class ReportLocks(_Message, frozen=True, tag="ReportLocks", gc=False):
-    """A watched run has ended: record each ``HeldLock`` of the server, after a ``Turn`` of the thread that holds it.
+    """A watched run has ended: record each ``HeldLock`` and ``Waiting`` of the server, after a ``Turn`` of its thread.
 
     The harness sends one for each running server, and lets the world run up to the present moment. It takes the
     ``Recorded`` of that stop, ignores all other outputs, and closes the world.

@@ -189,7 +189,32 @@ class HeldLock(_Record, frozen=True, tag=8, gc=False):
     waiters: int
 
 
-Record = Turn | Ran | Changed | EntriesChanged | Spawned | Received | Emitted | Caught | HeldLock
+class Waiting(_Record, frozen=True, tag=9, gc=False):
+    """The run has ended, and the thread has not. ``stack`` is where it waits, then the calls that led there."""
+
+    stack: tuple[int, ...]
+
+
+class Cancelled(_Record, frozen=True, tag=10, gc=False):
+    """The statement ``stack`` has cancelled a task of the event loop, perhaps its own."""
+
+    thread: int
+    stack: tuple[int, ...]
+
+
+Record = (
+    Turn
+    | Ran
+    | Changed
+    | EntriesChanged
+    | Spawned
+    | Received
+    | Emitted
+    | Caught
+    | HeldLock
+    | Waiting
+    | Cancelled
+)
 
 
 class Recording(msgspec.Struct, frozen=True):

@@ -12,6 +12,7 @@ from raftkit.contract import Location
 from raftkit.errors import RaftkitError
 from raftkit.explain.watched.records import (
     NO_SITE,
+    Cancelled,
     Caught,
     Changed,
     Emitted,
@@ -23,6 +24,7 @@ from raftkit.explain.watched.records import (
     Recording,
     Site,
     Turn,
+    Waiting,
 )
 from raftkit.support.paths import is_implementation_file
 from raftkit.worlds.messages import MOST_RECORDED_BYTES, Recorded, SourceLoaded
@@ -98,8 +100,8 @@ class RecordingParts:
             sources, sites = self._read_sources(location)
             records = [each for part in self._parts for each in _read(part, clock_factor)]
             for part in self._lock_parts:  # with servers apart, the others have run on meanwhile
-                held = [each for each in _read(part, clock_factor) if type(each) in (Turn, HeldLock)]
-                records += held if any(type(each) is HeldLock for each in held) else []
+                held = [each for each in _read(part, clock_factor) if type(each) in (Turn, HeldLock, Waiting)]
+                records += held if any(type(each) is not Turn for each in held) else []
         except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
             raise InvalidRecording(f"the recording cannot be read: {error}") from None
         _require(not records or type(records[0]) is Turn, "a record before the first turn")
@@ -163,7 +165,7 @@ def _check_record(record: Record, sites: int, servers: int) -> None:
                 _check_texts(*pair)
         case Turn():
             _require(0 <= record.server < servers and record.incarnation > 0, "a turn of no server")
-        case Emitted():
+        case Emitted() | Waiting() | Cancelled():
             stack = record.stack
         case Changed():
             stack = record.stack

@@ -12,6 +12,7 @@ from watching import WatchedRun, edited, watch
 
 from raftkit.explain.watched.records import (
     NO_SITE,
+    Cancelled,
     Caught,
     Changed,
     Emitted,
@@ -23,6 +24,7 @@ from raftkit.explain.watched.records import (
     SiteKind,
     Spawned,
     Turn,
+    Waiting,
 )
 from raftkit.runner.side_runs.recording_parts import _check_record
 
@@ -105,7 +107,8 @@ class Forger:
     def locks_and_errors(self, record: Record) -> list[Record]:
         left = self._random.choice([NO_SITE, 0])
         lock = HeldLock("mu", self._stack(), self._number(), self._stack(), left, self._number())
-        return [record, self._random.choice([lock, Caught("KeyError", "", self._stack())])]
+        ends = Waiting(self._stack()), Cancelled(self._number(), self._stack())
+        return [record, self._random.choice([lock, Caught("KeyError", "", self._stack()), *ends])]
 
     def forge(self) -> WatchedRun:
         """Return the run with two sorts of forgery, each in a share of its records; sometimes with other sites."""

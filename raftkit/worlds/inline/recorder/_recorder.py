@@ -13,6 +13,7 @@ import msgspec
 
 from raftkit.explain.watched.records import (
     NO_SITE,
+    Cancelled,
     Caught,
     Emitted,
     HeldLock,
@@ -21,6 +22,7 @@ from raftkit.explain.watched.records import (
     Record,
     Spawned,
     Turn,
+    Waiting,
 )
 from raftkit.simulator import BaseLock, Task
 from raftkit.worlds.inline._tracebacks import presentable, type_name
@@ -212,6 +214,7 @@ class Recorder:
 
         space.compile_own = self.sources.compile
         space.on_spawn = partial(self._on_spawn, server)
+        space.on_cancel = partial(self._on_cancel, server)
         space.on_async_lock = self._note_taking
         space.builtins[ENTER] = partial(RecordedCall, self, _WatchedServer(server, FieldScanner(is_own)))
 
@@ -245,7 +248,7 @@ class Recorder:
         return self._flush()
 
     def report_locks(self, server: "Server") -> Recorded:
-        """Return the locks of a server for which threads wait."""
+        """Return the locks of a server for which threads wait, and where each of its threads waits."""
         records: list[Record] = []
         for lock, waiters in Counter(self._awaited_locks(server)).items():
             if lock.owner is not None and (taking := self._takings.get(lock)) is not None:
@@ -255,6 +258,18 @@ class Recorder:
                 records += [
                     Turn(server.number, server.incarnation, taking.thread, self._kernel.now_ns),
                     HeldLock(getattr(lock, "name", "a Lock"), taking.stack, taking.at_ns, now, left, waiters),
+                ]
+        threads: list[tuple[int, Any]] = [
+            (task.id, task) for task in self._kernel.tasks(server.group) if task.on_park is None
+        ]
+        threads += (
+            [(getattr(task, "_serial", 0), task) for task in server.loop.live_tasks()] if server.loop else []
+        )
+        for thread, task in threads:
+            if stack := self._stack_of(server, task):
+                records += [
+                    Turn(server.number, server.incarnation, thread, self._kernel.now_ns),
+                    Waiting(stack),
                 ]
         return Recorded(_encode(records))
 
@@ -329,6 +344,10 @@ class Recorder:
             self._proxies[task] = thread, stack
         else:
             self.add(server, thread, Spawned(task))
+
+    def _on_cancel(self, server: "Server", task: int) -> None:
+        if self._kernel.current is not None and (stack := self._stack()):
+            self.add(server, self.running_thread(), Cancelled(task, stack))
 
     def _noting_takings(self, slot: Any) -> property:
         """Return a lock's attribute ``place``, which the lock sets whenever it is taken, as one that tells us."""

@@ -68,8 +68,15 @@ func (t *Thread) leaveLocks() {
 	}
 }
 
-// ReportLocks records the locks of a server for which threads wait.
+// ReportLocks records the locks of a server for which threads wait, and where each of its threads waits.
 func ReportLocks(label unsafe.Pointer) {
+	for _, t := range buckets {
+		for ; t != nil; t = t.next {
+			if t.server != nil && t.server.label == label && len(t.frames) > 0 && !isFull {
+				t.server.begin(t.id, waitingTag, 1).stack(t)
+			}
+		}
+	}
 	for _, h := range holds {
 		waiters := countWaiters(h.lock)
 		if h.server.label != label || waiters == 0 || h.sites == 0 {
