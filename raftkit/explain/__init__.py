@@ -4,7 +4,7 @@
   which of these are asked, and ``cause.py`` checks each proposal. ``moments/`` tells what led to the failure, and
   ``service/`` explains the failures of a key/value service.
 - ``files/`` and ``slow_timers.py`` prove a cause by repeating the run with one difference.
-- ``go_source.py`` finds two mistakes in the text of a Go lab.
+- ``go_source.py`` finds three mistakes in the text of a Go lab.
 - ``watched/`` finds the wrong step and its line in a run that has recorded the servers' statements and fields.
 
 Programs and long runs cannot be watched, and few watched rules hold while members change. A new cause for a Raft with

@@ -3,7 +3,7 @@
 from raftkit.explain.cause import FailureContext
 from raftkit.explain.from_trace.votes import first_claims
 from raftkit.explain.history import RunHistory
-from raftkit.explain.moments._standstill import DEEDS
+from raftkit.explain.moments._standstill import ACTIONS
 from raftkit.model import US, Failure
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.trace import Applied, Event, Persisted, ServerCrashed, TestEnded
@@ -46,7 +46,7 @@ def _noticed_at(failure: Failure, history: RunHistory) -> Event | None:
             if left_ns is None
             else [e for e in own if e.at_ns // US <= left_ns // US and type(e) is not Persisted]
         )
-        return next(reversed(before or [event for event in own if isinstance(event, DEEDS)]), None)
+        return next(reversed(before or [event for event in own if isinstance(event, ACTIONS)]), None)
     is_one_event = has_trait(failure.kind, Trait.AT_EVENT | Trait.OWN_STEP)
     if is_one_event and len(events) > 1 and type(events[-1]) is TestEnded:
         return events[-2]

@@ -61,7 +61,7 @@ class Cause:
     """What went wrong, with the events that prove it.
 
     Attributes:
-        name: The kind of cause. Failures are grouped by it. Without one, only the code is added to an earlier cause.
+        name: The kind of cause. Failures are grouped by it. Without one, it only adds to an earlier cause.
         servers: The servers that it is about, the one to look at first; none if it is about all of them.
         text: Which server did what, and when.
         advice: What a value should have been, and what it was; empty if the trace shows no such value. It is never a

@@ -9,7 +9,7 @@ from raftkit.explain.cause import Cause
 from raftkit.explain.failed_run import FailedRun, Variations
 from raftkit.explain.files.search import lost_write
 from raftkit.explain.from_trace.votes import vote_of_copy
-from raftkit.explain.go_source import UNSENT_FIELD, empty_ticker, unsent_field
+from raftkit.explain.go_source import UNSENT_FIELD, copied_timer, empty_ticker, unsent_field
 from raftkit.explain.go_words import result_in_go
 from raftkit.explain.history import RunHistory
 from raftkit.explain.server_names import with_clerks
@@ -37,6 +37,7 @@ FINDERS: tuple[Callable[[FailedRun], Cause | None], ...] = (
     lost_write,
     slow_timers,
     empty_ticker,
+    copied_timer,
     unsent_field,
     _wrong_step,
 )
@@ -90,7 +91,9 @@ def _with_cause(failure: Failure, history: RunHistory, cause: Cause) -> Failure:
     """The summary begins with what went wrong, where the check has seen only that nothing happens."""
     known = failure.explanation
     if known and not cause.name:
-        return replace(failure, code=cause.code, explanation=replace(known, also_seen=tuple(cause.also_seen)))
+        text = ". ".join(filter(None, (known.broken_by, cause.text))) if cause.text else known.broken_by
+        known = replace(known, broken_by=text, also_seen=tuple(cause.also_seen))
+        return replace(failure, code=cause.code, advice=cause.advice or failure.advice, explanation=known)
     rule, step = cause.rule or rule_of(failure.kind), cause.step
     if known is None:
         known = Explanation(source="", rule="", copy_reply=vote_of_copy(failure) if step else None)

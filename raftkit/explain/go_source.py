@@ -1,4 +1,4 @@
-"""Two mistakes that the text of a Go lab shows, and that a watched run cannot."""
+"""Three mistakes that the text of a Go lab shows, and that a watched run cannot."""
 
 import re
 from pathlib import Path
@@ -17,6 +17,10 @@ from raftkit.trace.messages import ENTRY_FIELDS, REPLY_FIELDS, REQUEST_FIELDS, k
 
 UNSENT_FIELD = "unsent_field"
 _GOB = PaperRule("Go's package encoding/gob", "An RPC carries only the exported fields of a struct.")
+_TIMERS = PaperRule("Go's package time", "A Timer or Ticker is used only through the pointer that made it.")
+_COPIES_TIMER = re.compile(r"(?<![\w)\]]) *\*time\.(NewTimer|NewTicker|AfterFunc)\(")
+_OF_TIMERS = re.compile(r"\bts\b|timer", re.IGNORECASE)
+"""Words by which Go's runtime refuses a timer that it does not know: ``bad ts``, ``ts set in timer``."""
 _SENT_FIELDS = frozenset(ENTRY_FIELDS).union(*REQUEST_FIELDS.values(), *REPLY_FIELDS.values())
 
 
@@ -50,6 +54,47 @@ def empty_ticker(run: FailedRun) -> Cause | None:
     return None
 
 
+def copied_timer(run: FailedRun) -> Cause | None:
+    """Go's runtime has stopped over a timer, and the lab copies one. The stack shows only who came upon it."""
+    failure = run.failure
+    if (
+        run.go_package is None
+        or failure.kind not in ("FatalError", "Panic")
+        or not _OF_TIMERS.search(failure.variant)
+    ):
+        return None
+    for file in built_files(run.go_package):
+        code = bare_code(text := read_text(file))
+        if found := _COPIES_TIMER.search(code):
+            number = code.count("\n", 0, found.end()) + 1
+            function = "".join([each["name"] for each in heads(code) if each.start() < found.start()][-1:])
+            line = SourceLine(
+                file=file.name, line=number, function=function, text=text.split("\n")[number - 1]
+            )
+            what = "time.Ticker" if found[1] == "NewTicker" else "time.Timer"
+            return Cause(
+                "copied_timer",
+                (),
+                f"Go's runtime has found one of its timers damaged, and this lab copies a {what}",
+                f"declare the field as *{what}, and store the result of time.{found[1]} without the *",
+                rule=_TIMERS,
+                code=_at(line, f"a {what} is copied"),
+                is_final=True,
+            )
+    return None
+
+
+def _at(line: SourceLine, headline: str) -> Code:
+    return Code(
+        file=line.file,
+        line=line.line,
+        function=line.function,
+        lines=(line,),
+        basis=CodeBasis.RULE,
+        headline=headline,
+    )
+
+
 def unsent_field(run: FailedRun) -> Cause | None:
     """The messages lack a field of Figure 2, which the lab declares in lowercase. A crash keeps its own cause."""
     result, known = run.result, run.failure.explanation
@@ -60,21 +105,13 @@ def unsent_field(run: FailedRun) -> Cause | None:
     field = next((each for name in missing for each in unsent if key_of({each.name: None}, name)), None)
     if field is None:
         return None
-    line = field.declared
     return Cause(
         UNSENT_FIELD,
         (),
         f"{field.headline}, since its name begins with a lowercase letter. The receiver gets its zero value",
         f"rename {field.name} to {field.name[0].upper()}{field.name[1:]}",
         rule=_GOB,
-        code=Code(
-            file=line.file,
-            line=line.line,
-            function=line.function,
-            lines=(line,),
-            basis=CodeBasis.RULE,
-            headline=field.headline,
-        ),
+        code=_at(field.declared, field.headline),
         key_lines=(),
         also_seen=(*(each.headline for each in unsent if each != field), *filter(None, [known.broken_by])),
         is_final=True,

@@ -233,6 +233,7 @@ class RunHistory:
         self._calls: dict[int, Call] = {}
         self._handlings: dict[int, Handling] = {}
         self._highest: dict[int, TermEvidence] = {}
+        self._has_commands = any(type(event) is Started and event.accepted for event in events)
         for event in events:
             if 0 < self.size <= getattr(event, "source", 0):
                 continue
@@ -243,7 +244,7 @@ class RunHistory:
 
     def _pair(self, event: Event) -> None:
         if type(event) is RpcSent:
-            self._calls[event.call] = _read(event)
+            self._calls[event.call] = _read(event, self._has_commands)
             self.calls.append(self._calls[event.call])
         elif (call := self.call_of(event)) is None:
             return
@@ -380,8 +381,9 @@ class RunHistory:
         return bool(known) and not any(event.command in commands[event.index] for event in known)
 
 
-def _read(request: RpcSent) -> Call:
-    call = _paper_call(request) or Call(request, kind_of(request.method), number(request.args, "term"))
+def _read(request: RpcSent, has_commands: bool) -> Call:
+    paper = _paper_call(request) or (None if has_commands else _without_log(request))
+    call = paper or Call(request, kind_of(request.method), number(request.args, "term"))
     if call.is_append and (carried := entry_range(request)):
         is_hidden = messages.field(request.args, "entries") is None and not messages.parse_append_request(
             request.args
@@ -414,6 +416,25 @@ def _paper_call(request: RpcSent) -> PaperCall | None:
                 command = messages.field(entry, "command")
                 call.brought[call.reach if at == len(shown) else index + at] = entry_term, command
     return call
+
+
+def _without_log(request: RpcSent) -> PaperCall | None:
+    """In part A, a lab has no log yet, and its requests may have no fields for one. They speak of an empty log."""
+    kind, args, term = kind_of(request.method), request.args, number(request.args, "term")
+    if (
+        kind is None
+        or kind is SNAPSHOT
+        or term is None
+        or messages.hides_something(request.method, args, is_reply=False)
+    ):
+        return None
+    is_ballot = kind is not VOTE or parse_vote_request(request) is not None
+    has_log = messages.field(args, "entries") or any(number(args, name) for name in _PLACES[kind])
+    return (
+        PaperCall(request, kind=kind, term=term, index=0, index_term=0, reach=0)
+        if is_ballot and not has_log
+        else None
+    )
 
 
 def _prefixed(args: Any, meaning: str) -> int | None:

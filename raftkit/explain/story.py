@@ -23,7 +23,7 @@ from raftkit.explain.moments._servers import (
 from raftkit.explain.moments._standstill import standstill
 from raftkit.explain.moments._traffic import busiest, followers
 from raftkit.explain.service import follow
-from raftkit.explain.unwritten import PLACEHOLDER, RESTORE, missed_duties
+from raftkit.explain.unwritten import PLACEHOLDER, RESTORE, unmet_requirements
 from raftkit.model import ExplanationStep, Failure, Layer
 from raftkit.model.failure_kinds import Trait, has_trait
 
@@ -67,7 +67,11 @@ def follows_service(failure: Failure) -> bool:
 def _cause_of(context: FailureContext) -> Cause:
     """What a finder proves; or else what has never happened, which says less about a function that is written."""
     cause = find_cause(context)
-    missed = (each for duty, each in missed_duties(context.history, context.failure) if duty.name != RESTORE)
+    missed = (
+        each
+        for requirement, each in unmet_requirements(context.history, context.failure)
+        if requirement.name != RESTORE
+    )
     is_placeholder = any(each.term == PLACEHOLDER for each in context.history.starts[:1])
     return cause if cause.name and not is_placeholder else next(missed, cause)
 

@@ -1,7 +1,7 @@
 """What has never happened on any server although it was due: the usual sign of a function that is not written yet.
 
-Each duty is a fact of the trace, so it holds for any Raft. A watched run then looks at the source
-(``watched/unwritten.py``). If a statement exists that would do the duty, the function is written and wrong, and the
+Each requirement is a fact of the trace, so it holds for any Raft. A watched run then looks at the source
+(``watched/unwritten.py``). If a statement exists that would meet it, the function is written and wrong, and the
 watched rules explain it.
 """
 
@@ -25,35 +25,36 @@ from raftkit.trace import (
 )
 
 PATIENCE_NS = SECOND
-"""A duty is due after this time. The lab's election timeouts and heartbeats are all shorter."""
+"""A requirement is due after this time. The lab's election timeouts and heartbeats are all shorter."""
 PLACEHOLDER = -1
 """The index and the term that ``Start`` returns in the handout of every edition."""
 
-_Occasion = tuple[Event, str] | None
-"""The event since which a duty is due, and a sentence that says what has never happened."""
+_Miss = tuple[Event, str] | None
+"""The event since which a requirement is due, and a sentence that says what has never happened."""
 
 
-@dataclass(frozen=True, slots=True)
-class Duty:
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Requirement:
     """Something that every Raft does.
 
     Attributes:
         name: The ``cause`` of an explanation.
-        missed: Finds the occasion, if the duty has never been done and that can explain the failure.
+        missed: Finds the event since which it is due, if it has never been met and that can explain the failure.
         task: What Figure 2 or 13 asks of the function.
         words: What follows the function's name in a list of defects.
-        functions: Regular expressions for the usual names of that function, the likeliest first.
-        deed: One for the text of a statement that does the duty, in the words of the contract or the paper. If it is
+        functions: Regular expressions for the usual names of that function, the likeliest first. Without
+            any, it is the function that builds the leader's requests.
+        statement: One for the text of a statement that meets it, in the words of the contract or the paper. If it is
             empty, the function is the contract's own, and counts as written once it changes any field of the server.
     """
 
     name: str
-    missed: Callable[[RunHistory, Failure], _Occasion]
+    missed: Callable[[RunHistory, Failure], _Miss]
     rule: paper.PaperRule
     task: str
     words: str
-    functions: tuple[str, ...]
-    deed: str = ""
+    functions: tuple[str, ...] = ()
+    statement: str = ""
 
 
 def _stands_still(history: RunHistory, failure: Failure, since: Event | None) -> bool:
@@ -63,14 +64,14 @@ def _stands_still(history: RunHistory, failure: Failure, since: Event | None) ->
     return has_waited and not is_wrong and since is not None and history.end_ns - since.at_ns > PATIENCE_NS
 
 
-def _no_request(history: RunHistory, failure: Failure) -> _Occasion:
+def _no_request(history: RunHistory, failure: Failure) -> _Miss:
     first = next(iter(history.all(ServerCreated)), None)
     if first and history.size > 1 and not history.calls and _stands_still(history, failure, first):
         return first, f"No server has sent a request by {at(history.events[-1])}"
     return None
 
 
-def _no_vote(history: RunHistory, failure: Failure) -> _Occasion:
+def _no_vote(history: RunHistory, failure: Failure) -> _Miss:
     replies = [each for each in history.replies if each.call.is_vote]
     first = replies[0].last_event if replies else None
     is_empty = all(
@@ -86,7 +87,7 @@ def _no_vote(history: RunHistory, failure: Failure) -> _Occasion:
     return None
 
 
-def _no_state(history: RunHistory, failure: Failure) -> _Occasion:
+def _no_state(history: RunHistory, failure: Failure) -> _Miss:
     reads = history.all(StateRead)
     sent = next((call for call in history.calls if call.term), None)
     later = sent and history.latest(StateRead, sent.source, after=sent.request)
@@ -98,7 +99,7 @@ def _no_state(history: RunHistory, failure: Failure) -> _Occasion:
     return None
 
 
-def _no_heartbeat(history: RunHistory, failure: Failure) -> _Occasion:
+def _no_heartbeat(history: RunHistory, failure: Failure) -> _Miss:
     claims: list[StateRead | Started] = [
         *(each for each in history.all(StateRead) if each.leader),
         *history.starts,
@@ -113,7 +114,7 @@ def _no_heartbeat(history: RunHistory, failure: Failure) -> _Occasion:
     return None
 
 
-def _no_start(history: RunHistory, failure: Failure) -> _Occasion:
+def _no_start(history: RunHistory, failure: Failure) -> _Miss:
     starts = history.starts
     if starts and all(each.index == each.term == PLACEHOLDER for each in starts):
         return starts[0], f"start() has always returned index -1 and term -1, first on S{starts[0].server}"
@@ -127,7 +128,7 @@ def _no_start(history: RunHistory, failure: Failure) -> _Occasion:
     return None
 
 
-def _no_entries(history: RunHistory, failure: Failure) -> _Occasion:
+def _no_entries(history: RunHistory, failure: Failure) -> _Miss:
     first = next(iter(history.starts), None)
     requests = [call.request.args for call in history.calls if not call.is_vote]
     # Entries may travel in any form, also as bytes, so only numbers and empty values show that there are none.
@@ -141,7 +142,7 @@ def _no_entries(history: RunHistory, failure: Failure) -> _Occasion:
     return None
 
 
-def _no_apply(history: RunHistory, failure: Failure) -> _Occasion:
+def _no_apply(history: RunHistory, failure: Failure) -> _Miss:
     if history.all(Applied) or history.changes_members or not history.starts:
         return None
     holders = set()
@@ -160,7 +161,7 @@ def _restart(history: RunHistory) -> ServerCreated | None:
     return next((each for each in history.all(ServerCreated) if each.incarnation > 1), None)
 
 
-def _no_save(history: RunHistory, failure: Failure) -> _Occasion:
+def _no_save(history: RunHistory, failure: Failure) -> _Miss:
     if history.all(Persisted) or not (calls := history.calls):
         return None
     if restart := _restart(history):
@@ -172,15 +173,15 @@ def _no_save(history: RunHistory, failure: Failure) -> _Occasion:
     return None
 
 
-def _no_restore(history: RunHistory, failure: Failure) -> _Occasion:
-    """The trace cannot show what a server has read, so only the source tells whether this duty is missed."""
+def _no_restore(history: RunHistory, failure: Failure) -> _Miss:
+    """The trace cannot show what a server has read, so only the source tells whether this one is met."""
     restart = _restart(history)
     if restart and restart.state_bytes:
         return restart, f"S{restart.server} restarted at {at(restart)} with {restart.state_bytes} saved bytes"
     return None
 
 
-def _no_snapshot(history: RunHistory, failure: Failure) -> _Occasion:
+def _no_snapshot(history: RunHistory, failure: Failure) -> _Miss:
     taken = history.all(SnapshotTaken)
     is_needed = failure.kind == "Vacuous" or rule_of(failure.kind) in (paper.SNAPSHOT, paper.FREED_ENTRIES)
     has_effect = any(each.snapshot_bytes for each in history.all(Persisted)) or history.all(SnapshotApplied)
@@ -196,7 +197,7 @@ def _no_snapshot(history: RunHistory, failure: Failure) -> _Occasion:
     return None
 
 
-def _no_install(history: RunHistory, failure: Failure) -> _Occasion:
+def _no_install(history: RunHistory, failure: Failure) -> _Miss:
     if not history.calls or not all(call.is_vote or call.is_append for call in history.calls):
         return None
     leader = next((call.source for call in reversed(history.calls) if call.is_append), -1)
@@ -220,112 +221,119 @@ def _no_install(history: RunHistory, failure: Failure) -> _Occasion:
     return None
 
 
-_ELECTS = ("^(?!.*(time|reset|postpone)).*(elect|campaign)", "tick", "^(make|init)$")
-_SENDS = ("^(?!.*(time|reset|last)).*(heartbeat|broadcast|replicat)", "leader", "tick")
+SAVING_FUNCTIONS = (
+    "^persist$",
+    "^(?!read|load|restore).*(persist(?!er)|save)",
+    "^readpersist",
+    "^(restore|load)(state)?$",
+)
+"""The handouts have ``persist`` and ``readPersist``, which are empty until part C."""
 RESTORE, NO_ENTRIES = "no_restore", "no_entries"
-DUTIES = (
-    Duty(
-        "no_request",
-        _no_request,
-        paper.ELECTION,
-        "Figure 2, Candidates: after an election timeout, begin a term and send RequestVote to all other servers",
-        "starts no election yet",
-        _ELECTS,
-        r"\.call(_async)?\(|request_?vote",
+REQUIREMENTS = (
+    Requirement(
+        name="no_request",
+        missed=_no_request,
+        rule=paper.ELECTION,
+        task="Figure 2, Candidates: after an election timeout, begin a term and send RequestVote to all other servers",
+        words="starts no election yet",
+        # `startElection`, and not `resetElectionTimer`; else the `ticker` of the handout, or `Make`.
+        functions=("^(?!.*(time|reset|postpone)).*(elect|campaign)", "tick", "^(make|init)$"),
+        statement=r"\.call(_async)?\(|request_?vote",
     ),
-    Duty(
-        "no_vote",
-        _no_vote,
-        paper.ONE_VOTE,
-        "Figure 2, RequestVote: reply with your term, and grant or refuse the vote",
-        "does nothing yet",
-        ("^requestvote$",),
+    Requirement(
+        name="no_vote",
+        missed=_no_vote,
+        rule=paper.ONE_VOTE,
+        task="Figure 2, RequestVote: reply with your term, and grant or refuse the vote",
+        words="does nothing yet",
+        functions=("^requestvote$",),
     ),
-    Duty(
-        "no_state",
-        _no_state,
-        paper.CONTRACT,
-        "return the current term, and whether this server leads",
-        "returns a placeholder",
-        ("^getstate$",),
+    Requirement(
+        name="no_state",
+        missed=_no_state,
+        rule=paper.CONTRACT,
+        task="return the current term, and whether this server leads",
+        words="returns a placeholder",
+        functions=("^getstate$",),
     ),
-    Duty(
-        "no_heartbeat",
-        _no_heartbeat,
-        paper.ELECTION,
-        "Figure 2, Leaders: send AppendEntries to all servers after the election, and again while idle",
-        "sends no heartbeat yet",
-        _SENDS,
-        "append_?entries",
+    Requirement(
+        name="no_heartbeat",
+        missed=_no_heartbeat,
+        rule=paper.ELECTION,
+        task="Figure 2, Leaders: send AppendEntries to all servers after the election, and again while idle",
+        words="sends no heartbeat yet",
+        # `broadcastHeartbeat`, and not `lastHeartbeatTime`; else `becomeLeader`, or the handout's loop.
+        functions=("^(?!.*(time|reset|last)).*(heartbeat|broadcast|replicat)", "leader", "tick"),
+        statement="append_?entries",
     ),
-    Duty(
-        "no_start",
-        _no_start,
-        paper.REPLICATION,
-        "Figure 2, Leaders: append the command to the log, and return its index and the term",
-        "takes no command yet",
-        ("^start$",),
-        "",
+    Requirement(
+        name="no_start",
+        missed=_no_start,
+        rule=paper.REPLICATION,
+        task="Figure 2, Leaders: append the command to the log, and return its index and the term",
+        words="takes no command yet",
+        functions=("^start$",),
     ),
-    Duty(
-        NO_ENTRIES,
-        _no_entries,
-        paper.REPLICATION,
-        "Figure 2, Leaders: send each follower the entries from its next_index on",
-        "sends no entries yet",
-        (),
-        r"(?<![a-z_])entries\b",
+    Requirement(
+        name=NO_ENTRIES,
+        missed=_no_entries,
+        rule=paper.REPLICATION,
+        task="Figure 2, Leaders: send each follower the entries from its next_index on",
+        words="sends no entries yet",
+        statement=r"(?<![a-z_])entries\b",  # the field, and not `AppendEntries`
     ),
-    Duty(
-        "no_apply",
-        _no_apply,
-        paper.ORDER,
-        "Figure 2, All Servers: give each committed entry to the service, in order",
-        "applies nothing yet",
-        ("appl", "^(make|init)$"),
-        r"command_?valid|command_?index|applymsg[({]|\.apply\(",
+    Requirement(
+        name="no_apply",
+        missed=_no_apply,
+        rule=paper.ORDER,
+        task="Figure 2, All Servers: give each committed entry to the service, in order",
+        words="applies nothing yet",
+        functions=("appl", "^(make|init)$"),  # `applier`; or the constructor, which gets the channel
+        statement=r"command_?valid|command_?index|applymsg[({]|\.apply\(",
     ),
-    Duty(
-        "no_save",
-        _no_save,
-        paper.PERSISTENCE,
-        "Figure 2, State: save current_term, voted_for and the log before a message depends on them",
-        "saves nothing yet",
-        ("^persist$", "^(?!read|load|restore).*(persist(?!er)|save)"),
-        r"\.save_?(raft_?state|state_?and_?snapshot)\(|(persister|self)\.save\(",
+    Requirement(
+        name="no_save",
+        missed=_no_save,
+        rule=paper.PERSISTENCE,
+        task="Figure 2, State: save current_term, voted_for and the log before a message depends on them",
+        words="saves nothing yet",
+        functions=SAVING_FUNCTIONS[:2],
+        statement=r"\.save_?(raft_?state|state_?and_?snapshot)\(|(persister|self)\.save\(",  # those of all editions
     ),
-    Duty(
-        RESTORE,
-        _no_restore,
-        paper.PERSISTENCE,
-        "Figure 2, State: after a restart, take current_term, voted_for and the log from the saved state",
-        "restores nothing yet",
-        ("^readpersist", "^(restore|load)(state)?$"),
+    Requirement(
+        name=RESTORE,
+        missed=_no_restore,
+        rule=paper.PERSISTENCE,
+        task="Figure 2, State: after a restart, take current_term, voted_for and the log from the saved state",
+        words="restores nothing yet",
+        functions=SAVING_FUNCTIONS[2:],
     ),
-    Duty(
-        "no_snapshot",
-        _no_snapshot,
-        paper.SNAPSHOT,
-        "§7, Figure 13: discard the log up to the snapshot's index, and save the snapshot with the state",
-        "does nothing yet",
-        ("^snapshot$",),
+    Requirement(
+        name="no_snapshot",
+        missed=_no_snapshot,
+        rule=paper.SNAPSHOT,
+        task="§7, Figure 13: discard the log up to the snapshot's index, and save the snapshot with the state",
+        words="does nothing yet",
+        functions=("^snapshot$",),
     ),
-    Duty(
-        "no_install",
-        _no_install,
-        paper.AFTER_A_SNAPSHOT,
-        "Figure 13: send InstallSnapshot to a follower whose next entry is in the snapshot",
-        "sends no snapshot yet",
-        (),
-        "install_?snapshot",
+    Requirement(
+        name="no_install",
+        missed=_no_install,
+        rule=paper.AFTER_A_SNAPSHOT,
+        task="Figure 13: send InstallSnapshot to a follower whose next entry is in the snapshot",
+        words="sends no snapshot yet",
+        statement="install_?snapshot",
     ),
 )
 """In the order in which the lab asks for them."""
-ELECTIONS = DUTIES[0]
+ELECTIONS = REQUIREMENTS[0]
 
 
-def missed_duties(history: RunHistory, failure: Failure) -> Iterator[tuple[Duty, Cause]]:
-    """Yield the duties that no server has done, and whose absence can explain a failure."""
-    for duty in DUTIES:
-        if occasion := duty.missed(history, failure):
-            yield duty, Cause(duty.name, (), occasion[1], duty.task, occasion[0], rule=duty.rule)
+def unmet_requirements(history: RunHistory, failure: Failure) -> Iterator[tuple[Requirement, Cause]]:
+    """Yield the requirements that no server has met, and whose absence can explain a failure."""
+    for requirement in REQUIREMENTS:
+        if miss := requirement.missed(history, failure):
+            yield (
+                requirement,
+                Cause(requirement.name, (), miss[1], requirement.task, miss[0], rule=requirement.rule),
+            )

@@ -107,6 +107,10 @@ class CodeBasis(StrEnum):
     RULE = "rule"  # a step at this line, or the value that it made, broke a rule
     UNWRITTEN = "unwritten"  # the function has not had the effect that is due, on any server
     CRASH = "crash"  # the code stopped there; the bug may be elsewhere
+    WAIT = "wait"  # the thread that should act waits there; the bug may be elsewhere
+    PATH = (
+        "path"  # no line is proved: the wrong step was taken there, or that is where its thread went instead
+    )
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

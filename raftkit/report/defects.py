@@ -91,7 +91,7 @@ def defect_key(record: ReportedResult) -> tuple[str, ...]:
         return record.group
     if failure.explanation and failure.explanation.cause == NEVER_SYNCS:
         return (NEVER_SYNCS,)
-    if code and code.basis is CodeBasis.UNWRITTEN:
+    if code and code.basis in (CodeBasis.UNWRITTEN, CodeBasis.PATH):
         return PurePath(code.file).name, code.function
     if code:
         return PurePath(code.file).name, str(code.line)

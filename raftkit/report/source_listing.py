@@ -25,10 +25,14 @@ BASIS_WORDS = {
     CodeBasis.RULE: "a rule is broken here",
     CodeBasis.UNWRITTEN: "a part is not written yet",
     CodeBasis.CRASH: "it stopped here; the bug may be earlier",
+    CodeBasis.WAIT: "it waits here",
+    CodeBasis.PATH: "its path; no line is proved",
 }
+_MARKS = {CodeBasis.CRASH: "!", CodeBasis.WAIT: "!", CodeBasis.PATH: " "}
+"""Only a proved line gets ``>``."""
 _RULE = "  │ "
 _HANGING = "  "
-_BLAMED = re.compile(r" +> +\d+  ")
+_BLAMED = re.compile(r" +[>!] +\d+  ")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -39,6 +43,7 @@ class ListingRow:
     number: int | None = None
     values: str = ""
     is_blamed: bool = False
+    mark: str = " "
 
 
 def code_place(code: Code) -> str:
@@ -91,11 +96,14 @@ def _rows_of_function(code: Code, lines: list[SourceLine]) -> Iterator[ListingRo
     for place, (line, text) in enumerate(zip(lines, dedent("\n".join(texts)).split("\n"), strict=True)):
         if place and line.line != lines[place - 1].line + 1:
             yield ListingRow(text=GAP)
+        is_place = (line.file, line.line) == (code.file, code.line)
+        mark = _MARKS.get(code.basis or CodeBasis.RULE, ">") if is_place else " "
         yield ListingRow(
             number=line.line,
             text=shorten(text, LONGEST_TEXT),
             values=shorten(sanitize_line(line.values), LONGEST_TEXT),
-            is_blamed=(line.file, line.line) == (code.file, code.line),
+            is_blamed=mark != " ",
+            mark=mark,
         )
 
 
@@ -126,7 +134,7 @@ def listing_lines(code: Code, margin: int, width: int | None, least_margin: int 
     for row in rows:
         if row.number is not None:
             first, *others = _row_texts(row, column, room)
-            lines += [(f"{'>' if row.is_blamed else ' '} {row.number:>{digits}}", first)]
+            lines += [(f"{row.mark} {row.number:>{digits}}", first)]
             lines += [("", text) for text in others]
         elif row.text != GAP:
             lines += [("", text) for text in _wrapped(f"{row.text}:", room)]

@@ -16,7 +16,7 @@ from raftkit.trace import (
     Started,
 )
 
-DEEDS = (Applied, SnapshotTaken, RpcReplied, RpcSent, Logged)
+ACTIONS = (Applied, SnapshotTaken, RpcReplied, RpcSent, Logged)
 """What a server does by itself."""
 MOST = 5
 RECENT_NS = SECOND
@@ -62,5 +62,5 @@ def _step(history: RunHistory, event: Event, is_last: bool) -> ExplanationStep |
     if type(event) is RpcSent and call and not call.handlings:
         return None  # a lost message led to nothing
     is_news = is_last and call is not None and type(event) is not RpcDelivered
-    is_deed = isinstance(event, DEEDS) or (type(event) is Started and event.accepted)
-    return step_of(history, event) if is_deed or is_news else None
+    is_action = isinstance(event, ACTIONS) or (type(event) is Started and event.accepted)
+    return step_of(history, event) if is_action or is_news else None

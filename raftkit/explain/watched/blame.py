@@ -6,7 +6,7 @@ from itertools import chain, islice
 
 from raftkit.explain.by_kind import HARMS, Harm, harm_of
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import STALL_NS, Finding
+from raftkit.explain.watched.finding import STALL_NS, Finding, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import TraceMark, Write
 from raftkit.explain.watched.rules import (
@@ -42,6 +42,8 @@ _OF_ENTRIES = frozenset(
     }
 )
 """These harm only the entries that exist when they are taken. A wrong start of the log shifts later ones, too."""
+_OWN_WORD = ("TermWentBack", "VotedTwice", "AskedAfterVoting")
+"""A server has contradicted itself. Another server may have the same bug, and may have shown it earlier."""
 _OF_ELECTIONS = (paper.ONE_VOTE, paper.MAJORITY_OF_VOTES, paper.TERMS)
 """A later election undoes the breach of these rules, so one that is long ago explains no standstill."""
 
@@ -79,11 +81,23 @@ def wrong_steps(
         and each.at.line <= lines.get(each.at.server, -1)
     ]
     forbidden.sort(key=lambda each: each.at.position)
+    if failure.kind in _OWN_WORD:
+        forbidden.sort(key=lambda each: each.at.server not in failure.servers[:1])
     step_ns = next((each.at_ns for each in reversed(events) if type(each) is StepBegan), 0)
     since_ns = min(step_ns, events[-1].at_ns - LATELY_NS)
     leading = (each for each in forbidden if _leads_to(history, each, failure, inputs, since_ns))
     lasting = (each for findings in by_rule for each in _lasting(findings, since_ns))
-    first = next(chain(leading, lasting), None)
+    # The trace has taken this message at its word. The sender's fields know better.
+    known = failure.explanation
+    misread = (
+        each
+        for each in forbidden
+        if known
+        and known.cause
+        and each.step.place.line == known.cause_line
+        and isinstance(each.step.place, TraceMark)
+    )
+    first = next(chain(leading, lasting, misread), None)
     others = {
         each.breach: each for each in reversed(forbidden) if first is None or each.breach is not first.breach
     }
@@ -107,17 +121,35 @@ def _leads_to(
         )
         is_used = not inputs or any(history.name(each) in inputs for each in variables)
         return not servers.isdisjoint(failure.servers[:1] or servers) and is_used
+    known = failure.explanation
+    is_convicted = known is not None and place.line in known.evidence[-1:]
+    if not (finding.has_effect or is_convicted):
+        return False
     if failure.term is not None and harm_of(failure) is Harm.VOTES:
         before = place.life.state_at(place.position - 1).term
         return failure.term in (before, place.state.term, call and call.term) or finding.breach in _LASTING
-    if failure.index is not None and has_trait(failure.kind, Trait.SAFETY) and finding.breach in _OF_ENTRIES:
+    highest = _highest_index(finding)
+    index = failure.index if has_trait(failure.kind, Trait.SAFETY) else None
+    if index is not None and highest is not None and history.layout.counts_commands and not is_convicted:
+        return highest >= index
+    if index is not None and finding.breach in _OF_ENTRIES:
         states = (life.state_at(place.position) for life in history.lives)
-        return any(each.log is None or each.log.last + 1 >= failure.index for each in states)
-    return (
-        has_trait(failure.kind, Trait.SAFETY)
-        or place.at_ns >= since_ns
-        or finding.breach.rule not in _OF_ELECTIONS
-    )
+        return any(each.log is None or each.log.last + 1 >= index for each in states)
+    if has_trait(failure.kind, Trait.SAFETY) or place.at_ns >= since_ns:
+        return True
+    # Entries that every service has got cannot hold up later ones.
+    settled = min((index for index, _ in history.trace.reached.values()), default=0)
+    return finding.breach.rule not in _OF_ELECTIONS and (highest is None or highest > settled)
+
+
+def _highest_index(finding: Finding) -> int | None:
+    """The last entry that a wrong commit index or match index vouches for; None for other steps."""
+    write = finding.step.place
+    if not isinstance(write, Write) or not isinstance(finding.step, Taken):
+        return None
+    if write.variable is Field.MATCH:
+        return max((index for peer, index in (write.new or {}).items() if write.concerns(peer)), default=None)
+    return write.new if write.variable is Field.COMMIT and finding.breach.rule is not paper.ORDER else None
 
 
 def _last_lines(events: Sequence[Event], failure: Failure) -> dict[int, int]:

@@ -1,8 +1,9 @@
-"""One row for each kind of wrong step: what it can break, the rule, the lines that matter, and its few words."""
+"""One row for each kind of wrong step: what it can break, the rule, what decides it, its few words, and what to do."""
 
 from enum import Enum
 
 from raftkit.explain.by_kind import SAFETY, Harm
+from raftkit.explain.watched.variables import Field
 from raftkit.model import paper_rules as paper
 
 LOGS, APPLYING, DELAY = Harm.LOGS, Harm.APPLYING, Harm.PROGRESS
@@ -11,74 +12,128 @@ TIMER = "timer|timeout|deadline|elect|heard|heartbeat|reset|postpone|last.*(time
 """Words of statements that restart an election timer: ``lastHeard = time.Now()``, ``resetTimer()``."""
 SAVES = "persist|save"
 
+Inputs = tuple[Field | str, ...]
+"""Variables of the server, and fields of the message at hand by their meanings in ``trace.messages``."""
+_TERM, _VOTE, _MATCH = (Field.TERM,), (Field.VOTE,), (Field.MATCH,)
+
 
 class Breach(Enum):
     """A kind of wrong step. Its name, in lowercase, is the ``cause`` of an explanation.
 
     Attributes:
-        about: A regular expression for the words of the lines that matter most, besides the blamed one. A
-            condition with such a word is taken for the one that has decided.
+        inputs: What the rule decides by. If only one condition on the way to the step depends on it, that condition
+            has decided. For a second vote, it is the one that reads ``votedFor``.
         words: What follows the server's name in a list of defects.
+        advice: The rule as an action. It holds whichever line is wrong.
     """
 
-    def __init__(self, harm: Harm, rule: paper.PaperRule, about: str, words: str) -> None:
-        self.harm, self.rule, self.about, self.words = harm, rule, about, words
+    def __init__(self, harm: Harm, rule: paper.PaperRule, inputs: Inputs, words: str, advice: str) -> None:
+        self.harm, self.rule, self.inputs, self.words, self.advice = harm, rule, inputs, words, advice
 
     # fmt: off
-    TERM_LOWERED = SAFETY, paper.GROWING_TERM, "term", "lowered its term"
-    TERM_IGNORED = DELAY, paper.TERMS, "term", "did not adopt a term"
-    OLD_TERM_ACCEPTED = SAFETY, paper.TERMS, "term", "accepted a request of an old term"
-    WRONG_REPLY_TERM = DELAY, paper.TERMS, "term", "replied with a wrong term"
-    STAYED_LEADER = SAFETY, paper.TERMS, "term", "stayed leader in a new term"
-    STAYED_CANDIDATE = DELAY, paper.ELECTION, "term", "stayed a candidate under a leader"
-    ACTED_AS_LEADER = SAFETY, paper.ONE_LEADER, "lead|term", "acted as leader without being it"
-    ELECTED_BY_FEW = SAFETY, paper.MAJORITY_OF_VOTES, "vote|major|quorum|count|cnt", "became leader with too few votes"
-    WIN_IGNORED = DELAY, paper.ELECTION, "vote", "won, and did not become leader"
-    SECOND_VOTE = SAFETY, paper.ONE_VOTE, "vote", "voted twice in one term"
-    VOTE_CLEARED = SAFETY, paper.ONE_VOTE, "term", "forgot its vote within a term"
-    VOTE_NOT_NOTED = SAFETY, paper.ONE_VOTE, "vote", "did not note its vote"
-    VOTE_NOT_CLEARED = DELAY, paper.ONE_VOTE, "vote", "kept its vote in a new term"
-    VOTE_FOR_OLD_LOG = LOGS, paper.UP_TO_DATE, "last|uptodate", "voted for an outdated log"
-    VOTE_REFUSED = DELAY, paper.UP_TO_DATE, "last|uptodate|vote", "refused a vote without reason"
-    SILENCE = DELAY, paper.ELECTION, "heartbeat|lead|peer", "stopped sending to a server"
-    EARLY_ELECTION = WASTE, paper.ELECTION, TIMER, "began an election too early"
-    NO_ELECTION = DELAY, paper.ELECTION, TIMER, "began no election"
+    TERM_LOWERED = SAFETY, paper.GROWING_TERM, _TERM, "lowered its term", (
+        "take a term from a message only if it is above current_term")
+    TERM_IGNORED = DELAY, paper.TERMS, _TERM, "did not adopt a term", (
+        "when any request or reply has a higher term, set current_term to that term, and become a follower")
+    OLD_TERM_ACCEPTED = SAFETY, paper.TERMS, _TERM, "accepted a request of an old term", (
+        "refuse a request whose term is below current_term, and return before anything changes")
+    WRONG_REPLY_TERM = DELAY, paper.TERMS, (), "replied with a wrong term", (
+        "put current_term into the reply on every way out of the handler")
+    STAYED_LEADER = SAFETY, paper.TERMS, _TERM, "stayed leader in a new term", (
+        "become a follower wherever a higher term is adopted")
+    STAYED_CANDIDATE = DELAY, paper.ELECTION, _TERM, "stayed a candidate under a leader", (
+        "become a follower on AppendEntries of the same term, too")
+    ACTED_AS_LEADER = SAFETY, paper.ONE_LEADER, (Field.ROLE,), "acted as leader without being it", (
+        "check that this server is still the leader, under the same lock under which it reads current_term")
+    ELECTED_BY_FEW = SAFETY, paper.MAJORITY_OF_VOTES, (), "became leader with too few votes", (
+        "count each server once, anew in each election, and lead only with more than half of all servers")
+    WIN_IGNORED = DELAY, paper.ELECTION, (), "won, and did not become leader", (
+        "become the leader as soon as more than half of all servers have voted for this one, itself included")
+    SECOND_VOTE = SAFETY, paper.ONE_VOTE, _VOTE, "voted twice in one term", (
+        "grant a vote only if voted_for is None or this candidate")
+    VOTE_CLEARED = SAFETY, paper.ONE_VOTE, _TERM, "forgot its vote within a term", (
+        "change voted_for only when current_term grows, or while it is None")
+    VOTE_NOT_NOTED = SAFETY, paper.ONE_VOTE, _VOTE, "did not note its vote", (
+        "set voted_for with each vote, also with that of a candidate for itself")
+    VOTE_NOT_CLEARED = DELAY, paper.ONE_VOTE, _VOTE, "kept its vote in a new term", (
+        "set voted_for to None wherever a higher term is adopted")
+    VOTE_FOR_OLD_LOG = LOGS, paper.UP_TO_DATE, ("last_log_index", "last_log_term"), "voted for an outdated log", (
+        "compare the terms of the last entries first, and their indexes only if the terms are equal")
+    VOTE_REFUSED = DELAY, paper.UP_TO_DATE, (), "refused a vote without reason", (
+        "grant the vote if voted_for is None or this candidate, and its log is at least as up to date")
+    SILENCE = DELAY, paper.ELECTION, (), "stopped sending to a server", (
+        "send to every server several times a second, without waiting for any reply")
+    EARLY_ELECTION = WASTE, paper.ELECTION, (), "began an election too early", (
+        "restart the election timer at every request of the present leader, with a timeout of several heartbeats")
+    NO_ELECTION = DELAY, paper.ELECTION, (), "began no election", (
+        "begin an election whenever the timeout ends, as a follower and as a candidate")
 
-    WRONG_ANSWER = SAFETY, paper.CONTRACT, "lead|term|index", "gave the tester a wrong answer"
-    WRONG_REQUEST = LOGS, paper.LOG_MATCHING, "", "sent a request with a wrong field"
-    NOT_SENT = WASTE, paper.REPLICATION, "entries|commit", "did not send what a follower lacks"
-    MISMATCH_ACCEPTED = LOGS, paper.LOG_MATCHING, "prev?", "accepted entries after a mismatch"
-    ENTRIES_REFUSED = WASTE, paper.LOG_MATCHING, "prev?|term", "refused entries that match"
-    ENTRIES_NOT_STORED = LOGS, paper.CONFLICT, "entr|log", "did not store what it accepted"
-    ENTRY_DELETED = LOGS, paper.KEPT_ENTRIES, "term|prev?|includ", "deleted an entry that had to stay"
-    WRONG_ENTRY = LOGS, paper.CONFLICT, "prev?|entr|lead|term", "put a wrong entry into its log"
-    REFUSALS_REPEAT = WASTE, paper.GO_BACK, "next|conflict", "kept sending what is refused"
-    USELESS_HINT = WASTE, paper.GO_BACK, "conflict|prev?", "refused with a useless index"
-    NEXT_NOT_RAISED = WASTE, paper.REPLICATION, "next|success", "did not raise a next index"
+    WRONG_ANSWER = SAFETY, paper.CONTRACT, (Field.ROLE,), "gave the tester a wrong answer", (
+        "read what is returned from the server's fields, under its lock")
+    WRONG_REQUEST = LOGS, paper.LOG_MATCHING, (), "sent a request with a wrong field", ""
+    NOT_SENT = WASTE, paper.REPLICATION, (), "did not send what a follower lacks", (
+        "put commit_index and all entries from next_index on into every AppendEntries")
+    MISMATCH_ACCEPTED = LOGS, paper.LOG_MATCHING, ("prev_term",), "accepted entries after a mismatch", (
+        "refuse unless the log has an entry at prev_log_index whose term is prev_log_term, in heartbeats too")
+    ENTRIES_REFUSED = WASTE, paper.LOG_MATCHING, (), "refused entries that match", (
+        "reply with success if the log has an entry at prev_log_index whose term is prev_log_term")
+    ENTRIES_NOT_STORED = LOGS, paper.CONFLICT, (), "did not store what it accepted", (
+        "cut the log at the first entry whose term differs from the request's, and append the rest of the request")
+    ENTRY_DELETED = LOGS, paper.KEPT_ENTRIES, (), "deleted an entry that had to stay", (
+        "cut the log only at an entry whose term differs from the request's: a request may be old")
+    WRONG_ENTRY = LOGS, paper.CONFLICT, (), "put a wrong entry into its log", ""
+    REFUSALS_REPEAT = WASTE, paper.GO_BACK, (), "kept sending what is refused", (
+        "after a refusal, lower next_index for that server, and build the next request from it")
+    USELESS_HINT = WASTE, paper.GO_BACK, (), "refused with a useless index", (
+        "in a refusal, name an index from which the leader's next request can succeed")
+    NEXT_NOT_RAISED = WASTE, paper.REPLICATION, (), "did not raise a next index", (
+        "after a success, set next_index to the last index of that request, plus one")
+    TOO_SLOW = WASTE, paper.REPLICATION, (), "moves an index too slowly", ""
 
-    WRONG_MATCH = LOGS, paper.COMMIT, "success", "set a match index too high"
-    MATCH_NOT_RAISED = DELAY, paper.COMMIT, "match|success", "did not raise a match index"
-    COMMITTED_BY_FEW = LOGS, paper.COMMIT, "match|count|cnt|major", "committed without a majority"
-    OLD_TERM_COMMITTED = LOGS, paper.COMMIT_OWN_TERM, "term|commit", "committed an entry of an old term"
-    MAJORITY_IGNORED = DELAY, paper.COMMIT, "match|count|cnt|commit", "did not commit what a majority has"
-    FOLLOWER_COMMITTED = LOGS, paper.FOLLOWER_COMMIT, "commit|prev?", "committed too much as a follower"
-    COMMIT_IGNORED = DELAY, paper.FOLLOWER_COMMIT, "commit", "ignored its leader's commit index"
+    WRONG_MATCH = LOGS, paper.COMMIT, ("success",), "set a match index too high", (
+        "set match_index only after a success, to prev_log_index plus the number of entries of that request")
+    MATCH_NOT_RAISED = DELAY, paper.COMMIT, (), "did not raise a match index", (
+        "after a success, set match_index to prev_log_index plus the number of entries of that request")
+    COMMITTED_BY_FEW = LOGS, paper.COMMIT, _MATCH, "committed without a majority", (
+        "commit an index only if more than half of all servers have it, by match_index; count the leader once")
+    OLD_TERM_COMMITTED = LOGS, paper.COMMIT_OWN_TERM, (Field.LOG,), "committed an entry of an old term", (
+        "count copies only of entries whose term is current_term; earlier entries are committed with them")
+    MAJORITY_IGNORED = DELAY, paper.COMMIT, (), "did not commit what a majority has", (
+        "after each success, commit the highest index of this term that more than half have, the leader included")
+    FOLLOWER_COMMITTED = LOGS, paper.FOLLOWER_COMMIT, (), "committed too much as a follower", (
+        "raise commit_index only for an accepted request, to at most leader_commit and the last index of that request")
+    COMMIT_IGNORED = DELAY, paper.FOLLOWER_COMMIT, (), "ignored its leader's commit index", (
+        "at every accepted request, heartbeats too, raise commit_index to leader_commit, as far as the request reaches")
 
-    WRONG_APPLY = APPLYING | LOGS, paper.ORDER, "appl|commit", "applied a wrong entry or index"
-    SNAPSHOT_NOT_COUNTED = APPLYING, paper.ORDER, "appl|snap", "applied what its snapshot has"
-    OLD_SNAPSHOT_APPLIED = APPLYING, paper.SNAPSHOT, "appl|commit|includ", "applied an old snapshot"
-    SNAPSHOT_OVERTAKEN = APPLYING, paper.ORDER, "snap", "applied entries before their snapshot"
-    NOT_APPLIED = DELAY, paper.ORDER, "appl|commit", "did not apply what it committed"
-    WRONG_COMPACTION = APPLYING | LOGS, paper.SNAPSHOT, "includ|snap|index", "did not compact its log correctly"
-    WRONG_SNAPSHOT_TERM = APPLYING | LOGS, paper.SNAPSHOT, "term", "has a wrong term for its snapshot"
-    SNAPSHOT_IGNORED = WASTE, paper.AFTER_A_SNAPSHOT, "includ|snap", "did not install a snapshot"
+    WRONG_APPLY = APPLYING | LOGS, paper.ORDER, (), "applied a wrong entry or index", (
+        "give the service each committed entry once, with its own index, in order and from one thread")
+    SNAPSHOT_NOT_COUNTED = APPLYING, paper.ORDER, (), "applied what its snapshot has", (
+        "raise last_applied and commit_index to the snapshot's index, at an install and at a restart")
+    OLD_SNAPSHOT_APPLIED = APPLYING, paper.SNAPSHOT, (Field.APPLIED, Field.COMMIT), "applied an old snapshot", (
+        "give the service only snapshots beyond last_applied, from the thread that gives it the entries")
+    SNAPSHOT_OVERTAKEN = APPLYING, paper.ORDER, (), "mixed up a snapshot and entries", (
+        "give the service snapshots and entries from one thread, in the order of their indexes")
+    NOT_APPLIED = DELAY, paper.ORDER, (), "did not apply what it committed", (
+        "whenever commit_index grows, let the entries after last_applied go to the service")
+    WRONG_COMPACTION = APPLYING | LOGS, paper.SNAPSHOT, (), "did not compact its log correctly", (
+        "for a newer snapshot, drop exactly the entries up to its index, and note that index with them")
+    WRONG_SNAPSHOT_TERM = APPLYING | LOGS, paper.SNAPSHOT, (), "has a wrong term for its snapshot", (
+        "keep the term of the snapshot's last entry; read it before the log is cut")
+    SNAPSHOT_IGNORED = WASTE, paper.AFTER_A_SNAPSHOT, (), "did not install a snapshot", (
+        "install a snapshot unless the log has its last entry, with the same term")
 
-    NOT_SAVED = SAFETY, paper.PERSISTENCE, SAVES, "sent a message before it saved"
-    NOT_RESTORED = SAFETY | APPLYING, paper.PERSISTENCE, "decode|load|^read", "lost state at a restart"
-    SNAPSHOT_NOT_SAVED = APPLYING, paper.SNAPSHOT, "snap", "did not save its snapshot"
-    LOCK_NOT_RELEASED = Harm.THREADS | DELAY, paper.LOCKS, "lock", "did not release a lock"
-    LOCK_HELD = Harm.THREADS | DELAY, paper.LOCKS, "lock", "waits while it holds a lock"
-    SWALLOWED_ERROR = DELAY, paper.CODE, "", "caught and hid an exception"
-    OUT_OF_RANGE = APPLYING | LOGS, paper.STATE, "", "has an index outside its log"
-    NEVER_MADE = APPLYING | LOGS, paper.STATE, "", "uses a list that it has never made"
+    NOT_SAVED = SAFETY, paper.PERSISTENCE, (), "sent a message before it saved", (
+        "save after this change, before the lock is released")
+    NOT_RESTORED = SAFETY | APPLYING, paper.PERSISTENCE, (), "lost state at a restart", (
+        "save and read back the same fields in the same order, and set first values before reading")
+    SNAPSHOT_NOT_SAVED = APPLYING, paper.SNAPSHOT, (), "did not save its snapshot", (
+        "save the shortened log and its snapshot in one call, and keep that snapshot in later saves")
+    LOCK_NOT_RELEASED = Harm.THREADS | DELAY, paper.LOCKS, (), "did not release a lock", (
+        "release the lock on every way out of this function")
+    LOCK_HELD = Harm.THREADS | DELAY, paper.LOCKS, (), "waits while it holds a lock", (
+        "release the lock before this line")
+    SWALLOWED_ERROR = DELAY, paper.CODE, (), "caught and hid an exception", ""
+    OUT_OF_RANGE = APPLYING | LOGS, paper.STATE, (), "has an index outside its log", ""
+    NEVER_MADE = APPLYING | LOGS, paper.STATE, (), "uses a list that it has never made", (
+        "make the list, with an element for each server, before it is used")
     # fmt: on

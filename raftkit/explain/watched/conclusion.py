@@ -9,14 +9,16 @@
 from dataclasses import replace
 
 from raftkit.explain.cause import Cause
-from raftkit.explain.unwritten import missed_duties
+from raftkit.explain.unwritten import unmet_requirements
 from raftkit.explain.watched.blame import wrong_steps
+from raftkit.explain.watched.breaches import Inputs
 from raftkit.explain.watched.finding import Finding, Omitted
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.inputs import wrong_input
 from raftkit.explain.watched.life import Place, TraceMark
 from raftkit.explain.watched.lines import Origin, origin_of
-from raftkit.explain.watched.own_step import SHORT_TIMEOUT, blocked_send, own_step
+from raftkit.explain.watched.own_step import SHORT_TIMEOUT, own_step
+from raftkit.explain.watched.stubs import find_stub
 from raftkit.explain.watched.unwritten import never_set, unwritten_function
 from raftkit.model import CodeBasis, Failure
 from raftkit.model.failure_kinds import Trait, has_trait
@@ -28,7 +30,7 @@ MOST_OTHERS = 3
 def wrong_step(failure: Failure, history: History) -> Cause:
     """Return the cause, the line and the advice that a watched run shows."""
     own = own_step(history, failure)
-    shown = origin_of(history, own.step, own.about) if own else None
+    shown = origin_of(history, own) if own else None
     inputs = shown.inputs if shown and has_trait(failure.kind, Trait.RAISED) else ()
     finding, others = wrong_steps(history, failure, inputs)
     if unwritten := _unwritten(failure, history, finding):
@@ -39,19 +41,20 @@ def wrong_step(failure: Failure, history: History) -> Cause:
     if finding is None and shown:
         finding = wrong_input(history, shown, failure.kind)
     if finding is None:
-        return Cause("", (), "", code=shown.code("") if shown else None, also_seen=also_seen)
+        cause = Cause("", (), "", code=shown.code("") if shown else None, also_seen=also_seen)
+        return _with_stub(cause, history, shown)
     return replace(
         _of_finding(failure, history, finding, (shown,) if shown and inputs else ()), also_seen=also_seen
     )
 
 
 def _unwritten(failure: Failure, history: History, finding: Finding | None) -> Cause | None:
-    for duty, cause in missed_duties(history.trace, failure):
+    for requirement, cause in unmet_requirements(history.trace, failure):
         line = history.trace.line(cause.step) if cause.step else 0
-        is_forbidden = finding and finding.delay_ns is None and finding.breach.rule is not duty.rule
+        is_forbidden = finding and finding.delay_ns is None and finding.breach.rule is not requirement.rule
         if finding and is_forbidden and finding.at.line < line:
             continue
-        if found := unwritten_function(history, duty):
+        if found := unwritten_function(history, requirement):
             return replace(
                 cause, text=f"{cause.text}. {found[1]}", code=found[0], key_lines=_with_end(failure, {line})
             )
@@ -60,32 +63,40 @@ def _unwritten(failure: Failure, history: History, finding: Finding | None) -> C
 
 def _of_finding(failure: Failure, history: History, finding: Finding, uses: tuple[Origin, ...]) -> Cause:
     """``uses`` are the statements at which the wrong step has shown."""
-    origin = origin_of(history, finding.step, _about(finding))
-    if origin is None and finding.delay_ns and (waits := blocked_send(history, failure)):
-        origin = origin_of(history, waits, "")
+    origin = origin_of(history, finding.step, _inputs(finding))
     earlier = origin and not uses and wrong_input(history, origin)
     if origin and earlier and earlier.at.position < finding.step.place.position + 1:
         finding, uses = replace(earlier, text=f"{earlier.text}. Then {finding.text}"), (origin,)
-        origin = origin_of(history, finding.step, _about(finding))
+        origin = origin_of(history, finding.step, _inputs(finding))
     breach, place = finding.breach, finding.step.place
     code = origin.code(f"{finding.at.who} {breach.words}", uses) if origin else None
     if code and isinstance(finding.step, Omitted) and (name := never_set(history, finding.step)):
         code = replace(code, basis=CodeBasis.UNWRITTEN, headline=f"nothing sets {name} yet")
-    return Cause(
+    cause = Cause(
         breach.name.lower(),
         (finding.at.server,),
         finding.text + (origin.remark if origin else ""),
-        finding.due,
+        breach.advice if finding.advice is None else finding.advice,
         history.events[min(max(place.line, 1), len(history.events)) - 1],
         rule=breach.rule,
         step_ns=None if isinstance(place, TraceMark) else place.at_ns,
         code=code,
         key_lines=_with_end(failure, _key_lines(history, place)),
     )
+    return _with_stub(cause, history, origin)
 
 
-def _about(finding: Finding) -> str:
-    return finding.about or finding.breach.about or str(finding.step.value)
+def _with_stub(cause: Cause, history: History, origin: Origin | None) -> Cause:
+    """A crash is shown where it is, whatever else is still to be written."""
+    if (origin and origin.basis is CodeBasis.CRASH) or (stub := find_stub(history, origin)) is None:
+        return cause
+    return replace(
+        cause, text=". ".join(filter(None, (cause.text, stub.text))), advice=stub.advice, code=stub.code
+    )
+
+
+def _inputs(finding: Finding) -> Inputs:
+    return finding.breach.inputs if finding.inputs is None else finding.inputs
 
 
 def _with_end(failure: Failure, lines: set[int]) -> list[int]:

@@ -31,7 +31,7 @@ from raftkit.explain.watched.variables import (
     State,
     role_named,
 )
-from raftkit.trace import Applied, ServerCreated, Started
+from raftkit.trace import Applied, ServerCreated, Started, StateRead
 from raftkit.trace.messages import normalize_name
 
 _SNAPSHOT = "includ|snap|base|offset|first|start|compact|dummy|trim|trunc"
@@ -88,6 +88,8 @@ class FieldReading:
         self.paths: dict[Field, str] = {}
         self._roles: dict[object, str] = {}
         self._choose(Field.TERM, int, term_agrees)
+        if Field.TERM not in self.paths:
+            self._choose_reported_term()
         self._choose(Field.VOTE, int, vote_agrees)
         self._choose(Field.COMMIT, int, commit_agrees)
         if self._commit_is_next():
@@ -159,6 +161,13 @@ class FieldReading:
         if best is not None and share(best) >= (SOME if variable is Field.APPLIED else AGREEMENT):
             self.paths[variable] = best
 
+    def _choose_reported_term(self) -> None:
+        """The field that ``get_state`` returns is the term, even if all messages have another: that is the bug then."""
+        reads = [(each.event.term, each.values) for each in self._samples if type(each.event) is StateRead]
+        for path in self._candidates(Field.TERM, int) if any(term for term, _ in reads) else ():
+            if fmean(values.get(path) == term for term, values in reads) >= AGREEMENT:
+                self.paths.setdefault(Field.TERM, path)
+
     def _choose_role(self, constants: Mapping[object, str]) -> None:
         """A role is known by its name, or else by what the server sends while it has this value."""
         for path in [each for shape in (str, int, bool) for each in self._candidates(Field.ROLE, shape)]:
@@ -176,6 +185,11 @@ class FieldReading:
             if Field.ROLE not in self.paths and len(set(usual.values())) == len(usual) > 1:
                 self.paths[Field.ROLE] = path
                 self._roles = {value: role for role, value in usual.items()}
+        named = (
+            path for path in self._shapes if any(role_named(each.values.get(path)) for each in self._samples)
+        )
+        if Field.ROLE not in self.paths and (path := next(named, "")):
+            self.paths[Field.ROLE] = path
 
     def _choose_log(self, snapshots: Collection[int]) -> LogPositions | None:
         is_started = any(type(each.event) is Started and each.event.accepted for each in self._samples)
@@ -188,6 +202,14 @@ class FieldReading:
             for source in [*self._candidates(Field.BASE, int), path, ""]
             for shift in ((0, 1, -1) if has_dummy else (1, 0, 2))
             for later in after_a_snapshot(source, shift, has_dummy)[: None if snapshots else 1]
+        ]
+
+        # Where a wrong request suggests that a new log ends at index -1, it is the request that is wrong.
+        fresh = [each.values for each in self._samples if type(each.event) is ServerCreated][:1]
+        numberings = [
+            each
+            for each in numberings
+            if all((log := each.read(one)) is None or log.base >= 0 for one in fresh)
         ]
 
         def share(numbering: LogPositions, slack: int = 0) -> float:

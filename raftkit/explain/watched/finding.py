@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 
 from raftkit.explain.by_kind import Harm
-from raftkit.explain.watched.breaches import Breach
+from raftkit.explain.watched.breaches import Breach, Inputs
 from raftkit.explain.watched.life import Place, TraceMark
 from raftkit.explain.watched.variables import Field, State
 from raftkit.model import LATE_INDEX_NS, MS
@@ -15,6 +15,8 @@ STALL_NS = 450 * MS
 """A step that only delays is blamed if the delays of its kind add up to this. Sound designs delay steps, too."""
 ONCE_NS = STALL_NS // 3
 """What a single refusal counts towards that."""
+SENDS = "^call$"
+"""What is omitted if a request is not sent."""
 
 
 class Flaw(Enum):
@@ -27,11 +29,19 @@ class Flaw(Enum):
     VALUE = auto()
     """The value that it writes. The statement that has computed the value is blamed."""
     DECISION = auto()
-    """That a condition has let it run. That condition is blamed."""
+    """That it has run. The one condition before it that depends on the rule's inputs is blamed."""
+    REFUSAL = auto()
+    """That it says no. The condition that has chosen this answer is blamed."""
+    RESULT = auto()
+    """What a method of the contract returns. The ``return`` that has produced it is blamed."""
     DROPPED = auto()
     """That an earlier message was not sent. The case of a ``select`` that was taken in its place is blamed."""
     CRASH = auto()
     """Nothing is known to be wrong: the code stopped there."""
+    WAIT = auto()
+    """The same, for the thread that should take a step and waits there."""
+    UNKNOWN = auto()
+    """The statement lies on the way to the step, and no line is proved."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,6 +55,7 @@ class Taken:
         passed: Of a condition: the statements that it has kept from running, if they would have written a number.
         count: How many servers had voted, or had the entry. A counter with another value is wrong.
         lines: Site and line of each frame of a crash. A statement may have several lines.
+        remark: A sentence for the cause, about this place.
     """
 
     place: Place
@@ -54,6 +65,7 @@ class Taken:
     passed: tuple[int, ...] = ()
     count: int | None = None
     lines: tuple[tuple[int, int], ...] = ()
+    remark: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,7 +80,7 @@ class Omitted:
         within_ns: For how long other threads may take the step; 0 if it is due in the thread of ``place``.
         otherwise: What to blame if the statement has run after all.
         count: As in ``Taken``.
-        may_sleep: Whether a sleep that is too long is to blame, if no condition is.
+        idle: From when to when the step is missing, if a thread of its own may have to take it.
     """
 
     place: Place
@@ -78,7 +90,7 @@ class Omitted:
     shown_by: Callable[[TraceMark], bool] | None = None
     within_ns: int = 0
     otherwise: Place | None = None
-    may_sleep: bool = False
+    idle: tuple[int, int] | None = None
     count: int | None = None
 
     @property
@@ -91,19 +103,20 @@ class Finding:
     """A wrong step.
 
     Attributes:
-        due: What the value or the answer should have been, and what it is. It is shown as the advice.
         delay_ns: For a step that only delays: for how long.
         only: What it can break in this run, if that is not what its kind can.
-        about: A regular expression for the words of its topic, if they are not those of its kind.
+        inputs: What the rule decides by, if that is not as for its kind. The same holds for ``advice``.
+        has_effect: False for a wrong request whose receiver did what it would have done for the right one.
     """
 
     breach: Breach
     text: str
-    due: str
     step: Taken | Omitted
     delay_ns: int | None = None
     only: Harm | None = None
-    about: str = ""
+    inputs: Inputs | None = None
+    advice: str | None = None
+    has_effect: bool = True
 
     @property
     def harm(self) -> Harm:
@@ -114,11 +127,6 @@ class Finding:
         """Where it begins. A wrong answer begins with its request, so it precedes the writes that it leads to."""
         place = self.step.place
         return place.request if isinstance(place, TraceMark) and place.request else place
-
-
-def should(what: str, due: object, actual: object) -> str:
-    """Return ``commitIndex should be at most 4, but is 7``."""
-    return f"{what} should be {due}, but is {actual}"
 
 
 def never(place: Place, is_done: Callable[[State], bool]) -> int:

@@ -4,14 +4,14 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from operator import attrgetter
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
 from raftkit.explain.history import VOTE, PaperCall, RunHistory
 from raftkit.explain.watched.life import Life, Place, TraceMark, Write, Writes
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.program import Program
 from raftkit.explain.watched.records import Recording
-from raftkit.explain.watched.replay import find_layout, read_lives
+from raftkit.explain.watched.replay import find_layout, living, read_lives
 from raftkit.explain.watched.variables import LEADER, Field, State
 from raftkit.model import Quorum
 from raftkit.trace import Event, Restored, RpcReplied, ServerCreated, SnapshotTaken, Started
@@ -20,6 +20,7 @@ from raftkit.trace.messages import MessageKind
 MOST_ENTRIES = 1_000_000
 """An index above this is a wrong number, and is not followed entry by entry."""
 
+R = TypeVar("R")
 _POSITION = attrgetter("position")
 _EMPTY = Log(0, None, ())
 
@@ -122,6 +123,13 @@ class History:
         for got in self.received:
             if (call := got.answered) and call.kind in kinds and call.term == got.state.term:
                 yield got, call
+
+    def records_of(self, life: Life | None, kind: type[R]) -> Iterator[tuple[Place, R]]:
+        """Yield the records of a type, of one life or of all, each with its place."""
+        lives = {(each.server, each.incarnation): each for each in self.lives}
+        for position, turn, record in living(self.recording, self.events):
+            if isinstance(record, kind) and life in (None, own := lives[turn.server, turn.incarnation]):
+                yield Place(own, turn.thread, position, turn.at_ns, turn.line, ()), record
 
     def life_of(self, server: int, position: int) -> Life | None:
         """Return the last incarnation of a server that has begun by a position."""

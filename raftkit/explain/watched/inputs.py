@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, named, should
+from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, named
 from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import Place, TraceMark, Write
 from raftkit.explain.watched.lines import Origin, origin_of
@@ -17,7 +17,7 @@ from raftkit.explain.watched.lines.execution import Execution
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.program import mentions
 from raftkit.explain.watched.rules.commits import acknowledgements, wrong_match
-from raftkit.explain.watched.rules.elections import wrong_reply_term
+from raftkit.explain.watched.rules.elections import COUNT_OF_VOTES, wrong_reply_term
 from raftkit.explain.watched.variables import LEADER, OF_THE_LOG, Field, State
 from raftkit.trace import Applied
 from raftkit.trace.messages import MessageKind, normalize_name, number, places_to_retry
@@ -28,6 +28,11 @@ _RANGES: dict[Field, Callable[[Log], tuple[int, int]]] = {
     Field.COMMIT: lambda log: (-1, log.last),
 }
 """The lowest and the highest value. A next index may lie in the snapshot, and so may a commit index after a restart."""
+_IN_RANGE = {
+    Field.NEXT: "keep next_index between 1 and one beyond the last index of the log",
+    Field.APPLIED: "keep last_applied between the snapshot's index and commit_index",
+    Field.COMMIT: "never set commit_index beyond the last index of the log",
+}
 
 
 def wrong_input(history: History, origin: Origin, kind: str = "") -> Finding | None:
@@ -39,10 +44,12 @@ def wrong_input(history: History, origin: Origin, kind: str = "") -> Finding | N
     found = [*_never_made(history, origin), *_reply_term(history, origin), *_lowered_commit(history, origin)]
     if kind == "CommittedWithoutMajority" and history.layout.counts_commands:
         found += _unacknowledged(history, place)
+    if kind == "UnknownCommand":
+        found += _own_entry(history, place)
     if kind == "ElectedWithoutMajority" or (
         isinstance(place, Write) and place.variable is Field.ROLE and not kind
     ):
-        decided = origin_of(history, replace(origin.step, flaw=Flaw.DECISION), Breach.ELECTED_BY_FEW.about)
+        decided = origin_of(history, replace(origin.step, flaw=Flaw.UNKNOWN))
         found += _late_votes(history, decided or origin)
     for variable in _RANGES if history.layout.counts_commands else ():
         if variable in history.layout.paths and history.name(variable) in origin.inputs:
@@ -67,8 +74,28 @@ def _never_made(history: History, origin: Origin) -> Iterator[Finding]:
                 f"{place.who} used an element of {name} {place.when}, but no statement has ever given "
                 f"{name} elements"
             )
-            due = f"{name} should have elements before it is used, but is empty"
-            yield Finding(Breach.NEVER_MADE, text, due, replace(origin.step, flaw=Flaw.EXACT))
+            yield Finding(Breach.NEVER_MADE, text, replace(origin.step, flaw=Flaw.EXACT))
+
+
+def _own_entry(history: History, place: Place) -> Iterator[Finding]:
+    """An applied entry that a leader has appended by itself, as the paper's no-op after an election is."""
+    event = place.event if isinstance(place, TraceMark) else None
+    if (
+        type(event) is not Applied
+        or (term := place.state.log and place.state.log.term_at(event.index)) is None
+    ):
+        return
+    if any((each.index, each.term) == (event.index, term) for each in history.trace.starts):
+        return
+    change = next(
+        (each for each in history.changes if each.after.log and each.after.log.term_at(event.index) == term),
+        None,
+    )
+    if change and history.leads(write := change.write_of(Field.LOG), change.after):
+        text = f"{write.who} appended index {event.index} {write.when}, and "
+        text += f"start() has never returned that index in term {term}"
+        advice = "append only the commands of start(): the lab's tests allow no no-op entry"
+        yield Finding(Breach.WRONG_ENTRY, text, Taken(write), advice=advice)
 
 
 def _reply_at_hand(history: History, place: Place) -> Reply | None:
@@ -102,13 +129,13 @@ def _lowered_commit(history: History, origin: Origin) -> Iterator[Finding]:
             yield Finding(
                 Breach.SNAPSHOT_NOT_COUNTED,
                 text,
-                should(name, restored, event.index - 1),
                 Omitted(born, (Field.COMMIT,)),
             )
         elif write and write.new + 1 == event.index:
             text = f"{write.who} lowered {name} from {write.old} to {write.new} {write.when}"
-            due = should(name, f"at least {write.old}", write.new)
-            yield Finding(Breach.WRONG_APPLY, text, due, Taken(write, flaw=Flaw.DECISION))
+            yield Finding(
+                Breach.WRONG_APPLY, text, Taken(write, flaw=Flaw.VALUE), advice="never lower commit_index"
+            )
 
 
 def _late_votes(history: History, origin: Origin) -> Iterator[Finding]:
@@ -121,12 +148,11 @@ def _late_votes(history: History, origin: Origin) -> Iterator[Finding]:
         if call.term == term and call.verdict(call.reply) is not False:
             continue
         statements = execution.after(got.position, got.thread, got.at_ns + ONCE_NS)
-        if counts := next((each for each in statements if each.number in origin.sites), None):
+        if counts := next((each for each in statements if each.number in origin.tested), None):
             what = "a refusal" if call.term == term else f"a vote of term {call.term}"
             text = f"{got.who} counted {what} from S{call.target} {got.when}, as a candidate of term {term}"
-            due = f"that reply should not count as a vote of term {term}"
             step = Taken(execution.place_of(counts), flaw=Flaw.DECISION)
-            yield Finding(Breach.ELECTED_BY_FEW, text, due, step, about="grant|^reply$")
+            yield Finding(Breach.ELECTED_BY_FEW, text, step, inputs=("granted",), advice=COUNT_OF_VOTES)
 
 
 def _unacknowledged(history: History, place: Place) -> Iterator[Finding]:
@@ -144,13 +170,7 @@ def _unacknowledged(history: History, place: Place) -> Iterator[Finding]:
         holders = {place.server, *(peer for peer, index in heard.items() if index >= place.new)}
         if not history.quorum.is_majority(holders):
             text = f"{place.who} committed index {place.new} {place.when}, but knew it to be only on {named(holders)}"
-            due = (
-                f"index {place.new} should be committed once {history.quorum.size // 2 + 1} servers are "
-                "known to have it"
-            )
-            yield Finding(
-                Breach.COMMITTED_BY_FEW, text, due, Taken(place, flaw=Flaw.VALUE, count=len(holders))
-            )
+            yield Finding(Breach.COMMITTED_BY_FEW, text, Taken(place, flaw=Flaw.VALUE, count=len(holders)))
 
 
 def _last_write(place: Place, variable: Field, peer: int | None) -> Write | None:
@@ -190,18 +210,28 @@ def _out_of_range(history: History, place: Place, variable: Field, is_crash: boo
         if write is None:
             text = f"{place.who} restarted {life.born.when} with {slot} = {value}, but {log}"
             yield Finding(
-                Breach.OUT_OF_RANGE, text, should(slot, due, value), Omitted(life.born, (variable,))
+                Breach.OUT_OF_RANGE,
+                text,
+                Omitted(life.born, (variable,)),
+                advice=f"after a restart, set {slot} to {due}",
             )
         elif (own := change and change.write_of(variable)) and own.variable is variable:
             text = f"{own.who} set {slot} to {value} {own.when}, but {log}"
-            found = Finding(Breach.OUT_OF_RANGE, text, should(slot, due, value), Taken(own, flaw=Flaw.VALUE))
+            found = Finding(
+                Breach.OUT_OF_RANGE, text, Taken(own, flaw=Flaw.VALUE), advice=_IN_RANGE[variable]
+            )
             yield _from_sender(history, found, value) if variable is Field.NEXT else found
         elif variable is Field.APPLIED and is_crash and state.log and value < state.log.base:
             text = (
                 f"{write.who} moved the start of its log to index {state.log.base} {write.when}, and left "
                 f"{slot} at {value}"
             )
-            yield Finding(Breach.OUT_OF_RANGE, text, should(slot, due, value), Omitted(write, (variable,)))
+            yield Finding(
+                Breach.OUT_OF_RANGE,
+                text,
+                Omitted(write, (variable,)),
+                advice=Breach.SNAPSHOT_NOT_COUNTED.advice,
+            )
 
 
 def _from_sender(history: History, found: Finding, value: int) -> Finding:

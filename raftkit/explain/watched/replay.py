@@ -90,7 +90,10 @@ def find_layout(
     every = len(events) // (3 * SAMPLES) + 1
     for position, turn, record in living(recording, events):
         own = values[turn.server, turn.incarnation]
-        if isinstance(record, EntriesChanged) or (isinstance(record, Changed) and fits(record.path)):
+        if isinstance(record, EntriesChanged) or (
+            isinstance(record, Changed)
+            and (fits(record.path) or record.path in shapes or role_named(record.value))
+        ):
             if record.path in shapes or len(shapes) < MOST_FIELDS:
                 own[record.path] = _value(record, own.get(record.path), turn, servers)
                 shapes.setdefault(record.path, set())

@@ -1,9 +1,9 @@
-"""Names the function that has to do a missed duty, unless the source has a statement that would do it."""
+"""Names the function that has to meet a requirement, unless the source has a statement that would do it."""
 
 import re
 from dataclasses import replace
 
-from raftkit.explain.unwritten import NO_ENTRIES, Duty
+from raftkit.explain.unwritten import NO_ENTRIES, Requirement
 from raftkit.explain.watched.finding import Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.lines import origin_of
@@ -16,33 +16,37 @@ MOST_LINES = 4
 """Of a function that is not written, the head says all."""
 
 
-def unwritten_function(history: History, duty: Duty) -> tuple[Code, str] | None:
-    """Return the head of the function that is due, and a sentence about it; None if the duty is written."""
+def unwritten_function(history: History, requirement: Requirement) -> tuple[Code, str] | None:
+    """Return the head of the function that is due, and a sentence about it; None if it is written."""
     program = history.program
     ran = {program.sites[each.site].function for each in history.recording.records if type(each) is Ran}
     called = _reachable(program, ran)
-    deeds = [site for site in program.sites if duty.deed and _does(program, site, duty.deed)]
-    sender = "" if duty.functions else _sender(history)
+    statements = [
+        site
+        for site in program.sites
+        if requirement.statement and _does(program, site, requirement.statement)
+    ]
+    sender = "" if requirement.functions else _sender(history)
     # A follower's handler speaks of entries, too.
-    able = _called_by(program, sender) | {sender} if duty.name == NO_ENTRIES and sender else called
-    if any(site.function in able for site in deeds):
+    able = _called_by(program, sender) | {sender} if requirement.name == NO_ENTRIES and sender else called
+    if any(site.function in able for site in statements):
         return None
     declared = sorted(program.declarations, key=lambda each: each[0] not in called)
-    if duty.deed:  # `heartbeatIsDue` only answers a question
+    if requirement.statement:  # `heartbeatIsDue` only answers a question
         declared = [each for each in declared if not _only_returns(program, each[0])]
-    named = (each for pattern in duty.functions for each in declared if mentions(pattern, each[:1]))
+    named = (each for pattern in requirement.functions for each in declared if mentions(pattern, each[:1]))
 
     due = next(named, None) or next((each for each in declared if each[0] == sender), None)
-    if due is None or (not duty.deed and _uses_fields(history, due[0])):
+    if due is None or (not requirement.statement and _uses_fields(history, due[0])):
         return None
     name, file, line = due
-    if name not in called and any(site.function in _reachable(program, {name}) for site in deeds):
+    if name not in called and any(site.function in _reachable(program, {name}) for site in statements):
         headline, text = f"nothing calls {name}", f"No code that ran calls {name}"
     else:
-        headline = f"{name} {duty.words}"
+        headline = f"{name} {requirement.words}"
         text = (
-            "No code that runs has a statement for that"
-            if duty.deed
+            "The code for that is missing, or never called"
+            if requirement.statement
             else f"{name} {'reads' if _is_getter(name) else 'changes'} no variable of the server"
         )
     body = sorted(
@@ -90,8 +94,10 @@ def _reachable(program: Program, functions: set[str]) -> set[str]:
     return found
 
 
-def _does(program: Program, site: Site, deed: str) -> bool:
-    return not program.only_prints(site) and re.search(deed, program.text(site), re.IGNORECASE) is not None
+def _does(program: Program, site: Site, statement: str) -> bool:
+    return (
+        not program.only_prints(site) and re.search(statement, program.text(site), re.IGNORECASE) is not None
+    )
 
 
 def _changes(program: Program, site: Site, part: Assignment) -> bool:
@@ -129,6 +135,6 @@ def _sender(history: History) -> str:
     for place in reversed(history.emitted):
         call = history.trace.call_of(place.event)
         if call and call.request is place.event and not call.is_vote:
-            origin = origin_of(history, Taken(place, "^(leader)?term$", Flaw.DECISION), "")
+            origin = origin_of(history, Taken(place, "^(leader)?term$", Flaw.DECISION))
             return origin.built_in if origin else ""
     return ""

@@ -93,3 +93,42 @@ tests:
           - restart: victim
       - heal
       - check_liveness
+
+  TestFarBehind:
+    title: a new leader must go back over many entries
+    servers: 3
+    steps:
+      - check_one_leader: {save: leader}
+      - crash: leader + 1
+      - start: {server: leader, command: random, times: 150}
+      - {use: commands, with: {count: 1, among: n - 1}}
+      - crash: [leader, leader + 2]
+      - restart: all
+      - {use: commands, with: {count: 1, among: n}}
+
+  TestStaleTail:
+    title: an old leader has more conflicting entries than the new one sends, and then asks for votes
+    servers: 3
+    steps:
+      - check_one_leader: {save: first}
+      - disconnect: first
+      - start: {server: first, command: random, times: 6}
+      - {use: commands, with: {count: 1, among: n - 1}}
+      - connect: first
+      - {use: commands, with: {count: 1, among: n}}
+      - disconnect: first
+      - sleep: 2s
+
+  TestSlowFollower:
+    title: server 2 needs a snapshot soon after its first command
+    servers: 3
+    service: snapshotting
+    steps:
+      - disconnect: 2
+      - agree: {command: 77, servers: 2}
+      - connect: 2
+      - sleep: 1500ms
+      - disconnect: 2
+      - {use: commands, with: {count: 9, among: n - 1}}
+      - connect: 2
+      - sleep: 4s

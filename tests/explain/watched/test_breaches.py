@@ -9,6 +9,7 @@ import pytest
 from watching import REFERENCE, edited, watch
 
 from raftkit.explain.watched.breaches import Breach
+from raftkit.model import CodeBasis
 
 
 @dataclass(frozen=True)
@@ -108,6 +109,18 @@ BUGS = {
         "2B::TestRPCBytes2B",
         given=(("self.next_index[peer] = last + 1", "pass"),),
     ),
+    Breach.TOO_SLOW: Bug(
+        "self._send_from(peer, reply.conflict_index)",
+        "self.next_index[peer] = prev",
+        "TestFarBehind",
+        given=(
+            ("self.next_index[peer] = last + 1", "pass"),
+            (
+                "self._send_from(peer, self.next_index[peer])",
+                "self.next_index[peer] = self.match_index[peer] + 1",
+            ),
+        ),
+    ),
     Breach.WRONG_MATCH: Bug("self.match_index = [0] * len", "self.match_index = [1] * len"),
     Breach.MATCH_NOT_RAISED: Bug("max(self.match_index[peer], index)", "min(self.match_index[peer], index)"),
     Breach.COMMITTED_BY_FEW: Bug("have[(len(have) - 1) // 2]", "have[-1]"),
@@ -202,9 +215,11 @@ def test_the_cause_is_named_and_the_code_leads_to_the_edit(breach: Breach, tmp_p
     assert failure.explanation.cause == breach.name.lower(), failure.explanation.broken_by
     assert bool(failure.advice) == (breach is not Breach.SWALLOWED_ERROR)
     function, line = bug.place()
-    assert failure.code.function == function or line in [each.line for each in failure.code.lines], (
-        failure.code
+    is_shown = any(
+        each.line == line or (failure.code.basis is CodeBasis.PATH and each.function == function)
+        for each in failure.code.lines
     )
+    assert failure.code.function == function or is_shown, failure.code
 
 
 OTHER_FORMS = {

@@ -101,9 +101,7 @@ def test_an_index_inside_the_snapshot_is_blamed_without_a_reading_of_the_log(tmp
         "TestSnapshot",
         tmp_path,
     )
-    assert next(indexes_in_snapshots(run.history())).due.startswith(
-        "the index of a new command should be above 9"
-    )
+    assert next(indexes_in_snapshots(run.history())).text.startswith("After its snapshot at index 9")
     assert marked(run.blamed()) == new
 
 

@@ -5,7 +5,7 @@ import ast
 import pytest
 from watching import REFERENCE, edited, go_lab, marked, watch
 
-from raftkit.explain.unwritten import DUTIES
+from raftkit.explain.unwritten import REQUIREMENTS
 from raftkit.model import CodeBasis
 
 
@@ -44,16 +44,16 @@ CASES = {
 """The method, its new body, a test, and other edits."""
 
 
-def test_every_duty_has_a_case():
-    assert list(CASES) == [duty.name for duty in DUTIES]
+def test_every_requirement_has_a_case():
+    assert list(CASES) == [requirement.name for requirement in REQUIREMENTS]
 
 
-@pytest.mark.parametrize("duty", [name for name, case in CASES.items() if case])
-def test_the_function_that_is_due_is_named(duty, tmp_path):
-    function, body, test, *edits = CASES[duty]
+@pytest.mark.parametrize("requirement", [name for name, case in CASES.items() if case])
+def test_the_function_that_is_due_is_named(requirement, tmp_path):
+    function, body, test, *edits = CASES[requirement]
     function = dict(edits).get(function, function)
     failure = watch(emptied(tmp_path, function, body, *edits), test, tmp_path).blamed()
-    assert (failure.explanation.cause, failure.code.basis) == (duty, CodeBasis.UNWRITTEN)
+    assert (failure.explanation.cause, failure.code.basis) == (requirement, CodeBasis.UNWRITTEN)
     assert failure.code.function == function
     assert marked(failure).startswith(f"def {function}(")
     assert failure.advice
@@ -105,7 +105,7 @@ def test_a_function_that_is_written_and_has_no_effect_is_not_called_unwritten(ol
         (old, new),
         ("self._persister.save_state_and_snapshot(data, snapshot)", "pass") if "None" in old else (new, new),
     )
-    assert watch(path, test, tmp_path).blamed().code.basis is CodeBasis.RULE
+    assert watch(path, test, tmp_path).blamed().code.basis in (CodeBasis.RULE, CodeBasis.PATH)
 
 
 @pytest.mark.slow

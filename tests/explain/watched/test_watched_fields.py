@@ -298,6 +298,7 @@ def test_without_role_and_votes_a_server_that_takes_commands_leads(tmp_path: Pat
         tmp_path,
         "TestAgree",
         ("self.role", "self.job"),
+        ('"follower", "candidate", "leader"', '"f", "c", "l"'),
         ("class Raft:", "class Plain:"),
         ("call(method, args)", "call(method, args)\n        reply = reply and unpacked(method, reply)"),
         (END, END + PACKED_REPLIES),

@@ -1,7 +1,7 @@
 """Follows a value backwards through one execution: through variables, arguments, results and conditions."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 from itertools import islice
 
@@ -12,6 +12,10 @@ from raftkit.explain.watched.records import Assignment, Site, SiteKind
 
 FARTHEST = 5
 """Steps from a use to what it depends on. An entry's term takes four: getter, argument, variable, ``nextIndex``."""
+CALLERS = 3
+"""How far up a decision is looked for. A role is set two calls below it: ``becomeLeader``, then ``setRole``."""
+_NO_VALUES = frozenset({"true", "false", "nil", "int", "int32", "int64", "append", "list"})
+"""Constants and conversions, which recorders list among the names that an expression reads."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,6 +38,13 @@ class ValueUse:
     @property
     def site(self) -> Site:
         return self.statement.site
+
+
+def variables_of(use: ValueUse, written: str) -> list[str]:
+    """Return what an expression takes its value from. ``max(match[peer], index)`` takes it from ``index``."""
+    ignored = {*_NO_VALUES, *re.findall(r"\[(\w+)\]", use.text), *re.findall(r"(?<![.\w])(\w+)\.", use.text)}
+    ignored |= {written, "max"} if written and "max(" in use.text else set()
+    return [name for name in use.reads if name not in ignored and not (name.isupper() and len(name) > 1)]
 
 
 class Flow:
@@ -65,9 +76,10 @@ class Flow:
             text = self.program.line(site.file, part.line, "").text
         return ValueUse(statement, at, part.reads, text, part.line)
 
-    def expression(self, use: ValueUse, text: str) -> ValueUse:
-        """Return a part of a statement, such as an argument."""
-        names = (word for word in re.findall(r"\w+", text) if word in (*use.site.reads, *use.site.calls))
+    def expression(self, use: ValueUse, text: str, reads: Collection[str] | None = None) -> ValueUse:
+        """Return a part of a statement, such as an argument; with ``reads``, only these of its names count."""
+        known = (*use.site.reads, *use.site.calls) if reads is None else reads
+        names = (word for word in re.findall(r"\w+", text) if word in known)
         return replace(use, reads=tuple(dict.fromkeys(names)), text=text, line=0)
 
     def _frame(self, use: ValueUse) -> Iterator[tuple[int, Statement]]:
@@ -178,3 +190,22 @@ class Flow:
             if is_guard and each.number not in around and each.site.line < use.site.line:
                 passed.setdefault(each.number, self.use(each, at))
         return [*passed.values()]
+
+    def tests(self, use: ValueUse) -> list[ValueUse]:
+        """Return the conditions that have let a statement run, in its function and its callers, the nearest first."""
+        return [each for one in self.callers(use) for each in (*self.conditions(one), *self.guards(one))]
+
+    def callers(self, use: ValueUse) -> list[ValueUse]:
+        """Return a statement, and the nearest calls that led to it."""
+        found = [use]
+        while len(found) <= CALLERS and (caller := self.caller(found[-1])):
+            found.append(caller)
+        return found
+
+    def branches(self, use: ValueUse) -> list[ValueUse]:
+        """Return all conditions that the same call has tested before a statement, the latest first."""
+        found: dict[int, ValueUse] = {}
+        for at, each in self._frame(use):
+            if each.site.kind is SiteKind.CONDITION:
+                found.setdefault(each.number, self.use(each, at))
+        return [*found.values()]

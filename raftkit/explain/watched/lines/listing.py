@@ -4,39 +4,45 @@ import re
 from collections.abc import Iterator
 from functools import cached_property
 
+from raftkit.explain.watched.breaches import Inputs
 from raftkit.explain.watched.finding import Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Life, TraceMark, Write
+from raftkit.explain.watched.life import Life, Place, TraceMark, Write
 from raftkit.explain.watched.lines.execution import Execution, Statement
 from raftkit.explain.watched.lines.flow import Flow, ValueUse
-from raftkit.explain.watched.lines.omitted import WAITS, instead_of
-from raftkit.explain.watched.lines.taken import path_to_origin, reasons_of
+from raftkit.explain.watched.lines.omitted import instead_of
+from raftkit.explain.watched.lines.taken import Trail, path_to_origin
 from raftkit.explain.watched.log import Entries
 from raftkit.explain.watched.program import LONGEST_LINE, mentions
 from raftkit.explain.watched.records import SiteKind
 from raftkit.explain.watched.variables import Field
 from raftkit.model import Code, CodeBasis, SourceLine
 from raftkit.trace import Applied, SnapshotApplied
+from raftkit.trace.messages import key_of
 
 MOST_LINES = 7
 """With the cause and the list of defects, more do not fit on a screen of 24 lines."""
+RECENT = 30
+"""Statements before a step that count as its way: a handler, or one round of a loop."""
 LINES_OF_A_STATEMENT = 3
 MOST_VALUES = 4
 _GO = {"True": "true", "False": "false", "None": "nil"}
-_TIMES = WAITS + "|uniform|randint|intn"
+_BASES = {Flaw.CRASH: CodeBasis.CRASH, Flaw.WAIT: CodeBasis.WAIT}
+_TIMES = "^(sleep|wait|after|reset|newtimer|newticker)$|uniform|randint|intn"
 """Calls whose constants are shown, too: ``time.Sleep(heartbeat)`` says nothing without the value of ``heartbeat``."""
 
 
-def origin_of(history: History, step: Taken | Omitted, about: str) -> "Origin | None":
-    """Return the statement to blame for a step. ``about`` is a regular expression for the words of its topic."""
+def origin_of(history: History, step: Taken | Omitted, inputs: Inputs = ()) -> "Origin | None":
+    """Return the statement to blame for a step, or else its place. ``inputs`` are what its rule decides by."""
     execution = Execution(history.recording, step.place.life)
-    taken = step if isinstance(step, Taken) else instead_of(history, execution, step, about)
+    taken = step if isinstance(step, Taken) else instead_of(history, execution, step)
     if taken is None:
         return None
-    flow = Flow(history.program, execution, taken.place, has_ended=taken.flaw is not Flaw.CRASH)
+    names = _names(history, step.place, inputs)
+    flow = Flow(history.program, execution, taken.place, has_ended=taken.flaw not in (Flaw.CRASH, Flaw.WAIT))
     variables = (taken.place.variable,) if isinstance(taken.place, Write) else getattr(step, "variables", ())
-    path = path_to_origin(flow, taken, about, history.name(variables[0]) if variables else "")
-    if len(path) == 1 and taken.value and isinstance(getattr(taken.place, "event", None), Applied):
+    trail = path_to_origin(flow, taken, names, history.name(variables[0]) if variables else "")
+    if len(trail.path) == 1 and taken.value and isinstance(getattr(taken.place, "event", None), Applied):
         # Another thread has built the message, and has handed it over in a queue.
         for each in execution.recent(taken.place, None):
             if any(
@@ -46,19 +52,30 @@ def origin_of(history: History, step: Taken | Omitted, about: str) -> "Origin | 
                 for part in each.site.assigns
             ):
                 flow = Flow(history.program, execution, execution.place_of(each), has_ended=False)
-                path = path_to_origin(flow, taken, about, "")
+                trail = path_to_origin(flow, taken, names, "")
                 break
-    return Origin(flow, execution, taken, path, about) if path else None
+    return Origin(flow, execution, taken, trail, names) if trail.path else None
+
+
+def _names(history: History, place: Place, inputs: Inputs) -> set[str]:
+    """What the source calls these variables, and these fields of the message that the thread of a place handles."""
+    got = place.life.last_received(place)
+    call = got and got.call
+    message = call and (call.reply if got and got.answered else call.request.args)
+    variables = {
+        history.name(each) for each in inputs if isinstance(each, Field) and each in history.layout.paths
+    }
+    keys = (key_of(message, each) for each in inputs if not isinstance(each, Field))
+    return variables | {key for key in keys if type(key) is str}
 
 
 class Origin:
     """The statement to blame, and how it led to the step."""
 
-    def __init__(
-        self, flow: Flow, execution: Execution, step: Taken, path: list[ValueUse], about: str
-    ) -> None:
-        self._flow, self._execution, self._path, self._about = flow, execution, path, about
-        self.step, self.use = step, path[-1]
+    def __init__(self, flow: Flow, execution: Execution, step: Taken, trail: Trail, inputs: set[str]) -> None:
+        self._flow, self._execution, self._path, self._inputs = flow, execution, trail.path, inputs
+        self.step, self.use = step, trail.path[-1]
+        self.basis = _BASES.get(step.flaw, CodeBasis.RULE if trail.is_proved else CodeBasis.PATH)
 
     def _asked(self) -> list[ValueUse]:
         """The statement; and for a ``panic`` or a ``raise``, which reads nothing itself, the condition around it."""
@@ -73,9 +90,9 @@ class Origin:
         return self._path[:2][-1].site.function
 
     @property
-    def sites(self) -> set[int]:
-        """The statements on the way from the step to this one."""
-        return {each.statement.number for each in self._path}
+    def tested(self) -> set[int]:
+        """The step, and the nearest condition that has let it run."""
+        return {each.statement.number for each in (*self._path, *self._flow.tests(self._path[0])[:1])}
 
     @cached_property
     def inputs(self) -> set[str]:
@@ -93,11 +110,26 @@ class Origin:
         place, value = self.step.place, self.step.value
         is_reply = isinstance(place, TraceMark) and place.request is not None
         is_unset = is_reply and value == "^term$" and len(self._path) == 1
-        return (
-            ". No statement that ran has set that field"
-            if is_unset and self.use.site.file.endswith(".go")
-            else ""
-        )
+        is_go = self.use.site.file.endswith(".go")
+        return ". No statement that ran has set that field" if is_unset and is_go else self.step.remark
+
+    @property
+    def functions(self) -> list[str]:
+        """The functions whose results it uses, and then those on the way to it, the nearest first."""
+        uses = [*(each for _, each in self._flow.sources(self.use)), *self._flow.callers(self.use)]
+        return [*dict.fromkeys(each.site.function for each in uses)]
+
+    @property
+    def called(self) -> list[str]:
+        """The functions that its value has come from; if no line is proved, also those that its thread has called."""
+        program, uses = self._flow.program, [self.use, *(each for _, each in self._flow.sources(self.use))]
+        sites = [each.site for each in uses]
+        if self.basis is not CodeBasis.RULE:
+            sites += [each.site for each in self._flow.earlier[:RECENT]]
+            sites += [program.sites[number] for number in self.step.also]
+        return [
+            *dict.fromkeys(name for site in sites if not program.only_prints(site) for name in site.calls)
+        ]
 
     def _related(self) -> Iterator[ValueUse]:
         """Yield the statements to show, the most telling first."""
@@ -108,6 +140,8 @@ class Origin:
         yield from (use, *self._path[is_call:2], *reversed(self._path[is_call:]))
         yield from (flow.use(self._execution.unrecorded(number, step.place), 0) for number in step.also)
         yield (use := self._asked()[-1])
+        if self.basis is CodeBasis.PATH:
+            yield from self._taken_path()
         for steps, each in flow.sources(use, with_slots=is_crash):
             is_getter = each.site.kind is SiteKind.RETURN and not program.is_decided(each.site)
             is_the_value = steps == 1 and len(use.reads) == 1
@@ -117,23 +151,29 @@ class Origin:
                 and not self._is_routine(each)
             ):
                 yield each
-        for test in self._tests(use):
-            yield test
-            for reason in reasons_of(flow, test, self._about)[-1:]:
-                yield reason
-                yield from (each for steps, each in flow.sources(reason) if steps == 1 and each.line)
+        yield from self._tests(use)[:2]
         caller = flow.caller(use)
-        if (
-            caller
-            and caller.statement.thread == use.statement.thread
-            and use.statement is self._path[0].statement
-        ):
+        if caller and caller.statement.thread == use.statement.thread:
             yield from (caller, *self._tests(caller)[:1])
 
+    def _taken_path(self) -> Iterator[ValueUse]:
+        """Yield the calls that led to the statement, each with its nearest condition; then the other conditions."""
+        callers = self._flow.callers(self.use)
+        tests = [self._tests(each) for each in callers]
+        for at, (caller, own) in enumerate(zip(callers, tests, strict=True)):
+            if at < 2 or not any(tests[:at]):
+                yield from (caller, *own[: 1 if at else 2])
+        for caller in callers:
+            yield from (each for each in self._flow.branches(caller) if not self._is_routine(each))
+
     def _tests(self, use: ValueUse) -> list[ValueUse]:
-        """The two nearest conditions on the topic that have let a statement run."""
-        tests = (*self._flow.conditions(use), *self._flow.guards(use))
-        return [each for each in tests if self._flow.program.is_about(each.site, self._about)][:2]
+        """The conditions that have let a statement run: first those that read the rule's inputs, then the nearest."""
+        tests = [
+            each
+            for each in (*self._flow.conditions(use), *self._flow.guards(use))
+            if not self._is_routine(each)
+        ]
+        return sorted(tests, key=lambda each: self._inputs.isdisjoint(each.reads))
 
     def _is_routine(self, use: ValueUse) -> bool:
         """Whether a statement only tells that the server is alive, hands over a whole message, or is ``min``."""
@@ -157,13 +197,13 @@ class Origin:
             (line for _, line in shown.values()),
             key=lambda e: (began[e.function], e.function, e.file, e.line),
         )
-        site, basis = self.use.site, CodeBasis.CRASH if self.step.flaw is Flaw.CRASH else CodeBasis.RULE
+        site = self.use.site
         return Code(
             file=site.file,
             line=self._numbers(self.use)[0],
             function=site.function,
             lines=tuple(lines),
-            basis=basis,
+            basis=self.basis,
             headline=headline,
         )
 

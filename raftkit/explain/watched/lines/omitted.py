@@ -1,10 +1,11 @@
-"""Finds the line to blame for a step that was due and not taken.
+"""Finds the line for a step that was due and not taken.
 
-In this order: the statement ran, but with another value; a condition went the other way, in the same thread or in
-another; the thread that should take the step sleeps; or the statement does not exist, and the line is the one after
-which it is missing.
+In this order: a condition went the other way in the thread that got the message; the statement ran, but with another
+value; the thread that takes such steps waits, or has ended; a condition went the other way in another thread. If none
+of these holds, a statement is missing, and no line is proved.
 """
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import islice, pairwise, takewhile
 from typing import NamedTuple
@@ -13,37 +14,42 @@ from raftkit.explain.watched.finding import Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Place, TraceMark, Write
 from raftkit.explain.watched.lines.execution import LONGEST, Execution, Statement
+from raftkit.explain.watched.lines.waits import cancelling, idle_thread
 from raftkit.explain.watched.program import Program, mentions
 from raftkit.explain.watched.records import Site, SiteKind
 from raftkit.explain.watched.variables import Field
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import RpcDelivered, RpcReplied, RpcSent, Started
 
-WAITS = "^(sleep|wait|after|reset|newtimer|newticker)$"
-"""Calls that let time pass, in Python and in Go."""
 MOST_KEPT = 2
 """How many statements are shown of those that a condition has kept from running."""
 
 
 class Blocked(NamedTuple):
-    """A condition that went the other way, and the statements that it kept from running, the nearest first."""
+    """A condition that went the other way, and the statements that it kept from running, the nearest first.
+
+    Attributes:
+        is_proved: Whether it was the only obstacle, or the last one.
+    """
 
     condition: Statement
     kept: list[int]
+    is_proved: bool
 
-    def as_step(self, execution: Execution, step: Omitted) -> Taken:
-        """Return the condition as the step to blame."""
+    def as_step(self, execution: Execution, step: Omitted, is_known: bool) -> Taken:
+        """Return the condition as the step. ``is_known``: whether the statements are known to take the missing step."""
         kept = tuple(self.kept[:MOST_KEPT])
         is_number = not {Field.COMMIT, Field.MATCH, Field.NEXT}.isdisjoint(step.variables)
-        return Taken(
-            execution.place_of(self.condition), also=kept, passed=kept if is_number else (), count=step.count
-        )
+        flaw = Flaw.REFUSAL if self.is_proved and is_known else Flaw.UNKNOWN
+        place = execution.place_of(self.condition)
+        return Taken(place, flaw=flaw, also=kept, passed=kept if is_number else (), count=step.count)
 
 
-def instead_of(history: History, execution: Execution, step: Omitted, about: str) -> Taken | None:
+def instead_of(history: History, execution: Execution, step: Omitted) -> Taken | None:
     """Return the step that was taken in the place of the omitted one."""
     program = history.program
     place, targets = step.place, targets_of(history, step)
+    is_known = bool(step.variables or _seen(history, step))  # otherwise only their words suggest the targets
     distances = program.leading_to(targets)
     is_send = isinstance(place, TraceMark) and type(place.event) is RpcSent
     own = [] if is_send else _handling(execution, place)
@@ -54,14 +60,17 @@ def instead_of(history: History, execution: Execution, step: Omitted, about: str
     if isinstance(place, Write) and not step.within_ns:  # the step belongs right behind the write
         near = {program.sites[number].function for number in place.stack[:1]}
         later = [each for each in later if each.site.function in near]
+    if step.idle and (cancel := cancelling(history, execution, step)):
+        return cancel
     blocked = _blocked(program, distances, later)
     if blocked and (
         ran is None or (blocked.kept[0] in targets and blocked.condition.site.function == ran.site.function)
     ):
-        return blocked.as_step(execution, step)
+        return blocked.as_step(execution, step, is_known)
     if ran and step.otherwise:
-        return Taken(step.otherwise, flaw=_flaw_at(history, place), also=(ran.number,))
-    if ran:
+        flaw = _flaw_at(history, place) if step.otherwise is place else Flaw.UNKNOWN
+        return Taken(step.otherwise, flaw=flaw, also=(ran.number,))
+    if ran and not (step.idle and step.shown_by):
         flaw = Flaw.VALUE if step.variables and Field.LOG not in step.variables else Flaw.STEP
         writes = [
             each
@@ -69,32 +78,31 @@ def instead_of(history: History, execution: Execution, step: Omitted, about: str
             for each in own
             if program.sets_own(each.site, history.name(variable))
         ]
-        return Taken(execution.place_of(ran), flaw=flaw, also=tuple(each.number for each in writes[-1:]))
+        also = tuple(each.number for each in writes[-1:])
+        return Taken(execution.place_of(ran), flaw=flaw if step.variables else Flaw.UNKNOWN, also=also)
+    if step.idle and (idle := idle_thread(history, execution, step, distances)):
+        return idle
+    others = _in_other_threads(execution, step, is_send)
+    if blocked := _blocked(program, distances, others):
+        return blocked.as_step(execution, step, is_known and distances[blocked.kept[0]] == 0)
+    if last := _last_related(program, step, own, others):
+        return Taken(execution.place_of(last), flaw=Flaw.UNKNOWN)
+    if isinstance(place, Write) and not step.idle:
+        return Taken(place, flaw=Flaw.EXACT if step.variables else _flaw_at(history, place))
+    return Taken(place, flaw=Flaw.UNKNOWN)
+
+
+def _in_other_threads(execution: Execution, step: Omitted, is_send: bool) -> list[Statement]:
+    """What threads other than handlers have run while the step was due."""
+    place = step.place
     since_ns = place.at_ns + (LATE_INDEX_NS // 2 if is_send else 0)  # what its reply leads to is no heartbeat
-    anywhere = (
-        each for each in execution.after(place.position, None, place.life.end_ns) if each.at_ns >= since_ns
-    )
     handlers = {each.thread for each in place.life.received if type(each.event) is RpcDelivered} - {
         place.thread
     }
-    others = [
-        *islice((each for each in anywhere if each.thread not in handlers), LONGEST if step.within_ns else 0)
+    due = execution.after(place.position, None, place.at_ns + step.within_ns - 1) if step.within_ns else ()
+    return [
+        *islice((each for each in due if each.at_ns >= since_ns and each.thread not in handlers), LONGEST)
     ]
-    in_time = [each for each in others if each.at_ns < place.at_ns + step.within_ns]
-    if blocked := _blocked(program, distances, in_time):
-        return blocked.as_step(execution, step)
-    leading = {program.sites[number].function for number in distances}
-    waits = (each for each in others if each.site.function in leading and mentions(WAITS, each.site.calls))
-    last = next(waits, None) if step.may_sleep else None
-    last = last or _last_related(program, step, own, in_time, about)
-    if last is None:
-        flaw = Flaw.EXACT if step.variables else _flaw_at(history, place)
-        return Taken(place, flaw=flaw) if isinstance(place, Write) else None
-    if mentions(
-        "^wait$", last.site.calls
-    ):  # the thread has woken up, and its condition has sent it back to wait
-        last = next((each for each in in_time if each.number == last.site.parent), last)
-    return Taken(execution.place_of(last), flaw=Flaw.EXACT)
 
 
 def _flaw_at(history: History, place: Place) -> Flaw:
@@ -104,9 +112,9 @@ def _flaw_at(history: History, place: Place) -> Flaw:
 
 
 def _last_related(
-    program: Program, step: Omitted, own: list[Statement], others: list[Statement], about: str
+    program: Program, step: Omitted, own: list[Statement], others: list[Statement]
 ) -> Statement | None:
-    """The statement after which the step is missing: in a function that is named after it, or else on its topic."""
+    """The end of the path to show: in a function that is named after the step, or else the thread's last statement."""
     callers = {
         each.position
         for last, each in pairwise(own)
@@ -118,22 +126,18 @@ def _last_related(
         if any(type(value) is bool for text, value in each.values if text == "return")
     }
     own = [each for each in own if each.position not in callers and each.site.function not in tests] or own
-    own, others = ([each for each in some if _is_deed(program, each)] for some in (own, others))
+    own, others = ([each for each in some if _is_action(program, each)] for some in (own, others))
     for statements in (own, others):
         if named := [each for each in statements if mentions(step.function, [each.site.function])]:
             first_round = [each for each in named if each.at_ns - named[0].at_ns < LATE_INDEX_NS // 10]
             return max(first_round, key=lambda each: (each.depth, each.site.line))
-    if step.may_sleep:  # a thread that has woken up, and has found that the step is due
-        awake = (
-            each for each in others if each.ran and each.ran.outcome and program.is_about(each.site, about)
-        )
-        return max(awake, key=lambda each: len([*program.conditions_of(each.number)]), default=None)
-    if isinstance(step.place, Write):
-        return None
-    return next(reversed([each for each in own if program.is_about(each.site, about)] or own), None)
+    # The function that has tested most is the one that handles the message.
+    tested = Counter(each.site.function for each in own if each.site.kind is SiteKind.CONDITION)
+    last = max(reversed(own), key=lambda each: (tested[each.site.function], -each.depth), default=None)
+    return None if isinstance(step.place, Write) else last
 
 
-def _is_deed(program: Program, statement: Statement) -> bool:
+def _is_action(program: Program, statement: Statement) -> bool:
     site = statement.site
     return site.kind in (SiteKind.CONDITION, SiteKind.PLAIN) and not (
         program.only_prints(site) or program.is_about(site, "^(un)?lock$")
@@ -146,7 +150,7 @@ def targets_of(history: History, step: Omitted) -> set[int]:
     sites = list(enumerate(program.sites))
     if isinstance(step.what, str):
         emitted = [each for each in history.emitted if each.stack]
-        seen = {each.stack[0] for each in emitted if step.shown_by and step.shown_by(each)}
+        seen = _seen(history, step)
         named = {number for number, site in sites if mentions(step.what, _effects(program, site))}
         return seen or named - {each.stack[0] for each in emitted}
     names = {history.name(variable) for variable in step.what if variable in history.layout.paths}
@@ -167,6 +171,11 @@ def targets_of(history: History, step: Omitted) -> set[int]:
         if fitting := {number for number in near if program.is_about(program.sites[number], step.value)}:
             return fitting
     return targets - seen if Field.ROLE in step.what else targets  # these have written other roles
+
+
+def _seen(history: History, step: Omitted) -> set[int]:
+    """The statements that have caused events of the kind that is missing."""
+    return {each.stack[0] for each in history.emitted if each.stack and step.shown_by and step.shown_by(each)}
 
 
 def _effects(program: Program, site: Site) -> Iterator[str]:
@@ -205,6 +214,7 @@ def _blocked(program: Program, distances: dict[int, int], statements: Sequence[S
     found: list[tuple[tuple[int, int, int], Statement, int]] = []
     last_run = {each.number: each.position for each in statements}
     conditions: dict[int, Statement] = {}
+    entered = {each.site.parent for each in statements if each.site.branch}
     for each in statements:
         site, ahead = (
             each.site,
@@ -218,7 +228,12 @@ def _blocked(program: Program, distances: dict[int, int], statements: Sequence[S
             conditions[each.number] = each
             for number in ahead:
                 for nesting, (condition, needs) in enumerate(program.conditions_of(number)):
-                    if condition == each.number and each.ran.outcome != needs:
+                    # The end of a loop whose body has run has kept nothing from running.
+                    if (
+                        condition == each.number
+                        and each.ran.outcome != needs
+                        and not (needs and condition in entered)
+                    ):
                         found.append(((distances[number], nesting, -each.position), each, number))
         elif site.kind in (SiteKind.RETURN, SiteKind.JUMP) and site.parent in conditions:
             around = dict(program.conditions_of(each.number))
@@ -232,4 +247,7 @@ def _blocked(program: Program, distances: dict[int, int], statements: Sequence[S
         return None
     found.sort(key=lambda each: each[0])
     nearest_one = found[0][1]
-    return Blocked(nearest_one, [*dict.fromkeys(number for _, each, number in found if each is nearest_one)])
+    (distance, nesting, _), kept = found[0][0], [number for _, each, number in found if each is nearest_one]
+    is_only = all(each.number == nearest_one.number for (far, _, _), each, _ in found if far == distance)
+    is_proved = distance <= 1 and (is_only or nesting == 0) and kept[0] not in last_run
+    return Blocked(nearest_one, [*dict.fromkeys(kept)], is_proved)

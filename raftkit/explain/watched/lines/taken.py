@@ -1,65 +1,98 @@
 """Finds the line to blame for a step that was taken: the one that made its value, or that decided for it."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import replace
+from typing import NamedTuple
 
 from raftkit.explain.watched.finding import Flaw, Taken
-from raftkit.explain.watched.life import Write
-from raftkit.explain.watched.lines.flow import FARTHEST, Flow, ValueUse
+from raftkit.explain.watched.life import Place, Write
+from raftkit.explain.watched.lines import reasons
+from raftkit.explain.watched.lines.flow import CALLERS, FARTHEST, Flow, ValueUse, variables_of
 from raftkit.explain.watched.program import mentions, split_at_commas
 from raftkit.explain.watched.records import SiteKind
 from raftkit.explain.watched.variables import Field
 from raftkit.trace.messages import normalize_name
 
-CALLERS = 3
-"""How far up a decision is looked for. A role is set two calls below it: ``becomeLeader``, then ``setRole``."""
+TALLY_BEFORE = 4
+"""Statements from ``votes++`` to the test of the majority, with a print or an unlock between them."""
 SHORT_NAME = 3
 """A name of up to so many letters, such as ``n`` or ``idx``, has no meaning of its own."""
 _COMPUTES = re.compile(r"\w\)?\s*[-+]\s*\w|\.\w+\.\w")
 """A value that a helper makes itself, such as ``index + 1`` or ``rf.log.base``."""
-_NO_VALUES = frozenset({"true", "false", "nil", "int", "int32", "int64", "append", "list"})
-"""Constants and conversions, which recorders list among the names that an expression reads."""
+_PASSED_ON = re.compile(
+    r"\s*(return|[\w, ]+:?=)\s+(await\s+)?([\w.]+\.|super\(\)\.)?(?P<name>\w+)(\(.*\))?\s*"
+)
+"""``return self._confirm(round)``, ``index = rf.read()``, ``return index``."""
 
 
-def path_to_origin(flow: Flow, step: Taken, about: str, written: str) -> list[ValueUse]:
-    """Return the statements from a step back to the one to blame. ``written`` is the field that the step writes."""
+class Trail(NamedTuple):
+    """The statements from a step back to the one to blame. If none is proved, the last is only the place to show."""
+
+    path: list[ValueUse]
+    is_proved: bool = True
+
+
+def path_to_origin(flow: Flow, step: Taken, inputs: Collection[str], written: str) -> Trail:
+    """``inputs`` are the names of what the rule decides by, and ``written`` is the field that the step writes."""
     path = flow.stack[:1]
-    if not path or step.flaw in (Flaw.EXACT, Flaw.CRASH):
-        return path
+    if not path or step.flaw in (Flaw.EXACT, Flaw.CRASH, Flaw.WAIT):
+        return Trail(path)
+    if step.flaw is Flaw.UNKNOWN:
+        return Trail(path if type(step.place) is Place else _told_by(flow, step), False)
+    if step.flaw is Flaw.RESULT:
+        return Trail([*path, *_returns(flow, path[0])])
     if step.flaw is Flaw.DROPPED and (rival := _rival(flow, path[0])):
-        return [*path, rival]
+        return Trail([*path, rival])
     around = [test for use in flow.stack[:CALLERS] for test in flow.conditions(use)[:1]]
-    if step.flaw is Flaw.VALUE and (miscount := _miscount(flow, around, step.count)):
-        return [*path, *miscount]
+    if step.flaw in (Flaw.VALUE, Flaw.DECISION) and (miscount := _miscount(flow, around, step.count)):
+        return Trail([*path, *miscount])
     if part := _part(flow, step, written):
-        path += [part] if step.flaw is Flaw.DECISION else [part, *_copies(flow, part, written, step.value)]
-        is_chosen = not _variables(path[-1], written) or path[-1].site.kind is SiteKind.CONDITION
-        if _is_flag(path[-1]) and not is_chosen:
-            return [*path, *reasons_of(flow, path[-1], about)]
-        if step.flaw is not Flaw.DECISION and not (is_chosen and _is_choice(path[-1])):
-            return path
-    elif step.flaw is not Flaw.DECISION and (test := _own_test(flow, step)):
-        tests = [*path, test, *reasons_of(flow, test, about, step.passed)]
-        return [*tests, *_miscount(flow, tests, step.count)]
-    start = path[-1] if part and path[-1].site.kind is not SiteKind.CONDITION else path[0]
-    if (part or step.flaw is Flaw.DECISION) and (decision := _decision(flow, start, about)):
-        return [*path, *decision, *_miscount(flow, decision, step.count)]
-    if not part:
-        for caller in flow.stack[1:]:
-            if not _is_told(flow, path[-1], step):
-                break
-            path.append(caller)
+        is_yes_or_no = step.flaw in (Flaw.DECISION, Flaw.REFUSAL)
+        path += [part] if is_yes_or_no else [part, *_copies(flow, part, written, step.value)]
+    last = path[-1]
+    if step.flaw is Flaw.REFUSAL:
+        way = reasons.of_refusal(flow, path[0], last if part else None, step.passed)
+        return Trail([*path, *way, *_miscount(flow, [last, *way], step.count)], bool(part or way))
+    is_computed = part and variables_of(last, written) and last.site.kind is not SiteKind.CONDITION
+    if step.flaw is not Flaw.DECISION and (is_computed or not (part and _is_choice(last))):
+        return Trail(path if part else _told_by(flow, step))
+    start = last if part and last.site.kind is not SiteKind.CONDITION else path[0]
+    tests = [start] * bool(is_computed) + flow.tests(start)
+    way = reasons.by_inputs(flow, tests, inputs) or _tally(flow, tests, step.count)
+    return Trail([*path, *way]) if way else Trail(path if part else _told_by(flow, step), False)
+
+
+def _tally(flow: Flow, tests: list[ValueUse], count: int | None) -> list[ValueUse]:
+    """The nearest test, if it has read a tally that the thread has just raised, and that is not known to be wrong."""
+    for test in tests[:1] if count is not None else ():
+        raised = (
+            each
+            for each in flow.earlier[test.at : test.at + TALLY_BEFORE]
+            if any(part.name in test.reads and part.name in each.site.reads for part in each.site.assigns)
+        )
+        if (last := next(raised, None)) and all(value == count for _, value in last.values[-1:]):
+            return [test]
+    return []
+
+
+def _told_by(flow: Flow, step: Taken) -> list[ValueUse]:
+    """The step's statement, and its callers as long as each only does what the next has decided."""
+    path = flow.stack[:1]
+    for caller in flow.stack[1:]:
+        if not _is_told(flow, path[-1], step):
+            break
+        path.append(caller)
     return path
 
 
-def _own_test(flow: Flow, step: Taken) -> ValueUse | None:
-    """The condition that is the step itself, or under which a handler has returned a refusal that it never wrote."""
-    first = flow.stack[0]
-    if first.site.kind is SiteKind.CONDITION:
-        return first
-    is_refusal = isinstance(step.value, str) and mentions(step.value, ["success", "granted"])
-    return next(iter(flow.conditions(first)), None) if is_refusal else None
+def _returns(flow: Flow, use: ValueUse) -> Iterator[ValueUse]:
+    """Yield the statements that a returned value has passed unchanged, up to the ``return`` that has made it."""
+    for _ in range(FARTHEST):
+        found = _PASSED_ON.fullmatch(use.text)
+        if (source := found and flow.source(use, found["name"])) is None:
+            return
+        yield (use := source)
 
 
 def _part(flow: Flow, step: Taken, written: str) -> ValueUse | None:
@@ -84,19 +117,12 @@ def _part(flow: Flow, step: Taken, written: str) -> ValueUse | None:
     return None
 
 
-def _variables(use: ValueUse, written: str) -> list[str]:
-    """What an expression takes its value from. ``max(match[peer], index)`` takes it from ``index``."""
-    ignored = {*_NO_VALUES, *re.findall(r"\[(\w+)\]", use.text), *re.findall(r"(?<![.\w])(\w+)\.", use.text)}
-    ignored |= {written, "max"} if written and "max(" in use.text else set()
-    return [name for name in use.reads if name not in ignored and not (name.isupper() and len(name) > 1)]
-
-
 def _copies(flow: Flow, use: ValueUse, written: str, field: str | int = "") -> Iterator[ValueUse]:
     """Yield the statements through which a value has come unchanged, up to the one that has computed it.
 
     A message's field that gets a variable of another meaning, as in ``LeaderCommit: last``, is wrong by that choice.
     """
-    names = _variables(use, written)
+    names = variables_of(use, written)
     if isinstance(field, str) and field and len(names) == 1 and len(names[0]) > SHORT_NAME:
         fields = (normalize_name(part.name) for part in use.site.assigns if mentions(field, [part.name]))
         words = re.findall("[a-z]+", re.sub("([A-Z])", r" \1", names[0]).lower())
@@ -110,13 +136,13 @@ def _copies(flow: Flow, use: ValueUse, written: str, field: str | int = "") -> I
         # A field that counts up in a loop gets its value from the loop's bound.
         bounds = [
             each
-            for name in _variables(loop, written)
+            for name in variables_of(loop, written)
             if name not in loop.site.calls and (each := flow.source(loop, name))
         ]
         if len(bounds) == 1:
             yield from (loop, use := bounds[0])
     for _ in range(FARTHEST):
-        names = _variables(use, written)
+        names = variables_of(use, written)
         if len(names) != 1 or names[0] in use.site.calls:
             return
         name = re.escape(names[0])
@@ -126,62 +152,11 @@ def _copies(flow: Flow, use: ValueUse, written: str, field: str | int = "") -> I
         yield (use := source)
 
 
-def _is_flag(use: ValueUse) -> bool:
-    """Whether a statement computes or returns true or false."""
-    names = {"return", *(part.name for part in use.site.assigns)}
-    return any(
-        type(value) is bool and text.rpartition(".")[2] in names for text, value in use.statement.values
-    )
-
-
 def _is_choice(use: ValueUse) -> bool:
     """Whether a constant or a loop's variable is right in general, so that a condition has wrongly chosen it."""
     return use.site.kind is SiteKind.CONDITION or bool(
         re.search(r"\b(true|false)\b", use.text, re.IGNORECASE)
     )
-
-
-def _decision(flow: Flow, use: ValueUse, about: str) -> list[ValueUse]:
-    """The way to the nearest condition on the topic that has let a statement run; empty if there is none."""
-    callers: list[ValueUse] = []
-    for _ in range(CALLERS + 1):
-        for condition in (*flow.conditions(use), *flow.guards(use)):
-            reasons = reasons_of(flow, condition, about)
-            if reasons or flow.program.is_about(condition.site, about):
-                return [*callers, condition, *reasons]
-        if (caller := flow.caller(use)) is None:
-            break
-        callers.append(use := caller)
-    return []
-
-
-def reasons_of(
-    flow: Flow, use: ValueUse, about: str, passed: tuple[int, ...] = (), depth: int = CALLERS
-) -> list[ValueUse]:
-    """Return the way from a test to the flag or the function that has decided it, as long as that is on the topic.
-
-    ``passed`` are statements that the test has kept from running. If they would have used a number that it compares,
-    as in ``if n > commit: commit = n``, then that number is wrong, and the test is not.
-    """
-    used = {name for number in passed for name in flow.program.sites[number].reads}
-    for text, value in use.statement.values[-2:]:  # the operands of the comparison that has decided
-        number = flow.source(use, text) if text in used and type(value) is int else None
-        if number and number.site.kind is not SiteKind.CONDITION:
-            return [number, *_copies(flow, number, "")]
-    flags = {name: each for name in use.reads if (each := flow.source(use, name)) and _is_flag(each)}
-    last = next(
-        (text for text, value in use.statement.values[::-1] if value is False and text in flags), None
-    )
-    for name, flag in sorted(flags.items(), key=lambda each: each[0] != last) if depth else ():
-        if not _variables(flag, ""):  # `return true`, or `ok = true`
-            near = [*flow.conditions(flag), *flow.guards(flag)][:1]
-            if mentions(about, [name]) or (near and flow.program.is_about(near[0].site, about + "|term")):
-                return [flag, *near]
-        elif (deeper := reasons_of(flow, flag, about, depth=depth - 1)) or name == last:
-            return [flag, *deeper]
-        elif flow.program.is_about(flag.site, about) or (name in use.site.calls and mentions(about, [name])):
-            return [flag]
-    return []
 
 
 def _miscount(flow: Flow, tests: list[ValueUse], count: int | None) -> list[ValueUse]:

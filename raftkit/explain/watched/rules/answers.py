@@ -4,12 +4,13 @@ from collections.abc import Iterator
 
 from raftkit.explain.history import APPEND, SNAPSHOT, PaperCall
 from raftkit.explain.watched.breaches import LOGS, Breach
-from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Finding, Omitted, Taken, never, should
+from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Finding, Flaw, Omitted, Taken, never
 from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import Life
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.variables import OF_THE_LOG, Field, State
 from raftkit.model import LATE_INDEX_NS
+from raftkit.trace.messages import number
 
 SUCCESS = "success|^ok$|accept"
 """The names of the field by which a reply accepts."""
@@ -25,36 +26,31 @@ def to_entries(history: History) -> Iterator[Finding]:
         matches = {each.log and _matches(each.log, call) for each in states}
         did = f"{place.who} {'accepted' if reply.is_yes else 'refused'} {place.named} {place.when}"
         step, follows = (
-            Taken(place, SUCCESS),
+            Taken(place, SUCCESS, Flaw.DECISION),
             f"the request follows index {call.index} with term {call.index_term}",
         )
         if not reply.is_yes:
-            if matches == {True} and (place.state.term or 0) <= call.term:
+            # A refused heartbeat holds nothing up, unless it has news of a commit.
+            has_news = call.brought or min(number(call.request.args, "commit") or 0, call.reach) > (
+                place.state.commit or 0
+            )
+            if matches == {True} and (place.state.term or 0) <= call.term and has_news:
                 text = f"{did}, although its own term is {term}, and its log matches: {follows}"
-                yield Finding(
-                    Breach.ENTRIES_REFUSED, text, should("the reply", "a success", "a refusal"), step, ONCE_NS
-                )
+                yield Finding(Breach.ENTRIES_REFUSED, text, Taken(place, SUCCESS, Flaw.REFUSAL), ONCE_NS)
         elif call.acknowledged(reply.fields) < call.reach:
             continue  # the reply says itself how far the logs agree
         elif term > call.term and _has_effect(history, reply):
             yield Finding(
                 Breach.OLD_TERM_ACCEPTED,
                 f"{did}, although its own term was {term}",
-                should(f"the reply to term {call.term}", f"a refusal with term {term}", "a success"),
                 step,
                 only=LOGS,
-                about="^(current|cur)?term$",
             )
         elif matches == {False} and _has_effect(history, reply):
             text = f"{did}, although {follows}, and its own log {log.at(call.index)}"
             yield Finding(
                 Breach.MISMATCH_ACCEPTED,
                 text,
-                should(
-                    "the reply",
-                    f"a refusal unless index {call.index} has term {call.index_term}",
-                    "a success",
-                ),
                 step,
             )
         elif False not in matches and term <= call.term >= (place.state.term or 0):
@@ -102,7 +98,6 @@ def _not_stored(reply: Reply, did: str) -> Iterator[Finding]:
             yield Finding(
                 Breach.ENTRIES_NOT_STORED,
                 text,
-                f"before that success, the log should have term {term} at index {index}, but it {log.at(index)}",
                 Omitted(reply.request, (Field.LOG,)),
             )
             return
@@ -124,7 +119,6 @@ def to_snapshots(history: History) -> Iterator[Finding]:
             yield Finding(
                 Breach.SNAPSHOT_IGNORED,
                 text,
-                f"the log should now begin after index {call.index}, but begins after index {log.base}",
                 Omitted(reply.request, OF_THE_LOG, within_ns=STALL_NS),
                 delay,
             )

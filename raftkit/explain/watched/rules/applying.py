@@ -6,7 +6,7 @@ from itertools import pairwise
 
 from raftkit.explain.history import SNAPSHOT
 from raftkit.explain.watched.breaches import APPLYING, Breach
-from raftkit.explain.watched.finding import STALL_NS, Finding, Flaw, Omitted, Taken, should
+from raftkit.explain.watched.finding import STALL_NS, Finding, Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life, TraceMark
 from raftkit.explain.watched.variables import Field
@@ -33,7 +33,6 @@ def order(history: History) -> Iterator[Finding]:
                 yield Finding(
                     Breach.OLD_SNAPSHOT_APPLIED,
                     text,
-                    should("the index of that snapshot", f"at least {reached}", event.index),
                     _accepting(history, place, event.index),
                 )
             reached, jump = event.index, place if isinstance(event, SnapshotApplied) else None
@@ -66,14 +65,17 @@ def _entry(
             yield Finding(
                 Breach.SNAPSHOT_NOT_COUNTED,
                 text,
-                f"after that snapshot, {history.name(Field.APPLIED)} should be {reached}, but never is",
                 Omitted(jump, (Field.APPLIED,), "snap|includ|base"),
             )
+        elif jump and event.index <= reached and jump is not place.life.born and jump.thread != place.thread:
+            text = (
+                f"A snapshot moved the service of {jump.who} to index {reached} {jump.when}. "
+                f"Then another thread gave it index {event.index}"
+            )
+            yield Finding(Breach.SNAPSHOT_OVERTAKEN, text, Taken(jump, flaw=Flaw.EXACT, also=place.stack[:1]))
         yield from _skipped(history, place, event.index, reached, text)
         step = Taken(place, "index$", Flaw.DROPPED if event.index > reached else Flaw.VALUE)
-        yield Finding(
-            Breach.WRONG_APPLY, text, should("the next index for the service", reached + 1, event.index), step
-        )
+        yield Finding(Breach.WRONG_APPLY, text, step)
     elif (
         log
         and state.commit is not None
@@ -84,7 +86,6 @@ def _entry(
         yield Finding(
             Breach.WRONG_APPLY,
             text,
-            should("an applied index", f"at most {state.commit}", event.index),
             Taken(place, "index$"),
         )
     elif (
@@ -94,7 +95,6 @@ def _entry(
         yield Finding(
             Breach.WRONG_APPLY,
             text,
-            f"the command for index {event.index} should be that of the entry at this index",
             Taken(place, "command$|cmd$"),
         )
 
@@ -103,23 +103,29 @@ def _skipped(history: History, place: TraceMark, index: int, reached: int, text:
     """Yield the write that has moved the last applied index past entries which the service has not got."""
     life, name = place.life, history.name(Field.APPLIED)
     write = life.last_write(Field.APPLIED, place.position, lambda each: each.new == index - 1)
+    write = write or life.last_write(Field.BASE, place.position, lambda each: each.new == index - 1)
     if write is None or index <= reached or life.born is None or (log := write.state.log) is None:
         return
-    if write.position < life.born.position and index - 1 > (life.first.log or log).base:
+    if (
+        write.variable is Field.APPLIED
+        and write.position < life.born.position
+        and index - 1 > (life.first.log or log).base
+    ):
         text += f". It restarted {life.born.when} with {name} = {write.new}, and a restarted service knows nothing"
-        due = should(f"after a restart, {name}", reached, write.new)
-        yield Finding(Breach.WRONG_APPLY, text, due, Taken(write, flaw=Flaw.EXACT))
+        yield Finding(
+            Breach.WRONG_APPLY,
+            text,
+            Taken(write, flaw=Flaw.EXACT),
+            advice=f"do not save {name}; after a restart, begin at the snapshot's index, or at 0",
+        )
     elif write.position > life.born.position and log.base == index - 1:
         text += (
-            f". It had counted a snapshot up to index {log.base} as applied {write.when}, which the "
+            f". It had installed a snapshot up to index {log.base} {write.when}, which the "
             "service has not got"
         )
         program = history.program
         built = (n for n, site in enumerate(program.sites) if program.is_about(site, "^snapshotvalid$"))
-        due = f"the service should get that snapshot before index {index}"
-        yield Finding(
-            Breach.SNAPSHOT_OVERTAKEN, text, due, Taken(write, flaw=Flaw.EXACT, also=tuple(built)[:1])
-        )
+        yield Finding(Breach.SNAPSHOT_OVERTAKEN, text, Taken(write, flaw=Flaw.EXACT, also=tuple(built)[:1]))
 
 
 def counters(history: History) -> Iterator[Finding]:
@@ -147,11 +153,9 @@ def counters(history: History) -> Iterator[Finding]:
             yield Finding(
                 Breach.WRONG_APPLY,
                 text,
-                should(
-                    history.name(Field.APPLIED), f"at least {change.before.applied}", change.after.applied
-                ),
                 Taken(write, flaw=Flaw.VALUE),
                 only=APPLYING,
+                advice="never lower last_applied: ignore a snapshot that ends at or before it",
             )
 
 
@@ -179,15 +183,15 @@ def due(history: History) -> Iterator[Finding]:
                     function="appl",
                     shown_by=lambda each: type(each.event) is Applied,
                     within_ns=STALL_NS,
+                    idle=(write.at_ns, life.end_ns),
                 )
                 counted = life.last_write(Field.APPLIED, END)
                 if counted and counted.position > write.position and counted.new >= index:
                     text += f", although it has set {history.name(Field.APPLIED)} to {counted.new}"
-                    step = replace(step, place=counted, within_ns=0)
+                    step = replace(step, place=counted, within_ns=0, idle=None)
                 yield Finding(
                     Breach.NOT_APPLIED,
                     text,
-                    f"the service should get index {reached + 1} next, but gets nothing",
                     step,
                     life.end_ns - write.at_ns,
                 )

@@ -4,12 +4,14 @@ from collections.abc import Iterator
 
 from raftkit.explain.history import APPEND, SNAPSHOT, VOTE, PaperCall
 from raftkit.explain.watched.breaches import APPLYING, Breach
-from raftkit.explain.watched.finding import STALL_NS, Finding, Flaw, Omitted, Taken, named, never, should
+from raftkit.explain.watched.finding import STALL_NS, Finding, Flaw, Omitted, Taken, named, never
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import END, Life, Place, TraceMark, Write
+from raftkit.explain.watched.life import Life, Place, TraceMark, Write
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.variables import Field, State
 from raftkit.trace.messages import number
+
+OLD_REPLY = "ignore a reply unless this server still leads, and the term of its request is still current_term"
 
 
 def matches(history: History) -> Iterator[Finding]:
@@ -28,13 +30,19 @@ def wrong_match(write: Write, slot: str, index: int, why: str) -> Finding:
     text, got = f"{write.who} set {slot} to {index} {write.when}, but {why}", write.life.last_received(write)
     value, decision = Taken(write, flaw=Flaw.VALUE), Taken(write, flaw=Flaw.DECISION)
     if got is None or (call := got.answered) is None or call.kind is VOTE:
-        return Finding(Breach.WRONG_MATCH, text, should(slot, "an index that was acknowledged", index), value)
+        return Finding(Breach.WRONG_MATCH, text, value)
     if call.term != write.state.term or call.verdict(call.reply) is False:
         what = "is a refusal" if call.term == write.state.term else f"answers a request of term {call.term}"
         text += f". The reply {what}; {write.who} is in term {write.state.term}"
-        return Finding(Breach.WRONG_MATCH, text, f"that reply should leave {slot} as it is", decision)
+        return Finding(
+            Breach.WRONG_MATCH,
+            text,
+            decision,
+            inputs=None if call.term == write.state.term else (Field.TERM,),
+            advice=None if call.term == write.state.term else OLD_REPLY,
+        )
     text += f". The reply answers a request that ends at index {call.reach}"
-    return Finding(Breach.WRONG_MATCH, text, should(slot, call.reach, index), value)
+    return Finding(Breach.WRONG_MATCH, text, value)
 
 
 def _unfounded(history: History, place: Place, state: State, peer: int) -> str:
@@ -71,27 +79,25 @@ def commits(history: History) -> Iterator[Finding]:
 
 
 def _by_follower(history: History, write: Write, log: Log, index: int, did: str) -> Iterator[Finding]:
-    name = history.name(Field.COMMIT)
     breach, known = Breach.FOLLOWER_COMMITTED, history.committed_term(index, write.position)
     got = write.life.last_received(write)
     if got and got.answered and not history.is_committed(index, write.position):
         text = (
             f"{did} it handles a reply of term {got.answered.term}, and does not lead term {write.state.term}"
         )
-        due = f"only a leader should change {name} for a reply"
-        yield Finding(Breach.ACTED_AS_LEADER, text, due, Taken(write), only=breach.harm)
+        yield Finding(
+            Breach.ACTED_AS_LEADER, text, Taken(write, flaw=Flaw.DECISION), only=breach.harm, advice=OLD_REPLY
+        )
     elif not history.is_committed(index, write.position):
         yield Finding(
             breach,
             f"{did} it does not lead, and no leader has committed that index",
-            should(name, "at most what a leader has committed", index),
             Taken(write, flaw=Flaw.VALUE),
         )
     elif index > log.last:
         yield Finding(
             breach,
             f"{did} its log ends at index {log.last}",
-            should(name, f"at most {log.last}", index),
             Taken(write, flaw=Flaw.VALUE),
             only=APPLYING,
         )
@@ -99,18 +105,16 @@ def _by_follower(history: History, write: Write, log: Log, index: int, did: str)
         yield Finding(
             breach,
             f"{did} its log {log.at(index)}, and the committed entry has term {known}",
-            should(name, f"below {index} until that entry is replaced", index),
             Taken(write, flaw=Flaw.VALUE),
         )
 
 
 def _by_leader(history: History, write: Write, log: Log, index: int, did: str) -> Iterator[Finding]:
-    state, term, name = write.state, log.term_at(index), history.name(Field.COMMIT)
+    state, term = write.state, log.term_at(index)
     if term is None:
         yield Finding(
             Breach.COMMITTED_BY_FEW,
             f"{did} its log ends at index {log.last}",
-            should(name, f"at most {log.last}", index),
             Taken(write, flaw=Flaw.VALUE),
         )
     elif not history.quorum.is_majority(holders := history.holders(index, term, write.position)):
@@ -127,14 +131,12 @@ def _by_leader(history: History, write: Write, log: Log, index: int, did: str) -
                 yield Finding(
                     Breach.WRONG_MATCH,
                     text,
-                    should(f"after an election, {history.name(Field.MATCH)}[{peer}]", 0, match),
                     Omitted(elected, (Field.MATCH,), "^0$"),
+                    advice="set every match_index to 0 after each election",
                 )
         yield Finding(
             Breach.COMMITTED_BY_FEW,
             text,
-            f"index {index} should be committed once {history.quorum.size // 2 + 1} servers have it, "
-            f"but {len(holders)} had it",
             Taken(write, flaw=Flaw.VALUE, count=len(holders)),
         )
     elif term != state.term:
@@ -142,7 +144,6 @@ def _by_leader(history: History, write: Write, log: Log, index: int, did: str) -
         yield Finding(
             Breach.OLD_TERM_COMMITTED,
             text,
-            f"index {index} should be committed only together with an entry of term {state.term}",
             Taken(write, flaw=Flaw.DECISION),
         )
 
@@ -191,7 +192,6 @@ def _stalled(
             return Finding(
                 Breach.MATCH_NOT_RAISED,
                 text,
-                should(name, index, (reply.life.state_at(END).match or {}).get(peer, 0)),
                 Omitted(reply, (Field.MATCH,)),
                 delay,
             )
@@ -202,8 +202,13 @@ def _stalled(
     return Finding(
         Breach.MAJORITY_IGNORED,
         text,
-        should(history.name(Field.COMMIT), index, f"still {got.state.commit}"),
-        Omitted(got, (Field.COMMIT,), within_ns=STALL_NS, count=len(replies) + 1),
+        Omitted(
+            got,
+            (Field.COMMIT,),
+            within_ns=STALL_NS,
+            idle=(got.at_ns, got.at_ns + delay),
+            count=len(replies) + 1,
+        ),
         delay,
     )
 
@@ -224,7 +229,6 @@ def due_on_followers(history: History) -> Iterator[Finding]:
             yield Finding(
                 Breach.COMMIT_IGNORED,
                 text,
-                should(history.name(Field.COMMIT), index, f"still {place.state.commit}"),
                 Omitted(request, (Field.COMMIT,)),
                 delay,
             )

@@ -6,13 +6,17 @@ from dataclasses import replace
 from raftkit.explain.by_kind import SAFETY
 from raftkit.explain.history import APPEND, SNAPSHOT, VOTE
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, named, never, should
+from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, named, never
 from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import Life, Place, TraceMark
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER, Field
 from raftkit.model import LATE_INDEX_NS
-from raftkit.trace import Started, StateRead
+from raftkit.trace import RpcSent, Started, StateRead
 from raftkit.trace.messages import number
+
+COUNT_OF_VOTES = (
+    "count a reply only if it grants the vote, and if the term of its request is still current_term"
+)
 
 
 def new_terms(history: History) -> Iterator[Finding]:
@@ -25,7 +29,6 @@ def new_terms(history: History) -> Iterator[Finding]:
             yield Finding(
                 Breach.TERM_LOWERED,
                 text,
-                should(history.name(Field.TERM), f"at least {old}", new),
                 Taken(write, flaw=Flaw.DECISION),
             )
         elif old is not None and new is not None and new > old and change.after.role == FOLLOWER:
@@ -41,7 +44,6 @@ def new_terms(history: History) -> Iterator[Finding]:
                     yield Finding(
                         Breach.TERM_IGNORED,
                         text,
-                        should(history.name(Field.TERM), told, new),
                         Taken(write, flaw=Flaw.VALUE),
                         only=SAFETY,
                     )
@@ -59,17 +61,20 @@ def unelected_leaders(history: History) -> Iterator[Finding]:
     """Only a server with the votes of a majority acts as the leader of a term."""
     judged: set[tuple[Life, int]] = set()
     for act in history.emitted if history.reads_votes else ():
-        if (term := _term_as_leader(act)) is not None and (act.life, term) not in judged:
+        if (term := _term_as_leader(history, act)) is not None and (act.life, term) not in judged:
             judged.add((act.life, term))
             if not history.quorum.is_majority(history.voters(act.server, term, act.position)):
                 yield from _unelected(history, act, term)
 
 
-def _term_as_leader(act: TraceMark) -> int | None:
+def _term_as_leader(history: History, act: TraceMark) -> int | None:
     event = act.event
     if (type(event) is StateRead and event.leader) or (type(event) is Started and event.accepted):
         return event.term
-    return act.sent.term if act.sent and act.sent.kind is not VOTE else None
+    call = (
+        history.trace.call_of(event) if type(event) is RpcSent else None
+    )  # its other fields need not be readable
+    return call.term if call and (call.is_append or call.is_snapshot) else None
 
 
 def _unelected(history: History, act: TraceMark, term: int) -> Iterator[Finding]:
@@ -82,8 +87,7 @@ def _unelected(history: History, act: TraceMark, term: int) -> Iterator[Finding]
         yield Finding(
             Breach.ACTED_AS_LEADER,
             text,
-            f"only the leader of term {term} should do that; {act.who} is a {roles[0]} by then",
-            Taken(act, "^term$" if act.call else ""),
+            _unchecked(act, took is not None),
         )
     elif (
         (began := life.last_write(Field.TERM, act.position, lambda each: each.new == term))
@@ -93,8 +97,12 @@ def _unelected(history: History, act: TraceMark, term: int) -> Iterator[Finding]
         and history.quorum.is_majority(history.voters(act.server, began.old or 0, began.position))
     ):
         text = f"{began.who} won term {began.old}, and changed its term to {term} as it became the leader {began.when}"
-        due = should(f"the term of {began.who} as the leader", began.old, term)
-        yield Finding(Breach.ELECTED_BY_FEW, text, due, Taken(began, flaw=Flaw.EXACT))
+        yield Finding(
+            Breach.ELECTED_BY_FEW,
+            text,
+            Taken(began, flaw=Flaw.EXACT),
+            advice="keep current_term as it is when the election is won",
+        )
     elif took and took.after.term == term:
         write = took.write_of(Field.ROLE)
         voters, miscounted = history.voters(act.server, term, write.position), _miscounted(write, term)
@@ -102,18 +110,28 @@ def _unelected(history: History, act: TraceMark, term: int) -> Iterator[Finding]
             f"{write.who} became the leader of term {term} {write.when}, but only {named(voters)} of "
             f"{history.quorum.size} servers had voted for it in that term{miscounted}"
         )
-        due = f"{write.who} should lead with {history.quorum.size // 2 + 1} votes of term {term}, but has {len(voters)}"
-        due = f"that reply should not count as a vote of term {term}" if miscounted else due
         step = Taken(write, flaw=Flaw.DECISION, count=None if miscounted else len(voters))
-        yield Finding(Breach.ELECTED_BY_FEW, text, due, step, about="grant" if miscounted else "")
+        yield Finding(
+            Breach.ELECTED_BY_FEW,
+            text,
+            step,
+            inputs=("granted",) if miscounted else (),
+            advice=COUNT_OF_VOTES if miscounted else None,
+        )
     elif took and began:
         text = f"{began.who} moved to term {term} {began.when}, and stayed the leader without an election"
         yield Finding(
             Breach.STAYED_LEADER,
             text,
-            should(f"in term {term}, {began.who}", "a follower", "still the leader"),
             Omitted(began, (Field.ROLE,), "follow|cand"),
         )
+
+
+def _unchecked(act: TraceMark, has_led: bool) -> Taken:
+    """A former leader has read its new term after the test of its role. Any other server has not tested its role."""
+    if type(act.event) is not RpcSent:
+        return Taken(act)
+    return Taken(act, "^term$") if has_led else Taken(act, flaw=Flaw.UNKNOWN)
 
 
 def _miscounted(place: Place, term: int) -> str:
@@ -143,7 +161,6 @@ def due_leaders(history: History) -> Iterator[Finding]:
             yield Finding(
                 Breach.WIN_IGNORED,
                 text,
-                should(f"with {len(voters)} votes, {got.who}", "the leader", "still a candidate"),
                 Omitted(got, (Field.ROLE,), "lead", within_ns=delay),
                 delay,
             )
@@ -167,8 +184,7 @@ def wrong_reply_term(reply: Reply) -> Finding | None:
     if told is None or told == reply.call.term or not terms.isdisjoint({told, None}):
         return None
     text = f"{place.who} answered {place.named} {place.when} with term {told}, but its term is {place.state.term}"
-    due = should("the term in the reply", place.state.term, told)
-    return Finding(Breach.WRONG_REPLY_TERM, text, due, Taken(place, "^term$"))
+    return Finding(Breach.WRONG_REPLY_TERM, text, Taken(place, "^term$"))
 
 
 def _followed(reply: Reply) -> Iterator[Finding]:
@@ -179,16 +195,14 @@ def _followed(reply: Reply) -> Iterator[Finding]:
     did = f"{place.who} answered {place.named} {place.when}"
     if state.term < call.term and never(place, lambda later: later.term != state.term):
         text, step = f"{did}, and stayed in term {state.term}", Omitted(request, (Field.TERM,))
-        adopt = should(f"the term of {place.who}", call.term, f"still {state.term}")
         if reply.is_yes and call.brought:
-            yield Finding(Breach.TERM_IGNORED, text, adopt, step, only=SAFETY)
-        yield Finding(Breach.TERM_IGNORED, text, adopt, step, ONCE_NS)
+            yield Finding(Breach.TERM_IGNORED, text, step, only=SAFETY)
+        yield Finding(Breach.TERM_IGNORED, text, step, ONCE_NS)
     elif told is not None and told <= call.term < before:
         text = f"{did} with term {told}, although its own term is {state.term}"
         yield Finding(
             Breach.WRONG_REPLY_TERM,
             text,
-            should("the term in the reply", state.term, told),
             Taken(place, "^term$"),
             ONCE_NS,
         )
@@ -201,7 +215,6 @@ def _followed(reply: Reply) -> Iterator[Finding]:
         yield Finding(
             Breach.STAYED_CANDIDATE,
             f"{did}, and stayed a candidate in that term",
-            should(f"after that request, {place.who}", "a follower", "still a candidate"),
             step,
             ONCE_NS,
         )
@@ -224,7 +237,6 @@ def terms_in_replies(history: History) -> Iterator[Finding]:
             yield Finding(
                 Breach.TERM_IGNORED,
                 text,
-                should(history.name(Field.TERM), told, f"still {call.term}"),
                 Omitted(got, (Field.TERM,)),
                 ONCE_NS,
             )

@@ -7,7 +7,7 @@ from itertools import dropwhile, pairwise
 from raftkit.explain.by_kind import Harm
 from raftkit.explain.history import APPEND
 from raftkit.explain.watched.breaches import SAVES, Breach
-from raftkit.explain.watched.finding import Finding, Flaw, Omitted, Taken, never, should
+from raftkit.explain.watched.finding import Finding, Flaw, Omitted, Taken, never
 from raftkit.explain.watched.history import MOST_ENTRIES, History
 from raftkit.explain.watched.life import TraceMark, Write, Writes
 from raftkit.explain.watched.log import Entries, Log
@@ -35,14 +35,12 @@ def snapshots(history: History) -> Iterator[Finding]:
             yield Finding(
                 Breach.WRONG_COMPACTION,
                 f"{did}, backwards",
-                should("the start of the log", f"at index {old.base} or later", f"at index {new.base}"),
                 Taken(write, flaw=Flaw.EXACT),
             )
         elif new.base not in history.snapshots:
             yield Finding(
                 Breach.WRONG_COMPACTION,
                 f"{did}, but no snapshot ends there",
-                should("the start of the log", "the index of a snapshot", new.base),
                 Taken(write, flaw=Flaw.VALUE),
             )
         elif new.last > max(old.last, new.base):
@@ -50,7 +48,6 @@ def snapshots(history: History) -> Iterator[Finding]:
             yield Finding(
                 Breach.WRONG_COMPACTION,
                 text,
-                should("the last index", max(old.last, new.base), new.last),
                 _step(change, Field.LOG),
             )
         elif term is not None and new.base_term not in (None, term):
@@ -59,7 +56,6 @@ def snapshots(history: History) -> Iterator[Finding]:
             yield Finding(
                 Breach.WRONG_SNAPSHOT_TERM,
                 text,
-                should(f"the term of index {new.base}", term, new.base_term),
                 _step(change, source, "term$"),
             )
 
@@ -72,7 +68,6 @@ def due_compactions(history: History) -> Iterator[Finding]:
             yield Finding(
                 Breach.WRONG_COMPACTION,
                 text,
-                f"the log should now begin after index {got.event.index}",
                 Omitted(got, OF_THE_LOG),
                 only=Harm.COMPACTION,
             )
@@ -87,7 +82,6 @@ def due_compactions(history: History) -> Iterator[Finding]:
             yield Finding(
                 Breach.SNAPSHOT_NOT_SAVED,
                 text,
-                f"the save that shortens the log should include the snapshot up to index {new.base}",
                 step,
                 only=Harm.COMPACTION,
             )
@@ -127,28 +121,27 @@ def entries(history: History) -> Iterator[Finding]:
         ):
             name = history.name(Field.BASE)
             text = f"{write.who} cut its log for a snapshot up to index {got.event.index} {write.when}"
-            due = should(name, got.event.index, f"still {old.base}")
             step = Omitted(write, (Field.BASE,))
-            yield Finding(Breach.WRONG_COMPACTION, f"{text}, and did not change {name}", due, step)
+            yield Finding(Breach.WRONG_COMPACTION, f"{text}, and did not change {name}", step)
         elif needed := _needed(history, change, old, new, leads):
             cut = _shortest(change)
-            text = f"{cut.who} deleted index {needed[0]} from its log {cut.when}{_occasion(cut)}. {needed[1]}"
+            text = (
+                f"{cut.who} deleted index {needed[0]} from its log {cut.when}{_for_request(cut)}. {needed[1]}"
+            )
             yield Finding(
                 Breach.ENTRY_DELETED,
                 text,
-                f"the log should still have index {needed[0]}, but it {new.at(needed[0])}",
                 Taken(cut, flaw=Flaw.STEP if new.base == old.base else Flaw.EXACT),
             )
         for (index, term), (_, lower) in pairwise(new.runs):
             if lower < term and old.term_at(index + 1) == lower and old.term_at(index) != term:
                 text = (
-                    f"{write.who} replaced index {index} by an entry of term {term} {write.when}{_occasion(write)}, "
+                    f"{write.who} replaced index {index} by an entry of term {term} {write.when}{_for_request(write)}, "
                     f"and kept its old entry of term {lower} behind it"
                 )
                 yield Finding(
                     Breach.ENTRIES_NOT_STORED,
                     text,
-                    f"the log should end at index {index}, or go on with the leader's entries",
                     Taken(write),
                 )
         for index, term in new.lacking_in(old):
@@ -158,17 +151,18 @@ def entries(history: History) -> Iterator[Finding]:
                 yield Finding(
                     Breach.WRONG_ENTRY,
                     text,
-                    should("the term of that entry", change.after.term, term),
                     Taken(write, "term$"),
+                    advice="give a new entry current_term",
                 )
                 break
             may_lead = history.leads(write) or history.has_won(write, change.after)
             if not may_lead and history.holders(index, term, change.position) <= {write.server}:
-                text = f"{did}{_occasion(write)}. It does not lead, and no other server has had such an entry"
+                text = (
+                    f"{did}{_for_request(write)}. It does not lead, and no other server has had such an entry"
+                )
                 yield Finding(
                     Breach.WRONG_ENTRY,
                     text,
-                    "a follower should have only its leader's entries, each at the leader's index",
                     Taken(write),
                 )
                 break
@@ -192,7 +186,7 @@ def _shortest(change: Writes) -> Write:
     return min(writes, key=lambda each: each.new.runs[-1:], default=change.write_of(*OF_THE_LOG))
 
 
-def _occasion(write: Write) -> str:
+def _for_request(write: Write) -> str:
     got = write.life.last_received(write)
     if got is None or (call := got.call) is None or type(got.event) is not RpcDelivered:
         return ""

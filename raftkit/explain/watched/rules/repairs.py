@@ -5,9 +5,9 @@ from collections.abc import Iterator
 
 from raftkit.explain.history import APPEND, SNAPSHOT, PaperCall
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken, never, should
+from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken, never
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import END, Life, TraceMark
+from raftkit.explain.watched.life import Life, TraceMark
 from raftkit.explain.watched.rules.commits import acknowledgements
 from raftkit.explain.watched.rules.requests import PREV_INDEX
 from raftkit.explain.watched.variables import Field
@@ -75,18 +75,19 @@ def _streak(history: History, streak: list[tuple[TraceMark, PaperCall]]) -> Find
             return Finding(
                 Breach.USELESS_HINT,
                 text,
-                should(key, f"above {log.base}" if is_compacted else f"at most {lowest}", hint),
                 Taken(reply, f"^{normalize_name(key)}$"),
                 delay,
             )
-    due = f"after such a refusal, the next request should follow an index below {lowest}"
+    advice = None
     if reply and (log := reply.state.log) and lowest < log.base:
-        due = f"a request should follow index {log.base} or a later one, or be accepted from there on"
+        advice = (
+            "let a follower skip the entries of a request that its snapshot has, or ask for those after it"
+        )
     requests = (each for each in got.life.emitted if each.position > got.position and each.sent)
     again = next((each for each in requests if each.sent and each.sent.target == peer), None)
     if again and again.sent and again.sent.index >= lowest >= (again.state.next or {}).get(peer, lowest + 1):
-        return Finding(Breach.REFUSALS_REPEAT, text, due, Taken(again, PREV_INDEX), delay)
-    return Finding(Breach.REFUSALS_REPEAT, text, due, Omitted(got, (Field.NEXT,)), delay)
+        return Finding(Breach.REFUSALS_REPEAT, text, Taken(again, PREV_INDEX), delay, advice=advice)
+    return Finding(Breach.REFUSALS_REPEAT, text, Omitted(got, (Field.NEXT,)), delay, advice=advice)
 
 
 def successes(history: History) -> Iterator[Finding]:
@@ -105,7 +106,6 @@ def successes(history: History) -> Iterator[Finding]:
             yield Finding(
                 Breach.NEXT_NOT_RAISED,
                 text,
-                should(name, f"at least {index + 1}", (got.life.state_at(END).next or {}).get(peer)),
                 Omitted(got, (Field.NEXT,)),
                 delay,
             )

@@ -1,18 +1,19 @@
 """A request says what its sender's state says (Figures 2 and 13, the arguments of the three RPCs)."""
 
+from collections import defaultdict
 from collections.abc import Iterator
 from typing import NamedTuple
 
 from raftkit.explain.by_kind import SAFETY
 from raftkit.explain.history import APPEND, SNAPSHOT, VOTE, PaperCall
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import Finding, Taken, should
-from raftkit.explain.watched.history import History
+from raftkit.explain.watched.finding import Finding, Taken
+from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import Life, TraceMark
 from raftkit.explain.watched.log import Entries, Log
 from raftkit.explain.watched.rules.tester import indexes_in_snapshots
 from raftkit.explain.watched.rules.timers import RACE_NS
-from raftkit.explain.watched.variables import Field, State
+from raftkit.explain.watched.variables import NOBODY, Field, State
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace.messages import number
 
@@ -22,37 +23,60 @@ TERM = "^term$"
 
 
 class _Wrong(NamedTuple):
-    """The names that the wrong field may have, what contradicts it, and what it should be."""
+    """The names that the wrong field may have, what contradicts it, and what to do."""
 
     names: str
     text: str
-    due: str
+    advice: str
 
 
 def contradictions(history: History) -> Iterator[Finding]:
     """A request may leave late, so it must agree with some state that its sender has had in the request's term."""
+    replies: dict[PaperCall, list[Reply]] = defaultdict(list)
+    for reply in history.replies(VOTE, APPEND, SNAPSHOT):
+        replies[reply.call].append(reply)
     for place in history.emitted:
         if (call := place.sent) and place.life.born and (wrong := _contradiction(history, place, call)):
             did = f"{place.who} sent {call.kind.value} of term {call.term} to S{call.target} {place.when}"
-            harm = SAFETY if wrong.names == TERM else None
             yield Finding(
                 Breach.WRONG_REQUEST,
                 f"{did}, but {wrong.text}",
-                wrong.due,
                 Taken(place, wrong.names),
-                only=harm,
+                only=SAFETY if wrong.names == TERM else None,
+                advice=wrong.advice,
+                has_effect=any(_is_misled(place, reply, wrong) for reply in replies[call]),
             )
+
+
+def _is_misled(place: TraceMark, reply: Reply, wrong: _Wrong) -> bool:
+    """Whether the receiver would have answered otherwise, or have taken over less, for the sender's true log."""
+    call, own, theirs = reply.call, place.state.log, reply.request.state
+    if wrong.names == TERM or own is None or theirs.log is None or theirs.term is None:
+        return True
+    if theirs.term > call.term:
+        return False
+    if call.kind is VOTE:
+        ends = [(each.term_at(each.last) or 0, each.last) for each in (own, theirs.log)]
+        is_free = theirs.term < call.term or theirs.vote in (None, NOBODY, call.source)
+        return reply.is_yes != (ends[0] >= ends[1] and is_free)
+    if wrong.names == PREV_TERM:
+        agrees = call.index <= max(theirs.log.base, 0) or theirs.log.term_at(call.index) == own.term_at(
+            call.index
+        )
+        return reply.is_yes != agrees
+    return reply.is_yes or wrong.names == PREV_INDEX
 
 
 def _contradiction(history: History, place: TraceMark, call: PaperCall) -> _Wrong | None:
     states = place.life.states_in(call.term, place.position)
     if (state := next(states, None)) is None:
-        own = place.state.term
-        return (
-            None
-            if own is None
-            else _Wrong(TERM, f"its own term is {own}", should("its term", own, call.term))
+        own, name = place.state.term, history.name(Field.TERM)
+        advice = (
+            "raise current_term before the election, and send that"
+            if call.kind is VOTE
+            else "send current_term"
         )
+        return None if own is None else _Wrong(TERM, f"its {name} is {own}", advice)
     if state.log is None:
         return None
     if call.kind is VOTE:
@@ -67,57 +91,57 @@ def _contradiction(history: History, place: TraceMark, call: PaperCall) -> _Wron
     )
 
 
-def _term_named(names: str, call: PaperCall, log: Log, index: int) -> _Wrong:
-    text = f"it names term {call.index_term} for index {index}, and its log {log.at(index)}"
+def _term_named(names: str, call: PaperCall, log: Log, index: int, advice: str) -> _Wrong:
     return _Wrong(
-        names, text, should(f"the term for index {index}", log.term_at(index) or 0, call.index_term)
+        names, f"it names term {call.index_term} for index {index}, and its log {log.at(index)}", advice
     )
 
 
 def _of_vote(call: PaperCall, log: Log) -> _Wrong | None:
+    advice = "send the index and the term of the last entry of the log"
     if call.index != log.last:
         text = f"it names {call.index} as its last index, and its log ends at index {log.last}"
-        return _Wrong("^last.*index$", text, should("last_log_index", log.last, call.index))
+        return _Wrong("^last.*index$", text, advice)
     if log.term_at(log.last) not in (None, call.index_term) or log.last <= 0 < call.index_term:
-        return _term_named("^last.*term$", call, log, log.last)
+        return _term_named("^last.*term$", call, log, log.last, advice)
     return None
 
 
 def _of_entries(history: History, call: PaperCall, state: State, log: Log) -> _Wrong | None:
     ends = f"its log ends at index {log.last}"
     if call.index > log.last:
-        due = should("prev_log_index", f"at most {log.last}", call.index)
-        return _Wrong(PREV_INDEX, f"the request follows index {call.index}, and {ends}", due)
+        advice = "send next_index - 1 as prev_log_index, and keep next_index at most one beyond the log"
+        return _Wrong(PREV_INDEX, f"the request follows index {call.index}, and {ends}", advice)
     is_refused_at_start = call.index <= 0 < call.index_term and call.verdict(call.reply) is False
     if log.term_at(call.index) not in (None, call.index_term) or is_refused_at_start:
-        return _term_named(PREV_TERM, call, log, call.index)
-    due = f"the entries should be those of the log from index {call.index + 1} on, after prev_log_index"
+        advice = "send the term of the entry at prev_log_index as prev_log_term, in heartbeats too"
+        return _term_named(PREV_TERM, call, log, call.index, advice)
+    advice = "copy the entries that follow prev_log_index, under the same lock under which that index is read"
     if call.reach > log.last:
-        return _Wrong(ENTRIES, f"its entries reach index {call.reach}, and {ends}", due)
+        return _Wrong(ENTRIES, f"its entries reach index {call.reach}, and {ends}", advice)
     for index, (term, command) in call.brought.items():
         if not log.has(index, term):
-            return _Wrong(
-                ENTRIES, f"it has an entry of term {term} for index {index}, and its log {log.at(index)}", due
-            )
+            text = f"it has an entry of term {term} for index {index}, and its log {log.at(index)}"
+            return _Wrong(ENTRIES, text, advice)
         if history.is_misplaced(command, index, term):
-            return _Wrong(ENTRIES, f"its entry for index {index} has the command of another index", due)
+            return _Wrong(ENTRIES, f"its entry for index {index} has the command of another index", advice)
     told = number(call.request.args, "commit")
     if told is not None and state.commit is not None and told > state.commit:
         text = f"it names index {told} as committed, and its {history.name(Field.COMMIT)} is {state.commit}"
-        return _Wrong(COMMIT, text, should("leader_commit", state.commit, told))
+        return _Wrong(COMMIT, text, "send commit_index as leader_commit")
     return None
 
 
 def _of_snapshot(history: History, call: PaperCall, log: Log) -> _Wrong | None:
     is_unknown = call.index not in history.snapshots and history.layout.counts_commands
+    advice = "send the index and the term of the last entry that the snapshot contains"
     if is_unknown or call.index > log.base:
         why = (
             "no service has made a snapshot there" if is_unknown else f"its snapshot ends at index {log.base}"
         )
-        due = should("last_included_index", log.base, call.index)
-        return _Wrong("(includ|snap).*index$", f"it names index {call.index}, and {why}", due)
+        return _Wrong("(includ|snap).*index$", f"it names index {call.index}, and {why}", advice)
     if log.term_at(call.index) not in (None, call.index_term):
-        return _term_named("(includ|snap).*term$", call, log, call.index)
+        return _term_named("(includ|snap).*term$", call, log, call.index, advice)
     return None
 
 
@@ -137,8 +161,12 @@ def after_unread_cut(history: History) -> Iterator[Finding]:
                 f"{cut.who} cut its log for a snapshot up to index {index} {cut.when}. Then it sent S{call.target} a "
                 f"request that follows index {call.index}, which lies in that snapshot"
             )
-            due = should("prev_log_index", f"at least {index}", call.index)
-            yield Finding(Breach.WRONG_REQUEST, text, due, Taken(place, PREV_INDEX))
+            yield Finding(
+                Breach.WRONG_REQUEST,
+                text,
+                Taken(place, PREV_INDEX),
+                advice="count the entries of the snapshot in every index",
+            )
             return
 
 
@@ -165,12 +193,10 @@ def withheld(history: History) -> Iterator[Finding]:
         if requests and (delay := requests[-1][0].at_ns - requests[0][0].at_ns) > LATE_INDEX_NS:
             place, sent, due = requests[1]  # the first may have been built before it was due
             lacks = f"nothing after index {sent}, although its log reaches index {due}"
-            due_text = f"the request should bring the entries from index {sent + 1} on, but has none of them"
             if what == COMMIT:
-                due_text = should("leader_commit", due, sent)
                 lacks = f"{sent} as the commit index, although it has committed index {due}"
             text = (
                 f"{place.who}, the leader of term {term}, sent S{peer} {lacks}, {place.when} and ever since"
             )
             names = what if place.sent and place.sent.kind is APPEND else ""
-            yield Finding(Breach.NOT_SENT, text, due_text, Taken(place, names), delay)
+            yield Finding(Breach.NOT_SENT, text, Taken(place, names), delay)

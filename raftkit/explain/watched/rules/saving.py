@@ -40,7 +40,6 @@ def promised_unsaved(history: History) -> Iterator[Finding]:
                 yield Finding(
                     Breach.NOT_RESTORED,
                     text,
-                    f"the saved state should include {history.name(variable)}",
                     Taken(save, flaw=Flaw.EXACT),
                     only=harm,
                 )
@@ -56,7 +55,6 @@ def _unsaved(place: TraceMark, saved: State) -> Iterator[Finding]:
             yield Finding(
                 Breach.NOT_SAVED,
                 text,
-                f"{what} should be saved before that message leaves, but is not",
                 Omitted(write, SAVES, function=SAVES, shown_by=_is_save, otherwise=write),
                 only=_HARMS[variable],
             )
@@ -96,7 +94,6 @@ def lost_at_restart(history: History) -> Iterator[Finding]:
             yield Finding(
                 Breach.NOT_RESTORED,
                 text,
-                f"after the restart, {history.name(lost[0])} should be as it was at the last save",
                 _restoring(history, save, born, lost[0]),
                 only=harm,
             )
@@ -176,8 +173,7 @@ def lost_snapshots(history: History) -> Iterator[Finding]:
             yield Finding(
                 Breach.SNAPSHOT_NOT_SAVED,
                 text,
-                f"the saved snapshot should end at index {log.base}, as the saved log begins there",
-                Taken(with_snapshot[-1] if with_snapshot else saves[0]),
+                Taken(with_snapshot[-1] if with_snapshot else saves[0], flaw=Flaw.UNKNOWN),
             )
 
 

@@ -1,9 +1,10 @@
 """``get_state`` and ``start`` tell the server's own term and role, and ``start`` tells where the command is."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from raftkit.explain.watched.breaches import DELAY, Breach
-from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, never, should
+from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, never
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import TraceMark
 from raftkit.explain.watched.variables import LEADER, Field
@@ -12,6 +13,7 @@ from raftkit.trace import SnapshotTaken, Started, StateRead
 
 STEADY_NS = LATE_INDEX_NS // 4
 """An answer may be this much older than the moment at which it is given."""
+_INDEX = "return the index of the new entry; entries in the snapshot count, too"
 
 
 def answers(history: History) -> Iterator[Finding]:
@@ -37,17 +39,13 @@ def answers(history: History) -> Iterator[Finding]:
         if roles == {LEADER} and not leads:
             if is_read or event.at_ns > accepted_ns:  # a leader may refuse for a while
                 text = f"{said} it does not lead, but it is the leader of term {state.term}"
-                yield Finding(
-                    Breach.WRONG_ANSWER, text, f"{method} should say that it leads", role, ONCE_NS, DELAY
-                )
+                yield Finding(Breach.WRONG_ANSWER, text, replace(role, flaw=Flaw.REFUSAL), ONCE_NS, DELAY)
         elif (leads or is_read) and event.term not in {each.term for each in states}:
-            due = should(f"the term that {method} returns", state.term, event.term)
             yield Finding(
-                Breach.WRONG_ANSWER, f"{said} its term is {event.term}, but it is {state.term}", due, term
+                Breach.WRONG_ANSWER, f"{said} its term is {event.term}, but it is {state.term}", term
             )
         elif leads and roles.isdisjoint({None, LEADER}):
-            due = f"{method} should say that it does not lead"
-            yield Finding(Breach.WRONG_ANSWER, f"{said} it leads, but it is a {state.role}", due, role)
+            yield Finding(Breach.WRONG_ANSWER, f"{said} it leads, but it is a {state.role}", role)
         elif isinstance(event, Started) and leads and history.layout.counts_commands:
             yield from _misplaced(place, event.index, f"{said} the command has index {event.index}")
 
@@ -56,16 +54,22 @@ def _misplaced(place: TraceMark, index: int, said: str) -> Iterator[Finding]:
     write = place.life.last_write(Field.LOG, place.position)
     if write and write.thread == place.thread and (log := write.state.log):
         if log.last != index:
-            due = should("the index that start() returns", log.last, index)
             yield Finding(
-                Breach.WRONG_ANSWER, f"{said}, but it has put it at index {log.last}", due, Taken(place, 0)
+                Breach.WRONG_ANSWER,
+                f"{said}, but it has put it at index {log.last}",
+                Taken(place, 0),
+                advice=_INDEX,
             )
     elif delay := never(place, lambda state: state.log is None or state.log.last >= index):
-        text, due = (
-            f"{said}, but its log never reaches that index",
-            f"the log should have the command at index {index}",
+        text = f"{said}, but its log never reaches that index"
+        yield Finding(
+            Breach.WRONG_ANSWER,
+            text,
+            Omitted(place, (Field.LOG,)),
+            delay,
+            DELAY,
+            advice="append the command to the log",
         )
-        yield Finding(Breach.WRONG_ANSWER, text, due, Omitted(place, (Field.LOG,)), delay, DELAY)
 
 
 def indexes_in_snapshots(history: History) -> Iterator[Finding]:
@@ -82,6 +86,5 @@ def indexes_in_snapshots(history: History) -> Iterator[Finding]:
                     f"After its snapshot at index {snapshot.index}, {place.who} returned index "
                     f"{event.index} from start() {place.when}"
                 )
-                due = should("the index of a new command", f"above {snapshot.index}", event.index)
-                yield Finding(Breach.WRONG_ANSWER, text, due, Taken(place, 0))
+                yield Finding(Breach.WRONG_ANSWER, text, Taken(place, 0), advice=_INDEX)
                 break

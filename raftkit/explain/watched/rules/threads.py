@@ -2,36 +2,23 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import TypeVar
 
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Finding, Flaw, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Place
 from raftkit.explain.watched.records import NO_SITE, Caught, HeldLock
-from raftkit.explain.watched.replay import living
 from raftkit.model import seconds
 
 EXPECTED = frozenset(
     {"Empty", "Full", "QueueEmpty", "QueueFull", "TimeoutError", "CancelledError", "StopIteration"}
 )
 """Exceptions by which Python's library ends a wait or a loop."""
-R = TypeVar("R")
-
-
-def _records(history: History, kind: type[R]) -> Iterator[tuple[Place, R]]:
-    lives = {(life.server, life.incarnation): life for life in history.lives}
-    for position, turn, record in living(history.recording, history.events):
-        if isinstance(record, kind):
-            yield (
-                Place(lives[turn.server, turn.incarnation], turn.thread, position, turn.at_ns, turn.line, ()),
-                record,
-            )
 
 
 def held_locks(history: History) -> Iterator[Finding]:
     """A thread releases a lock for which others wait."""
-    for end, lock in _records(history, HeldLock):
+    for end, lock in history.records_of(None, HeldLock):
         if not lock.taken:
             continue
         turns = [(position, turn) for position, turn in end.life.turns if turn.thread == end.thread]
@@ -49,8 +36,7 @@ def held_locks(history: History) -> Iterator[Finding]:
             left = place if lock.left == NO_SITE else replace(place, stack=(lock.left, *lock.taken[1:]))
             step = Taken(left, flaw=Flaw.EXACT, also=lock.taken[:1])
             text = f"{took}, and {function} ended without releasing it{waiting}"
-            due = f"{lock.name} should be free when {function} ends, but is still held"
-            yield Finding(Breach.LOCK_NOT_RELEASED, text, due, step, delay)
+            yield Finding(Breach.LOCK_NOT_RELEASED, text, step, delay)
             continue
         # The call in the function that has the lock is the wrong step: what it calls may be right to wait.
         holder = history.recording.sites[lock.taken[0]].function
@@ -58,24 +44,24 @@ def held_locks(history: History) -> Iterator[Finding]:
         inside = lock.now[: functions.index(holder)] if holder in functions else lock.now
         stack = lock.now[len(inside) :] or lock.now
         step = Taken(replace(place, stack=stack), flaw=Flaw.EXACT, also=(*lock.taken[:1], *inside[:1]))
+        advice = None
         waits = history.recording.sites[lock.now[0]]
         if set(waits.reads) & set(history.recording.sites[lock.taken[0]].reads) and history.program.is_about(
             waits, "lock$"
         ):
             text = f"{took} in {holder}, and waits in {waits.function} to take it again{waiting}"
+            advice = f"take {lock.name} only once: release it before this line, or call a function that does not lock"
         else:
             text = (
                 f"{took}, and has held it for {seconds(held_ns)} while it waits in {waits.function}{waiting}"
             )
-        yield Finding(
-            Breach.LOCK_HELD, text, f"{lock.name} should be free at this line, but is held", step, delay
-        )
+        yield Finding(Breach.LOCK_HELD, text, step, delay, advice=advice)
 
 
 def swallowed_errors(history: History) -> Iterator[Finding]:
     """An exception that is caught again and again hides a step that was never taken."""
     caught: dict[tuple[int, str], list[tuple[Place, Caught]]] = {}
-    for place, error in _records(history, Caught):
+    for place, error in history.records_of(None, Caught):
         if error.stack and error.type not in EXPECTED:
             caught.setdefault((error.stack[0], error.type), []).append((place, error))
     for same in caught.values():
@@ -87,7 +73,6 @@ def swallowed_errors(history: History) -> Iterator[Finding]:
             yield Finding(
                 Breach.SWALLOWED_ERROR,
                 text,
-                "",
                 Taken(replace(place, stack=error.stack), flaw=Flaw.CRASH),
                 ONCE_NS,
             )

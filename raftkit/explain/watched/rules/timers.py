@@ -5,7 +5,7 @@ from itertools import pairwise
 
 from raftkit.explain.history import APPEND, VOTE
 from raftkit.explain.watched.breaches import TIMER, Breach
-from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, should
+from raftkit.explain.watched.finding import SENDS, STALL_NS, Finding, Omitted
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life, Place, TraceMark, Write
 from raftkit.explain.watched.variables import CANDIDATE, LEADER, Field
@@ -55,7 +55,7 @@ def silent_senders(history: History) -> Iterator[Finding]:
         }
         for began, end_ns in _roles(life):
             role = began.state.role
-            if role not in (CANDIDATE, LEADER):
+            if role not in (CANDIDATE, LEADER) or began.state.term is None:
                 continue
             marks: dict[int, list[tuple[Place, int]]] = {
                 peer: [(began, began.at_ns)] for peer in history.quorum.members
@@ -71,11 +71,11 @@ def silent_senders(history: History) -> Iterator[Finding]:
                 untils = [*(place.at_ns for place, _ in sent[1:]), end_ns]
                 for (place, free_ns), until_ns in zip(sent, untils, strict=True):
                     if until_ns - free_ns > longest_ns:
-                        yield _silence(place, peer, until_ns)
+                        yield _silence(place, peer, free_ns, until_ns)
                         break
 
 
-def _silence(place: Place, peer: int, until_ns: int) -> Finding:
+def _silence(place: Place, peer: int, free_ns: int, until_ns: int) -> Finding:
     state, delay = place.state, until_ns - place.at_ns
     text = (
         f"{place.who} is the {state.role} of term {state.term}, but sent S{peer} nothing "
@@ -84,18 +84,20 @@ def _silence(place: Place, peer: int, until_ns: int) -> Finding:
     kind = VOTE if state.role == CANDIDATE else APPEND
     step = Omitted(
         place,
-        "^call$",
+        SENDS,
         function="elect|vote" if kind is VOTE else "^(?!reset|.*time).*(heartbeat|broadcast|replicat|sync)",
         shown_by=lambda each: each.sent is not None and each.sent.kind is kind,
         within_ns=delay - RACE_NS,
-        may_sleep=True,
+        idle=(free_ns, until_ns),
     )
     return Finding(
         Breach.SILENCE,
         text,
-        f"a {state.role} should send S{peer} a request {'at once' if kind is VOTE else 'several times a second'}",
         step,
         delay,
+        advice="ask all servers for their votes at once, without waiting for any reply"
+        if kind is VOTE
+        else None,
     )
 
 
@@ -124,11 +126,6 @@ def early_elections(history: History) -> Iterator[Finding]:
                 yield Finding(
                     Breach.EARLY_ELECTION,
                     text,
-                    should(
-                        "the time from that request to an election",
-                        f"at least {SHORTEST_TIMEOUT_NS // MS} ms",
-                        f"{waited} ms",
-                    ),
                     Omitted(request, TIMER, otherwise=stood),
                     STALL_NS,
                 )
@@ -149,11 +146,12 @@ def due_elections(history: History) -> Iterator[Finding]:
                 f"{last.who} has heard no leader since t={seconds(last.at_ns)}, "
                 f"and began no election for {seconds(delay)}"
             )
-            step = Omitted(last, (Field.TERM,), r"\+", within_ns=LONGEST_TIMEOUT_NS)
+            step = Omitted(
+                last, (Field.TERM,), r"\+", within_ns=LONGEST_TIMEOUT_NS, idle=(last.at_ns, life.end_ns)
+            )
             yield Finding(
                 Breach.NO_ELECTION,
                 text,
-                f"an election should begin within about a second; none began in {seconds(delay)}",
                 step,
                 delay,
             )

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from raftkit.explain.by_kind import Harm
 from raftkit.explain.history import VOTE
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, should
+from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History, Reply
 from raftkit.explain.watched.life import END, TraceMark, Write
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER, NOBODY, Field
@@ -68,31 +68,26 @@ def _granted(history: History, reply: Reply, rival: _Vote | None) -> Iterator[Fi
     place, call, own = reply.place, reply.call, reply.request.state
     did, step = (
         f"{place.who} voted for S{call.source} in term {call.term} {place.when}",
-        Taken(place, GRANTED),
+        Taken(place, GRANTED, Flaw.DECISION),
     )
     is_new, logs = _compared(reply)
     if own.term is not None and own.term > call.term:
         yield Finding(
             Breach.OLD_TERM_ACCEPTED,
             f"{did}, but its own term was {own.term}",
-            should(f"the reply to term {call.term}", f"a refusal with term {own.term}", "a vote"),
             step,
-            about="^(current|cur)?term$",
         )
     elif True not in is_new:
         yield Finding(
             Breach.VOTE_FOR_OLD_LOG,
             f"{did}, but {logs}",
-            should("the reply to a candidate with an older log", "a refusal", "a vote"),
             step,
         )
     elif rival and rival.place.life is place.life and own.vote is not None:
         text = f"{did}, although it had voted for S{rival.candidate} in that term {rival.place.when}"
         found = next(
             _forgotten(history, rival, place.position, call.source),
-            Finding(
-                Breach.SECOND_VOTE, text, should(f"the reply to S{call.source}", "a refusal", "a vote"), step
-            ),
+            Finding(Breach.SECOND_VOTE, text, step),
         )
         has_given_up = rival.candidate == place.server and not history.has_won(place, own)
         yield replace(found, only=Harm.VOTES) if has_given_up and own.role == FOLLOWER else found
@@ -101,7 +96,6 @@ def _granted(history: History, reply: Reply, rival: _Vote | None) -> Iterator[Fi
         yield Finding(
             Breach.TERM_IGNORED,
             text,
-            should(history.name(Field.TERM), call.term, f"still {own.term}"),
             Omitted(reply.request, (Field.TERM,)),
             only=Harm.VOTES | Harm.SAVED_TERM,
         )
@@ -130,7 +124,6 @@ def _forgotten(
         yield Finding(
             Breach.VOTE_CLEARED,
             text,
-            f"{name} should stay {vote.candidate} until term {vote.term} ends, but becomes {undone.new}",
             Taken(undone, flaw=Flaw.EXACT),
         )
     elif noted and noted.isdisjoint({None, vote.candidate}):
@@ -138,7 +131,6 @@ def _forgotten(
         yield Finding(
             Breach.VOTE_NOT_NOTED,
             f"{did}, but did not set {name} to {vote.candidate}",
-            f"{name} should be {vote.candidate} for the rest of term {vote.term}, but never is",
             step,
         )
 
@@ -164,7 +156,6 @@ def _refused(history: History, reply: Reply) -> Iterator[Finding]:
         yield Finding(
             Breach.TERM_IGNORED,
             text,
-            should(history.name(Field.TERM), call.term, f"still {own.term}"),
             Omitted(reply.request, (Field.TERM,)),
             ONCE_NS,
         )
@@ -173,8 +164,7 @@ def _refused(history: History, reply: Reply) -> Iterator[Finding]:
         yield Finding(
             Breach.VOTE_REFUSED,
             text,
-            should("the reply", "a vote", "a refusal"),
-            Taken(place, GRANTED),
+            Taken(place, GRANTED, Flaw.REFUSAL),
             ONCE_NS,
         )
     elif began and voted and voted.state.term != own.term and own.role == FOLLOWER:
@@ -182,7 +172,6 @@ def _refused(history: History, reply: Reply) -> Iterator[Finding]:
         yield Finding(
             Breach.VOTE_NOT_CLEARED,
             text,
-            should(f"in term {own.term}, {history.name(Field.VOTE)}", "no server", own.vote),
             Omitted(began, (Field.VOTE,), _CLEARS),
             ONCE_NS,
         )

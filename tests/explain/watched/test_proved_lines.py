@@ -1,0 +1,243 @@
+"""A cause leads to the failure, and ``>`` stands only at a line that the run proves."""
+
+import pytest
+from watching import REFERENCE, edited, go_lab, marked, watch
+
+from raftkit.model import CodeBasis
+from raftkit.report.source_listing import listing
+from raftkit.support.paths import impls_dir
+
+KEEPS_A_CONFLICT = (" or self.log.term_at(index) != entry.term:", " or entry.term < 0:")
+COUNTS_THE_LENGTH = (
+    ("self._me, last, self.log.term_at(last))", "self._me, last + 1, self.log.term_at(last))"),
+    ("self.log.last_index), self.log.last_index)", "self.log.last_index), self.log.last_index + 1)"),
+)
+WITHOUT_A_LOG = (
+    ("    last_log_index: int\n    last_log_term: int\n", ""),
+    ("self._me, last, self.log.term_at(last))", "self._me)"),
+    ("(args.last_log_term, args.last_log_index) >= ours", "True"),
+)
+"""As in part A, where RequestVote says nothing of the log."""
+
+
+def blamed(folder, test, *edits, seed=1):
+    return watch(edited(folder, *edits), test, folder, seed).blamed()
+
+
+def marks(failure):
+    return [row.mark for row in listing(failure.code) if row.mark != " "]
+
+
+def shown(failure):
+    return [line.text.strip() for line in failure.code.lines]
+
+
+def test_a_wrong_field_that_misleads_no_receiver_is_only_also_seen(tmp_path):
+    failure = blamed(tmp_path, "TestOldLeader", KEEPS_A_CONFLICT, *COUNTS_THE_LENGTH)
+    assert (failure.explanation.cause, failure.code.function) == ("entries_not_stored", "_store")
+    assert any("RequestVote" in text for text in failure.explanation.also_seen)
+
+
+def test_the_same_field_is_the_cause_where_it_changes_the_answer(tmp_path):
+    short = ("self._me, last, self.log.term_at(last))", "self._me, 0, self.log.term_at(last))")
+    failure = blamed(tmp_path, "TestRestart", short)
+    assert (failure.explanation.cause, failure.code.function) == ("wrong_request", "_request_votes")
+
+
+def test_the_condition_that_skips_an_entry_is_marked_and_not_the_end_of_its_loop(tmp_path):
+    failure = blamed(tmp_path, "TestOldLeader", KEEPS_A_CONFLICT)
+    assert (marked(failure), marks(failure)) == ("if index > self.log.last_index or entry.term < 0:", [">"])
+
+
+def test_a_stale_tail_is_blamed_on_the_write_after_which_terms_decrease(tmp_path):
+    overwrite = "self.log.entries[index - 1 : prev + len(entries)] = entries[index - prev - 1 :]"
+    edits = (
+        ("self.log.truncate(index)\n", "pass\n"),
+        ("self.log.append(entries[index - prev - 1 :])", overwrite),
+    )
+    failure = blamed(tmp_path, "TestStaleTail", *edits)
+    assert (failure.explanation.cause, marked(failure)) == ("entries_not_stored", overwrite)
+
+
+def test_the_only_condition_that_reads_the_rules_inputs_is_marked(tmp_path):
+    failure = blamed(
+        tmp_path,
+        "2A::TestManyElections2A",
+        ("self.voted_for in (None, args.candidate_id)", "self.voted_for != -7"),
+    )
+    assert (failure.explanation.cause, marks(failure)) == ("second_vote", [">"])
+    assert marked(failure).startswith("is_free =")
+
+
+def test_a_missing_test_marks_none_of_the_correct_ones(tmp_path):
+    failure = blamed(
+        tmp_path, "2A::TestManyElections2A", (" and self.voted_for in (None, args.candidate_id)", "")
+    )
+    assert (failure.code.basis, failure.code.function, marks(failure)) == (CodeBasis.PATH, "request_vote", [])
+    assert "is_free = args.term == self.current_term" in shown(failure)
+
+
+def test_an_index_that_creeps_is_named_with_its_rate_and_its_line(tmp_path):
+    creeps = "self.next_index[peer] = prev"
+    edits = (
+        ("self._send_from(peer, reply.conflict_index)", creeps),
+        ("self.next_index[peer] = last + 1", "pass"),
+    )
+    raises = (
+        "        self._advance_commit_index()\n        self._send",
+        "        self.next_index[peer] = index + 1\n        self._advance_commit_index()\n        self._send",
+    )
+    failure = blamed(tmp_path, "TestFarBehind", *edits, raises)
+    assert (failure.explanation.cause, marked(failure)) == ("too_slow", creeps)
+    assert "by one at a time, 9 times a second" in failure.explanation.broken_by
+
+
+def test_a_leader_that_stops_sending_shows_where_its_thread_waits(tmp_path):
+    waits = "if self.log.last_index: self._applier_wakes.wait(60) and self._ticker_wakes.wait(60)"
+    sends = "                        self._send_entries(peer)\n"
+    failure = blamed(
+        tmp_path,
+        "TestOldLeader",
+        (sends + "                elif", f"{sends}                    {waits}\n                elif"),
+    )
+    assert (failure.explanation.cause, failure.code.basis) == ("silence", CodeBasis.WAIT)
+    assert (marked(failure), marks(failure)) == (waits, ["!"])
+
+
+def test_an_applier_that_is_not_woken_shows_its_wait(tmp_path):
+    failure = blamed(
+        tmp_path,
+        "TestAgree",
+        ("self.commit_index = index\n        self._applier_wakes.notify()", "self.commit_index = index"),
+    )
+    assert (failure.code.basis, marked(failure)) == (CodeBasis.WAIT, "self._applier_wakes.wait()")
+
+
+def test_a_task_that_cancels_itself_is_marked_at_the_cancel(tmp_path):
+    """The winner goes on in the task that has counted the last vote, which it has just cancelled."""
+    source = (REFERENCE.parents[1] / "reference_asyncio/raft.py").read_text()
+    leads = """
+                if self.role == LEADER:
+                    await asyncio.sleep(0)
+                    for follower in self._followers:
+                        if follower.number != self._me:
+                            self._begin(self._lead(follower), "leader")"""
+    for old, new in (
+        ("self._count_vote(peer)", "self._count_vote(peer)" + leads),
+        ('self._begin(self._lead(follower), f"leader of S{follower.number}")', "pass"),
+    ):
+        assert source.count(old) == 1
+        source = source.replace(old, new)
+    (tmp_path / "raft.py").write_text(source)
+    failure = watch(tmp_path / "raft.py", "TestAgree", tmp_path).blamed()
+    assert (failure.explanation.cause, marked(failure)) == ("silence", "task.cancel()")
+    assert "cancelled its own task" in failure.explanation.broken_by
+
+
+def test_a_snapshot_that_overtakes_entries_is_marked_where_it_is_sent(tmp_path):
+    """The applier of S2 is slow with its first entry, and meanwhile the handler sends a snapshot itself."""
+    sends = "self._apply_ch.put(ApplyMsg(False, None, 0, True, data, term, index))"
+    hands_over = "self._snapshot_to_apply = ApplyMsg(False, None, 0, True, data, term, index)"
+    loop = "            for message in messages:\n"
+    failure = blamed(
+        tmp_path,
+        "TestSlowFollower",
+        (hands_over, f"self.last_applied = index\n        {sends}"),
+        (loop, loop + "                time.sleep(3 * (message.command == 77 and self._me == 2))\n"),
+    )
+    assert (failure.explanation.cause, marked(failure)) == ("snapshot_overtaken", sends)
+    assert "A snapshot moved the service of S2 to index 9" in failure.explanation.broken_by
+
+
+def test_an_empty_helper_on_the_way_is_named(tmp_path):
+    draws = "        self._election_at = time.monotonic() + random.uniform(*ELECTION_TIMEOUT_SECONDS)\n"
+    failure = blamed(
+        tmp_path,
+        "2B::TestCount2B",
+        (draws, ""),
+        ("        self._restore()\n", "        self._restore()\n        self._election_at = 0\n"),
+        ("wait(rest if", "wait(0.01 if"),
+    )
+    assert (failure.code.basis, failure.code.headline) == (CodeBasis.UNWRITTEN, "_postpone_election is empty")
+
+
+def test_a_helper_that_returns_a_constant_is_named(tmp_path):
+    helper = "    def _is_complete(self, args):\n        return True\n\n    def request_vote("
+    edits = (
+        ("    def request_vote(", helper),
+        ("(args.last_log_term, args.last_log_index) >= ours", "self._is_complete(args)"),
+    )
+    failure = blamed(tmp_path, "TestShortStorm", *edits)
+    assert failure.code.headline == "_is_complete always returns True"
+
+
+def test_a_get_state_that_never_says_leader_is_marked_without_a_log(tmp_path):
+    never = (
+        "return self.current_term, self.role == LEADER",
+        "is_leader = False\n            return self.current_term, is_leader",
+    )
+    failure = blamed(tmp_path, "2A::TestInitialElection2A", never, *WITHOUT_A_LOG)
+    assert (failure.explanation.cause, failure.code.function) == ("wrong_answer", "get_state")
+
+
+def test_a_vote_has_its_line_without_a_log(tmp_path):
+    failure = blamed(
+        tmp_path, "2A::TestManyElections2A", ("self.voted_for = args.candidate_id", "pass"), *WITHOUT_A_LOG
+    )
+    assert (failure.explanation.cause, failure.code.function) == ("vote_not_noted", "request_vote")
+
+
+def test_a_term_that_is_sent_and_never_stored_is_blamed_on_the_request(tmp_path):
+    """The messages suggest that the term has fallen. The field has never had it."""
+    failure = blamed(
+        tmp_path,
+        "2A::TestReElection2A",
+        ("RequestVoteArgs(self.current_term, self._me", "RequestVoteArgs(self.current_term + 1, self._me"),
+    )
+    assert (failure.explanation.cause, failure.code.function) == ("wrong_request", "_request_votes")
+
+
+def test_a_log_that_is_cut_past_last_applied_is_marked_at_the_cut(tmp_path):
+    takes = "first, self.last_applied = self.last_applied + 1, self.commit_index"
+    failure = blamed(
+        tmp_path,
+        "TestSnapshot",
+        ("            self.last_applied = message.snapshot_index\n", ""),
+        (takes, f"assert self.last_applied >= self.log.base_index\n        {takes}"),
+    )
+    assert (failure.explanation.cause, failure.code.function) == ("out_of_range", "_install")
+
+
+def test_an_entry_that_a_leader_appends_by_itself_is_marked(tmp_path):
+    no_op = "self.log.append([Entry(self.current_term, None)])"
+    failure = blamed(
+        tmp_path, "TestAgree", ("self.role = LEADER\n", f"self.role = LEADER\n            {no_op}\n")
+    )
+    assert (failure.kind, marked(failure)) == ("UnknownCommand", no_op)
+
+
+@pytest.mark.slow
+def test_a_read_that_a_helper_refuses_is_marked_at_its_return(tmp_path):
+    source = (impls_dir() / "complete/raft.py").read_text()
+    helper = "    def read_index(self):\n        return self._read()\n\n    def _read(self) -> int | None:"
+    source = source.replace("    def read_index(self) -> int | None:", helper)
+    (tmp_path / "raft.py").write_text(
+        source.replace("if not self._confirm_leadership():", "if self._confirm_leadership():")
+    )
+    failure = watch(tmp_path / "raft.py", "reads::TestReadWithoutWrites", tmp_path).blamed()
+    assert (failure.code.function, marked(failure)) == ("_read", "return None")
+
+
+@pytest.mark.slow
+def test_a_go_heartbeat_that_waits_for_all_replies_shows_the_wait(tmp_path):
+    lab = go_lab(
+        tmp_path,
+        ("\tlastApplied int\n", "\tlastApplied int\n\tcalls sync.WaitGroup\n"),
+        (
+            "go rf.sendEntries(peer, rf.entriesArgs(peer))",
+            "args := rf.entriesArgs(peer); rf.calls.Add(1); go func() { rf.sendEntries(peer, args); rf.calls.Done() }()",
+        ),
+        ("\t\ttime.Sleep(tick)", "\t\trf.calls.Wait()\n\t\ttime.Sleep(tick)"),
+    )
+    failure = watch(lab, "2B::TestFailAgree2B", tmp_path).blamed()
+    assert (failure.code.basis, marked(failure)) == (CodeBasis.WAIT, "rf.calls.Wait()")
