@@ -91,7 +91,7 @@ def logs(
     """Show a run as text, with one column for each server.
 
     The command reads raftkit's traces. It also reads logs of Go labs with lines such as "008258 VOTE S0 -> S1 ...".
-    For a failure, less opens at the end of the run, where the failure is.
+    For a failure, less opens at the wrong step, or else at the end of the run.
 
     Each line has a topic. Lines from your own code have the topic that your code gives them. Lines from raftkit
     have the following topics. VOTE means RequestVote, and SNAP means a snapshot. LOG1 means AppendEntries with

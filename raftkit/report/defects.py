@@ -10,7 +10,7 @@ from pathlib import PurePath
 from typing import Any
 
 from raftkit.course.names import LAB_TESTS
-from raftkit.model import NEVER_SYNCS, CodeBasis, Failure, Verdict
+from raftkit.model import NEVER_SYNCS, TOTAL_LIMIT, CodeBasis, Failure, Verdict
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import has_cause, headline, own_frames
 from raftkit.support.text import without_numbers
@@ -36,6 +36,11 @@ class Defect:
     def is_inconclusive(self) -> bool:
         """Whether it says nothing against the implementation."""
         return self.shown.result.verdict.is_inconclusive
+
+    @property
+    def is_total_limit(self) -> bool:
+        """Whether it is only the run's time that has ended. Other defects often use that time up."""
+        return self.shown.failure.kind == TOTAL_LIMIT
 
     @property
     def is_unwritten(self) -> bool:
@@ -110,7 +115,8 @@ def _check(failure: Failure) -> tuple[str, str]:
 
 def _rank(defect: Defect) -> tuple[int, ...]:
     is_unexplained = not has_cause(defect.shown.failure)
-    return defect.is_inconclusive, defect.part, not defect.is_unwritten, is_unexplained, -len(defect.tests)
+    is_last = defect.is_inconclusive, defect.is_total_limit
+    return *is_last, defect.part, not defect.is_unwritten, is_unexplained, -len(defect.tests)
 
 
 def _is_likely_from(results: Defect, reason: Defect) -> bool:

@@ -4,6 +4,7 @@ import os
 import re
 import shlex
 from collections.abc import Sequence
+from pathlib import Path
 from textwrap import fill, wrap
 
 from raftkit.explain.server_names import short_headline, short_server_names
@@ -12,6 +13,7 @@ from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.report.decided import NOT_THE_BUG, Decided, finding, steps
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.source_listing import code_place, listing_lines, with_paths
+from raftkit.support.paths import suites_dir
 from raftkit.support.text import cut_lines, sanitize_line, sanitize_lines
 
 LABEL_WIDTH = 10
@@ -179,7 +181,14 @@ def where_text(where: FailureLocation | None) -> str:
     if where is None:
         return ""
     step = f", step {where.step}" if where.step else ""
-    return f"{relative_path(where.suite)}:{where.line}  {where.test}{step}, t={seconds(where.at_ns)}"
+    return f"{suite_path(where.suite)}:{where.line}  {where.test}{step}, t={seconds(where.at_ns)}"
+
+
+def suite_path(path: str) -> str:
+    """Return a suite's path. That of one of raftkit's own begins at ``suites/``, wherever raftkit is installed."""
+    if Path(path).is_relative_to(suites_dir()):
+        return str("suites" / Path(path).relative_to(suites_dir()))
+    return relative_path(path)
 
 
 def relative_path(path: str) -> str:

@@ -34,8 +34,9 @@ COLUMNS, ROWS = 80, 24
 """The smallest usual terminal. A pipe gets the same lines, since its end is mostly read on a terminal."""
 SPARE_ROWS = 2
 """For the shell's prompt, and for the line of ``--watch``."""
-LONGEST_PLACE = 24
-"""Characters of a file's name and a line's number, as in ``append_entries.go:1024``."""
+LONGEST_PLACE = 32
+"""Characters of a file's name and a line's number, as in ``raft_install_snapshot.go:1024``."""
+SHORTEST_HEADLINE = 24
 
 _STEPS = (
     (WHOLE, 12),
@@ -71,8 +72,8 @@ def closing_lines(
     width = width or COLUMNS
     lines: list[str] = []
     for number, defect in reversed([*enumerate(defects, 1)][1:]):
-        title = f"{'inconclusive' if defect.is_inconclusive else 'defect'} {number}"
-        lines += [title, *report(defect, width, WHOLE), ""]
+        word = "inconclusive" if defect.is_inconclusive else "limit" if defect.is_total_limit else "defect"
+        lines += [f"{word} {number}", *report(defect, width, WHOLE), ""]
     rows = max(height or ROWS, ROWS) - count_rows(below, width)
 
     def last(detail: Detail, listed: int) -> list[str]:
@@ -102,18 +103,20 @@ def count_rows(lines: Sequence[str], width: int) -> int:
 
 def _overview(defects: Sequence[Defect], most: int, width: int) -> Iterator[str]:
     """The counts, and a list of at most so many rows. A single defect needs no list."""
+    counted = [defect for defect in defects if not defect.is_total_limit]
     verdicts = {
-        (each.result.id, each.result.verdict) for one in defects for each in (*one.records, *one.likely)
+        (each.result.id, each.result.verdict) for one in counted for each in (*one.records, *one.likely)
     }
     failed = {test for test, verdict in verdicts if verdict.is_failure}
     others = len({test for test, _ in verdicts} - failed)
-    found = sum(not defect.is_inconclusive for defect in defects)
+    found = sum(not defect.is_inconclusive for defect in counted)
     counts = (
         f"{pluralize(found, 'defect')}, {pluralize(len(failed), 'failed test')}"
         if found
         else "no defect found"
     )
     counts += f", {others} inconclusive" if others else ""
+    counts += "; the run reached its total limit" if len(counted) < len(defects) else ""
     if len(defects) == 1:
         code = defects[0].shown.failure.code
         yield shorten(f"{counts}: {headline(defects[0].shown)}", width) if code and code.headline else counts
@@ -126,11 +129,15 @@ def _overview(defects: Sequence[Defect], most: int, width: int) -> Iterator[str]
     yield "start with 1"
 
 
+def _end_of(place: str) -> str:
+    return place if len(place) <= LONGEST_PLACE else f"…{place[1 - LONGEST_PLACE :]}"
+
+
 def _table(defects: Sequence[Defect], width: int) -> Iterator[str]:
-    places = [short_place(defect.shown.failure)[-LONGEST_PLACE:] for defect in defects]
+    places = [_end_of(short_place(defect.shown.failure)) for defect in defects]
     tests = [pluralize(len(defect.tests), "test") for defect in defects]
     place_width, tests_width = max(map(len, places)), max(map(len, tests))
-    room = max(width - len(f"{'':5}  {'':{place_width}}  {'':{tests_width}}"), LONGEST_PLACE)
+    room = max(width - len(f"{'':5}  {'':{place_width}}  {'':{tests_width}}"), SHORTEST_HEADLINE)
     texts = []
     for defect, place in zip(defects, places, strict=True):
         ending = f"; {NO_CAUSE}" if lacks_cause(defect.shown.failure) else ""

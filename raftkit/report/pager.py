@@ -20,11 +20,11 @@ class PagerClosed(Exception):
 
 
 @contextmanager
-def paged(wanted: bool, *, at_end: bool = False) -> Iterator[Write]:
+def paged(wanted: bool, *, at_end: bool = False, at_text: str = "") -> Iterator[Write]:
     """Yield a function that writes rows, each with its line break, to a pager or to standard output.
 
-    With ``at_end``, less opens at the last row. Leaving early, by quitting the pager or closing the pipe, ends the
-    block without a word.
+    With ``at_end``, less opens at the last row; with ``at_text``, around the first row that has this text. Leaving
+    early, by quitting the pager or closing the pipe, ends the block without a word.
     """
     command = _pager() if wanted and sys.stdout.isatty() else None
     if command is None:
@@ -33,7 +33,9 @@ def paged(wanted: bool, *, at_end: bool = False) -> Iterator[Write]:
             _flush()
         return
     environment = {"LESS": _LESS_OPTIONS, "LV": "-c", **os.environ}
-    if at_end:
+    if at_text:
+        environment["LESS"] += f" -j.6 +/{at_text}"
+    elif at_end:
         environment["LESS"] += " +G"
     pager = subprocess.Popen(command, shell=True, stdin=subprocess.PIPE, env=environment)
     try:

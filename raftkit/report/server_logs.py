@@ -59,6 +59,10 @@ def server_logs(trace: Path, failure: Failure, width: int | None) -> list[str]:
     wrong = failure.explanation.cause_line if failure.explanation else 0
     is_known = 0 < wrong <= len(events)
     step_ns = failure.explanation.cause_ns if failure.explanation and is_known else None
+    if step_ns is not None and any(event.at_ns < step_ns for event in events[wrong : wrong + 1]):
+        wrong = sum(
+            event.at_ns <= step_ns for event in events
+        )  # some results give a line that is far too early
     earlier = [state for state in with_crashes(states, events) if not is_known or state.line <= wrong]
     earlier = [state for state in earlier if step_ns is None or state.at_ns <= step_ns]
     servers = sorted({state.server: state for state in earlier}.values(), key=lambda state: state.server)

@@ -69,11 +69,36 @@ def test_replay_of_a_fix_fits_on_the_screen(folder: Path) -> None:
     assert max(map(len, lines)) <= COLUMNS
 
 
-@pytest.mark.parametrize(("options", "less"), [([], "FRX +G"), (["--from", "1s"], "FRX")])
+@pytest.mark.parametrize(
+    ("options", "less"),
+    [([], "FRX -j.6 +/WRONG STEP"), (["--to", "1ms"], "FRX +G"), (["--from", "1s"], "FRX")],
+)
 def test_logs_opens_at_the_failure_unless_a_beginning_is_given(
     folder: Path, options: list[str], less: str
 ) -> None:
     assert screen(folder, "logs", *options, RAFTKIT_PAGER="printenv LESS") == [less]
+
+
+def test_logs_marks_the_wrong_step_in_the_order_of_time_but_not_in_a_pipe(folder: Path) -> None:
+    lines = screen(folder, "logs", "-c", "0", PAGER="tee")
+    (step,) = (number for number, line in enumerate(lines) if "WRONG STEP" in line)
+    times = [float(found[0]) for line in lines if (found := re.match(r" *\d+\.\d{6} ", line))]
+    assert "restarted" in lines[step]
+    assert times == sorted(times)
+    piped = run_raftkit("logs", "last", cwd=folder).stdout
+    assert "FAILED" in piped
+    assert "WRONG STEP" not in piped
+
+
+def test_why_names_raftkits_own_suite_without_the_place_of_its_installation(folder: Path) -> None:
+    assert "  where      suites/2C.yaml:" in run_raftkit("why", cwd=folder).stdout
+
+
+def test_the_path_of_a_failure_may_have_the_name_of_another_edition(folder: Path) -> None:
+    assert (
+        "LeaderCompletenessViolated"
+        in run_raftkit("why", ".raftkit/runs/last/TestPersist13C-1", cwd=folder).stdout
+    )
 
 
 def test_a_page_of_the_manual_is_laid_out_for_the_pager(folder: Path) -> None:

@@ -246,3 +246,21 @@ def test_no_line_says_pass_if_no_test_was_applicable(other: Verdict, word: str) 
     )
     assert screen.rows[-1].startswith(f"{word}  ")
     assert screen.rows[-3].endswith(f"  {word}")
+
+
+def test_the_total_limit_is_no_defect_and_comes_last() -> None:
+    limit = failed("TestB2B", "TotalLimit", Verdict.TIMED_OUT, explanation=None)
+    rows = printed([limit, failed("TestC2C", code=code(9))])
+    assert "1 defect, 1 failed test; the run reached its total limit" in rows
+    assert "limit 2" in rows
+    assert "no defect found; the run reached its total limit" in printed([limit])
+
+
+@pytest.mark.parametrize(
+    ("file", "shown"), [("raft_appendEntries.go", " raft_appendEntries.go:123 "), ("x" * 40 + ".go", " …xxx")]
+)
+def test_a_file_name_is_whole_or_visibly_cut(file: str, shown: str) -> None:
+    rows = printed([failed("TestA2A", code=replace(code(123), file=file)), failed("TestB2B")])
+    (row,) = (row for row in rows if row.startswith("  1  "))
+    assert shown in row
+    assert len(row) <= 80

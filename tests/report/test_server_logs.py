@@ -108,3 +108,10 @@ def test_folding_hides_no_difference_between_two_logs(tmp_path: Path) -> None:
         assert [index for span in spans for index in span] == sorted(terms[0] | terms[1]), seed
         assert all(len({terms[0].get(i) == terms[1].get(i) for i in span}) == 1 for span in spans), seed
         assert max(map(len, lines)) <= 60, seed
+
+
+def test_the_time_of_a_step_overrules_a_line_that_is_too_early(tmp_path: Path) -> None:
+    shown(tmp_path, STATES)
+    explanation = Explanation(source="", rule="", cause_line=1, cause_ns=2 * MS)
+    lines = server_logs(tmp_path / "trace.jsonl", Failure(kind="K", summary="", explanation=explanation), 80)
+    assert ["S1", "follower", "9", "none"] in [line.split() for line in lines]

@@ -9,10 +9,11 @@ from raftkit.report.log_view.events_to_lines import events_to_lines
 from raftkit.report.log_view.filter import LogFilter, filter_lines
 from raftkit.report.log_view.go_logs import plain_lines
 from raftkit.report.log_view.layout import Page, fitting_columns, least_width
-from raftkit.report.log_view.line import Line
+from raftkit.report.log_view.line import Line, LineStyle
 
 __all__ = [
     "Line",
+    "LineStyle",
     "LogFilter",
     "Page",
     "events_to_lines",

@@ -23,18 +23,17 @@ from raftkit.errors import RaftkitError
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import Failure
 from raftkit.report.decided import NOT_THE_BUG, finding, load_decided, steps
-from raftkit.report.failure_layout import relative_path
+from raftkit.report.failure_layout import suite_path
 from raftkit.report.reported_result import repeat_stored
 from raftkit.report.short_failure import NO_CAUSE, cause_of, code_of, lacks_cause, other_line_in_stack
 from raftkit.report.source_listing import code_place, listing
 from raftkit.report.timeline._bundle_js import one_script
 from raftkit.report.timeline._embedded_data import packed, packed_past, packed_states
-from raftkit.support.paths import suites_dir
 from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import cut_lines, sanitize_line
 from raftkit.trace import TraceError
 
-_SHOWN = ("id", "part", "title", "verdict", "reason", "seed", "repeat", "warnings", "failure")
+_SHOWN = ("id", "part", "title", "verdict", "reason", "seed", "drawn", "repeat", "warnings", "failure")
 """What the page needs of a result. Wall times stay out: one seed gives one page, byte for byte."""
 _TEXTS = ("expected", "observed", "details")
 """Texts of a failure that name servers."""
@@ -106,7 +105,7 @@ def _shown(result: Mapping[str, Any] | Path | None) -> dict[str, Any]:
             shown["failure"] = failure = failure | {"summary": short_headline(failure["summary"])}
         if isinstance(failure.get("where"), dict):
             suite, test = (str(failure["where"].get(name, "")) for name in ("suite", "test"))
-            where = failure["where"] | {"suite": _suite_path(suite), "test": rename_tests(test)}
+            where = failure["where"] | {"suite": suite_path(suite), "test": rename_tests(test)}
             shown["failure"] = failure | {"where": where}
     return {name: _cut(value) for name, value in shown.items()}
 
@@ -118,13 +117,6 @@ def _cut(value: Any, depth: int = 4) -> Any:
     if isinstance(value, list) and depth:
         return [_cut(item, depth - 1) for item in value]
     return cut_lines(value) if isinstance(value, str) else value
-
-
-def _suite_path(path: str) -> str:
-    """Return a suite's path as a reader elsewhere knows it: pages are sent by mail."""
-    with contextlib.suppress(ValueError):
-        return str(Path("suites") / Path(path).relative_to(suites_dir()))
-    return relative_path(path)
 
 
 def _answer(known: Failure) -> dict[str, Any]:

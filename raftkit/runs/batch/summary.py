@@ -1,9 +1,10 @@
 """The summary of a stress run: the tests, the groups of failures, and the failure rate."""
 
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path
+from textwrap import wrap
 from typing import Any
 
 import msgspec
@@ -13,10 +14,10 @@ from raftkit.model import Blame
 from raftkit.report.console import verdict_word
 from raftkit.report.defects import Defect
 from raftkit.report.failure_layout import relative_path
-from raftkit.report.last_screen import closing_lines
+from raftkit.report.last_screen import COLUMNS, closing_lines
 from raftkit.report.short_failure import Detail
 from raftkit.report.source_listing import line_style
-from raftkit.runs.batch.counts import Line, counts_table
+from raftkit.runs.batch.counts import Line, RunCount, counts_table, rate_text
 from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY, BatchDefects
 from raftkit.runs.batch.failure_groups import Group
 from raftkit.runs.batch.failure_signature import FailureSignature
@@ -24,7 +25,7 @@ from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.statistics import sentence
-from raftkit.runs.past.text import blame_in, watched_lines
+from raftkit.runs.past.text import blame_in, drawn_in, watched_lines
 from raftkit.support.paths import RUNS
 from raftkit.support.text import (
     format_count,
@@ -95,6 +96,8 @@ def progress_text(progress: RunProgress) -> str:
     return ", ".join(parts)
 
 
+RATES_AT_END = 2
+"""Tests whose rates the last screen repeats."""
 _STYLES = {"PASS": "bold green", "FAIL": "bold red"}
 
 
@@ -109,7 +112,7 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
     word = verdict_word(verdict, tally.all.passed)
     *lines, last = last_lines(progress, word, names, _STYLES.get(word, "bold yellow"))
     lines += [(next_step, "")] if word == "PASS" and next_step else []
-    rate = [(sentence(tally.all.rate), "bold")]
+    rate = [(text, "bold") for text in _rates(tally.tests, tally.all, width or COLUMNS)]
     notes = [
         (text, "yellow")
         for text in (*_inconclusive(progress), *tally.unjudged.lines(), *tally.remarks.lines())
@@ -126,6 +129,31 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
     for text in closing_lines(found.defects, [text for text, _ in below], width, report=report):
         yield text, "red" if text[5:8] == " × " else line_style(text)
     yield from below
+
+
+def _rates(tests: Mapping[str, RunCount], whole: RunCount, width: int) -> list[str]:
+    """The rate of each test, the highest first: 8 of 8 and 0 of 8 are no rate of 50 %."""
+    rates = sorted(
+        ((name, count.rate) for name, count in tests.items() if count.rate.of), key=lambda each: -each[1].rate
+    )
+    if len(rates) < 2 or not whole.failed:
+        return [sentence(whole.rate)]
+    told = [
+        f"{sanitize_line(name)} in {rate.failed} of {rate.of}, {rate_text(rate)}"
+        for name, rate in rates[:RATES_AT_END]
+    ]
+    told += (
+        [f"the table has {pluralize(left, 'more test')}"] if (left := len(rates) - RATES_AT_END) > 0 else []
+    )
+    # Only the spaces between tests may break a line.
+    text = "; ".join(each.replace(" ", "\0") for each in told)
+    lines = wrap(
+        f"{whole.failed} of {whole.rate.of} failed: {text}",
+        width,
+        subsequent_indent="  ",
+        break_long_words=False,
+    )
+    return [line.replace("\0", " ") for line in lines]
 
 
 def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iterator[Line]:
@@ -177,6 +205,9 @@ def _defect_lines(
     rows = [("in", tests_of(group))] if detail.has_extras else []
     likely = dict.fromkeys(each.result.id for each in defect.likely)
     rows += [("likely", f"the same reason in {', '.join(likely)}")] if likely and detail.has_extras else []
+    if kept is first and (drawn := drawn_in(progress.folder / first.folder)):
+        lines = wrap(sanitize_line(drawn), max(width - 18, 20), max_lines=detail.prose, placeholder=" …")
+        rows += [("" if number else "drawn", line) for number, line in enumerate(lines)]
     rows += [("repeat", repeat_command(progress, first.test, first.seed))]
     if kept and progress.is_kept and detail.has_extras:
         folder = f"{run_name(progress)}/{kept.folder}"

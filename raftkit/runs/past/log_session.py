@@ -6,6 +6,7 @@ import os
 import shutil
 import sys
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass
 from itertools import chain, islice
 from pathlib import Path
@@ -13,18 +14,29 @@ from pathlib import Path
 from raftkit.errors import NoSuchRun
 from raftkit.model import Verdict
 from raftkit.model.exit_codes import Exit
-from raftkit.report.log_view import Line, LogFilter, Page, filter_lines, fitting_columns, least_width
+from raftkit.report.log_view import (
+    Line,
+    LineStyle,
+    LogFilter,
+    Page,
+    filter_lines,
+    fitting_columns,
+    least_width,
+)
 from raftkit.report.pager import Write, paged
 from raftkit.report.terminal import print_error
 from raftkit.runner.recipe import load_failure
 from raftkit.runs.past.history import OUTPUT_FILE
 from raftkit.runs.past.log_source import STDIN, open_source, resolve
-from raftkit.trace import TraceError
+from raftkit.support.stored_texts import read_failure
+from raftkit.support.text import sanitize_line
+from raftkit.trace import TraceError, read_trace
 
 PIPE_WIDTH = 160
 """Cells of a row where there is no terminal that says how many it has."""
 PEEKED_LINES = 2000
 """Lines of a file that are looked at to see how many servers there are."""
+WRONG_STEP = "WRONG STEP"
 _ASCII = str.maketrans(
     {"→": "->", "✓": "+", "✗": "!", "…": "...", "│": "|", "┊": ":", "─": "-", "╌": "~", "◆": "*", "◇": "*"}
 )
@@ -63,16 +75,16 @@ def _show(options: LogsOptions) -> int:
     source = resolve(options.source, or_output=True)
     shown = None  # stays so if the reader leaves before the end
     topics: set[str] = set()
+    is_paged, at_end = options.pager and not options.follow, _opens_at_failure(source, options.wanted)
+    step = _wrong_step(source, options.wanted) if at_end and is_paged and sys.stdout.isatty() else None
     with (
         open_source(source, grows=options.follow) as lines,
-        paged(
-            options.pager and not options.follow, at_end=_opens_at_failure(source, options.wanted)
-        ) as write,
+        paged(is_paged, at_end=at_end, at_text=WRONG_STEP if step else "") as write,
     ):
         peeked, lines = _peek(lines, 1 if source == STDIN or options.follow else PEEKED_LINES)
         page = _page(options, _servers(peeked))
         picked = filter_lines(_noting(topics, lines), options.wanted)
-        shown = _write(picked, page, _ascii_fallback(write))
+        shown = _write(_with_line(step, picked) if step else picked, page, _ascii_fallback(write))
     if shown == 0 and topics and (options.wanted.picks or options.wanted.ignore):
         print_error(
             f"raftkit logs: no line matches; the log has these topics: {' '.join(sorted(topics))}",
@@ -90,6 +102,34 @@ def _opens_at_failure(source: str, wanted: LogFilter) -> bool:
         )
     except (NoSuchRun, ValueError):
         return False
+
+
+def _wrong_step(source: str, wanted: LogFilter) -> Line | None:
+    """A line across the page for the wrong step of a failure. In a long test it may be far from the end."""
+    failure = read_failure(load_failure(Path(source).parent).failure) if source.endswith(".jsonl") else None
+    known = failure.explanation if failure else None
+    if known is None or not known.cause_line or known.copy_reply:
+        return None
+    at_ns = known.cause_ns
+    if at_ns is None:
+        with suppress(TraceError):  # the lines before the damage are still shown
+            at_ns = next(
+                (each.at_ns for each in islice(read_trace(Path(source)), known.cause_line - 1, None)), None
+            )
+    if at_ns is None or (wanted.to_ns is not None and wanted.to_ns < at_ns):
+        return None
+    return Line(at_ns, "TEST", sanitize_line(f"{WRONG_STEP}  {known.broken_by}"), LineStyle.FAILURE)
+
+
+def _with_line(added: Line, lines: Lines) -> Lines:
+    """Yield the lines, with one more behind all that servers have done up to its time."""
+    for line in lines:
+        if line is not None and (line.at_ns > added.at_ns or line.look is LineStyle.FAILURE):
+            yield from (added, line)
+            yield from lines
+            return
+        yield line
+    yield added
 
 
 def _noting(topics: set[str], lines: Lines) -> Lines:

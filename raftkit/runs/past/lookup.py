@@ -34,6 +34,9 @@ def find_run(name: str = LAST, runs: Path = RUNS) -> SavedRun:
         elif is_code(name):
             advice = advice_on_code(name)
         raise NoSuchRun(f"{name} is a file, not a run", advice=advice)
+    if (path.parent / RUN_FILE).is_file() and path.name.startswith("Test"):  # by the name in another edition
+        run = SavedRun(path.resolve().parent)
+        return SavedRun(run.path, _find_case(run, path.name))
     is_test = name.startswith("Test") and "/" not in name
     run_name, _, case = (f"{LAST}/{name}" if is_test else name).strip("/").partition("/")
     run = _find(run_name, runs)

@@ -170,6 +170,11 @@ def failure_in(folder: Path) -> Failure | None:
     return _result(SavedRun(folder.parent).load_test(TestReport(folder=folder.name))).failure
 
 
+def drawn_in(folder: Path) -> str:
+    """Return the values that the seed has drawn for the test in a folder."""
+    return SavedRun(folder.parent).load_test(TestReport(folder=folder.name)).drawn
+
+
 def blame_in(folder: Path) -> Blame | None:
     """Return whether Raft or the service is blamed for the failure in a folder."""
     failure = failure_in(folder)

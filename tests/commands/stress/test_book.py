@@ -186,3 +186,18 @@ def test_spans_of_time():
     assert [format_duration(seconds) for seconds in (0, 48, 100, 720, 6000, 11_100)] == [
         "0 s", "48 s", "2 min", "12 min", "1 h 40 min", "3 h 05 min",
     ]  # fmt: skip
+
+
+def test_each_test_has_its_own_rate(progress):
+    put(progress, *(entry(seed, test="Test0") for seed in range(100, 108)))
+    put(progress, *(entry(seed, Verdict.FAILED, "Test1") for seed in range(100, 108)))
+    ending = "\n".join(line for line, _ in summary_lines(progress)).partition("8 of 16 failed: ")[2]
+    assert ending.startswith("Test1 in 8 of 8, above 69 %; Test0 in 0 of 8, below 31 %\n")
+
+
+def test_a_defect_is_shown_with_what_its_seed_has_drawn(progress):
+    put(progress, entry(100, Verdict.FAILED, folder="Test0-100"))
+    (progress.folder / "Test0-100").mkdir()
+    result = {"id": "Test0", "verdict": "failed", "seed": 100, "drawn": "servers: 4, links: halves"}
+    (progress.folder / "Test0-100/result.json").write_text(json.dumps(result))
+    assert "         drawn    servers: 4, links: halves" in [line for line, _ in summary_lines(progress)]

@@ -107,3 +107,31 @@ def test_a_duplicate_has_an_arrow_and_names_its_original(open_page, tmp_path):
     assert page.evaluate(arrows) == [
         [2, False, False, False], [5, True, True, False], [9, True, False, False], [20, True, False, True],
     ]  # fmt: skip
+
+
+def test_a_step_with_too_early_a_line_stands_at_its_time(open_page, tmp_path):
+    """The page also has what was drawn, and the test's name in the lab's edition."""
+    write_example(trace := tmp_path / "trace.jsonl")
+    write_states(trace, STATES)
+    known = FAILED["failure"]["explanation"] | {
+        "cause_line": 1,
+        "cause_ns": 300 * MS,
+        "servers": [1],
+        "key_lines": [1, 12, 30],
+    }
+    result = FAILED | {
+        "id": "TestX3C",
+        "drawn": "servers: 4",
+        "failure": FAILED["failure"] | {"explanation": known},
+    }
+    write_report(trace, result, tmp_path / "page.html")
+    page = open_page(tmp_path / "page.html")
+    assert ["wrong" in each.get_attribute("class") for each in page.locator(".told li .row").all()] == [
+        False,
+        True,
+        False,
+    ]
+    assert "after the wrong step" in page.inner_text("#logs-time")
+    assert row(page, 2).startswith("S1 follower 1 ")
+    assert "servers: 4" in page.inner_text("#answer")
+    assert page.evaluate("timeline.model.sentence(0)").startswith("TestX3C begins")

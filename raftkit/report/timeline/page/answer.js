@@ -42,6 +42,7 @@ function reason({ result }) {
     ...part("when it was decided", result.decided && el("p", {}, visible(`${result.decided.finding} ${result.decided.note}`))),
     ...part("in your code", !answer?.source?.length && answer?.code ? el("p", { class: "code" }, visible(answer.code)) : undefined),
     ...part("try", failure?.advice && el("p", {}, visible(failure.advice))),
+    ...part("drawn", result.drawn && el("p", {}, visible(result.drawn))),
     ...part("also seen", failure?.explanation?.also_seen?.length ? el("p", {}, visible(failure.explanation.also_seen.join(". "))) : undefined),
     repeat ? copyable(visible(repeat)) : null);
 }

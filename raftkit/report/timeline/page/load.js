@@ -54,6 +54,7 @@
  * @property {string} [reason]
  * @property {number} [seed]
  * @property {string} [repeat]
+ * @property {string} [drawn]  The values that the seed has drawn for the test.
  * @property {string[]} [warnings]
  * @property {Failure} [failure]
  * @property {{title: string, text: string}} [blame]  Raft or the service: the failure's kind with these words, and why.

@@ -4,6 +4,7 @@
 
 import { setUpAnswer } from "./answer.js";
 import { App } from "./app.js";
+import { lowerBound } from "./columns.js";
 import { byId, el } from "./dom.js";
 import { setUpFilter } from "./filter_box.js";
 import { keysHelp, listenToKeys, showAll, zoom } from "./keys.js";
@@ -21,7 +22,10 @@ const ADDRESS_WAIT_MS = 250;
 
 async function start() {
   const result = readResult();
-  const app = new App(new Model(await readTrace()), result, await readPast());
+  const model = new Model(await readTrace());
+  placeWrongStep(model, result);
+  model.testName = result.id;
+  const app = new App(model, result, await readPast());
   head(app);
   const states = await readStates();
   if (states.length) app.logs = new Logs(app, states);
@@ -40,6 +44,21 @@ async function start() {
   Object.assign(window, { timeline: app }); // for the console, and for tests
   performance.mark("ready");
   document.body.dataset.ready = "true";
+}
+
+/**
+ * A wrong step that is no event has a time, and the line of the event before it. Some results give a line that is far
+ * too early; then the time decides.
+ * @param {Model} model @param {import("./load.js").Result} result
+ */
+function placeWrongStep(model, result) {
+  const explanation = result.failure?.explanation;
+  const { cause_line: given = 0, cause_ns: at = null, key_lines: keys = [] } = explanation ?? {};
+  if (!explanation || !given || at === null || lowerBound(model.at, at) <= given) return;
+  const line = lowerBound(model.at, at + 1);
+  const keysAtThatTime = keys.filter((each) => model.at[each - 1] === at);
+  explanation.cause_line = keysAtThatTime[0] ?? line;
+  explanation.key_lines = keys.filter((each) => each !== given);
 }
 
 /** @param {App} app */

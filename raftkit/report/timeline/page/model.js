@@ -48,6 +48,8 @@ export class Model {
     this.flagged = [];
 
     this.began = this.record(0);
+    /** The test's name in the lab's edition; the trace has raftkit's own. @type {string | undefined} */
+    this.testName = undefined;
     this.servers = Math.min(Math.max(Number(this.began.servers) || 0, 1), MOST_SERVERS);
     this.clerks = Math.min(Math.max(Number(this.began.clerks) || 0, 0), MOST_SERVERS);
     if (this.clerks) nameClerksAfter(this.servers);
@@ -69,7 +71,8 @@ export class Model {
 
   /** An event as one line for people. @param {number} number @returns {string} */
   sentence(number) {
-    return sentence(this.record(number), this.original(number));
+    const event = this.record(number);
+    return sentence(number === 0 && this.testName ? { ...event, test: this.testName } : event, this.original(number));
   }
 
   /** For an event of a duplicate, the sending of its original. @param {number} number @returns {Event | undefined} */
