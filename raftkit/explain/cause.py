@@ -170,11 +170,6 @@ def with_suspects(
     return Cause(name, (server,), text, advice, step, [*proofs, *(each.event for each in suspects)])
 
 
-def due(what: str, right: object, actual: object) -> str:
-    """``prev_log_term should have been 2, and was 1``."""
-    return f"{what} should have been {right}, and was {actual}"
-
-
 def listed_servers(servers: Iterable[int]) -> str:
     """``S0, S1 and S3``."""
     return listed(f"S{server}" for server in sorted(servers))

@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+from stories import Story, replicated
 from telling import MUTANTS, told
 
 from raftkit.explain.failure import from_trace
@@ -61,7 +62,7 @@ def test_a_log_that_was_not_kept_is_no_matter_of_votes(tmp_path: Path) -> None:
     """The check is about a leader that lacks an entry; it lacks it since a restart."""
     result = told(tmp_path, MUTANTS / "forgets_its_log.py", "TestPersist12C").result
     assert "It restarted at" in result.failure.explanation.broken_by
-    assert result.failure.advice.startswith("last_log_index should have been at least ")
+    assert result.failure.advice == ""  # it did save, and the trace does not show what
 
 
 def test_a_heartbeat_vouches_for_what_came_before_it() -> None:
@@ -138,3 +139,30 @@ def test_a_none_is_blamed_on_a_call_only_if_one_has_just_failed(failed_ms: int, 
     history = RunHistory([BEGAN, RpcFailed(failed_ms * MS, 1, 0, 2, "request_vote", "lost"), raised])
     failure = Failure(kind="AttributeError", summary="'NoneType' object has no attribute 'term'")
     assert misuse(failure, history, raised).endswith("for the request to S2") is is_told
+
+
+@pytest.mark.parametrize(("saves", "advice"), [(False, "save the log whenever it changes"), (True, "")])
+def test_saving_is_advised_for_a_lost_entry_only_if_nothing_was_saved(saves: bool, advice: str) -> None:
+    story = replicated().apply(0, 2, 12)
+    story.events[:] = [each for each in story.events if type(each) is not Persisted]
+    if saves:
+        story.saves(1, 100)
+    failure = story.restart(1).ask(1, 2, 2, (1, 1)).explained("LeaderCompletenessViolated", index=2, term=2)
+    assert (failure.explanation.cause, failure.advice.partition(",")[0]) == ("entry_lost", advice)
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_vote_is_called_the_mistake_only_if_nothing_may_have_changed_the_log(restarts: bool) -> None:
+    story = replicated().saves(1, 100)
+    if restarts:
+        story.restart(1)
+    call = story.send(2, 1, "request_vote", term=3, last_log_index=0, last_log_term=0)
+    story.reply(story.deliver(call), term=3, vote_granted=True)
+    failure = story.explained("VotedForOutdatedLog", index=2)
+    assert failure.explanation.cause == "vote_for_outdated_log"
+    assert failure.advice.partition(" whose")[0] == ("" if restarts else "refuse a candidate")
+
+
+def test_a_term_that_went_back_has_the_advice_of_its_only_suspect() -> None:
+    failure = Story().in_term(1, 3).restart(1).in_term(1, 0).explained("TermWentBack", servers=(1,))
+    assert failure.advice.startswith("save current_term")

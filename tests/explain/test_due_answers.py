@@ -58,9 +58,7 @@ def test_a_wrong_answer_is_told_with_the_due_one(calls: Calls, text: str) -> Non
     failure = calls.failure()
     assert failure.explanation.cause == "wrong_answer"
     assert failure.explanation.broken_by.endswith(text)
-    assert failure.advice.startswith(
-        f"the answer should have been {text.partition('must return ')[2]}, and was "
-    )
+    assert failure.advice == ""  # the answer alone does not show what to change
 
 
 @pytest.mark.parametrize(("read", "cause"), [("a;b;b;", "executed_again"), ("a;", "write_missing")])

@@ -26,7 +26,8 @@ def test_a_forwarded_read_is_blamed_on_the_server_that_gave_its_index(entries, g
     told = failure.explanation
     assert (told.cause, told.servers) == (cause, servers)
     assert (told.cause_line > 0 and type(story.events[told.cause_line - 1]) is RpcReplied) is bool(servers)
-    assert failure.advice.endswith("at least index 1, and got 0")
+    assert told.broken_by.endswith("The read needed at least index 1")
+    assert bool(failure.advice) is (cause == "no_commit_in_term")
 
 
 @pytest.mark.parametrize(("entries", "cause"), [([(1, 11)], "read_never_ends"), ([], "no_entry_in_term")])
@@ -54,3 +55,14 @@ def test_two_leaders_without_a_common_voter_are_no_matter_of_votes(voter: int, c
         assert (
             "S3 had the votes of S3 and S4, and last reported voters 1 3 4" in failure.explanation.broken_by
         )
+
+
+def test_a_refused_vote_is_told_with_the_configuration_and_without_a_reason() -> None:
+    """The voter may refuse because it is no voter, or because the candidate has another configuration."""
+    story = Story()
+    story.events[0] = structs.replace(story.events[0], voters=(0, 1))
+    story.add(MembersRead(story.now, 2, Configuration((0, 1)), 0, True))
+    failure = story.ask(0, 2, 2, (3, 1), vote_granted=False).explained("NoLeader")
+    assert failure.explanation.cause == "non_voter_refuses_vote"
+    assert failure.explanation.broken_by.endswith("to S0, whose log is up to date. It uses voters 0 1")
+    assert "configuration" not in failure.advice

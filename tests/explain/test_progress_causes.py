@@ -14,7 +14,8 @@ def test_no_candidate_is_claimed_only_if_all_requests_can_be_read() -> None:
     story = Story().wait(5000).in_term(0, 0)
     told = story.cause("NoLeader")
     assert (told.cause, told.servers) == ("no_candidate", ())
-    assert story.explained("NoLeader").advice.endswith("about 1 s at most, and was 5.004s")
+    assert told.broken_by.startswith("From t=0.000s to t=5.004s")
+    assert story.explained("NoLeader").advice.startswith("begin an election")
     assert (
         "sleep until t=500"
         in story.cause("NoLeader", evidence=Evidence(idle_servers=IdleServers(500 * SECOND))).broken_by
@@ -130,9 +131,9 @@ def test_a_short_timeout_is_measured(kind: str) -> None:
     failure = story.explained(kind)
     told = failure.explanation
     assert (told.cause, told.servers) == ("short_timeout", (0,))
-    assert "it stood again after 10 ms, in term 2" in told.broken_by
+    assert "it began an election in term 2, 10 ms after its last one" in told.broken_by
     assert story.events[told.cause_line - 1].args["term"] == 2
-    assert failure.advice.endswith("and was 10 ms")
+    assert failure.advice.startswith("restart the election timer when an election begins")
 
 
 def test_a_timeout_is_not_short_if_it_is_usual_or_nobody_hears_the_candidate() -> None:
@@ -147,7 +148,8 @@ def test_a_leader_is_called_silent_only_if_it_was_running_and_sent_nothing() -> 
 
     failure = led().ask(1, 2, 2).explained("NotCommitted")
     assert (failure.explanation.cause, failure.explanation.servers) == ("silent_leader", (0, 1))
-    assert "should have been about 100 ms, and was over 702 ms" in failure.advice
+    assert "702 ms after a heartbeat" in failure.explanation.broken_by
+    assert "a heartbeat about every 100 ms" in failure.advice
     lost = led()
     lost.send_append(0, 1, 1, (0, 0), ())
     for story in (lost, led().crash(0), led().in_term(0, 1)):
@@ -239,7 +241,7 @@ def test_a_repeated_refusal_is_shown_with_the_value_that_keeps_it_going() -> Non
     assert failure.explanation.broken_by.endswith(
         "S0 has sent S1 the same again: AppendEntries with prev_log_index 8 (refused with conflict_index=9) 5 times"
     )
-    assert failure.advice == "conflict_index should have been at most 8, and was 9"
+    assert failure.advice == "in a refusal, set conflict_index no higher than the request's prev_log_index"
     assert refusing(Story(), (8, 1), 2).cause("NotCaughtUp").cause == ""
     assert refusing(Story(), (8, 1)).append(0, 1, 1, (0, 0), [(1, 11)]).cause("NotCaughtUp").cause == ""
 
@@ -265,7 +267,7 @@ def test_a_refusal_below_the_followers_snapshot_is_not_blamed_on_its_restart() -
 def test_a_leader_that_repeats_less_than_was_acknowledged_must_go_forward() -> None:
     story = refusing(Story().append(0, 1, 1, (7, 1)).append(0, 2, 1), (3, 0))
     story.send(0, 1, "append_entries", term=1)
-    assert story.explained("RpcFlood").advice == "prev_log_index should have been at least 7, and was 3"
+    assert story.explained("RpcFlood").advice.startswith("keep next_index above the highest index")
 
 
 def test_a_repeated_exchange_that_contradicts_a_log_names_that_side() -> None:

@@ -32,7 +32,7 @@ def test_a_term_that_went_back_has_all_that_could_have_lowered_it() -> None:
     failure = story.in_term(1, 1).explained("TermWentBack", servers=(1,))
     assert "It restarted" in failure.explanation.broken_by
     assert "a snapshot whose last entry has term 1" in failure.explanation.broken_by
-    assert failure.advice == "current_term should have been at least 3, and was 1"
+    assert failure.advice == ""  # either may be the mistake
 
 
 def test_a_second_vote_is_not_blamed_on_a_reply_without_a_term() -> None:
@@ -43,7 +43,7 @@ def test_a_second_vote_is_not_blamed_on_a_reply_without_a_term() -> None:
         failure.explanation.broken_by
         == "S1 at t=0.017s: it voted for S2 in term 2, but had voted for S0 at t=0.006s"
     )
-    assert failure.advice == "in term 2, voted_for should have stayed 0, but 2 got the vote"
+    assert failure.advice == "keep voted_for until the term grows, and refuse every other candidate"
 
 
 def test_a_second_vote_after_a_restart_is_about_saving_and_a_repeated_vote_is_none() -> None:
@@ -93,7 +93,7 @@ def test_an_entry_that_is_lost_without_any_event_may_never_have_been_appended() 
     name, text, advice = lost(replicated())
     assert name == "refused_own_entry"
     assert text.endswith("But S1 had acknowledged index 2 of term 1 at t=0.009s")
-    assert advice == "success should have been true, and was false"
+    assert advice == ""
 
 
 def test_each_event_that_may_have_taken_an_entry_is_named() -> None:
@@ -177,7 +177,8 @@ def test_what_a_leader_may_have_counted_is_named() -> None:
     assert "no other server had acknowledged it in that term" in failure.explanation.broken_by
     assert "an acknowledgement of term 1 from S1" in failure.explanation.broken_by
     assert "S2 has the entries only up to index 1" in failure.explanation.broken_by
-    assert failure.advice.endswith("should have been at least 3, and was 1")
+    assert "A majority is 3 servers" in failure.explanation.broken_by
+    assert failure.advice.startswith("commit an index only when a majority")
     grown = Evidence(grown_entries=GrownEntries(2, 1, 3))
     assert "grown from 1 to 3" in story.cause("CommittedWithoutMajority", index=2, evidence=grown).broken_by
     assert replicated().apply(0, 2, 12).cause("CommittedWithoutMajority", index=2).cause == "own_step"
@@ -212,7 +213,7 @@ def test_an_answer_is_called_unsaved_only_without_a_save(saves: bool) -> None:
         .explained("AnsweredBeforeSaving", servers=(1,), index=1)
     )
     assert (vote.cause == "answer_before_save") is not saves
-    assert ("index 1 should have been saved" in entry.advice) is not saves
+    assert entry.advice.startswith("save the log") is not saves
 
 
 def test_a_save_that_failed_is_named() -> None:

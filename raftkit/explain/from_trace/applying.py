@@ -9,7 +9,6 @@ from raftkit.explain.cause import (
     FailureContext,
     Suspect,
     at,
-    due,
     who,
     with_suspects,
 )
@@ -45,22 +44,30 @@ def out_of_order(context: FailureContext) -> Iterator[Cause]:
     if type(step) is not Applied:
         return
     reached, previous = _before(history, step)
-    proofs, advice = [previous] if previous else [], due("the next applied index", reached + 1, step.index)
+    proofs = [previous] if previous else []
     if step.index <= reached and previous is not None:
         text = f"it applied index {step.index} again, though its service had got index {reached} at {at(previous)}"
+        advice = (
+            "apply only the entry at last_applied + 1, and never lower last_applied"
+            if type(previous) is Applied
+            else "after a snapshot, apply only entries beyond its index, and drop those that were still waiting"
+        )
         yield with_suspects("applied_again", step, text, (), advice, proofs)
         return
     missing = reached + 1
     if late is not None and late.delay_ns is not None:
         text = f"it applied index {step.index} before index {missing}, which came {late.delay_ns / MS:.2g} ms later"
+        advice = "apply an entry only after the one before it, for example by applying from a single thread"
         yield with_suspects("applied_too_early", step, text, (), advice, proofs)
         return
-    suspects = []
+    suspects, advice = [], ""
     for event in reversed(history.of(step.server, history.latest(ServerCreated, step.server), step)):
         call = history.call_of(event) if type(event) is RpcDelivered else None
         if call and call.is_snapshot and (call.last or 0) >= missing:
             text = f"At {at(event)}, it got a snapshot up to index {call.last}, which its service has not got"
             suspects.append(Suspect(event, text))
+            if call.last == step.index - 1:
+                advice = "give the service a snapshot before any entry that follows it"
             break
     if not suspects and (
         beyond := commit_beyond_request(history, step.server, step.index - 1, previous, step)
@@ -96,7 +103,7 @@ def numbered_twice(context: FailureContext) -> Iterator[Cause]:
                 (event.server,),
                 f"{who(event)}: start() returned index {event.index} for {short_repr(event.command)}, but had already "
                 f"returned it for {short_repr(first.command)}",
-                due("the second index", f"above {first.index}", event.index),
+                "let start() append the command to the log, and return the index of that new entry",
                 event,
                 [first],
             )
@@ -133,7 +140,7 @@ def applied_elsewhere(context: FailureContext) -> Iterator[Cause]:
                 (start.server, event.server),
                 f"{who(start)}: start() returned index {start.index} for {short_repr(start.command)}, but "
                 f"S{event.server} applied this command at index {event.index}",
-                f"start() and apply_ch should have given the same index, and gave {start.index} and {event.index}",
+                "number the entries in the same way in start(), in the log and on apply_ch",
                 start,
                 [event],
             )
@@ -175,7 +182,7 @@ def old_snapshot(context: FailureContext) -> Iterator[Cause]:
         elif type(event) is SnapshotTaken and event.index == step.index and not suspects:
             suspects = [Suspect(event, f"Its own service had made such a snapshot at {at(event)}")]
     text = f"it gave its service a snapshot up to index {step.index}, though the service had got index {before[0]}"
-    advice = f"the service should have stayed at index {before[0]}, and was set back to {step.index}"
+    advice = "just before a snapshot goes to the service, drop it unless it ends after the last applied index"
     yield with_suspects("old_snapshot_applied", step, text, suspects, advice, [before[1]])
 
 
@@ -199,7 +206,7 @@ def mixed_snapshot(context: FailureContext) -> Iterator[Cause]:
             f"{who(call.request)}: it sent S{step.server} a snapshot with last index {step.index}, but the bytes have "
             f"the size of its snapshot up to index {other.index}"
             + (f". A save had failed at {at(failed)}" if failed else ""),
-            due("for a snapshot of this size, last_included_index", other.index, step.index),
+            "change a snapshot's bytes and its last_included_index together, and read them together",
             call.request,
             [other, step, *([failed] if failed else [])],
             rule=SNAPSHOT,

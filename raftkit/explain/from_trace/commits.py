@@ -10,7 +10,6 @@ from raftkit.explain.cause import (
     FailureContext,
     Suspect,
     at,
-    due,
     no_request,
     who,
     with_suspects,
@@ -37,16 +36,13 @@ def too_few_copies(context: FailureContext) -> Iterator[Cause]:
     others = listed(f"S{server}" for server in sorted(having - {leader})) if len(having) > 1 else ""
     acknowledged = f"only {others}" if others else "no other server"
     text = (
-        f"it committed index {index} in term {term}, though {acknowledged} had acknowledged it in that term"
+        f"it committed index {index} in term {term}, though {acknowledged} had acknowledged it in that term. "
+        f"A majority is {history.quorum.majority} servers"
     )
     suspects = _miscounted(
         context, leader, term, index, [call for call in answered if call.target not in having]
     )
-    advice = due(
-        f"the number of servers known to have index {index}",
-        f"at least {history.quorum.majority}",
-        len(having),
-    )
+    advice = "commit an index only when a majority has acknowledged that index in current_term"
     proofs = {call.target: call.answer for call in reversed(counted) if call.answer}
     yield with_suspects("too_few_copies", step, text, suspects, advice, [*proofs.values()])
 
@@ -92,7 +88,7 @@ def old_term(context: FailureContext) -> Iterator[Cause]:
         and (shown := context.history.terms[leader])
     ):
         text = f"{who(step)}: in term {shown[-1].term}, it committed entry {context.index} of an earlier term"
-        advice = f"commit_index should have stayed below {context.index} until a majority had a newer entry"
+        advice = "raise commit_index by counting copies only if the entry at that index is of current_term"
         yield Cause("old_term_committed", (leader,), text, advice, step)
 
 
@@ -115,7 +111,9 @@ def applied_unannounced(context: FailureContext) -> Iterator[Cause]:
     if suspect is None and created and created.incarnation > 1:
         suspect = Suspect(created, f"It had restarted at {at(created)}")
     text = f"it applied index {index}, but had accepted no AppendEntries that lets it commit so far"
-    advice = due("the last applied index", f"below {index}", index)
+    advice = (
+        "apply only up to the leader_commit of an accepted AppendEntries, and never beyond its last entry"
+    )
     cause = with_suspects("commit_not_announced", step, text, [suspect] if suspect else [], advice, [])
     never_led = no_request(
         history, server, lambda call: call.is_append and (call.number("commit") or 0) >= index, created

@@ -15,8 +15,6 @@ from raftkit.explain.cause import (
     Cause,
     FailureContext,
     at,
-    due,
-    in_ms,
     no_event,
     no_request,
     who,
@@ -37,7 +35,7 @@ WINDOW_NS = 6 * SECOND
 TRYING_NS = 10 * SECOND
 """How long the tester offers a command to all servers."""
 CLOSE_NS = 30 * MS
-"""Servers that stand within this time of each other stand at the same moment."""
+"""Elections that begin within this time of each other begin at the same moment."""
 HEARS_NS = SECOND // 2
 """A server that heard from a leader within this time has no reason to begin an election."""
 
@@ -119,7 +117,7 @@ def leader_refuses(context: FailureContext) -> Iterator[Cause]:
             (last.source,),
             f"{who(refusal)}: its start() answered that it is not the leader, but it sent AppendEntries in term "
             f"{last.term} before and after that",
-            due("the third result of start()", "true", "false"),
+            "let start() accept the command and return true whenever the server is the leader",
             refusal,
             [first, last.request],
             [Absence(last.source, lambda event: type(event) is Started and event.accepted, first)],
@@ -159,7 +157,7 @@ def _winner_does_not_lead(context: FailureContext) -> Iterator[Cause]:
             (each.server,),
             f"{who(won)}: it had {len(voters)} of {history.size} votes in term {each.term}, its own included, but "
             "never acted as leader of that term",
-            f"S{each.server} should have led with {history.quorum.majority} votes, and did not lead with {len(voters)}",
+            f"become leader at {history.quorum.majority} votes, the server's own included, and send heartbeats at once",
             won,
             [vote for vote in votes.values() if vote is not won],
             [
@@ -209,7 +207,7 @@ def refused_votes(context: FailureContext) -> Iterator[Cause]:
             f"{who(reply)}: it refused S{call.source} its vote in term {call.term}, and voted for no other server in "
             f"that term. S{call.source} has {log_text(theirs)}, and S{call.target} has "
             f"{'the same' if own == theirs else log_text(own)}. There were {len(refusals)} such refusals",
-            due("vote_granted", "true", "false"),
+            "clear voted_for in each new term, and vote for a candidate whose log is at least as up-to-date",
             reply,
             [entry.shown] if entry else [],
             [no_request(history, call.target, _is_unreadable)],
@@ -238,10 +236,11 @@ def _no_candidate(context: FailureContext) -> Iterator[Cause]:
     during = [call for call in history.calls if start + SECOND // 2 < call.request.at_ns < end]
     start = earlier[-1].request.at_ns if earlier else 0
     text = f"From t={seconds(start)} to t={seconds(end)}, no server became a candidate in a new term"
+    advice = "begin an election in a new term after at most about 1 s without a leader, also as a candidate"
     if any(event.kind == "clock" for event in history.all(FaultBegan)):
-        text += ". The test had changed the clocks"
+        text, advice = f"{text}. The test had changed the clocks", ""
     elif sum(is_pre_vote(call.request) for call in during) >= MANY:
-        text += ", though servers asked for PreVotes"
+        text, advice = f"{text}, though servers asked for PreVotes", ""
     elif sum(call.is_ballot for call in during) >= MANY:
         text += ", though servers still asked for votes in old terms"
     elif idle is not None and idle.until_ns is not None:
@@ -262,9 +261,7 @@ def _no_candidate(context: FailureContext) -> Iterator[Cause]:
         "no_candidate",
         (),
         text,
-        due("the time without a leader or a new candidate", "about 1 s at most", seconds(end - start))
-        if not any(call.is_append for call in during)
-        else "",
+        "" if any(call.is_append for call in during) else advice,
         proofs=[each.request for each in earlier[-1:]],
         absences=readable,
     )
@@ -299,11 +296,7 @@ def split_votes(context: FailureContext) -> Iterator[Cause]:
             (),
             f"In {len(split)} of {len(by_term)} terms since t={seconds(recent_since(history))}, several servers became "
             f"candidates within {CLOSE_NS // MS} ms, and none of them won",
-            due(
-                "the time between two servers' timeouts",
-                "longer than an election takes",
-                in_ms(split[-1][1].at_ns - split[-1][0].at_ns),
-            ),
+            "draw a new random timeout for each election, on each server, from a range of a few hundred ms",
             proofs=split[-1],
             rule=ELECTION,
         )
@@ -341,7 +334,7 @@ def kept_leader(context: FailureContext) -> Iterator[Cause]:
             (vote.call.target, leader),
             f"{who(vote.last_event)}: it did not vote for S{vote.call.source} in term {vote.call.term}. It stayed in "
             f"term {last.term} and still hears its leader S{leader}, which no majority has answered for 2 s",
-            f"S{leader} should have stepped down after one election timeout without a majority, and still leads",
+            "let a leader step down when no majority has answered it for an election timeout",
             vote.last_event,
             [last.last_event],
             rule=STEP_DOWN,

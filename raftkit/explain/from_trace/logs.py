@@ -6,7 +6,7 @@ from itertools import pairwise
 
 from raftkit.explain._known_log import KnownEntry, KnownLog, follow_log, log_before
 from raftkit.explain._messages import log_text
-from raftkit.explain.cause import Cause, FailureContext, Suspect, at, due, with_suspects
+from raftkit.explain.cause import Cause, FailureContext, Suspect, at, with_suspects
 from raftkit.explain.history import Call, Handling, RunHistory
 from raftkit.model import MS
 from raftkit.support.text import short_repr
@@ -39,7 +39,7 @@ class Contradiction:
         text: What the server did.
         entry: The entry that the step denies; None if the step assumes one that the log lacks.
         indexes: The entries that it may be wrong about.
-        advice: The value that the log calls for, and the one in the step.
+        advice: What to do if the log was as the server had shown it, so that the step itself is wrong.
     """
 
     name: str
@@ -57,8 +57,11 @@ class Contradiction:
         verb = {RpcReplied: "had acknowledged", SnapshotApplied: "had installed a snapshot up to"}
         had = f"{verb.get(type(entry.shown), 'had')} index {entry.index} of term {entry.term} at {at(entry.shown)}"
         server = server_of(self.step) or 0
-        text, suspects = f"{self.text}. But S{server} {had}", _changes(history, server, entry, self.step)
-        return with_suspects(self.name, self.step, text, suspects, self.advice, [entry.shown])
+        text, suspects = f"{self.text}. But S{server} {had}", [*_changes(history, server, entry, self.step)]
+        advice = "" if suspects else self.advice
+        if _is_unsaved(history, server, entry, self.step):
+            advice = "save the log whenever it changes, before the next message"
+        return with_suspects(self.name, self.step, text, suspects, advice, [entry.shown])
 
 
 def contradicted_entry(context: FailureContext) -> Iterator[Cause]:
@@ -117,8 +120,7 @@ def contradiction(history: RunHistory, event: Event, log: KnownLog, index: int =
     entry = log.entry(event.index)
     if type(event) is Started and event.accepted and entry and entry.term != event.term:
         text = f"it accepted {short_repr(event.command)} at index {event.index} in term {event.term}"
-        advice = due("the index", f"above {entry.index}", event.index)
-        return Contradiction("entry_lost", event, text, entry, _from(event.index), advice)
+        return Contradiction("entry_lost", event, text, entry, _from(event.index))
     if type(event) is Applied and entry and entry.command not in (None, event.command):
         text = f"it applied {short_repr(event.command)} at index {event.index}, and not {short_repr(entry.command)}"
         return Contradiction("other_entry_applied", event, text, entry, range(event.index, event.index + 1))
@@ -130,16 +132,14 @@ def _in_ballot(call: Call, log: KnownLog, wanted: int) -> Contradiction | None:
         return None
     (term, index), text = call.last_entry, f"it asked for votes with {log_text(call.last_entry)}"
     if (entry := log.entry(index)) and entry.term != term:
-        advice = due("last_log_term", entry.term, term)
+        advice = _if_held(entry, "send the term of the log's last entry as last_log_term")
         return Contradiction("wrong_last_entry", call.request, text, entry, _from(0), advice)
     if log.highest and log.highest.index > index:
         lost = (log.entry(wanted) if wanted > index else None) or log.highest
-        advice = due("last_log_index", f"at least {log.highest.index}", index)
-        return Contradiction("entry_lost", call.request, text, lost, _from(index + 1), advice)
+        return Contradiction("entry_lost", call.request, text, lost, _from(index + 1))
     if log.most is not None and index > log.most:
         text += f", but by the entries that it had accepted, its log ends at index {log.most} or earlier"
-        advice = due("last_log_index", f"at most {log.most}", index)
-        return Contradiction("entries_kept", call.request, text, None, _from(0), advice)
+        return Contradiction("entries_kept", call.request, text, None, _from(0))
     return None
 
 
@@ -151,25 +151,28 @@ def _in_request(history: RunHistory, call: Call, log: KnownLog) -> Contradiction
                 call.last,
                 call.number("included_term"),
                 "a snapshot with last_included_term",
-                "last_included_term",
+                "send the term of the entry at last_included_index as last_included_term",
             )
         ]
     else:
-        claims = [(call.prev, call.number("prev_term"), "prev_log_term", "prev_log_term")]
+        advice = "send the term of the entry at prev_log_index as prev_log_term, and 0 for index 0"
+        claims = [(call.prev, call.number("prev_term"), "prev_log_term", advice)]
+        advice = "send the entries from prev_log_index + 1 on, each with the term that it has in the log"
         claims += [
-            (index, number(entry, "term"), "an entry of term", "the entry's term")
+            (index, number(entry, "term"), "an entry of term", advice)
             for index, entry in call.entries().items()
         ]
-    for index, term, what, name in claims:
+    for index, term, what, advice in claims:
         if index is None or term is None:
             continue
         text, entry = f"{sent} {what} {term} for index {index}", log.entry(index)
         if index == 0 and term > 0 and not history.has_own_indexes:
             text += ", where no entry is"
-            return Contradiction("wrong_request", call.request, text, None, _from(0), due(name, 0, term))
+            return Contradiction("wrong_request", call.request, text, None, _from(0), advice)
         if entry and entry.term != term:
-            advice = due(name, entry.term, term)
-            return Contradiction("wrong_request", call.request, text, entry, _from(index), advice)
+            return Contradiction(
+                "wrong_request", call.request, text, entry, _from(index), _if_held(entry, advice)
+            )
     for index, carried in call.entries().items():
         command, entry = field(carried, "command"), log.entry(index)
         if (
@@ -190,7 +193,10 @@ def _in_vote(handling: Handling, log: KnownLog, wanted: int) -> Contradiction | 
     for entry in (log.entry(wanted), log.highest):
         if entry and (entry.term, entry.index) > theirs:
             text = f"in term {call.term}, it voted for S{call.source}, which has {log_text(theirs)}"
-            indexes, advice = range(entry.index + 1), due("vote_granted", "false", "true")
+            indexes = range(entry.index + 1)
+            advice = (
+                "refuse a candidate whose last entry has a lower term, or the same term and a lower index"
+            )
             return Contradiction("vote_for_outdated_log", handling.last_event, text, entry, indexes, advice)
     return None
 
@@ -209,7 +215,7 @@ def _in_reply(handling: Handling, log: KnownLog) -> Contradiction | None:
     what = f"an AppendEntries from S{call.source} with prev_log_index {prev} and prev_log_term {term}"
     entry = log.entry(prev)
     if handling.accepted:
-        advice = due("success", "false", "true")
+        advice = "refuse an AppendEntries unless the log has an entry of prev_log_term at prev_log_index"
         if entry and entry.term != term and prev > log.snapshot:
             return Contradiction(
                 "accepted_on_other_log", reply, f"it accepted {what}", entry, _from(0), advice
@@ -218,15 +224,32 @@ def _in_reply(handling: Handling, log: KnownLog) -> Contradiction | None:
             text = f"it accepted {what}, but had accepted no entry after index {log.most}"
             return Contradiction("accepted_on_other_log", reply, text, None, _from(log.most + 1), advice)
     elif handling.term == call.term and prev >= log.committed:
-        advice = due("success", "true", "false")
         if prev == 0 == term:
             text = f"it refused {what}, where every log matches"
+            advice = "let every log match an AppendEntries whose prev_log_index is 0, also an empty log"
             return Contradiction("refused_own_entry", reply, text, None, range(0), advice)
         if entry and entry.term == term:
+            advice = _if_held(
+                entry, "accept an AppendEntries if the log has an entry of prev_log_term at prev_log_index"
+            )
             return Contradiction(
                 "refused_own_entry", reply, f"it refused {what}", entry, range(prev, prev + 1), advice
             )
     return None
+
+
+def _if_held(entry: KnownEntry, advice: str) -> str:
+    """No advice if a server has only acknowledged the entry: its mistake may be that it never appended it."""
+    return "" if type(entry.shown) is RpcReplied else advice
+
+
+def _is_unsaved(history: RunHistory, server: int, entry: KnownEntry, step: Event) -> bool:
+    """Whether a server restarted before a step, and had saved nothing since it got an entry."""
+    if (restart := history.restart(server, entry.shown, step)) is None:
+        return False
+    crash = history.latest(ServerCrashed, server, entry.shown, restart)
+    save = history.latest(Persisted, server, before=crash)
+    return save is None or save.at_ns < entry.first.at_ns - START_NS * (type(entry.first) is Started)
 
 
 def _from(index: int) -> range:
@@ -237,11 +260,7 @@ def _changes(history: RunHistory, server: int, entry: KnownEntry, step: Event) -
     """Yield what could have taken an entry from a log, between the server's last sign of it and a later step."""
     shown = entry.shown
     if restart := history.restart(server, shown, step):
-        crash = history.latest(ServerCrashed, server, shown, restart)
-        saves = [each for each in history.of(server, before=crash) if type(each) is Persisted]
-        is_unsaved = not saves or saves[-1].at_ns < entry.first.at_ns - START_NS * (
-            type(entry.first) is Started
-        )
+        is_unsaved = _is_unsaved(history, server, entry, step)
         unsaved = "saved nothing after it got the entry, and " if is_unsaved else ""
         yield Suspect(restart, f"It {unsaved}restarted at {at(restart)}")
     handled = [each for each in history.handled_by(server, shown, step) if not each.is_outdated]

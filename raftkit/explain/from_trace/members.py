@@ -2,8 +2,7 @@
 
 from collections.abc import Iterator
 
-from raftkit.explain.cause import Cause, FailureContext, at, due, listed_servers, no_event, no_request, who
-from raftkit.explain.from_trace.timers import overdue
+from raftkit.explain.cause import Cause, FailureContext, at, listed_servers, no_event, no_request, who
 from raftkit.explain.from_trace.votes import first_claims
 from raftkit.explain.history import Call, Handling, RunHistory
 from raftkit.model import MS, SECOND
@@ -72,7 +71,7 @@ def changes_without_answers(context: FailureContext) -> Iterator[Cause]:
             f"{who(begun[1])}: it began a change to {begun[1].members}, though no server had answered it since it "
             f"began the change to {begun[0].members}"
         )
-        advice = due("the second change", "refused", "accepted")
+        advice = "refuse a change until the change before it is committed"
         yield Cause(
             "change_while_open", (server,), text, advice, begun[1], [begun[0], applied], rule=ONE_CHANGE
         )
@@ -92,20 +91,25 @@ def wrong_members(context: FailureContext) -> Iterator[Cause]:
         since = min([since, *_shown_by(history, server, wrong[0])], key=history.line)
         name = "overwritten_change_kept"
         text = f"it uses the change at index {wrong[0].index} of term {wrong[0].term}, which is not in its log any more"
-        for kind, (its_name, deed) in _KEPT_CHANGES.items():
+        text += f". Its log has the configuration at index {right.index}"
+        advice = "use the latest configuration that the log or the snapshot has, and forget one that was overwritten"
+        for kind, (its_name, action) in _KEPT_CHANGES.items():
             if event := history.latest(kind, server, since):
                 name = its_name
-                text += f". After it got that change, it {deed} at {at(event)}"
+                text += f". After it got that change, it {action} at {at(event)}"
                 proofs.append(event)
                 break
     elif other and (restart := history.restart(server, other, since)):
         name = "members_lost_at_restart"
         text = f"it uses {step.members}. Before its restart at {at(restart)}, it used {other.members}"
+        advice = (
+            "after a restart, take the latest configuration from the saved log, or else from the snapshot"
+        )
         proofs = [other, restart]
     else:
         name = "members_not_from_log"
         text = f"it uses {step.members}, and not the configuration at index {right.index} of its log"
-    advice = due("its configuration", f"that at index {right.index} of its log", step.members)
+        advice = "take the configuration from the log again whenever the log changes"
     yield Cause(name, (server,), f"{who(step)}: {text}", advice, step, proofs)
 
 
@@ -130,12 +134,12 @@ def miscounted_members(context: FailureContext) -> Iterator[Cause]:
     if step is None or count is None or (server := server_of(step)) is None:
         return
     is_election = failure.kind == "ElectedWithoutMajority"
-    deed = (
+    action = (
         f"led term {failure.term} with the votes of"
         if is_election
         else f"committed index {failure.index} with"
     )
-    text = f"{who(step)}: it {deed} {listed_servers(count.counted)} only"
+    text = f"{who(step)}: it {action} {listed_servers(count.counted)} only"
     name = "too_few_voters"
     if others := [each for each in count.counted if each not in count.voters]:
         name = "non_voter_counted"
@@ -179,7 +183,7 @@ def disjoint_majorities(context: FailureContext) -> Iterator[Cause]:
 
 
 def voter_does_not_stand(context: FailureContext) -> Iterator[Cause]:
-    """A server that takes itself for a voter has no leader, gives no vote, and yet sends nothing."""
+    """A server that is a voter in its own configuration has no leader, gives no vote, and yet sends nothing."""
     history = context.history
     since_ns = history.end_ns - LATELY_NS
     for server in sorted(history.reached):
@@ -193,9 +197,9 @@ def voter_does_not_stand(context: FailureContext) -> Iterator[Cause]:
         if since.at_ns < min(since_ns, reports[-1].at_ns) and len(report.members.voters) > 1:
             text = (
                 f"S{server} uses {report.members}. Since {at(since)} it has heard no leader and has given no vote, "
-                "but it has not stood for election"
+                "but it has begun no election"
             )
-            advice = overdue(server, history.end_ns - since.at_ns)
+            advice = "let every voter begin an election when its election timeout has passed"
             silent = no_event(RpcSent, server, since)
             yield Cause(
                 "voter_does_not_stand", (server,), text, advice, None, [report, since], [silent], ELECTION
@@ -207,7 +211,7 @@ def _restarts_timer(handling: Handling) -> bool:
 
 
 def non_voter_blocks_election(context: FailureContext) -> Iterator[Cause]:
-    """A server that takes itself for no voter refuses a vote that is needed, and does not stand either."""
+    """A server that is no voter in its own configuration refuses a vote that is needed, and begins no election."""
     history = context.history
     lately = [call for call in history.calls if call.request.at_ns > history.end_ns - LATELY_NS]
     if any(call.is_append for call in lately):
@@ -231,11 +235,14 @@ def non_voter_blocks_election(context: FailureContext) -> Iterator[Cause]:
         sent = [each for each in own if each.source == server and not each.is_heartbeat]
         got = [each for each in own if each.target == server and each.handlings]
         if all((each.term, each.last) <= call.last_entry for each in (*sent, *got)):
-            name, advice = "non_voter_refuses_vote", due("vote_granted", "true", "false")
-            text += f", whose log is up to date. It uses {report.members}, and so takes itself for no voter"
+            name = "non_voter_refuses_vote"
+            advice = (
+                "vote for a candidate whose log is up to date, unless another one has the vote of that term"
+            )
+            text += f", whose log is up to date. It uses {report.members}"
         elif sent and (sent[-1].term, sent[-1].last) > call.last_entry and _may_be_open(history, report):
             name, advice = "removed_server_does_not_stand", ""
-            text += f", which lacks its index {sent[-1].last}. It uses {report.members}, and does not stand itself"
+            text += f", which lacks its index {sent[-1].last}. It uses {report.members}, and begins no election itself"
         else:
             continue
         silent = no_request(history, server, lambda _: True, lately[0].request)
@@ -272,7 +279,7 @@ def deposed_by_non_member(context: FailureContext) -> Iterator[Cause]:
                 f"{who(step)}: it adopted term {call.term} from S{call.source}, which is none of its members, though "
                 f"S{heard.source} was leading term {heard.term}"
             )
-            advice = due("its term", heard.term, call.term)
+            advice = "ignore a request for a vote while the server leads, or has just heard from its leader"
             proofs = [report, heard.request]
             yield Cause(
                 "deposed_by_non_member", (server,), text, advice, step, proofs, rule=AVAILABLE_MEMBERS
@@ -316,7 +323,7 @@ def majority_not_counted(context: FailureContext) -> Iterator[Cause]:
             f"knows that a majority of them has this entry: {listed_servers({leader, *answers})}. But it has not "
             "applied it"
         )
-        advice = due(f"the last index that S{leader} applied", f"at least {start.index}", applied)
+        advice = "commit and apply an entry of current_term as soon as a majority of the latest configuration has it"
         proofs = [start, report, *answers.values()]
         yield Cause("majority_not_counted", (leader,), text, advice, since, proofs, rule=COMMIT)
 
@@ -340,7 +347,7 @@ def leader_out_of_step(context: FailureContext) -> Iterator[Cause]:
     members, text = since.members, f"S{leader} has used {since.members} since {at(since)}"
     is_committed = (last.number("commit") or 0) >= (last.last or 0)
     if leader not in (*members.voters, *members.old_voters) and is_committed:
-        advice = f"S{leader} should have stepped down when its removal was committed, and still leads"
+        advice = "let a leader step down when the change that removes it is committed"
         text += f", and still leads at {at(last.request)}"
         yield Cause(
             "removed_leader_stays", (leader,), text, advice, last.request, [since], rule=AVAILABLE_MEMBERS

@@ -36,6 +36,18 @@ from raftkit.trace.messages import key_of
 SOON_NS = 200 * MS
 """More than a heartbeat takes, and less than an election timeout."""
 
+_ADVICE = {
+    "read_at_follower": "let a follower refuse a read, or ask its leader for the index",
+    "no_commit_in_term": "let a new leader give out a read's index only after it has committed an entry of its term",
+    "read_before_term": "refuse a read unless the server has led the same term since the read began",
+    "read_below_commit": "give a read at least the commit_index that the leader had when the read began",
+    "refusal_counted": "when a reply has a term above current_term, step down and refuse the waiting reads",
+    "old_answers": "count for a read only the replies to requests that were sent after it began",
+    "too_few_answers": "allow a read only after a majority of the voters has answered a heartbeat",
+    "no_round": "for each read, send heartbeats and wait until a majority has answered them",
+}
+"""By the cause's name. A lease has none: the trace does not show which of several events has made it wrong."""
+
 
 @dataclass(frozen=True, slots=True)
 class _StaleRead:
@@ -74,8 +86,9 @@ class _StaleRead:
         return Cause(
             name,
             (self.ended.server,),
-            f"{who(self.ended)}: it allowed a read at index {self.ended.index} {text}",
-            f"the read should have been refused or got at least index {self.missed.index}, and got {self.ended.index}",
+            f"{who(self.ended)}: it allowed a read at index {self.ended.index} {text}. The read needed "
+            f"at least index {self.missed.index}",
+            _ADVICE.get(name, ""),
             self.ended,
             [self.began, self.missed, *proofs],
             [absent] if absent else [],
@@ -270,7 +283,7 @@ def no_entry_in_term(context: FailureContext) -> Iterator[Cause]:
             "no_entry_in_term",
             (server,),
             f"S{server} has led term {term} since {at(sent[0].request)}, and has sent no new entry in that term",
-            f"a read waits for a commit in term {term}: the log should have had an entry of that term, and has none",
+            "let a new leader append an empty entry at once, since a read needs a commit in its term",
             _open_read(history, server),
             proofs=[sent[0].request],
             absences=[no_request(history, server, lambda call: call.carries(first_new), sent[0].request)],

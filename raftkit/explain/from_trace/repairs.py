@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from raftkit.explain._messages import outcome_text
-from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, due
+from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at
 from raftkit.explain.from_trace.logs import contradicted_exchange
 from raftkit.explain.history import Handling, RunHistory
 from raftkit.explain.moments._traffic import load_text, streams
@@ -18,6 +18,7 @@ WINDOW_NS = 5 * SECOND
 """How far back from the end one looks."""
 MOST_TOLD = 2
 """Different exchanges of one loop."""
+_GO_ON = "after a success, set next_index to the index after the last entry of that request"
 
 
 def behind(history: RunHistory) -> list[int]:
@@ -101,14 +102,17 @@ def _loop(history: RunHistory, follower: int) -> Iterator[Cause]:
         ):
             yield from _with_snapshots(history, cause, each, is_repeated=each in stuck)
     if refusals and len(idle) >= MANY and (idle[-1].call.last or 0) < (refusals[-1].call.prev or 0):
-        advice = due("after the accepted request, prev_log_index", idle[-1].call.last, refusals[-1].call.prev)
-        yield replace(cause, advice=advice)
+        yield replace(
+            cause, text=f"{loop}. The last accepted request ends at index {idle[-1].call.last}", advice=_GO_ON
+        )
     elif refusals:
         yield _with_refusals(
             history, cause, min(refusals, key=lambda each: (-counts[_exchange(each)], each.call.prev or 0))
         )
     elif (last := stuck[-1].call).is_append and sum(bool(each.call.answer) for each in stuck) >= MANY:
-        yield replace(cause, advice=due("after these successes, prev_log_index", last.last, last.prev))
+        yield replace(
+            cause, text=f"{loop}. The last accepted request ends at index {last.last}", advice=_GO_ON
+        )
     else:
         yield cause
 
@@ -132,11 +136,7 @@ def _slow_search(since: str, refusals: Sequence[Handling]) -> Iterator[Cause]:
             (call.source, call.target),
             f"{since} {len(refusals):,} AppendEntries that were refused, for nearly every prev_log_index "
             f"from {places[-1]} to {places[0]}",
-            due(
-                "the step back after a refusal",
-                "a whole term (Raft §5.3, last paragraphs)",
-                "about one entry",
-            ),
+            "after a refusal, move next_index back by a whole term at once (Raft §5.3, last paragraphs)",
             proofs=[each.last_event for each in refusals[-2:]],
             rule=GO_BACK,
         )
@@ -158,9 +158,7 @@ def _with_snapshots(history: RunHistory, loop: Cause, got: Handling, *, is_repea
         text=f"{loop.text}. S{follower} got a snapshot up to index {index} at {at(got.delivery)}, but its service "
         "has never got that index",
         proofs=[*loop.proofs, got.delivery],
-        advice=due(
-            "the last index of that service", f"at least {index}", history.reached.get(follower, (0,))[0]
-        ),
+        advice="install a leader's snapshot that ends after last_applied, and send it on apply_ch",
         absences=[Absence(follower, reaches, history.restart(follower))],
         rule=AFTER_A_SNAPSHOT,
     )
@@ -170,7 +168,7 @@ def _with_snapshots(history: RunHistory, loop: Cause, got: Handling, *, is_repea
         loop,
         name="stuck_after_snapshot",
         text=f"{loop.text}. The service of S{follower} has index {index} already",
-        advice=f"the next request should have had the entries after index {index}, and was that snapshot again",
+        advice="after the reply to a snapshot, set next_index to its last_included_index + 1",
         proofs=[*loop.proofs, history.reached[follower][1]],
         rule=AFTER_A_SNAPSHOT,
     )
@@ -193,7 +191,7 @@ def _with_refusals(history: RunHistory, loop: Cause, refusal: Handling) -> Cause
     for each in reversed(last_exchanges(history, call.target)):
         if each.accepted and (each.call.last or 0) > prev:
             text = f"{loop.text}. But S{call.target} has acknowledged index {each.call.last} at {at(each.last_event)}"
-            advice = due("prev_log_index", f"at least {each.call.last}", prev)
+            advice = "keep next_index above the highest index that the follower has acknowledged in this term"
             return replace(by_leader, text=text, advice=advice, proofs=[*loop.proofs, each.last_event])
     way = call.source, call.target, call.term
     sent = [
@@ -206,7 +204,9 @@ def _with_refusals(history: RunHistory, loop: Cause, refusal: Handling) -> Cause
         return replace(by_follower, text=f"{loop.text}. No request can begin earlier")
     if hints and min(hints.values()) > prev:
         name = min(hints, key=hints.__getitem__)
-        return replace(by_follower, advice=due(name, f"at most {prev}", hints[name]))
+        return replace(
+            by_follower, advice=f"in a refusal, set {name} no higher than the request's prev_log_index"
+        )
     later = min(each.call.prev or 0 for each in last_exchanges(history, call.target)[-2 * MANY :])
-    advice = due("after this refusal, prev_log_index", f"below {prev}", later) if later >= prev else ""
+    advice = "after a refusal, lower next_index for that follower" if later >= prev else ""
     return replace(by_leader, advice=advice)

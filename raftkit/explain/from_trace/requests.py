@@ -6,7 +6,7 @@ A leader accepts the entry and sends it. Followers acknowledge it. The leader co
 from collections.abc import Iterator
 from itertools import takewhile
 
-from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, due, no_request, who
+from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, no_request, who
 from raftkit.explain.from_trace.logs import contradicted_exchange
 from raftkit.explain.from_trace.repairs import behind, last_exchanges
 from raftkit.explain.history import Call, RunHistory
@@ -24,7 +24,7 @@ def missing_stage(context: FailureContext) -> Iterator[Cause]:
     history = context.history
     for wrong in (each for each in history.starts if each.index < 1):
         text = f"{who(wrong)}: start() accepted a command, but returned index {wrong.index}, where no entry can be"
-        advice = due("the index", "at least 1", wrong.index)
+        advice = "let start() return the index of the new entry, and give the first entry index 1"
         yield Cause("index_below_one", (wrong.server,), text, advice, wrong)
     for server in behind(history):
         yield from _not_answered(history, server)
@@ -73,8 +73,10 @@ def _not_applied(history: RunHistory, server: int, index: int) -> Iterator[Cause
             continue
         if type(event) is RpcSent:
             text = f"it told S{call.target} that index {index} is committed"
+            advice = "whenever commit_index grows, send each entry up to it on apply_ch, also on the leader"
         elif type(event) is RpcReplied and handling and handling.accepted and (call.last or 0) >= index:
             text = f"it accepted an AppendEntries that says that index {index} is committed"
+            advice = "raise a follower's commit_index as leader_commit allows, and send each entry up to it on apply_ch"
         else:
             continue
         if handling:
@@ -88,7 +90,7 @@ def _not_applied(history: RunHistory, server: int, index: int) -> Iterator[Cause
                 "not_applied",
                 (server,),
                 f"{who(event)}: {text}, but it has not applied this entry{never}",
-                due(f"the last index that S{server} applied", f"at least {index}", index - 1),
+                advice,
                 event,
                 absences=[absence],
             )
@@ -117,11 +119,11 @@ def _not_brought(history: RunHistory, server: int, index: int) -> Iterator[Cause
 
     if (last.last or 0) >= index:
         absence = no_request(history, last.source, announces, first.request)
-        advice = due("leader_commit", f"at least {index}", last.number("commit"))
+        advice = "send commit_index as leader_commit in every AppendEntries, also in a heartbeat"
         yield Cause(
             "commit_not_sent",
             servers,
-            f"{text} says that it is committed",
+            f"{text} says that it is committed: the last one has leader_commit={last.number('commit')}",
             advice,
             last.request,
             [applied],
@@ -132,7 +134,7 @@ def _not_brought(history: RunHistory, server: int, index: int) -> Iterator[Cause
             history, last.source, lambda call: call.target == server and call.carries(index), first.request
         )
         text += f" has this entry, and S{server} has acknowledged only index {last.last}"
-        advice = due("the last index in the request", f"at least {index}", last.last)
+        advice = "send a follower the entries from its next_index on, also when no new command has come"
         yield Cause("entry_not_sent", servers, text, advice, last.request, [applied], [absence])
 
 
@@ -145,7 +147,7 @@ def _not_sent(history: RunHistory, start: Started, reign: list[Call]) -> Iterato
             "entry_not_sent",
             (start.server,),
             f"{text}, but none of its {len(later):,} requests since then has an entry at that index",
-            due("the last index in a request", f"at least {start.index}", later[-1].last),
+            "append the command to the log, and send each follower all entries from its next_index on",
             start,
             [later[-1].request],
             [
@@ -187,7 +189,9 @@ def _not_committed(history: RunHistory, start: Started, reign: list[Call]) -> It
         (leader,),
         f"{who(enough)}: a majority had acknowledged index {index} of its term {start.term}. {having} have it, but "
         f"S{leader} has neither applied it nor said that it is committed",
-        due("leader_commit", f"at least {index}", later[-1].number("commit")) if later else "",
+        "after a success, update match_index, and raise commit_index to an entry of this term that a majority has"
+        if later
+        else "",
         enough,
         [start, *(call.request for call in later[-1:])],
         [

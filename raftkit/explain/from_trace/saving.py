@@ -9,7 +9,6 @@ from raftkit.explain.cause import (
     FailureContext,
     Suspect,
     at,
-    due,
     no_event,
     who,
     with_suspects,
@@ -62,9 +61,10 @@ def _unsaved_entry(
 def _unsaved(history: RunHistory, handling: Handling, arrival: Event, what: str) -> Cause:
     call, reply = handling.call, handling.last_event
     text = f"{who(reply)}: it answered {name_of(call)} from S{call.source} before it had saved {what}"
+    advice = f"save {'voted_for' if call.is_vote else 'the log'} after it has changed, and before the reply"
     if failed := history.latest(SaveFailed, call.target, arrival, reply):
         text += f". Its save had failed with an OSError at {at(failed)}"
-    advice = f"at the reply, {what} should have been saved, and nothing was saved since the request"
+        advice = "after a save has failed, grant and acknowledge nothing until a save succeeds"
     proofs = [arrival, *([failed] if failed else [])]
     absence = no_event(Persisted, call.target, arrival, reply)
     return Cause("answer_before_save", (call.target, call.source), text, advice, reply, proofs, [absence])
@@ -101,9 +101,13 @@ def wrong_first_index(context: FailureContext) -> Iterator[Cause]:
     had = f"with a snapshot up to index {kept}" if restored else "without a snapshot"
     text = f"it applied index {step.index} first after its restart at {at(restart)}, {had}"
     suspects = list(_lost_snapshot(history, server, restart, kept)) if step.index > kept else []
-    advice = due("the first index after the restart", kept + 1, step.index)
-    if suspects:
-        advice = due("the last index of the saved snapshot", f"at least {step.index - 1}", kept)
+    advice = (
+        "after a restart, apply from the index after the saved snapshot, or from index 1 if there is none"
+    )
+    if any(type(each.event) is SaveFailed for each in suspects):
+        advice = ""
+    elif suspects:
+        advice = "save the latest snapshot together with the shortened log, and keep it in every later save"
     cause = with_suspects("wrong_index_after_restart", step, text, suspects, advice, [restart])
     yield replace(
         cause, absences=[no_event(kind, server, restart, step) for kind in (Applied, SnapshotApplied)]

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from raftkit.explain._messages import name_of
-from raftkit.explain.cause import MANY, Cause, FailureContext, Suspect, at, due, who, with_suspects
+from raftkit.explain.cause import MANY, Cause, FailureContext, Suspect, at, who, with_suspects
 from raftkit.model.paper_rules import TERMS
 from raftkit.trace import RpcDelivered, RpcSent
 from raftkit.trace.causality import server_of
@@ -27,7 +27,7 @@ def obeyed_old_leader(context: FailureContext) -> Iterator[Cause]:
                 (call.target, call.source),
                 f"{who(reply)}: it accepted an AppendEntries of term {call.term} from S{call.source}, though it "
                 f"had been in term {own.term} since {at(own.by)}",
-                due("success", "false", "true"),
+                "refuse a request whose term is below current_term",
                 reply,
                 [own.by],
                 rule=TERMS,
@@ -53,7 +53,7 @@ def hidden_term(context: FailureContext) -> Iterator[Cause]:
                 (call.target, call.source),
                 f"{who(handling.last_event)}: it refused {name_of(call)} of term {call.term} from S{call.source}. It "
                 f"had been in term {own.term} since {at(own.by)}, but its reply says term {handling.term}",
-                due("the term in the reply", f"at least {own.term}", handling.term),
+                "put current_term into every reply, also into a refusal",
                 handling.last_event,
                 [own.by],
                 rule=TERMS,
@@ -81,7 +81,7 @@ def ignored_term(context: FailureContext) -> Iterator[Cause]:
                 (call.source, call.target),
                 f"{who(call.answer)}: it got a reply with term {call.original.term} from S{call.target}, but has sent "
                 f"it {len(later):,} more requests of term {call.term}",
-                due("after that reply, current_term", call.original.term, call.term),
+                "when a reply has a term above current_term, adopt that term and become a follower",
                 later[0],
                 [call.answer],
                 rule=TERMS,
@@ -103,18 +103,20 @@ def term_went_back(context: FailureContext) -> Iterator[Cause]:
     now, highest = shown[-1], max(reversed(shown), key=lambda each: each.term)
     if highest.term <= now.term:
         return
-    suspects = []
+    suspects: dict[str, Suspect] = {}  # by the advice that fits each
     if restart := history.restart(server, highest.by):
-        suspects.append(Suspect(restart, f"It restarted at {at(restart)}"))
+        advice = "save current_term whenever it changes, and read it back at a restart"
+        suspects[advice] = Suspect(restart, f"It restarted at {at(restart)}")
     for event in reversed(history.of(server, highest.by, last)):
         call = history.call_of(event) if type(event) is RpcDelivered else None
         if call and call.number("included_term") == now.term != call.term:
             text = f"At {at(event)}, it got a snapshot whose last entry has term {now.term}"
-            suspects.append(Suspect(event, text))
+            suspects["never take current_term from last_included_term"] = Suspect(event, text)
             break
         if history.term_heard(event) == now.term:
-            suspects.append(Suspect(event, f"At {at(event)}, it got a message of term {now.term}"))
+            text = f"At {at(event)}, it got a message of term {now.term}"
+            suspects["adopt the term of a message only if it is above current_term"] = Suspect(event, text)
             break
     text = f"it was in term {now.term}, but had been in term {highest.term} at {at(highest.by)}"
-    advice = due("current_term", f"at least {highest.term}", now.term)
-    yield with_suspects("term_went_back", last, text, suspects, advice, [highest.by])
+    advice = next(iter(suspects)) if len(suspects) == 1 else ""
+    yield with_suspects("term_went_back", last, text, suspects.values(), advice, [highest.by])

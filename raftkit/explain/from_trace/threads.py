@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from textwrap import indent
 
-from raftkit.explain.cause import Cause, FailureContext, at, due, no_event, who
+from raftkit.explain.cause import Cause, FailureContext, at, no_event, who
 from raftkit.explain.history import RunHistory
 from raftkit.model import MS, SECOND, Failure, seconds
 from raftkit.model.paper_rules import RELEASE
@@ -63,7 +63,7 @@ def misuse(failure: Failure, history: RunHistory, raised: Event | None) -> str:
             if event.at_ns < raised.at_ns - AT_ONCE_NS:
                 break
             if type(event) is RpcFailed and event.source == server_of(raised):
-                return f"call() returns None if no reply comes, as it did for the request to S{event.target}"
+                return f"check the result: call() returns None if no reply comes, as for the request to S{event.target}"
     return next((text for words, text in _ON_MISUSE.items() if words in failure.summary), "")
 
 
@@ -91,7 +91,7 @@ def lock_over_call(context: FailureContext) -> Iterator[Cause]:
             (longest.server,),
             f"S{longest.server} until {at(longest)}: a thread held a lock while it waited for {longest.over}; other "
             f"threads waited {seconds(longest.waited_ns)} for this lock",
-            due("during call(), the lock", "free", "held"),
+            "release the lock before call(), and take it again afterwards",
             longest,
             headline=f"server {longest.server} held a lock during a call",
             thread=f"server {longest.server}, thread {longest.holder!r} held {longest.lock} while it waited for "

@@ -10,14 +10,13 @@ from raftkit.explain.cause import (
     Cause,
     FailureContext,
     at,
-    due,
     in_ms,
     no_event,
     no_request,
     who,
 )
 from raftkit.explain.history import Call, Handling, RunHistory
-from raftkit.model import MS, SECOND, seconds
+from raftkit.model import MS, SECOND
 from raftkit.model.paper_rules import ELECTION
 from raftkit.trace import (
     Event,
@@ -101,20 +100,11 @@ def _too_early(ballot: Call, heard: Handling, more: str = "") -> Cause:
         "early_candidate",
         (ballot.source, heard.call.source),
         _candidate_after(ballot, heard) + more,
-        _longer(f"from that request to the timeout of S{ballot.source}", _gap(ballot, heard)),
+        "restart the election timer at each request from the leader, and let it run for several heartbeats",
         ballot.request,
         [heard.last_event],
         rule=ELECTION,
     )
-
-
-def _longer(span: str, ns: int) -> str:
-    return due(f"the time {span}", "several pauses between heartbeats", in_ms(ns))
-
-
-def overdue(server: int, waited_ns: int) -> str:
-    """Return the advice for a server whose election timer does not fire."""
-    return f"S{server} should have stood after one election timeout, and has waited {seconds(waited_ns)}"
 
 
 def _too_soon_ns(history: RunHistory) -> float:
@@ -132,19 +122,19 @@ def _early(history: RunHistory) -> list[tuple[Call, Handling]]:
 
 
 def short_timeout(context: FailureContext) -> Iterator[Cause]:
-    """Most candidates that stood again did not wait as long as a heartbeat takes, up to the last seconds.
+    """Most candidates that began another election did not wait as long as a heartbeat takes, up to the last seconds.
 
     A candidate that no server hears disturbs nobody, so it does not count.
     """
     history = context.history
     if any(fault.kind == "clock" for fault in history.all(FaultBegan)):
         return
-    stood: dict[int, Call] = {}
+    latest: dict[int, Call] = {}
     again: list[tuple[int, Call, Call]] = []
     for call in history.calls:
-        before = stood.get(call.source)
+        before = latest.get(call.source)
         if call.is_ballot and (before is None or (call.term or 0) > (before.term or 0)):
-            stood[call.source] = call
+            latest[call.source] = call
             if before and call.handlings and not history.restart(call.source, before.request, call.request):
                 again.append((call.request.at_ns - before.request.at_ns, before, call))
     limit = _too_soon_ns(history)
@@ -156,9 +146,9 @@ def short_timeout(context: FailureContext) -> Iterator[Cause]:
     yield Cause(
         "short_timeout",
         (call.source,),
-        f"{who(call.request)}: it stood again after {in_ms(gap_ns)}, in term {call.term}. Candidates stood again "
-        f"within {in_ms(limit)} {len(short):,} times",
-        _longer(f"between two elections of S{call.source}", gap_ns),
+        f"{who(call.request)}: it began an election in term {call.term}, {in_ms(gap_ns)} after its last one. "
+        f"{len(short):,} elections began within {in_ms(limit)} of the same server's last one",
+        "restart the election timer when an election begins, and let it run for several hundred ms",
         call.request,
         [before.request],
         rule=ELECTION,
@@ -196,7 +186,7 @@ def needless_term(context: FailureContext) -> Iterator[Cause]:
     created = history.latest(ServerCreated, ballot.source, before=ballot.request)
     if created and (waited_ns := ballot.request.at_ns - created.at_ns) < SHORT_NS:
         text = f"{who(ballot.request)}: it became a candidate only {in_ms(waited_ns)} after its start"
-        advice = _longer(f"from the start of S{ballot.source} to its timeout", waited_ns)
+        advice = "let a server that has just started wait for several heartbeats before its first election"
         yield Cause(
             "early_candidate", (ballot.source,), text, advice, ballot.request, [created], rule=ELECTION
         )
@@ -223,11 +213,9 @@ def silent_leader(context: FailureContext) -> Iterator[Cause]:
             continue  # a leader may end its heartbeats if no majority answers
         text = f"{_candidate_after(ballot, heard)}. S{leader} was running, but had sent it nothing since"
         text += f". Heartbeats come about every {in_ms(usual_ns)}" if usual_ns else ""
-        advice = _longer(f"from that request to the timeout of S{ballot.source}", gap_ns)
+        advice = "make the election timeout several times as long as the pause between heartbeats"
         if gap_ns >= RARE_NS and (usual_ns is None or usual_ns >= RARE_NS or gap_ns >= ENDED * usual_ns):
-            advice = due(
-                f"the pause between heartbeats of S{leader}", "about 100 ms", f"over {in_ms(gap_ns)}"
-            )
+            advice = "send each follower a heartbeat about every 100 ms, whether or not replies have come"
             if waits := [call for call in sent[-1:] if not call.answer]:
                 text += f". Its last request, to S{waits[0].target}, got no answer"
         span = heard.call.request, ballot.request
@@ -277,7 +265,7 @@ def waiting_for_old_leader(context: FailureContext) -> Iterator[Cause]:
                 (server, first.call.source),
                 f"Since {at(first.last_event)}, S{server} has refused {len(refusals)} AppendEntries of the old term "
                 f"{first.call.term}. It has heard no other leader, and has not become a candidate",
-                overdue(server, moments[-1] - moments[0]),
+                "begin an election when the timeout has passed, and let no request of an old term restart the timer",
                 proofs=[first.last_event, refusals[-1].last_event],
                 absences=[no_event(RpcSent, server, first.last_event)],
                 rule=ELECTION,

@@ -8,7 +8,6 @@ from raftkit.explain.cause import (
     FailureContext,
     Suspect,
     at,
-    due,
     in_ms,
     no_request,
     who,
@@ -36,7 +35,8 @@ def second_vote(context: FailureContext) -> Iterator[Cause]:
             whom, earlier = ("itself" if each == voter else f"S{each}" for each in (candidate, chosen))
             text = f"it voted for {whom} in term {term}, but had voted for {earlier} at {at(first)}"
             suspects = _between_votes(history, voter, first, vote, term or 0)
-            advice = f"in term {term}, voted_for should have stayed {chosen}, but {candidate} got the vote"
+            kept = ", also over a restart" if history.restart(voter, first, vote) else ""
+            advice = f"keep voted_for until the term grows{kept}, and refuse every other candidate"
             yield with_suspects("second_vote", vote, text, suspects, advice, [first])
 
 
@@ -96,7 +96,9 @@ def _never_asked(history: RunHistory, server: int, term: int, claim: Event, text
         gap = in_ms(claim.at_ns - news.at_ns)
         suspects = [Suspect(news, f"A message with term {term} had arrived {gap} earlier")]
     text += ", but had not asked for votes in that term"
-    advice = f"in term {term}, S{server} should have been a follower, and acted as leader"
+    advice = (
+        "lead only a term whose election the server has won, and become a follower on adopting a later term"
+    )
     cause = with_suspects("leader_without_election", claim, text, suspects, advice, [])
 
     def asks(call: Call) -> bool | None:
@@ -110,11 +112,11 @@ def _never_asked(history: RunHistory, server: int, term: int, claim: Event, text
 def _too_few_votes(
     history: RunHistory, server: int, term: int, claim: Event, text: str, ballots: list[Call]
 ) -> Iterator[Cause]:
-    stood = next(call.request for call in ballots if call.term == term)
+    began = next(call.request for call in ballots if call.term == term)
     came = [
         (call, call.answer)
         for call in ballots
-        if call.answer and history.line(stood) < history.line(call.answer) < history.line(claim)
+        if call.answer and history.line(began) < history.line(call.answer) < history.line(claim)
     ]
     votes = [(call.target, answer) for call, answer in came if call.accepted and call.term == term]
     voters = [voter for voter, _ in votes]
@@ -131,9 +133,11 @@ def _too_few_votes(
             suspects["repeated"] = Suspect(answer, f"The vote of S{call.target} had arrived {times} times")
     count = len({server, *voters})
     text += f" with {count} of {history.size} votes, its own included"
-    advice = due(f"the number of its voters in term {term}", f"at least {history.quorum.majority}", count)
+    advice = (
+        f"become leader only with the votes of {history.quorum.majority} different servers in current_term"
+    )
     yield with_suspects(
-        "too_few_votes", claim, text, suspects.values(), advice, [stood, *(a for _, a in votes)]
+        "too_few_votes", claim, text, suspects.values(), advice, [began, *(a for _, a in votes)]
     )
 
 

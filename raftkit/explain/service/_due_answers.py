@@ -9,7 +9,6 @@ from itertools import permutations
 from math import inf
 from typing import NamedTuple
 
-from raftkit.explain.cause import due
 from raftkit.explain.service._operations import ClerkOperation, result_text, value_text
 from raftkit.linearizability import MAYBE, OK
 
@@ -24,11 +23,10 @@ _Allowed = tuple[str, list[object]]
 
 
 class WrongAnswer(NamedTuple):
-    """A call whose answer no order allows, with the sentences for a cause."""
+    """A call whose answer no order allows, with the text for a cause."""
 
     call: ClerkOperation
     text: str
-    advice: str
 
 
 def first_wrong_answer(on_key: Sequence[ClerkOperation]) -> WrongAnswer | None:
@@ -49,7 +47,7 @@ def first_wrong_answer(on_key: Sequence[ClerkOperation]) -> WrongAnswer | None:
         right = " or ".join(answers[:MOST_TOLD]) + (" or the like" if len(answers) > MOST_TOLD else "")
         text = f"{call} returned {_text(result)}. {call.called.key} {known[0]}"
         text += f", so this {kind.title()} must return {right}"
-        return WrongAnswer(call, text, due("the answer", right, _text(result)))
+        return WrongAnswer(call, text)
     return None
 
 

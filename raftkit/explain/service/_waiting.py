@@ -52,7 +52,7 @@ def _in_handler(operation: ClerkOperation, request: ClerkRequest) -> Cause:
     start = next(fitting, None)
     got = (each for each in since if type(each) is Applied)
     taken = next((each for each in got if start and each.index == start.index), None)
-    name = "handler_waits"
+    name, advice = "handler_waits", ""
     if not starts:
         text += ". No call of start() has succeeded on that server since then"
         name = "handler_blocked"
@@ -66,10 +66,11 @@ def _in_handler(operation: ClerkOperation, request: ClerkRequest) -> Cause:
                 text += ". It has taken no command since"
             elif is_write:
                 name = "handler_not_woken"
+                advice = "wake the handler when its command is applied, also if that happens before it begins to wait"
         else:
             text += ", but another command was committed there"
             name = "index_lost"
-    advice = f"the handler should have answered at {at(taken)}, and still waits" if taken else ""
+            advice = "let the handler return an error when another command is applied at its index"
     return Cause(name, (server,), text, advice, proofs=[*filter(None, (start, taken))])
 
 
@@ -85,7 +86,7 @@ def _retries(operation: ClerkOperation, recent: list[ClerkRequest]) -> Cause:
             name,
             (),
             text,
-            f"{operation.clerk} should have tried other servers, and asked only S{recent[0].server}",
+            "let the clerk try the next server when a request fails or is refused",
         )
     if not accepted:
         return Cause("nothing_started", (), f"{text}. No call of start() was accepted in that time")

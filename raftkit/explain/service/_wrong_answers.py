@@ -5,10 +5,9 @@ value that a clerk has read proves that it was executed twice.
 """
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 
 from raftkit.explain.by_kind import NO_CAUSE
-from raftkit.explain.cause import Cause, at, due
+from raftkit.explain.cause import Cause, at
 from raftkit.explain.history import RunHistory
 from raftkit.explain.service._due_answers import first_wrong_answer
 from raftkit.explain.service._operations import ClerkOperation, indexes_text, reached
@@ -27,11 +26,11 @@ def wrong_answer(
     call = wrong.call if wrong else blocked
     writes = [each for each in on_key if each.called.value]
     for cause, write in _reasons(call, shown if call in shown else [], writes, every):
-        return replace(cause, advice=cause.advice or (wrong.advice if wrong else "")), [write, call]
+        return cause, [write, call]
     if wrong:
         answer = call.last_answer
         servers = (answer.target,) if answer else ()
-        return Cause("wrong_answer", servers, wrong.text, wrong.advice, answer or call.returned), [call]
+        return Cause("wrong_answer", servers, wrong.text, step=answer or call.returned), [call]
     others = [each for each in shown if each is not blocked and each.called.value]
     return NO_CAUSE, [*([] if blocked.called.value else others[-1:]), blocked]
 
@@ -87,14 +86,20 @@ def _executed_again(write: ClerkOperation, read: ClerkOperation, every: Sequence
             proofs = [last]
     step = write.commits[indexes[-1]] if len(indexes) == 2 else None
     advice = (
-        f"only index {indexes[0]} should have changed {write.called.key} for this call" if indexes else ""
+        "when a command is applied, skip it if that request of its clerk has been executed before"
+        if len(indexes) > 1
+        else ""
     )
     return Cause("executed_again", (), text, advice, step, proofs), write
 
 
 def _denied(write: ClerkOperation, read: ClerkOperation) -> Found:
     text = f"{write} returned ErrVersion, which promises that it had no effect. But {read} returned its value"
-    advice = due("its answer", "OK or ErrMaybe" if len(write.requests) > 1 else "OK", "ErrVersion")
+    advice = (
+        "let the clerk return ErrMaybe if a Put that it has sent again gets ErrVersion"
+        if len(write.requests) > 1
+        else ""
+    )
     is_retry = len(write.starts) > 1 and any(each.index in write.commits for each in write.starts[:-1])
     return Cause("denied_retry" if is_retry else "denied_write", (), text, advice, write.returned), write
 
@@ -104,7 +109,7 @@ def _never_committed(write: ClerkOperation) -> Found:
     text = f"{write} returned as done, but Raft never delivered it. S{start.server} started it at index {start.index}"
     if start.index in write.history.first_applied:
         text += ", and another command was committed there"
-    advice = "the call should have returned only after its own command was applied, and none was"
+    advice = "answer a call only after its own command has come from apply_ch"
     return Cause("never_committed", (start.server,), text, advice, write.last_answer), write
 
 
@@ -122,7 +127,7 @@ def _missing(
         text += (
             f". S{server} answered at {at(answer)}, when its service had got the log only up to index {last}"
         )
-        advice = due("at the answer, its last applied index", f"at least {index}", last)
+        advice = "put a Get into the log like a write, and answer it only when it is applied"
         yield Cause("stale_read", (server,), text, advice, answer), write
     elif not any(index < min(each.commits, default=0) for each in puts):
         text += f". S{server} answered, and its service had got the log up to index {last}"
