@@ -20,9 +20,10 @@ from dataclasses import replace
 from raftkit.explain.cause import Cause
 from raftkit.explain.failed_run import FailedRun, Variations
 from raftkit.explain.files import causes, losses
-from raftkit.model import MS, Repair, Result
+from raftkit.model import MS, Result
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.file_changes import NEVER, CrashedFolder, MadeChange
+from raftkit.model.repair import Repair
 from raftkit.trace import Event, FileSynced, Persisted, RpcReplied, RpcSent, ServerCrashed
 
 MOST_EVENTS = 600_000

@@ -4,8 +4,9 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 
 from raftkit.cluster.folders import Folders
-from raftkit.model import SECOND, Clock, Repair, Result, RunMode
+from raftkit.model import SECOND, Clock, Result, RunMode
 from raftkit.model.file_changes import CrashedFolder
+from raftkit.model.repair import Repair
 from raftkit.runner.assemble import assemble_side_run, run_unjudged
 from raftkit.runner.recipe import implementation
 from raftkit.runner.request import RunRequest
