@@ -6,8 +6,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
 from raftkit.explain.history import RunHistory
-from raftkit.model import Failure, Repair, Result
+from raftkit.model import Failure, Result
 from raftkit.model.file_changes import CrashedFolder, MadeChange
+from raftkit.model.repair import Repair
 
 if TYPE_CHECKING:
     from raftkit.explain.watched.history import History

@@ -7,9 +7,10 @@ from msgspec.structs import replace
 from raftkit.cluster._server_state import ServerRecord
 from raftkit.cluster.folders._power_loss import losses
 from raftkit.cluster.folders._saved import KEPT_CHANGES, SavedFolder
-from raftkit.model import DiskModel, Repair
+from raftkit.model import DiskModel
 from raftkit.model.file_changes import COPY, CrashedFolder, FolderMoment, MadeChange
 from raftkit.model.files import MOST_BYTES, WRITES, FileChange, FolderImage, FolderOperation
+from raftkit.model.repair import Repair
 from raftkit.simulator import NEVER, random_stream
 from raftkit.trace import FileSynced, Persisted, PowerLost, Trace
 
