@@ -7,6 +7,7 @@ import typer
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import duration_ns, parse_option, pattern, servers, terms, topics
+from raftkit.cli.tracing import trace_if_needed
 
 
 def logs(
@@ -121,6 +122,7 @@ def logs(
             "this option does not work with --follow: the file still grows", param_hint="--around-failure"
         )
     answer_about_run(source or "last")
+    trace_if_needed(source)
     return show_logs(
         LogsOptions(
             source=source,

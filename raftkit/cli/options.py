@@ -168,6 +168,13 @@ PageOption = Annotated[
     bool,
     typer.Option("--page", help="Also show the progress on a web page, which only this machine can open."),
 ]
+WatchOption = Annotated[
+    bool,
+    typer.Option(
+        "--watch",
+        help="Run again, with the same seed, whenever you save a source file. The failed tests run first.",
+    ),
+]
 IsolateOption = Annotated[bool, typer.Option("--isolate", help=RUN_OPTIONS["--isolate"])]
 TestLimitOption = Annotated[str, typer.Option(metavar="TIME", help=RUN_OPTIONS["--test-limit"])]
 CpuLimitOption = Annotated[str, typer.Option(metavar="TIME", help=RUN_OPTIONS["--cpu-limit"])]

@@ -9,6 +9,7 @@ import typer
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import parse_jobs, parse_option
+from raftkit.cli.tracing import trace_if_needed
 from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import print_text
 
@@ -181,6 +182,8 @@ def diff(
     from raftkit.runs.past.lookup import find_trace
     from raftkit.runs.past.replay_text import difference_lines
 
+    for run in (first, second):
+        trace_if_needed(run)
     parting = compare(find_trace(first), find_trace(second))
     if parting is None:
         print_text("both runs are the same")

@@ -28,6 +28,7 @@ from raftkit.cli.options import (
     ScheduleOption,
     TestLimitOption,
     TotalLimitOption,
+    WatchOption,
     filter_options,
     parse_jobs,
     parse_option,
@@ -113,13 +114,7 @@ def run_tests(
         ),
     ] = Profile.LAB,
     fail_fast: Annotated[bool, typer.Option("--fail-fast", "-x", help="Stop at the first failure.")] = False,
-    watch: Annotated[
-        bool,
-        typer.Option(
-            "--watch",
-            help="Run again, with the same seed, whenever you save a source file. The failed tests run first.",
-        ),
-    ] = False,
+    watch: WatchOption = False,
     no_storm: Annotated[
         bool,
         typer.Option(

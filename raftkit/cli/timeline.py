@@ -7,6 +7,7 @@ import typer
 
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.naming import answer_about_run
+from raftkit.cli.tracing import trace_if_needed
 from raftkit.report.terminal import print_text
 
 
@@ -43,6 +44,7 @@ def timeline(
     from raftkit.support.paths import RESULT_FILE
 
     answer_about_run(run)
+    trace_if_needed(run)
     trace = find_trace(run)
     # Traces that --trace keeps lie in one folder, under names of their own, without results.
     is_in_run = trace.name == TRACE_FILE

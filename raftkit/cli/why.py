@@ -7,6 +7,7 @@ import typer
 
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.naming import answer_about_run
+from raftkit.cli.tracing import trace_if_needed
 
 
 def why(
@@ -34,6 +35,7 @@ def why(
     from raftkit.runs.past.watch_saved import find_unwatched
 
     answer_about_run(run)
+    trace_if_needed(run)
     screen, size, failure = open_screen(), terminal_size(sys.stdout), find_failure(run)
     if watch := find_unwatched(failure):
         screen.live(lambda: f"running {watch.result.id} again, to find the line")

@@ -350,6 +350,27 @@ class RunHistory:
         return {event.index: event for event in reversed(self.all(Applied))}
 
     @cached_property
+    def names_operations(self) -> bool:
+        """Whether the trace says for which call of a clerk a leader has accepted a command."""
+        return any(each.operation is not None for each in self.starts)
+
+    def group_of(self, server: int) -> str:
+        """Return the name of a server's Raft group; empty unless the trace has named groups."""
+        for name, size in getattr(self.events[0], "groups", ()):
+            if (server := server - size) < 0:
+                return str(name)
+        return ""
+
+    def applied_for(self, start: Started) -> Applied | None:
+        """Return the first time that a service in the group of a leader got the index which that has promised."""
+        if not (group := self.group_of(start.server)):
+            return self.first_applied.get(start.index)
+        return next(
+            (e for e in self.all(Applied) if e.index == start.index and self.group_of(e.server) == group),
+            None,
+        )
+
+    @cached_property
     def reached(self) -> dict[int, tuple[int, Event]]:
         """By living server, the last index that its service has, and the event that shows it."""
         reached: dict[int, tuple[int, Event]] = {}

@@ -168,6 +168,8 @@ def _shrinking(record: ReportedResult) -> str:
     folder, _, file = record.trace.rpartition("/")
     if file != TRACE_FILE or record.result.verdict.is_inconclusive or record.result.clock is Clock.REAL:
         return ""
+    if record.repeat.startswith("raftkit gotest"):  # a lab's own test has no steps to leave out
+        return ""
     return shlex.join(["raftkit", "shrink", folder])
 
 

@@ -100,7 +100,16 @@ def in_short(record: ReportedResult, width: int | None, detail: Detail = WHOLE) 
         *_row(*cause_of(failure), room, detail.prose),
         *_place(record, width, detail),
         *_row("try", failure.advice, room, detail.prose),
+        *_row("test", _line_of_test(failure), room),
     ]
+
+
+def _line_of_test(failure: Failure) -> str:
+    """Where a Go lab's own test was. The step of a suite is less to its reader, and is left to ``raftkit why``."""
+    where = failure.where
+    if where is None or not where.suite.endswith(".go"):
+        return ""
+    return f"{Path(where.suite).name}:{where.line} at t={seconds(where.at_ns)}  {where.step}"
 
 
 def _place(record: ReportedResult, width: int | None, detail: Detail) -> list[str]:
@@ -146,8 +155,8 @@ def lacks_cause(failure: Failure) -> bool:
 def cause_and_code(
     failure: Failure | None, implementation: str, margin: int, width: int | None, detail: Detail = WHOLE
 ) -> list[str]:
-    """Return these rows, and a service's blame, after ``margin`` spaces. For a Raft, only if the line is known."""
-    if failure is None or not (failure.code or failure.blame):
+    """Return these rows, and a service's blame, after ``margin`` spaces. For a Raft, only if a line is known."""
+    if failure is None or not (failure.code or failure.blame or _line_of_test(failure)):
         return []
     rows = [("blame", failure.blame.text if failure.blame else ""), cause_of(failure)]
     cause = [
@@ -156,7 +165,8 @@ def cause_and_code(
         for line in _cut(f"{'':{margin}}{label:<9}", sanitize_line(text), _room(width), detail.prose)
     ]
     code = failure.code and around_marked(failure.code, detail.source)
-    return [*cause, *code_lines(code, implementation, f"{'':{margin}}{'code':<9}", width)]
+    test = _cut(f"{'':{margin}}{'test':<9}", sanitize_line(_line_of_test(failure)), _room(width), 1)
+    return [*cause, *code_lines(code, implementation, f"{'':{margin}}{'code':<9}", width), *test]
 
 
 def _room(width: int | None) -> int:

@@ -23,7 +23,8 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     service; their machines have the numbers after those of the servers. Such a test also has the fields
     ``data_model`` (``append`` or ``versions``) and, if the service is to take snapshots, ``max_raft_state``. Only a
     test that changes members has the field ``voters``: its first configuration. Only a test with ``draw`` has the field
-    ``drawn``: what the seed has drawn."""
+    ``drawn``: what the seed has drawn. Only a lab's own test with several Raft groups has ``groups``: the name and the
+    size of each, in the order of their servers."""
 
     __test__ = False
     schema_version: int
@@ -40,6 +41,7 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     max_raft_state: int = -1
     voters: tuple[int, ...] | None = None
     drawn: str = ""
+    groups: tuple[tuple[str, int], ...] = ()
 
 
 class StepBegan(Event, frozen=True, tag="step_began"):
@@ -256,15 +258,16 @@ class TimeoutDrawn(Event, frozen=True, tag="timeout_drawn"):
     server: int
 
 
-class Started(Event, frozen=True, tag="started"):
+class Started(Event, frozen=True, tag="started", omit_defaults=True):
     """The test or a client gave a command to a server. ``accepted`` is true if the server is the leader and
-    accepted the command."""
+    accepted the command. In a lab's own test, ``operation`` is the clerk's call that the server was handling."""
 
     server: int
     command: Any
     index: int
     term: int
     accepted: bool
+    operation: int | None = None
 
 
 class StateRead(Event, frozen=True, tag="state_read"):

@@ -5,12 +5,8 @@ from typing import Any, Protocol
 
 import msgspec
 
-from raftkit.cluster.raft_group._tester_check_failures import (
-    different,
-    never_offered,
-    not_what_was_applied,
-    out_of_order,
-)
+from raftkit.cluster.raft_group._tester_check_failures import never_offered, not_what_was_applied
+from raftkit.oracles.applied_in_order import check_next, check_same, is_same
 
 _encode = msgspec.msgpack.Encoder().encode
 
@@ -53,7 +49,7 @@ class AppliedLogs:
         """Note that a service has taken a command, and check its order and agreement."""
         if index != last_applied + 1:
             self.gap = (server, last_applied + 1) if index > last_applied else None
-            raise out_of_order(server, index, last_applied, command)
+        check_next(server, index, command, last_applied)
         self.check_command(server, index, command)
         self.committed_command.setdefault(index, (server, command))
         self.applied[server][index] = command
@@ -65,8 +61,7 @@ class AppliedLogs:
         known = self.committed_command.get(index)
         if known is None and self.checks_offers and _encode(command) not in self.offered:
             raise never_offered(server, index, command)
-        if known is not None and not is_same(known[1], command):
-            raise different(index, known, (server, command))
+        check_same(index, known, server, command)
 
     def remember(self, server: int, commands: list[Any]) -> None:
         """Note that a service has taken a snapshot, and check its ``commands``, which begin at index 0."""
@@ -76,8 +71,3 @@ class AppliedLogs:
                 raise not_what_was_applied(server, index, known, command)
         self.applied[server] = {index: command for index, command in enumerate(commands) if index}
         self.highest_applied = max(self.highest_applied, len(commands) - 1)
-
-
-def is_same(left: Any, right: Any) -> bool:
-    """Whether two commands are equal and of the same type: 1 is not True."""
-    return type(left) is type(right) and bool(left == right)

@@ -11,8 +11,8 @@ from zlib import crc32
 from raftkit.cluster import Cluster
 from raftkit.cluster.raft_group._group import RaftGroup
 from raftkit.cluster.raft_group._service import ServiceOptions
-from raftkit.cluster.raft_group._tester_check_failures import old_snapshot
 from raftkit.errors import RunFailed
+from raftkit.oracles.applied_in_order import check_snapshot
 from raftkit.trace import Applied, Restored, SnapshotApplied, SnapshotTaken, Started, decode_for_display
 from raftkit.worlds import ApplySeen, SnapshotSeen, StartSeen
 
@@ -113,8 +113,7 @@ class _ObservedService:
                 seen.snapshot_size,
             )
         )
-        if seen.index < self.last_applied:
-            raise old_snapshot(self._server, seen.index, self.last_applied)
+        check_snapshot(self._server, seen.index, self.last_applied)
         self.last_applied, self._restored = seen.index, set()
 
     def _on_snapshot_taken(self, seen: SnapshotSeen) -> None:

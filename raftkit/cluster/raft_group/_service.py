@@ -14,9 +14,9 @@ import msgspec
 
 from raftkit.cluster import Cluster
 from raftkit.cluster.raft_group._applied_logs import AppliedLogs
-from raftkit.cluster.raft_group._tester_check_failures import old_snapshot
 from raftkit.errors import RunFailed
 from raftkit.model import MS, Remark
+from raftkit.oracles.applied_in_order import check_snapshot
 from raftkit.trace import Applied, Restored, SnapshotApplied, SnapshotTaken
 from raftkit.worlds import ApplyMessage, Snapshot, TakeApply
 
@@ -260,8 +260,7 @@ class TesterService:
                 servers=[self._server],
                 index=index,
             )
-        if index < self.last_applied:
-            raise old_snapshot(self._server, index, self.last_applied)
+        check_snapshot(self._server, index, self.last_applied)
         if index > self.last_applied:
             self._may_resume = False
         self._log = commands

@@ -4,7 +4,7 @@ import os
 from pathlib import Path
 
 from raftkit.commands.gotest.build import Package
-from raftkit.contract import go_labs, go_module, locate
+from raftkit.contract import Location, go_labs, go_module, locate
 from raftkit.course.editions import LABS, folders_of, shared_name
 from raftkit.course.go.text import files_of_tests, source_files
 from raftkit.errors import ContractError
@@ -54,6 +54,13 @@ def names_a_lab(word: str) -> bool:
 def is_service(package: Package) -> bool:
     """Whether a package is another one than Raft."""
     return not go_labs(package.folder)
+
+
+def raft_beside(package: Package) -> Location | None:
+    """Return the Raft that is in a package, or else in its module."""
+    folders = (package.folder, *(package.root / name for name in folders_of("raft")), package.root)
+    file = next((file for folder in folders if folder.is_dir() for file in go_labs(folder)), None)
+    return Location(file, (package.root,), _in_module_of(package, file.parent).path) if file else None
 
 
 def labs_beside(package: Package) -> dict[str, Package]:

@@ -1,13 +1,14 @@
 """The options of ``raftkit gotest``, and the lines that depend on them: the first ones, and the next step."""
 
 import shlex
+from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from raftkit.commands.gotest.build import Package, daemons_of
 from raftkit.commands.gotest.labs import is_service
 from raftkit.course.name_filter import NameFilter
-from raftkit.model import USUAL_MODE, Clock, Limits, RunMode
+from raftkit.model import USUAL_MODE, Clock, Limits, Result, RunMode
 from raftkit.report.reported_result import next_line
 from raftkit.runs.batch.counts import Line
 from raftkit.runs.batch.progress import RunProgress
@@ -52,6 +53,7 @@ class GoTestOptions:
     json: Path | None = None
     verbose: bool = False
     other_labs: tuple[str, ...] = ()
+    on_result: Callable[[Result], None] = lambda result: None
 
     @property
     def chooses_runs(self) -> bool:
@@ -81,6 +83,9 @@ def first_lines(options: GoTestOptions, package: Package, progress: RunProgress,
         shared = "; unlike with --real, the servers share one process and its variables"
         words += shared if mode.clock is Clock.VIRTUAL else ": they start their servers as processes"
     lines = [(sanitize_line(f"raftkit: {spec.versions[0].named}   {runs}   ({words})"), "bold")]
+    if spec.seeds.size is None and options.seconds is None:
+        end = "a test fails" if options.until_fail else "Ctrl-C"
+        lines += [(f"seed after seed runs until {end}; -n 100 or --for 5m sets an earlier end", "dim")]
     if labs := options.other_labs:
         impl = [] if options.implementation == "." else ["--impl", options.implementation]
         example = shlex.join(["raftkit", "gotest", labs[0], *impl])

@@ -11,11 +11,11 @@ from pathlib import Path
 
 from raftkit.commands.gotest.build import DAEMONS
 from raftkit.commands.gotest.launch import LONGEST_OUTPUT, ChildTest, IsolatedTest, Launch
-from raftkit.commands.gotest.notes import CLOCK_BYTES, NOTES_BYTES, Note, read_notes
+from raftkit.commands.gotest.notes import CLOCK_BYTES, SHARED_FILE, TAP_BYTES, TAPS_AT, Note, read_notes
 from raftkit.model import SECOND, Clock, Limits
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runner.isolation import SharedWatchdog
-from raftkit.worlds.go import runtime_settings
+from raftkit.worlds.go import WATCHED_SERVERS, runtime_settings
 from raftkit.worlds.sandbox import kill_running_thread, sample_of
 
 LOOK_SECONDS = 0.1
@@ -65,6 +65,7 @@ class GoTestProgram:
 
     Attributes:
         hidden: Folders that an isolated run must not see, even if they lie among Python's or the system's.
+        watched: For a program with taps, the servers whose statements it records; see ``WATCHED_SERVERS``.
     """
 
     path: Path
@@ -72,6 +73,7 @@ class GoTestProgram:
     limits: Limits
     isolate: bool = False
     hidden: tuple[str, ...] = ()
+    watched: str | None = None
 
     def run_test(
         self, test: str, seed: int, folder: Path, should_stop: Callable[[], bool] = never_cancel
@@ -99,9 +101,12 @@ class GoTestProgram:
             RunCancelled: ``should_stop`` has returned True.
         """
         output, is_virtual = folder / "output", self.clock is Clock.VIRTUAL
-        with open(folder / "shared", "w+b", 0) as shared, open(output, "a+b") as printed:
-            shared.write(bytes(CLOCK_BYTES + NOTES_BYTES))  # a hole would end the process on a full disk
+        with open(folder / SHARED_FILE, "w+b", 0) as shared, open(output, "a+b") as printed:
+            shared.write(bytes(TAPS_AT))  # a hole would end the process on a full disk
             virtual = runtime_settings(Clock.VIRTUAL, self.limits) | {"TZ": "UTC"}
+            if self.watched is not None:
+                shared.truncate(TAPS_AT + TAP_BYTES)
+                virtual[WATCHED_SERVERS] = self.watched
             launch = Launch(
                 program=self.path,
                 arguments=arguments,

@@ -1,30 +1,38 @@
-"""``raftkit replay`` for a lab's own test: there is no trace, so the two outputs are compared."""
+"""Runs a saved run of a lab's own test again: for ``raftkit replay``, or to give it the trace that it lacks."""
 
 import os
 import shlex
+import shutil
 from contextlib import closing, suppress
 from dataclasses import replace
 from itertools import zip_longest
 from pathlib import Path
 
+from raftkit.commands.gotest.build import Package
+from raftkit.commands.gotest.explaining import can_be_traced
 from raftkit.commands.gotest.go_test_output import without_dump
 from raftkit.commands.gotest.labs import find_package, names_a_lab
 from raftkit.commands.gotest.select import list_tests, select_tests
 from raftkit.commands.gotest.session import build_program, planned_test
+from raftkit.commands.gotest.tracing.tracer import Tracer
 from raftkit.commands.gotest.worker import NOT_KEPT, GoTestWorker
 from raftkit.errors import NoSuchRun
-from raftkit.model import Verdict
+from raftkit.model import Clock, Result, Verdict
 from raftkit.model.exit_codes import Exit
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.lab_output import ending, heading
 from raftkit.report.reported_result import next_line
+from raftkit.report.terminal import open_screen, print_error
 from raftkit.runner.child.client import never_cancel
-from raftkit.runner.recipe import load_failure, use_recorded_go
+from raftkit.runner.recipe import Recipe, load_failure, use_recorded_go
+from raftkit.runner.request import RunRequest
+from raftkit.runs.batch.run_folder import write_run_folder, write_timeline
 from raftkit.runs.batch.session import say
 from raftkit.runs.batch.task import StressTask
 from raftkit.runs.options import gotest_options, one_test_limits
-from raftkit.runs.past.history import OUTPUT_FILE
-from raftkit.runs.past.replay import changes_since, replayable_recipe
+from raftkit.runs.past.history import OUTPUT_FILE, TRACE_FILE
+from raftkit.runs.past.replay import Replay, changes_since, first_difference, replay_file, replayable_recipe
+from raftkit.runs.past.replay_text import replay_lines
 from raftkit.support.paths import impls_dir
 from raftkit.support.processes.scratch_folder import ScratchFolder
 from raftkit.support.text import sanitize_line
@@ -32,6 +40,7 @@ from raftkit.support.text import sanitize_line
 REPLAY_FILE = "replay.txt"
 """The output of the last replay, beside the one that was recorded."""
 SHOWN_CHARACTERS = 200
+AGAIN = "again"
 
 
 def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -> int:
@@ -55,26 +64,39 @@ def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -
     )
     named = os.path.relpath(package.folder)
     changes += (other_go := use_recorded_go(tested, str(package.folder)))
+    with closing(ScratchFolder()) as scratch:
+        result, tracer = _run_again(package, kept.id, recipe, scratch.path)
+        if (folder / TRACE_FILE).is_file() and (result.verdict is Verdict.PASSED or can_be_traced(result)):
+            result = tracer.explain(result, scratch.path / AGAIN, never_cancel)
+        if result.trace_file:
+            result = replace(result, trace_file=str(shutil.copyfile(result.trace_file, replay_file(folder))))
+            done = Replay(
+                kept=kept,
+                named=named,
+                request=RunRequest(
+                    suite="",
+                    test=kept.id,
+                    implementation=str(package.folder),
+                    seed=kept.seed,
+                    limits=recipe.limits,
+                    mode=recipe.mode,
+                ),
+                changes=changes,
+                has_other_go=bool(other_go),
+                result=result,
+                trace=folder / TRACE_FILE,
+                parting=first_difference(folder / TRACE_FILE, kept.trace_digest, result),
+            )
+            say(replay_lines(done, is_brief=done.passes_now and open_screen().width is not None))
+            return Exit.PASSED if done.is_repeated else Exit.FAILED
+        before, now = _read(folder / OUTPUT_FILE), _read(scratch.path / AGAIN / OUTPUT_FILE)
     say([(sanitize_line(f"raftkit: {named}   {kept.id}, seed {kept.seed}"), "bold")])
     say((f"note: {sanitize_line(change)}", "") for change in changes)
-    with closing(ScratchFolder()) as scratch:
-        program = build_program(package, recipe, scratch.path)
-        (test,) = select_tests(list_tests(program), [kept.id], package)
-        task = StressTask(
-            implementation=str(package.folder),
-            test=planned_test(test, package),
-            seed=recipe.seed,
-            limits=recipe.limits,
-            mode=recipe.mode,
-            folder=str(scratch.path / "replay"),
-            keep="all",
-        )
-        result = GoTestWorker(package, program, never_cancel).make(task).result
-        assert result is not None
-        before, now = _read(folder / OUTPUT_FILE), _read(Path(task.folder, OUTPUT_FILE))
-    difference = _first_difference(*(without_dump(text).replace(NOT_KEPT, "") for text in (before, now)))
+    difference = _first_difference(before, now)
     say([(heading(result.part, result.title), ""), (ending(result), "")])
-    if not difference and (result.verdict.value, result.reason) == (kept.verdict, kept.reason):
+    # Earlier versions took the tester's log.Fatal for a crash.
+    was_fatal = (kept.failure or {}).get("kind") == "ProcessDied" and result.verdict is Verdict.FAILED
+    if not difference and (was_fatal or (result.verdict.value, result.reason) == (kept.verdict, kept.reason)):
         logs = shlex.join(["raftkit", "logs", relative_path(str(folder))])
         say([(f"    {sanitize_line(result.reason)}", ""), ("", "")])
         say([(f"REPEATED  the same output: {sanitize_line(logs)}", "bold green")])
@@ -88,7 +110,7 @@ def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -
     if changes and not other_go and result.verdict is Verdict.PASSED and kept.verdict != Verdict.PASSED:
         again = [
             "gotest",
-            test,
+            result.id,
             "--impl",
             named,
             *gotest_options(one_test_limits(recipe.limits), recipe.mode),
@@ -98,13 +120,60 @@ def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -
         say(
             [
                 (next_line("other seeds", again), ""),
-                (f"PASSES NOW  {test} passes with seed {kept.seed}", "bold green"),
+                (f"PASSES NOW  {result.id} passes with seed {kept.seed}", "bold green"),
             ]
         )
     else:
         why = "" if changes else "  your files have not changed: does the lab read files, or print addresses?"
         say([(f"NOT REPEATED{why}", "bold red")])
     return Exit.FAILED
+
+
+def trace_saved(folder: Path) -> None:
+    """Add the trace and the cause to a saved run that has neither yet, if its lab is as it was.
+
+    A folder that has been moved is left alone: it may come from another person, and its result names the code to run.
+    """
+    kept, trace = load_failure(folder), folder.absolute() / TRACE_FILE
+    is_open = (
+        kept.trace_file
+        and os.path.realpath(kept.trace_file) == os.path.realpath(trace)
+        and not trace.exists()
+    )
+    recipe = kept.recipe
+    if not (is_open and recipe and recipe.mode.clock is Clock.VIRTUAL and os.access(folder, os.W_OK)):
+        return
+    if changes := changes_since(recipe.implementation) or use_recorded_go(recipe.implementation):
+        print_error(sanitize_line(f"note: {kept.id} is not run again for its trace: {changes[0]}"))
+        return
+    package = find_package(recipe.implementation.spec, impls=impls_dir())
+    with closing(ScratchFolder()) as scratch:
+        result, tracer = _run_again(package, kept.id, recipe, scratch.path)
+        with closing(open_screen()) as screen:
+            screen.live(lambda: f"running {sanitize_line(kept.id)} again, for its trace")
+            result = tracer.explain(result, trace.parent, never_cancel)
+    if (result.verdict.value, result.reason) == (kept.verdict, kept.reason):
+        with suppress(OSError):
+            write_run_folder(folder, result, recipe, kept.repeat)
+            write_timeline(folder)
+
+
+def _run_again(package: Package, name: str, recipe: Recipe, scratch: Path) -> tuple[Result, Tracer]:
+    """Make the run, with its folder in ``scratch``."""
+    program = build_program(package, recipe, scratch)
+    (test,) = select_tests(list_tests(program), [name], package)
+    task = StressTask(
+        implementation=str(package.folder),
+        test=planned_test(test, package),
+        seed=recipe.seed,
+        limits=recipe.limits,
+        mode=recipe.mode,
+        folder=str(scratch / AGAIN),
+        keep="all",
+    )
+    result = GoTestWorker(package, program, never_cancel).make(task).result
+    assert result is not None
+    return result, Tracer(package, program, recipe.mode)
 
 
 def _read(file: Path) -> str:
@@ -116,6 +185,7 @@ def _read(file: Path) -> str:
 
 def _first_difference(before: str, now: str) -> list[str]:
     """The first line that differs, in both outputs; nothing if they are the same."""
+    before, now = (without_dump(text).replace(NOT_KEPT, "") for text in (before, now))
     pairs = zip_longest(before.split("\n"), now.split("\n"), fillvalue="(the output ends)")
     for number, (first, second) in enumerate(pairs, 1):
         if first != second:

@@ -2,14 +2,15 @@
 
 import time
 from contextlib import suppress
-from dataclasses import replace
 from pathlib import Path
 
 from raftkit.commands.gotest.results import GoEntry, repeat_result
 from raftkit.model import Result
 from raftkit.report.console import Console, ProgressLine
+from raftkit.report.failure_layout import relative_path
 from raftkit.report.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
+from raftkit.report.short_failure import has_cause
 from raftkit.report.terminal import Screen, open_screen
 from raftkit.report.totals import RunVerdict
 from raftkit.runs.batch.live_view import open_view
@@ -20,17 +21,17 @@ from raftkit.runs.batch.task import StressTask
 from raftkit.runs.past.text import saved_files
 from raftkit.support.files import AtomicFile
 from raftkit.support.text import sanitize_lines
-from raftkit.worlds.go.race_report import KIND
 
 WRITE_SECONDS = 1.0
 """How often the JSON file is written anew."""
-HOW_TO_READ_ON = "raftkit logs shows all output of the first failure, and raftkit replay runs it again."
+HOW_TO_READ_ON = "  more    `raftkit why` shows it in full, and `raftkit logs` all output of the test"
+"""For failures without a trace."""
 
 
 class OneSeedView:
     """A :class:`~raftkit.runs.batch.loop.View` that prints two lines for each test, as the lab's tester does."""
 
-    def __init__(self, progress: RunProgress) -> None:
+    def __init__(self, progress: RunProgress, *, is_verbose: bool) -> None:
         spec = progress.spec
         self._progress = progress
         self._screen = open_screen()
@@ -39,7 +40,7 @@ class OneSeedView:
             implementation=spec.versions[0].named,
             seeds=[spec.seeds.first],
             quiet=False,
-            in_full=True,
+            in_full=is_verbose,
         )
         self._results: list[Result] = []
         self._line = ProgressLine(len(spec.tests))
@@ -61,10 +62,7 @@ class OneSeedView:
         self._line.finish(entry.test, passed=entry.verdict.is_fine)
         self._results.append(entry.result)
         _print_output(self._screen, printed)
-        record = _record(self._progress, entry)
-        if (failure := record.result.failure) and failure.kind == KIND:  # Go's long text is for `raftkit why`
-            record = replace(record, result=replace(record.result, failure=replace(failure, details="")))
-        self._console.result(record)
+        self._console.result(_record(self._progress, entry))
 
     def show(self, progress: RunProgress) -> None:
         """Do nothing: the screen redraws its live line itself."""
@@ -77,7 +75,10 @@ class OneSeedView:
         """Print the failures by cause, the table and the verdict."""
         progress = self._progress
         steps = [text for text, _ in left_lines(progress)]
-        steps += [HOW_TO_READ_ON] if any(group.kept for group in progress.tally.groups) else []
+        has_trace = any(result.trace_file for result in self._results)
+        steps += (
+            [HOW_TO_READ_ON] if not has_trace and any(group.kept for group in progress.tally.groups) else []
+        )
         steps += [next_step] if progress.verdict is RunVerdict.PASSED and progress.tally.all.passed else []
         seeds = progress.spec.seeds_text
         self._console.summary(progress.verdict, self._results, seeds, progress.seconds, "\n".join(steps))
@@ -151,11 +152,15 @@ class JsonFile:
 
 
 def _record(progress: RunProgress, entry: GoEntry) -> ReportedResult:
+    failure, trace = entry.result.failure, entry.result.trace_file
     return ReportedResult(
         result=entry.result,
+        trace=trace and relative_path(trace),
+        folder=entry.folder,
+        implementation=progress.spec.versions[0].spec,
         repeat=repeat_result(progress.spec, entry.result),
         files=saved_files(progress.folder / entry.folder) if entry.folder else (),
-        group=entry.broke.key if entry.broke else (),
+        group=entry.broke.key if entry.broke and not (failure and has_cause(failure)) else (),
     )
 
 

@@ -2,6 +2,7 @@
 
 import contextlib
 from collections.abc import Callable, Generator, Iterable, Iterator
+from dataclasses import replace
 from pathlib import Path
 
 import msgspec
@@ -14,9 +15,10 @@ from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, Journal, JournalReader
 from raftkit.runs.batch.pool import Pool
 from raftkit.runs.batch.result_order import ResultOrder
-from raftkit.runs.batch.run_folder import repeat_run, write_run_folder
+from raftkit.runs.batch.run_folder import repeat_run, write_run_folder, write_timeline
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.task import StressTask, TaskOutcome
+from raftkit.runs.past.history import TRACE_FILE
 
 Outcome = TaskOutcome[StressTask]
 
@@ -114,7 +116,9 @@ class GoResultWriter:
         if broke is not None or folder.is_dir():
             with contextlib.suppress(OSError):  # on a full disk, the journal reports the error
                 run = recipe(version, "", task.seed, task.limits, task.mode)
-                write_run_folder(folder, result, run, repeat_result(self._spec, result))
+                write_run_folder(folder, _stored(result, folder), run, repeat_result(self._spec, result))
+            if result.trace_file:
+                write_timeline(folder)
         entry = GoEntry(
             test=task.test.name,
             seed=task.seed,
@@ -130,6 +134,12 @@ class GoResultWriter:
         self._journal.append(entry)
         self._on_written(entry, outcome.printed)
         return entry
+
+
+def _stored(result: Result, folder: Path) -> Result:
+    """A run that may still be traced names its trace already. If its folder is moved, that shows, and it is not run."""
+    is_open = result.verdict is Verdict.PASSED or (result.failure and result.failure.is_watch_deferred)
+    return replace(result, trace_file=str(folder.absolute() / TRACE_FILE)) if is_open else result
 
 
 def repeat_result(spec: BatchSpec, result: Result) -> str:

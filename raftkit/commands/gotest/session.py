@@ -1,6 +1,7 @@
 """A run of a Go lab's own tests on behalf of the command line."""
 
 import os
+from collections.abc import Callable
 from contextlib import ExitStack, closing
 from dataclasses import replace
 from functools import partial
@@ -10,7 +11,8 @@ import msgspec
 import typer
 
 from raftkit.commands.gotest.build import Package, build_tests, daemons_of, total_limit_ns
-from raftkit.commands.gotest.labs import find_package, is_service, labs_beside, names_a_lab
+from raftkit.commands.gotest.explaining import Explainer
+from raftkit.commands.gotest.labs import find_package, labs_beside, names_a_lab
 from raftkit.commands.gotest.one_process import sockets_of
 from raftkit.commands.gotest.options import GoTestOptions, first_lines, next_step
 from raftkit.commands.gotest.process import GoTestProgram
@@ -18,6 +20,7 @@ from raftkit.commands.gotest.report import JsonFile, ManySeedsView, OneSeedView
 from raftkit.commands.gotest.results import GoEntry, GoResultWriter, OrderedPool, read_journal
 from raftkit.commands.gotest.select import list_tests, part_of, select_tests
 from raftkit.commands.gotest.worker import GoTestWorker
+from raftkit.contract.languages import GO
 from raftkit.course.editions import shared_name
 from raftkit.model import Clock, Result
 from raftkit.model.exit_codes import Exit
@@ -32,8 +35,10 @@ from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.batch.session import UnwritableFolder, begin, find_stress_run, lock_run, run_folder, say
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest, load_spec
 from raftkit.runs.batch.task import StressTask, TaskWorker
+from raftkit.runs.batch.watch import Retry, Watch
 from raftkit.support.option_values import draw_seed
 from raftkit.support.paths import impls_dir
+from raftkit.support.processes.saved_files import SavedFiles, WatchedFiles
 from raftkit.support.processes.scratch_folder import ScratchFolder
 from raftkit.support.text import sanitize_line
 from raftkit.worlds.go import limits_for, setting_notes, toolchain_for
@@ -72,6 +77,36 @@ def run_gotest(options: GoTestOptions) -> int:
             progress = begin(spec, scratch.path / "results", jobs)
             progress.is_kept = False
         return _run(options, package, program, progress)
+
+
+def watch_gotest(options: GoTestOptions) -> int:
+    """Run the tests after each save, with the same seeds, until Ctrl-C.
+
+    Raises:
+        RaftkitError: There is no such package.
+    """
+    package, _ = _choose_package(options)
+    options = replace(options, seed=draw_seed() if options.seed is None else options.seed)
+
+    def session(retry: Retry | None, keep: Callable[[list[Result]], None]) -> int:
+        results: list[Result] = []
+        own = replace(options, on_result=results.append)
+        if retry:
+            own = replace(
+                own, seed=retry[0], runs=1, seconds=None, until_fail=False, fits=retry[1].__contains__
+            )
+        try:
+            return run_gotest(own)
+        finally:
+            keep(results)
+
+    with (
+        interrupt_on_signals(),
+        closing(SavedFiles(WatchedFiles((str(package.root),), GO.suffixes))) as saves,
+    ):
+        saves.wait()
+        Watch(session, saves).run()
+    return Exit.INTERRUPTED
 
 
 def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> GoTestProgram:
@@ -118,7 +153,7 @@ def _spec(options: GoTestOptions, package: Package) -> BatchSpec:
 
 def planned_test(test: str, package: Package) -> PlannedTest:
     """Describe a test. One without a part in its name belongs to a part that is named after the lab."""
-    part = part_of(test) or (shared_name(package.folder.name) if is_service(package) else "tests")
+    part = part_of(test) or shared_name(package.folder.name)
     return PlannedTest(name=test, id=test, command=test, suite="", part=part, title=test, servers=0, cost=1.0)
 
 
@@ -139,16 +174,22 @@ def _reopen(options: GoTestOptions, jobs: int, stack: ExitStack) -> RunProgress:
 def _run(options: GoTestOptions, package: Package, program: GoTestProgram, progress: RunProgress) -> int:
     spec, jobs = progress.spec, options.jobs or cores()
     say(first_lines(options, package, progress, jobs))
-    view = OneSeedView(progress) if spec.seeds.size == 1 else ManySeedsView(progress)
+    view = (
+        OneSeedView(progress, is_verbose=options.verbose) if spec.seeds.size == 1 else ManySeedsView(progress)
+    )
     json = JsonFile(options.json, progress) if options.json else None
 
     def report(entry: GoEntry, printed: str = "") -> Result:
         view.add(entry, printed)
+        options.on_result(entry.result)
         if json is not None:
             json.add(entry)
         return entry.result
 
-    worker = partial(GoTestWorker, package, program, is_verbose=options.verbose, on_begin=view.begin)
+    explain = Explainer(package, program, spec).explain
+    worker = partial(
+        GoTestWorker, package, program, is_verbose=options.verbose, on_begin=view.begin, explain=explain
+    )
     # A test in real time may take minutes, so those under way are not waited for.
     threads = LocalPool[TaskWorker[StressTask]](jobs, worker, is_cancelled=lambda: progress.is_stopping)
     earlier = (entry for entry in read_journal(progress.folder) if spec.seeds.index_of(entry.seed) >= 0)

@@ -44,6 +44,7 @@ class GoTestWorker:
     Attributes:
         is_verbose: Whether outcomes have what their tests printed.
         on_begin: Called with each task as it begins.
+        explain: Called with each result that has a folder, and its signature; it may add a trace and a cause.
     """
 
     package: Package
@@ -51,6 +52,7 @@ class GoTestWorker:
     should_stop: Callable[[], bool]
     is_verbose: bool = False
     on_begin: Callable[[StressTask], None] = lambda task: None
+    explain: Callable[[Result, FailureSignature | None, Path, Callable[[], bool]], Result] | None = None
 
     def close(self) -> None:
         """Do nothing: no process outlives its run."""
@@ -67,7 +69,7 @@ class GoTestWorker:
             output = read_output(ended.output, has_stacks=ended.has_stacks, has_races=task.mode.race)
             histories = _histories(Path(scratch))
             output = replace(output, lines=_renamed(output.lines, histories))
-            ending = judge(test, ended, output, task.limits, self.package.root)
+            ending = judge(test, ended, output, task.limits, self.package)
             remarks = remarks_on(ended, output)
             if ending is None and remarks and task.mode.fail_on_remarks:
                 remark = remarks[0]
@@ -98,6 +100,8 @@ class GoTestWorker:
             commits=output.numbers.commits,
         )
         broke = ending.signature(ended.lab_ns) if ending else None
+        if self.explain and Path(task.folder, OUTPUT_FILE).is_file():
+            result = self.explain(result, broke, Path(task.folder), self.should_stop)
         return GoOutcome(task=task, result=result, broke=broke, printed=printed)
 
 

@@ -25,7 +25,7 @@ from raftkit.trace import (
     Started,
 )
 
-__all__ = ["BEYOND_RAFT", "follow"]
+__all__ = ["BEYOND_RAFT", "ClerkOperation", "follow", "operations_of"]
 
 BEYOND_RAFT = {
     "handler_not_woken": "Raft has given the command to the service, at the index that it had promised",

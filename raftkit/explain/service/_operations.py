@@ -1,7 +1,8 @@
 """The calls of clerks, each with its requests and with what Raft did with its command.
 
 Commands are the user's own structures. A write is found in them by its value, which no other call has. A read has no
-such value, so only its requests and their answers are known.
+such value, so only its requests and their answers are known. In a lab's own test, values repeat; there each
+``started`` names its call.
 """
 
 from collections import Counter
@@ -106,11 +107,17 @@ class ClerkOperation:
     @cached_property
     def starts(self) -> list[Started]:
         """Where leaders accepted its command."""
+        if self.history.names_operations:
+            return [each for each in self.history.starts if each.operation == self.called.operation]
         return [each for each in self.history.starts if self.count_in(str(each.command))]
 
     @cached_property
     def commits(self) -> dict[int, Applied]:
         """By each index that has its command: the first time that a service got it."""
+        if self.history.names_operations:
+            taken = ((start, self.history.applied_for(start)) for start in self.starts)
+            same = [each for start, each in taken if each and each.command == start.command]
+            return {each.index: each for each in sorted(same, key=lambda each: each.index)}
         first = self.history.first_applied
         return {index: first[index] for index in sorted(first) if self.count_in(str(first[index].command))}
 
@@ -123,7 +130,9 @@ class ClerkOperation:
         text = f"{self} was sent {targets_text(self.requests)}"
         if self.starts or self.commits:
             text += f"; started at {indexes_text([each.index for each in self.starts])}"
-            text += f"; committed at {indexes_text(list(self.commits))}"
+            places = [f"index {e.index} of {self.history.group_of(e.server)}" for e in self.commits.values()]
+            is_split = self.history.group_of(0) and 0 < len(places) <= MOST_LISTED
+            text += f"; committed at {listed(places) if is_split else indexes_text(list(self.commits))}"
         return ExplanationStep(text=text)
 
     def story(self) -> list[ExplanationStep]:
@@ -137,7 +146,7 @@ class ClerkOperation:
         say(self.called, f"{self.clerk} called {self.call}")
         for start in first_and_last(self.starts):
             say(start, f"S{start.server} started it at index {start.index}, term {start.term}")
-            if (taken := history.first_applied.get(start.index)) and start.index not in self.commits:
+            if (taken := history.applied_for(start)) and start.index not in self.commits:
                 say(taken, f"S{taken.server} got another command at index {start.index}")
             if (request := self._request_of(start)) and request.delivery:
                 if request.end and history.line(request.end) < history.line(request.delivery):

@@ -49,7 +49,9 @@ def _in_handler(operation: ClerkOperation, request: ClerkRequest) -> Cause:
         for each in starts
         if (operation.count_in(str(each.command)) if is_write else key.search(str(each.command)))
     )
-    start = next(fitting, None)
+    start = next(
+        (each for each in starts if each in operation.starts) if history.names_operations else fitting, None
+    )
     got = (each for each in since if type(each) is Applied)
     taken = next((each for each in got if start and each.index == start.index), None)
     name, advice = "handler_waits", ""
@@ -88,6 +90,8 @@ def _retries(operation: ClerkOperation, recent: list[ClerkRequest]) -> Cause:
             text,
             "let the clerk try the next server when a request fails or is refused",
         )
+    if history.group_of(0):  # what other groups accept says nothing of this call
+        return Cause("endless_retries", (), text)
     if not accepted:
         return Cause("nothing_started", (), f"{text}. No call of start() was accepted in that time")
     last = accepted[-1]
@@ -103,5 +107,5 @@ def _progress_text(history: RunHistory, server: int) -> str:
     own, most = reached(history, server), max(history.first_applied, default=0)
     if own is None:
         return "; its service has taken nothing from Raft since its restart"
-    others = f", another server's up to index {most}" if most > own else ""
+    others = f", another server's up to index {most}" if most > own and not history.group_of(server) else ""
     return f"; its service has taken the log up to index {own}{others}"

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from raftkit.explain.by_kind import NO_CAUSE
 from raftkit.explain.cause import Cause, at
 from raftkit.explain.history import RunHistory
-from raftkit.explain.service._due_answers import first_wrong_answer
+from raftkit.explain.service._due_answers import WrongAnswer, first_wrong_answer
 from raftkit.explain.service._operations import ClerkOperation, indexes_text, reached
 from raftkit.trace import Applied, Event, Restored, ServerCreated, SnapshotApplied
 
@@ -25,6 +25,10 @@ def wrong_answer(
     wrong = first_wrong_answer(on_key)
     call = wrong.call if wrong else blocked
     writes = [each for each in on_key if each.called.value]
+    if call.history.names_operations:
+        writes = _distinct(call, on_key)
+    if call.history.group_of(0):
+        return _across_groups(call, writes, wrong)
     for cause, write in _reasons(call, shown if call in shown else [], writes, every):
         return cause, [write, call]
     if wrong:
@@ -33,6 +37,44 @@ def wrong_answer(
         return Cause("wrong_answer", servers, wrong.text, step=answer or call.returned), [call]
     others = [each for each in shown if each is not blocked and each.called.value]
     return NO_CAUSE, [*([] if blocked.called.value else others[-1:]), blocked]
+
+
+def _distinct(read: ClerkOperation, on_key: Sequence[ClerkOperation]) -> list[ClerkOperation]:
+    """The writes that a read may show, unless a value is part of another: the course's tests repeat values."""
+    puts = [each for each in on_key if each.called.kind == "put" and each.ended_before(read.called)]
+    writes = [
+        each
+        for each in on_key
+        if each.called.value
+        and not (puts and each.ended_before(puts[-1].called))
+        and not read.ended_before(each.called)
+    ]
+    return [each for each in writes if sum(each.count_in(other.called.value) for other in writes) == 1]
+
+
+def _across_groups(
+    call: ClerkOperation, writes: Sequence[ClerkOperation], wrong: WrongAnswer | None
+) -> tuple[Cause, list[ClerkOperation]]:
+    """A key moves between groups, whose indexes cannot be compared. So this only says where a write was committed."""
+    text, answer = wrong.text if wrong else "", call.last_answer
+    odd = [each for each in writes if each.count_in(call.value_read) > 1]
+    odd += [
+        e
+        for e in reversed(writes)
+        if _says_done(e) and e.ended_before(call.called) and not e.count_in(call.value_read)
+    ]
+    if odd and call.called.kind == "get":
+        count = odd[0].count_in(call.value_read)
+        text = f"{call} has {count} times the value of" if count else f"{call} lacks the value of"
+        text += f" this call: {odd[0].summary().text}"
+    if not (text and answer):
+        return NO_CAUSE, [call]
+    text += f". S{answer.target} gave the wrong answer, at {at(answer)}"
+    text += f", for {group}" if (group := call.history.group_of(answer.target)) else ""
+    return Cause("wrong_answer", (answer.target,), text, wrong.advice if wrong else "", answer), [
+        *odd[:1],
+        call,
+    ]
 
 
 def _reasons(

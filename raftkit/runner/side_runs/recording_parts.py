@@ -53,12 +53,14 @@ class RecordedPart:
         event: Identifies the event that the world's next output leads to.
         line: How many events the trace had before these records.
         emitted_line: The line of that event; 0 if it has not come.
+        received_line: The line of the message that these records begin with, if their writer could not know it.
     """
 
     output: Recorded
     event: tuple[Any, ...] = ()
     line: int = 0
     emitted_line: int = 0
+    received_line: int | None = None
 
 
 class RecordingParts:
@@ -147,6 +149,8 @@ def _read(part: RecordedPart, clock_factor: int) -> Iterator[Record]:
             yield Turn(each.server, each.incarnation, each.thread, -(-each.at_ns // clock_factor), part.line)
         elif type(each) is Emitted:
             yield Emitted(each.stack, part.emitted_line if each is records[-1] else 0)
+        elif type(each) is Received and part.received_line is not None:
+            yield from [Received(part.received_line)] if part.received_line else []
         elif type(each) is HeldLock:
             yield structs.replace(each, taken_ns=-(-each.taken_ns // clock_factor))
         else:

@@ -24,7 +24,7 @@ class BatchDefects:
                 saved, key=lambda each: not (each[1] and each[1].code), default=(group.first[0], None)
             )
             failure = failure or Failure(kind=group.broke.kind, summary=group.broke.summary)
-            key = () if has_cause(failure) and not spec.is_gotest else group.broke.key
+            key = () if has_cause(failure) else group.broke.key
             for test in (test for test in spec.tests if test.name in group.tests):
                 result = Result(
                     id=test.name,

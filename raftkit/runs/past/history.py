@@ -21,7 +21,7 @@ from raftkit.support.paths import RESULT_FILE, RUNS
 
 RUN_FILE, TRACE_FILE = "run.json", "trace.jsonl"
 OUTPUT_FILE = "output.txt"
-"""What a Go package's own test has printed; its folder has this file in the place of a trace."""
+"""What a Go package's own test has printed."""
 RUN_NAME = re.compile(r"(?P<stamp>\d{8}T\d{6}Z)-(?P<seed>\d+)-(?P<pid>\d+)")
 _FINE = frozenset({"passed", "not_applicable", "not_run"})
 """Verdicts of tests that have nothing to show."""
@@ -168,9 +168,8 @@ class SavedRun:
             advice = (
                 f"`raftkit why {folder}` shows the failure, and names its output and the tester's history"
             )
-            raise NoSuchRun(
-                f"{case} has no trace, because raftkit gotest runs the lab's own tester", advice=advice
-            )
+            why = result.warnings[-1] if result and result.warnings else f"{case} has no trace"
+            raise NoSuchRun(why, advice=advice)
         raise NoSuchRun(f"there is no trace of {case} in run {self.id}")
 
     def is_gotest(self, case: str) -> bool:

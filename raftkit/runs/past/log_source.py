@@ -69,6 +69,11 @@ PATIENCE_SECONDS = 1.0
 Bytes = Iterator[bytes | None]
 
 
+def is_stdin(source: str | None) -> bool:
+    """Whether standard input is meant: by its name, or by a pipe."""
+    return source == STDIN or (source is None and _is_piped())
+
+
 def resolve(source: str | None, *, or_output: bool = False) -> str:
     """Return the file that is meant, or ``-``: without a name, a pipe if there is one, else the last failure.
 
@@ -77,7 +82,7 @@ def resolve(source: str | None, *, or_output: bool = False) -> str:
     Raises:
         NoSuchRun: There is none.
     """
-    if source == STDIN or (source is None and _is_piped()):
+    if is_stdin(source):
         return STDIN
     return str(find_trace(LAST if source is None else source, or_output=or_output))
 

@@ -56,7 +56,7 @@ def find_failure(name: str = LAST) -> SavedRun:
 def find_trace(name: str = LAST, *, or_output: bool = False) -> Path:
     """Return the trace that people mean: a file, or what :func:`find_run` takes.
 
-    With ``or_output``, the output of a Go package's own test will do, too.
+    With ``or_output``, the output of a Go package's own test will do, if it has no trace.
 
     Raises:
         NoSuchRun: There is none.
@@ -67,7 +67,8 @@ def find_trace(name: str = LAST, *, or_output: bool = False) -> Path:
     if path.suffix in _FILE_ENDINGS:
         raise NoSuchRun(f"{name}: there is no such file")
     run = find_run(name)
-    if or_output and (output := run.path / run.selected_test / OUTPUT_FILE).is_file():
+    output = run.path / run.selected_test / OUTPUT_FILE
+    if or_output and output.is_file() and not output.with_name(TRACE_FILE).is_file():
         return output
     return run.trace
 

@@ -218,7 +218,7 @@ def replay(
     """
     trace = run.trace
     failure = plan_replay(run, named=implementation_named, spec=spec)
-    request = replace(failure.request, trace_file=str(_trace_file(run.path / run.selected_test)))
+    request = replace(failure.request, trace_file=str(replay_file(run.path / run.selected_test)))
     if unlocked:
         request = replace(request, mode=replace(request.mode, isolate=False))
     if request.mode.isolate and debugger_for is not None:
@@ -251,7 +251,8 @@ def _run(request: RunRequest, about: RunInfo, debugger: "TimeDebugger | None") -
         return child.watch(request, child.run(request, about))
 
 
-def _trace_file(folder: Path) -> Path:
+def replay_file(folder: Path) -> Path:
+    """Return where the trace of a replay is written."""
     path = folder / REPLAY_FILE
     try:
         path.touch()

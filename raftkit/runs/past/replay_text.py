@@ -11,7 +11,7 @@ from raftkit.report.short_failure import cause_and_code
 from raftkit.report.source_listing import line_style
 from raftkit.report.terminal import open_screen
 from raftkit.report.trace_diff import DifferenceText, describe_difference
-from raftkit.runs.options import mode_options
+from raftkit.runs.options import gotest_options, mode_options, one_test_limits
 from raftkit.runs.past.replay import Replay
 from raftkit.runs.past.test_names import test_name
 from raftkit.runs.past.text import watched_lines
@@ -58,6 +58,7 @@ def _repeated(done: Replay) -> list[_Line]:
 
     result = done.result
     what = "the same trace" if result.trace_digest else "all events that can be compared are the same"
+    smaller = f"smaller: {shlex.join(['raftkit', 'shrink', relative_path(str(done.trace.parent))])}"
     return [
         (f"    {_headline(result)}", ""),
         *_code_lines(done),
@@ -65,7 +66,7 @@ def _repeated(done: Replay) -> list[_Line]:
             f"REPEATED  {what}: {shlex.join(['raftkit', 'logs', relative_path(str(done.trace))])}",
             "bold green",
         ),
-        (f"smaller: {shlex.join(['raftkit', 'shrink', relative_path(str(done.trace.parent))])}", ""),
+        *_plain(*[smaller] * bool(done.request.suite)),  # a lab's own test has no steps to leave out
     ]
 
 
@@ -88,6 +89,8 @@ def _not_repeated(done: Replay, is_brief: bool) -> list[_Line]:
             "the new run fails because this version of raftkit has new checks. Before this failure, both runs are "
             "the same"
         ]
+    elif not (done.changes or done.request.suite):
+        lines += ["your files have not changed: does the lab read files, or print addresses?"]
     elif not done.changes:
         lines += [
             "your files have not changed since the first run: to find the cause, run "
@@ -101,6 +104,9 @@ def _next_step(done: Replay) -> str:
     """One seed proves little: a change to the code moves every later message."""
 
     request = done.request
+    if not request.suite:
+        options = gotest_options(one_test_limits(request.limits), request.mode)
+        return next_line("other seeds", ["gotest", request.test, "--impl", done.named, *options, "-n", "100"])
     name = test_name(request.suite, request.test)
     return next_line("other seeds", ["stress", name, "--impl", done.named, *mode_options(request.mode)])
 

@@ -7,7 +7,7 @@ watched and checked like any world in a process.
 
 from raftkit.worlds.go._build import build, build_notes, build_watched, compile_library, run_build
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
-from raftkit.worlds.go._fake_dates import with_virtual_times
+from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
 from raftkit.worlds.go._go_command import build_progress, run_go
 from raftkit.worlds.go._isolated_build import refuse_outside_files
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES, IsolatedGoProcess
@@ -22,6 +22,7 @@ from raftkit.worlds.go._process import GoProcess, limits_for, runtime_settings
 from raftkit.worlds.go._refusals import refusal
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._survey import Survey
+from raftkit.worlds.go._tapping import WATCHED_SERVERS, put_taps
 from raftkit.worlds.go._toolchain import (
     Toolchain,
     find_toolchain,
@@ -36,6 +37,7 @@ from raftkit.worlds.go._world import GoWorld, RaceGoWorld, WatchedGoWorld
 __all__ = [
     "RACE_OPTIONS",
     "RESERVED_BYTES",
+    "WATCHED_SERVERS",
     "GoProcess",
     "GoWorld",
     "Goroutine",
@@ -58,6 +60,7 @@ __all__ = [
     "own_goroutines",
     "patch_for_races",
     "patch_virtual_time",
+    "put_taps",
     "refusal",
     "refuse_outside_files",
     "requirements",
@@ -70,4 +73,5 @@ __all__ = [
     "unusable_method",
     "use_version",
     "with_virtual_times",
+    "without_fake_date",
 ]

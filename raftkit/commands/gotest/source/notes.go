@@ -13,6 +13,11 @@ import (
 // Memory that is shared with raftkit. A write to it cannot fail or block, and Go's race detector does not watch it.
 var raftkitNotes []byte
 
+// RaftkitTaps is the rest of that memory. Only a tapped run has any.
+var RaftkitTaps []byte
+
+const raftkitTapsAt = 8 + 1<<16 // TAPS_AT
+
 // RaftkitOnTimeout is called when the test has reached its time limit, before Go's panic.
 var RaftkitOnTimeout = func() {}
 
@@ -23,7 +28,7 @@ func init() {
 	var file syscall.Stat_t
 	if fd, err := strconv.Atoi(os.Getenv(raftkitShared)); err == nil && syscall.Fstat(fd, &file) == nil {
 		if all, err := syscall.Mmap(fd, 0, int(file.Size), syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED); err == nil {
-			raftkitNotes = all[8:]
+			raftkitNotes, RaftkitTaps = all[8:raftkitTapsAt], all[raftkitTapsAt:]
 		}
 		syscall.Close(fd)
 	}

@@ -18,3 +18,16 @@ export function nameOf(machine) {
 export function clientName(client) {
   return firstClerk === Infinity ? `client ${client}` : `C${client}`;
 }
+
+/**
+ * The name of a server's Raft group, without the word that the course's tester puts first; empty if there is one group.
+ * @param {import("./events.js").Event} began @param {number} server @returns {string}
+ */
+export function groupOf(began, server) {
+  let end = 0;
+  for (const group of Array.isArray(began.groups) ? began.groups : []) {
+    end += Number(group?.[1]);
+    if (server < end) return String(group[0]).replace(/^server-/, "").replace(/[^\w.-]/g, "?");
+  }
+  return "";
+}

@@ -4,18 +4,26 @@ package recorder
 
 import (
 	"reflect"
+	"runtime"
 	"slices"
 	"sync"
 	"syscall"
 	"unsafe"
 )
 
-// Start begins to record, into a file that is open.
+// Label tells the server of the calling goroutine.
+var Label = runtime.RaftkitLabel
+
+// Start begins to record, into a file that is open; for -1, into memory of its own.
 func Start(fd int) {
 	const size = 2 * mostBytes // the record that passes the limit is still written
-	err := syscall.Ftruncate(fd, size)
+	var err error
+	flags := syscall.MAP_PRIVATE | syscall.MAP_ANON
+	if fd >= 0 {
+		flags, err = syscall.MAP_SHARED, syscall.Ftruncate(fd, size)
+	}
 	if err == nil {
-		shared, err = syscall.Mmap(fd, 0, size, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
+		shared, err = syscall.Mmap(fd, 0, size, syscall.PROT_READ|syscall.PROT_WRITE, flags)
 	}
 	if err != nil {
 		panic(err)

@@ -93,7 +93,7 @@ func current() *Thread {
 		*bucket = t
 	}
 	if t.server == nil {
-		t.server = labelled(runtime.RaftkitLabel())
+		t.server = labelled(Label())
 	}
 	return t
 }

@@ -150,3 +150,6 @@ func (p *packer) value(v value) {
 func printable(text string, most int) string {
 	return strings.ToValidUTF8(text[:min(len(text), most)], "")
 }
+
+// At is at, for the taps.
+func At(t reflect.Type, address unsafe.Pointer) reflect.Value { return at(t, address) }

@@ -5,6 +5,7 @@ import (
 	"go/ast"
 	"go/token"
 	"go/types"
+	"strings"
 )
 
 // function instruments a body. The variable _t is the recorder's thread.
@@ -46,6 +47,9 @@ func (r *rewriter) block(at place, statements []ast.Stmt) {
 
 // statement instruments one. Its start is that of its label, which must stay next to a loop, a switch or a select.
 func (r *rewriter) statement(at place, statement ast.Stmt, start token.Pos) {
+	if rest := strings.TrimPrefix(r.file.text[r.offset(statement.Pos()):], "var "); strings.HasPrefix(rest, "raftkit") {
+		return // `raftkit gotest` has added it, so that loops take time
+	}
 	switch s := statement.(type) {
 	case *ast.EmptyStmt:
 	case *ast.BlockStmt:

@@ -27,7 +27,7 @@ var RaftkitOnDeath func()
 var raftkitHasDied bool
 
 func raftkitDies() {
-	if gp := getg(); RaftkitOnDeath != nil && !raftkitHasDied && gp.labels != nil && gp == gp.m.curg && gp.m.locks == 0 {
+	if gp := getg(); RaftkitOnDeath != nil && !raftkitHasDied && (gp.labels != nil || RaftkitIsTapped) && gp == gp.m.curg && gp.m.locks == 0 {
 		raftkitHasDied = true
 		RaftkitOnDeath()
 	}

@@ -35,8 +35,11 @@ func chanrecv(c *hchan, ep unsafe.Pointer, block bool) (selected, received bool)
 	return
 }
 
+// RaftkitIsTapped lets the runtime call its hooks for goroutines without a label, too.
+var RaftkitIsTapped bool
+
 func raftkitReceived(c *hchan, value unsafe.Pointer) {
-	if RaftkitOnReceive != nil && value != nil && getg().labels != nil {
+	if RaftkitOnReceive != nil && value != nil && (getg().labels != nil || RaftkitIsTapped) {
 		RaftkitOnReceive(noescape(unsafe.Pointer(c)), noescape(value))
 	}
 }

@@ -13,6 +13,9 @@ func raftkitOwned(f func()) func() {
 	if shown := f; runtime.RaftkitIsHidden() {
 		f = func() { runtime.RaftkitHide(); shown() }
 	}
+	if plain, context := f, runtime.RaftkitContext(); context != nil {
+		f = func() { runtime.RaftkitSetContext(context); plain() }
+	}
 	owner := raftkitOwner()
 	if owner == nil {
 		return f

@@ -27,3 +27,15 @@ func RaftkitKeepChance(f func()) {
 
 // RaftkitNew returns a new variable of a type.
 func RaftkitNew(typ unsafe.Pointer) unsafe.Pointer { return newobject((*_type)(typ)) }
+
+// RaftkitContext returns what the taps know of this goroutine. Unlike a label, it has no effect on the run.
+func RaftkitContext() unsafe.Pointer { return getg().raftkitContext }
+
+// RaftkitSetContext sets it, for this goroutine and for the goroutines and timers that it starts.
+func RaftkitSetContext(context unsafe.Pointer) { getg().raftkitContext = context }
+
+func raftkitInherit(child *g, parent *g) {
+	if child.raftkitContext = nil; parent != nil {
+		child.raftkitContext = parent.raftkitContext
+	}
+}

@@ -59,15 +59,6 @@ func (s *server) apply(message reflect.Value) {
 		field{"index", index}, field{"snapshot", append([]byte{}, data...)}, field{"term", term})...)
 }
 
-// commandIndex says whether a message has a command, and at which index. Until 2017, ApplyMsg had no CommandValid: every
-// message was a command, unless it was marked as a snapshot.
-func commandIndex(message reflect.Value) (index int64, isCommand bool) {
-	if message.FieldByName("CommandValid").IsValid() {
-		return numberOf(message, "CommandIndex"), flagOf(message, "CommandValid")
-	}
-	return numberOf(message, "Index"), !flagOf(message, "UseSnapshot") && !flagOf(message, "SnapshotValid")
-}
-
 func (s *server) snapshot(call int64, line int64, index int, data []byte) {
 	s.snapshots.Add(1)
 	s.ask("Snapshot", call, func() raw {
@@ -85,34 +76,4 @@ func (s *server) snapshot(call int64, line int64, index int, data []byte) {
 		}
 		return raw{0xc0}
 	})
-}
-
-func fieldOf(message reflect.Value, name string) interface{} {
-	if v := message.FieldByName(name); v.IsValid() && v.CanInterface() {
-		return v.Interface()
-	}
-	return nil
-}
-
-func flagOf(message reflect.Value, name string) bool {
-	v := message.FieldByName(name)
-	return v.Kind() == reflect.Bool && v.Bool()
-}
-
-func numberOf(message reflect.Value, name string) int64 {
-	v := message.FieldByName(name)
-	if v.CanUint() {
-		return int64(v.Uint())
-	}
-	if v.CanInt() {
-		return v.Int()
-	}
-	return 0
-}
-
-func bytesOf(message reflect.Value, name string) []byte {
-	if v := message.FieldByName(name); v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8 {
-		return v.Bytes()
-	}
-	return nil
 }

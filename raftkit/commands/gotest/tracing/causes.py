@@ -1,0 +1,118 @@
+"""Puts a cause under the tester's complaint. The explainer gets the failure that ``raftkit test`` would report."""
+
+import re
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from raftkit.commands.gotest.tracing.judging import Objection
+from raftkit.commands.gotest.tracing.tapped_run import WrittenTrace
+from raftkit.explain.failure import explain
+from raftkit.explain.history import RunHistory
+from raftkit.explain.server_names import short_headline, short_server_names
+from raftkit.explain.standstill import who_stood_still
+from raftkit.explain.watched.records import Recording
+from raftkit.explain.watched.states import write_states
+from raftkit.model import Failure, Result, seconds
+from raftkit.model.failure_kinds import is_overdue
+from raftkit.report.short_failure import cause_of
+from raftkit.trace import Event, SnapshotApplied, Started, TestEnded
+
+_CHECKS = {
+    "reach agreement": "AgreementFailed",
+    r"only \d+ (decided|of \d+ servers applied)": "NotCommitted",
+    "expected one leader": "NoLeader",
+    "disagree on (the )?term": "TermsDiffer",
+    "too many (or few )?RPCs": "TooManyRPCs",
+    "too many RPC bytes": "TooManyBytes",
+    "log size too large": "SavedStateTooLarge",
+}
+"""Complaints that the testers of all editions share, and the checks of raftkit's that mean the same."""
+_WRONG_APPLY = r"appl(y|ied)|commit index=|committed values"
+_BAD_SNAPSHOT = r"snapshot (doesn't match|decode error)|nil snapshot|decode snapshot"
+CRASHES = ("Panic", "FatalError")
+
+
+def explained_in_raft(
+    result: Result,
+    written: WrittenTrace,
+    events: Sequence[Event],
+    recording_until: Callable[[int], Recording | None],
+    package: Path,
+) -> Result:
+    """Return a result with the cause of its failure, and write the servers' states beside its trace."""
+    failure, tries = result.failure, []
+    assert failure is not None
+    for check in _checks(failure, written, events):
+        own = replace(check.failure, where=failure.where and replace(failure.where, at_ns=check.at_ns))
+        seen = [*events[: check.line], TestEnded(check.at_ns, "failed", f"{own.kind}: {own.summary}")]
+        explained, states = explain(
+            replace(result, failure=own), seen, recording_until(check.line), go_package=package
+        )
+        assert explained.failure is not None
+        tries.append((explained.failure, check, explained, states))
+        if explained.failure.code:
+            break
+    found, check, result, states = max(
+        tries, key=lambda each: (bool(each[0].code), cause_of(each[0])[0] == "cause")
+    )
+    write_states(result.trace_file, states)
+    assert found.explanation is not None
+    label, text = cause_of(found)
+    observed, cause, text = failure.observed, found.explanation.cause, text if label == "cause" else ""
+    if check in (written.objection, written.wrong_apply):
+        observed, cause = f"{_told(check)}: {short_server_names(found.observed)}", cause or found.kind
+        text = text or observed
+    elif is_overdue(found.kind):
+        observed = who_stood_still(RunHistory(events))
+        text = text or observed
+    others = found.explanation.also_seen
+    if written.objection and written.objection is not check and not (others or found.code):
+        others = (_told(written.objection),)
+    failure = replace(
+        failure,
+        explanation=replace(
+            found.explanation, broken_by=text, cause=cause, bare_cause=None, also_seen=others
+        ),
+        observed="" if observed == text else observed,
+        advice=found.advice or failure.advice,
+        code=found.code,
+        servers=found.servers,
+        term=found.term,
+        index=found.index,
+        learned=written.learned if written.objection else (),
+    )
+    return replace(result, failure=failure)
+
+
+def _checks(failure: Failure, written: WrittenTrace, events: Sequence[Event]) -> list[Objection]:
+    """What the explainer is asked about, until it finds a line.
+
+    A run can break a rule without any effect, so the complaint comes first, if raftkit has a check that means it.
+    """
+    kind = next(
+        (kind for words, kind in _CHECKS.items() if re.search(words, failure.summary, re.I)), "CheckFailed"
+    )
+    accepted = (each.index for each in reversed(events) if type(each) is Started and each.accepted)
+    own, last = Failure(kind=kind, summary="", index=next(accepted, None)), events[-2]
+    if failure.kind != "TestFailed":
+        own = replace(
+            failure, servers=() if written.last_server is None else (written.last_server,), advice=""
+        )
+    elif type(last) is SnapshotApplied and re.search(_BAD_SNAPSHOT, failure.summary):
+        own = replace(own, kind="SnapshotMismatch" if "match" in failure.summary else "SnapshotCorrupt")
+        own = replace(own, servers=(last.server,), index=last.index)
+    checks = [Objection(own, len(events) - 1, events[-1].at_ns), written.objection]
+    if failure.kind in CRASHES:
+        del checks[1:]
+    elif own.kind in ("CheckFailed", "ProcessDied"):
+        checks = [
+            written.wrong_apply if re.search(_WRONG_APPLY, failure.summary) else None,
+            *reversed(checks),
+        ]
+    return [each for at, each in enumerate(checks) if each and each not in checks[:at]]
+
+
+def _told(objection: Objection) -> str:
+    failure = objection.failure
+    return f"at t={seconds(objection.at_ns)}, {short_headline(failure.summary)} ({failure.kind})"

@@ -1,0 +1,317 @@
+"""Turns the taps of a run into the events of a trace, and ties the recorder's records to their lines."""
+
+from collections import Counter
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from raftkit import trace as events
+from raftkit.cluster.network import NameTranslator
+from raftkit.commands.gotest.tracing import taps
+from raftkit.commands.gotest.tracing.layout import Layout, Name
+from raftkit.commands.gotest.tracing.links import Links
+from raftkit.runner.side_runs.recording_parts import RecordedPart
+from raftkit.trace import Event, Trace, decode_for_display
+from raftkit.trace.messages import SERVICE_PREFIX
+from raftkit.worlds.go import without_fake_date
+from raftkit.worlds.messages import Recorded
+
+MOST_PRINTED = 20_000_000
+"""Characters in a trace. The run's output has the rest."""
+LONGEST_LINE = 2_000
+
+
+@dataclass(slots=True)
+class _Life:
+    """An incarnation that runs, and the service above it.
+
+    Attributes:
+        restorable: The indexes at which its saved snapshot may end, until its first command shows which it is.
+        offer: A snapshot that the service has taken, and of which it has not yet asked CondInstallSnapshot.
+    """
+
+    server: int
+    incarnation: int
+    making: taps.Making
+    last_applied: int = 0
+    last_snapshot: int = 0
+    restorable: set[int] = field(default_factory=set)
+    offer: tuple[taps.TookSnapshot, RecordedPart | None] | None = None
+    printed: str = ""
+
+
+@dataclass(slots=True)
+class _Call:
+    """A call that has not returned, or whose handler may still run."""
+
+    ends: tuple[int, int, int, str]
+    """Its number, source, target and title, as all its events have them."""
+    method: str
+    link: str
+    caller: int
+    was_cut: bool
+    is_delivered: bool = False
+    is_replied: bool = False
+    has_returned: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class View:
+    """What a trace shows of a run.
+
+    Attributes:
+        servers: In the order of their numbers in the trace. The clerks follow.
+        has_service: Whether the Rafts are below a service of the lab's.
+        is_loose: Whether services ignore old commands and snapshots, as the tester did until 2021.
+        statement: Returns the text at a place in the test's source.
+    """
+
+    servers: Sequence[Name]
+    clerks: int
+    has_service: bool
+    is_loose: bool
+    names: NameTranslator
+    statement: Callable[[str, int], str]
+
+
+class EventWriter:
+    """Writes what some of a run's machines have done. What a server does after its crash is left out.
+
+    Attributes:
+        parts: The recorder's records.
+    """
+
+    def __init__(self, layout: Layout, view: View, trace: Trace) -> None:
+        self._layout, self._view, self._trace = layout, view, trace
+        self._numbers = {name: number for number, name in enumerate(view.servers)}
+        self._links = Links(trace)
+        self._lives: dict[int, _Life] = {}
+        self._incarnations = Counter[int]()
+        self._calls: dict[int, _Call] = {}
+        self._clerks: dict[int, int] = {}
+        self._snapshots: dict[int, set[int]] = {}  # by checksum, the indexes at which services have taken it
+        self._printed = self._now_ns = self._last_line = 0
+        self._part: RecordedPart | None = None
+        self.parts: list[RecordedPart] = []
+
+    def write(self, run: Sequence[taps.Tap]) -> None:
+        """Write the events of all taps."""
+        for position, tap in enumerate(run):
+            self._now_ns = tap.at_ns
+            if type(tap) is taps.Records:
+                self._part = RecordedPart(
+                    Recorded(tap.records, tap.is_complete),
+                    line=self._trace.lines,
+                    received_line=self._last_line,
+                )
+                self.parts.append(self._part)
+            elif type(tap) is taps.Reached:
+                self._links.settle()
+                text = self._view.statement(tap.file, tap.line)
+                self._trace.emit(events.StepBegan(tap.at_ns, str(tap.line), tap.line, text))
+            else:
+                self._last_line = 0
+                self._take(tap, self._layout.links.get(position, ""))
+                self._part = None
+        self._links.settle()
+
+    def _emit(self, kind: Callable[..., Event], *fields: Any) -> None:
+        """Write an event, as the effect of the records that came just before its tap."""
+        self._links.settle()
+        self._trace.emit(kind(self._now_ns, *fields))
+        self._last_line = self._trace.lines
+        if self._part is not None:
+            self._part.emitted_line = self._last_line
+
+    def _take(self, tap: taps.Tap, link: str) -> None:
+        match tap:
+            case taps.Sent():
+                self._send(tap, link)
+            case taps.Delivered() | taps.Replied() | taps.Returned() if tap.call in self._calls:
+                self._follow(tap, self._calls[tap.call])
+            case taps.OfServer() if tap.server in self._lives:
+                self._take_of_server(tap, self._lives[tap.server])
+            case taps.Making() if self._layout.instances[tap.server].name in self._numbers:
+                self._begin_life(tap)
+            case taps.Configured():
+                self._configure(tap, link)
+            case taps.Called() if self._view.clerks:
+                self._clerks[tap.operation] = tap.clerk
+                self._emit(events.OperationCalled, tap.clerk, tap.operation - 1, *_action(tap))
+            case taps.Answered() if tap.operation in self._clerks:
+                clerk = self._clerks[tap.operation]
+                self._emit(events.OperationReturned, clerk, tap.operation - 1, *_outcome(tap.results))
+
+    def _configure(self, tap: taps.Configured, link: str) -> None:
+        match tap.method, tap.values:
+            case "Enable", [_, _, bool(is_enabled)]:
+                self._links.enable(link, is_enabled, tap.at_ns)
+            case "AddServer", [int(network), name, _] if (network, str(name)) in self._layout.others:
+                if (server := self._numbers.get((network, str(name)))) is not None:
+                    self._incarnations[server] += 1
+                    self._emit(events.ServerCreated, server, self._incarnations[server], 0, 0)
+                    self._emit(events.Connected, server)
+            case method, [_, bool(is_on)]:
+                self._links.set_conditions(method, is_on, tap.at_ns)
+
+    # -- Servers
+
+    def _begin_life(self, tap: taps.Making) -> None:
+        instance = self._layout.instances[tap.server]
+        server = self._numbers[instance.name]
+        for earlier in [life for life in self._lives.values() if life.server == server]:
+            self._end_life(earlier)
+        self._incarnations[server] += 1
+        life = self._lives[tap.server] = _Life(server, self._incarnations[server], tap)
+        peers = [self._numbers[name] for name in instance.group]
+        self._links.attach(server, dict(zip(peers, instance.links, strict=True)), tap.at_ns)
+        if tap.snapshot_bytes:  # a Raft may wrap the bytes of the snapshot
+            life.restorable = set(self._snapshots.get(tap.checksum) or {0}.union(*self._snapshots.values()))
+            if len(life.restorable) == 1 and not self._view.is_loose:
+                self._restore(life, life.restorable.pop())
+
+    def _end_life(self, life: _Life) -> None:
+        del self._lives[life.making.server]
+        self._links.attach(life.server, {}, self._now_ns)
+        self._emit(events.ServerCrashed, life.server, life.incarnation)
+
+    def _take_of_server(self, tap: taps.OfServer, life: _Life) -> None:
+        server = life.server
+        match tap:
+            case taps.Made():
+                sizes = life.making.state_bytes, life.making.snapshot_bytes
+                self._emit(events.ServerCreated, server, life.incarnation, *sizes)
+            case taps.Stopped():
+                self._end_life(life)
+            case taps.Saved():
+                self._emit(
+                    events.Persisted,
+                    server,
+                    tap.state_bytes,
+                    tap.snapshot_bytes if tap.has_snapshot else None,
+                )
+            case taps.StateRead():
+                self._emit(events.StateRead, server, tap.term, tap.leader)
+            case taps.Started() if (
+                tap.accepted or not self._view.has_service
+            ):  # a clerk's reply shows a refusal
+                operation = tap.operation - 1 if tap.operation in self._clerks else None
+                self._emit(events.Started, server, tap.command, tap.index, tap.term, tap.accepted, operation)
+            case taps.Printed():
+                self._print(life, tap.text)
+            case taps.Installed():
+                self._settle_offer(life, tap.agrees)
+            case taps.Snapshotting() | taps.TookCommand() | taps.TookSnapshot():
+                self._settle_offer(life, None)
+                self._take_of_service(tap, life)
+
+    def _print(self, life: _Life, text: str) -> None:
+        self._printed += len(text)
+        *lines, life.printed = (life.printed[:LONGEST_LINE] + text).split("\n")
+        self._part = None
+        for line in filter(None, lines if self._printed <= MOST_PRINTED else ()):
+            self._emit(events.Logged, life.server, "print", without_fake_date(line[:LONGEST_LINE]), {})
+
+    # -- Services
+
+    def _take_of_service(
+        self, tap: taps.Snapshotting | taps.TookCommand | taps.TookSnapshot, life: _Life
+    ) -> None:
+        if type(tap) is taps.Snapshotting:
+            self._snapshots.setdefault(tap.checksum, set()).add(tap.index)
+            if tap.index > life.last_snapshot:  # a service may offer the same snapshot many times
+                life.last_snapshot = tap.index
+                self._emit(events.SnapshotTaken, life.server, tap.index, tap.size)
+        elif type(tap) is taps.TookSnapshot:
+            life.offer = tap, self._part
+            if not self._layout.asks_before_installing:
+                self._settle_offer(life, True)
+        elif type(tap) is taps.TookCommand:
+            if tap.index - 1 in life.restorable:
+                self._restore(life, tap.index - 1)
+            if tap.index > life.last_applied or not self._view.is_loose:
+                life.last_applied, life.restorable = tap.index, set()
+                self._emit(events.Applied, life.server, life.incarnation, tap.index, tap.command)
+
+    def _restore(self, life: _Life, index: int) -> None:
+        life.last_applied = index
+        if index:
+            self._trace.emit(events.Restored(self._now_ns, life.server, life.incarnation, index))
+
+    def _settle_offer(self, life: _Life, agrees: bool | None) -> None:
+        """A service that goes on without having asked has installed a new snapshot, or ignored an old one."""
+        if life.offer is None:
+            return
+        (tap, part), own_part, life.offer = life.offer, self._part, None
+        is_ignored = tap.index < life.last_applied and (agrees is None or self._view.is_loose)
+        if agrees is not False and tap.index and not is_ignored:
+            life.last_applied, life.restorable, self._part = tap.index, set(), part
+            self._emit(events.SnapshotApplied, life.server, life.incarnation, tap.index, tap.term, tap.size)
+            self._part = own_part
+
+    # -- Calls
+
+    def _send(self, tap: taps.Sent, link: str) -> None:
+        target = self._numbers.get(self._layout.targets.get(link, (0, "")))
+        if life := self._lives.get(tap.server):
+            source = life.server
+        elif tap.server < 0 and tap.operation in self._clerks:
+            source = len(self._numbers) + self._clerks[tap.operation]
+        else:
+            return
+        if target is None:
+            return
+        method, args = tap.method.rpartition(".")[2], decode_for_display(bytes(tap.args))
+        if life and link in self._layout.instances[tap.server].links:
+            title, args = self._view.names.request(method, args)
+        else:
+            title = SERVICE_PREFIX + method
+        ends = tap.call, source, target, title
+        self._calls[tap.call] = _Call(ends, method, link, tap.server, self._links.is_cut(link))
+        self._emit(events.RpcSent, *ends, len(tap.args), args)
+
+    def _follow(self, tap: taps.Delivered | taps.Replied | taps.Returned, call: _Call) -> None:
+        if isinstance(tap, taps.Returned):
+            call.has_returned = True
+            if call.caller < 0 or call.caller in self._lives:
+                self._return(call, tap.ok)
+        elif tap.server >= 0 and tap.server not in self._lives:
+            return
+        elif isinstance(tap, taps.Delivered):
+            call.is_delivered = True
+            self._emit(events.RpcDelivered, *call.ends, call.has_returned)
+        else:
+            call.is_replied, title = True, call.ends[-1]
+            reply = decode_for_display(bytes(tap.reply))
+            if not title.startswith(SERVICE_PREFIX):
+                reply = self._view.names.reply(call.method, reply, title)
+            self._emit(events.RpcReplied, *call.ends, len(tap.reply), reply)
+
+    def _return(self, call: _Call, ok: bool) -> None:
+        if ok and call.is_replied:
+            self._emit(events.RpcAnswered, *call.ends)
+            return
+        lost = "reply" if call.is_delivered else "request"
+        is_cut = call.was_cut or self._links.is_cut(call.link)
+        if not self._links.is_up(call.ends[2]):
+            why = "server down"
+        elif is_cut or not self._links.is_unreliable:
+            why = "link cut"
+        else:
+            why = f"{lost} lost"
+            self._emit(events.RpcDropped, *call.ends, lost, "unreliable network")
+        self._emit(events.RpcFailed, *call.ends, why)
+
+
+def _action(tap: taps.Called) -> tuple[str, str, str, str]:
+    """Kind, key, value and version. The arguments of other methods than Get, Put and Append stand in the key."""
+    texts = [str(each) for each in tap.arguments]
+    if tap.method in ("Get", "Put", "Append") and 1 <= len(texts) <= 3:
+        key, value, version, *_ = *texts, "", ""
+        return tap.method.lower(), key, value, version
+    return tap.method, ", ".join(texts), "", ""
+
+
+def _outcome(results: list[Any]) -> tuple[str, str | list[str] | None]:
+    texts = [str(each) for each in results]
+    return "info" if texts == ["ErrMaybe"] else "ok", texts if len(texts) > 1 else texts[0] if texts else None

@@ -1,0 +1,227 @@
+"""Makes the second, tapped run of a failed test, and explains the failure by it."""
+
+import re
+import threading
+from collections.abc import Callable
+from dataclasses import replace
+from functools import cached_property, partial
+from pathlib import Path
+from tempfile import TemporaryDirectory, mkdtemp
+
+from raftkit.cluster.network import NameTranslator
+from raftkit.commands.gotest.build import Package, build_tests
+from raftkit.commands.gotest.go_test_output import read_output, readable_output, without_dump
+from raftkit.commands.gotest.labs import is_service, raft_beside
+from raftkit.commands.gotest.notes import SHARED_FILE, Note
+from raftkit.commands.gotest.process import GoTestProgram, ProcessResult
+from raftkit.commands.gotest.tracing import taps
+from raftkit.commands.gotest.tracing.causes import CRASHES, explained_in_raft
+from raftkit.commands.gotest.tracing.services import explained_in_service, with_raft_blamed
+from raftkit.commands.gotest.tracing.tapped_run import Setting, TappedRun, WrittenTrace
+from raftkit.contract import Location, edition_of
+from raftkit.course.go.text import read_text
+from raftkit.errors import ContractError, RaftkitError
+from raftkit.explain.watched.records import Recording
+from raftkit.model import Failure, FailureLocation, Result, RunMode
+from raftkit.runner.child.client import RunCancelled
+from raftkit.runner.go_lab import declared_names
+from raftkit.runner.side_runs.recording_parts import InvalidRecording, RecordingParts
+from raftkit.runs.past.history import OUTPUT_FILE, TRACE_FILE
+from raftkit.support.paths import states_file
+from raftkit.support.text import shorten
+from raftkit.trace import read_trace
+from raftkit.worlds.go import Replacements, Survey, own_goroutines, put_taps
+from raftkit.worlds.messages import SourceLoaded
+
+COMPARED_BYTES = 1 << 26
+LONGEST_STATEMENT = 100
+_VARYING = re.compile(r"0x[0-9a-f]{6,}|\S*\.html\b(?: \(not kept with --isolate\))?")
+"""Addresses, and the paths of the tester's pages, differ in two runs of one program."""
+
+
+class NoTrace(RaftkitError):
+    """A failure cannot be traced. The message says why."""
+
+
+class Tracer:
+    """Explains the failures of one package's tests. Threads may share it; the first one builds the tapped program.
+
+    Args:
+        program: The program that has failed. The tapped one lies beside it, and has its limits and its isolation.
+        shows_source: Whether the trace and the failure may quote lines of the test.
+    """
+
+    def __init__(
+        self, package: Package, program: GoTestProgram, mode: RunMode, *, shows_source: bool = True
+    ) -> None:
+        self._package, self._program, self._mode = package, program, mode
+        self._shows_source = shows_source
+        self._building = threading.Lock()
+        self._tapped: Path | NoTrace | None = None
+        self._sources: list[SourceLoaded] = []
+        self._lines: dict[str, list[str]] = {}
+
+    def explain(self, result: Result, folder: Path, should_stop: Callable[[], bool]) -> Result:
+        """Return a result with a trace in its folder and a cause; or as it was, with a warning that says why.
+
+        The folder has the first run's output. For a run that has passed, an oracle's objection becomes a warning.
+
+        Raises:
+            RunCancelled: ``should_stop`` said so.
+        """
+        try:
+            output = (folder / OUTPUT_FILE).read_bytes().decode("utf-8", "replace")
+            return self._explain(result, output, folder / TRACE_FILE, should_stop)
+        except NoTrace as error:
+            why = str(error)
+        except RunCancelled:
+            raise
+        except Exception as error:  # the lab may have forged the taps, and no verdict must depend on them
+            why = (
+                f"raftkit could not read its second run ({type(error).__name__}: {shorten(str(error), 100)})"
+            )
+        for file in (folder / TRACE_FILE, states_file(folder / TRACE_FILE)):
+            file.unlink(missing_ok=True)
+        return replace(result, warnings=(*result.warnings, f"{result.id} has no trace and no cause: {why}"))
+
+    def _explain(self, result: Result, output: str, file: Path, should_stop: Callable[[], bool]) -> Result:
+        has_service = is_service(self._package)
+        repeat = partial(self._repeat, result, output, should_stop)
+        # A service's tests are long, and most of its failures need no line of Raft.
+        run, stack = repeat("" if has_service else "all")
+        is_raft_crash = any(f"{self._raft.path.parent}/" in line for line in stack.split("\n")[:2])
+        written = run.write(file, has_crashed=is_raft_crash)
+        is_in_raft = not has_service or (is_raft_crash if stack else bool(written.objection))
+        is_in_raft &= written.group is not None
+        if is_in_raft and (has_service or len(run.layout.groups) > 1):
+            members = [
+                str(number) for number, each in run.layout.instances.items() if each.group == written.group
+            ]
+            run, stack = repeat(f",{','.join(members)},")
+            written = run.write(file, has_crashed=is_raft_crash)
+        traced = replace(
+            result,
+            trace_file=str(file),
+            trace_digest=written.digest,
+            events=written.lines,
+            not_judged=tuple(replace(each, language="Go") for each in written.not_judged),
+        )
+        if result.failure is None:
+            return replace(traced, warnings=(*result.warnings, *_objections(written)))
+        events = list(read_trace(file))
+        failure = replace(result.failure, where=self._where(result, run, events[-1].at_ns))
+        traced = replace(traced, failure=replace(failure, details=stack or failure.details))
+        if not is_in_raft:
+            return explained_in_service(traced, written, events, has_raft=bool(run.layout.groups))
+        traced = explained_in_raft(
+            traced, written, events, partial(self._recording, written), self._raft.path.parent
+        )
+        return with_raft_blamed(traced, events) if has_service else traced
+
+    def _repeat(
+        self, result: Result, output: str, should_stop: Callable[[], bool], watched: str
+    ) -> tuple[TappedRun, str]:
+        """Make a tapped run; return it, and the stack of its crash."""
+        program = replace(self._program, path=self._build(), watched=watched)
+        with TemporaryDirectory(
+            prefix="run-", dir=program.path.parent, ignore_cleanup_errors=True
+        ) as scratch:
+            ended = program.run_test(result.id, result.seed, Path(scratch), should_stop)
+            if difference := _difference(result, output, ended):
+                raise NoTrace(f"a second run of its seed, with raftkit's taps, {difference}")
+            run = taps.read_taps(Path(scratch, SHARED_FILE))
+            has_crashed = result.failure is not None and result.failure.kind in CRASHES
+            dump = read_output(ended.output).dump if has_crashed else ""
+        if not run or type(run[-1]) is not taps.Ended:
+            raise NoTrace("the run is too long for a trace")
+        setting = Setting(
+            result=result,
+            schedule=self._mode.schedule,
+            has_service=is_service(self._package),
+            is_loose=edition_of(self._raft).allows_loose_applies,
+            names=self._names,
+            statement=self._statement,
+        )
+        tapped = TappedRun(run, setting)
+        if not tapped.layout.servers:
+            raise NoTrace("raftkit has seen no server of Make or labrpc in it")
+        return tapped, next((each.stack for each in own_goroutines(dump, self._package.root)), "")
+
+    def _build(self) -> Path:
+        def add_taps(seen: Replacements, survey: Survey, files: list[Path]) -> None:
+            self._sources = put_taps(seen, survey, files, self._raft)
+
+        with self._building:
+            if self._tapped is None:
+                folder = Path(mkdtemp(prefix="tapped-", dir=self._program.path.parent))
+                try:
+                    self._tapped = build_tests(self._package, self._mode, folder, add_taps)
+                except ContractError as error:
+                    said = shorten(" ".join(error.found.split()), 200)
+                    self._tapped = NoTrace(f"the lab does not compile with raftkit's taps: {said}")
+        if isinstance(self._tapped, NoTrace):
+            raise self._tapped
+        return self._tapped
+
+    @cached_property
+    def _raft(self) -> Location:
+        if (raft := raft_beside(self._package)) is None:
+            raise NoTrace("its module has no Raft")
+        return raft
+
+    def _names(self) -> NameTranslator:
+        names = NameTranslator(lambda _: None)
+        if declared := declared_names(self._raft):
+            names.tell(*declared)
+        return names
+
+    def _statement(self, file: str, line: int) -> str:
+        if file not in self._lines:
+            path = self._package.folder / Path(file).name
+            self._lines[file] = (
+                read_text(path).split("\n") if self._shows_source and file.endswith(".go") else []
+            )
+        text = "".join(self._lines[file][line - 1 : line]).strip().removesuffix("{").strip()
+        return shorten(text, LONGEST_STATEMENT)
+
+    def _where(self, result: Result, run: TappedRun, at_ns: int) -> FailureLocation | None:
+        if (place := run.place) is None:
+            return None
+        file, text = (
+            str(self._package.folder / Path(place.file).name),
+            self._statement(place.file, place.line),
+        )
+        return FailureLocation(suite=file, line=place.line, test=result.id, step=text, at_ns=at_ns)
+
+    def _recording(self, written: WrittenTrace, last_line: int) -> Recording | None:
+        parts = RecordingParts()
+        for source in self._sources:
+            parts.add_source(source)
+        for part in written.parts:
+            if part.line < last_line or last_line == written.lines - 1:
+                parts.add(part)
+        try:
+            recording = parts.assemble(self._raft, written.servers, 1)
+        except InvalidRecording:
+            return None
+        return recording if recording.records else None
+
+
+def _difference(first: Result, output: str, second: ProcessResult) -> str:
+    """How a second run differs from the first; empty if it ends at the same nanosecond, with the same output."""
+    if second.strike:
+        return f"was stopped at a limit ({second.strike})"
+    if second.lab_ns != first.lab_ns or second.note(Note.END).startswith("PASS") != (first.failure is None):
+        return "ended at another time"
+    texts = (
+        _VARYING.sub("", without_dump(text))
+        for text in (output, readable_output(second.output, COMPARED_BYTES))
+    )
+    return "" if next(texts) == next(texts) else "printed something else"
+
+
+def _objections(written: WrittenTrace) -> list[str]:
+    broken: Failure | None = written.objection.failure if written.objection else None
+    return (
+        [f"a rule of Raft is broken ({broken.kind}): {broken.summary}: {broken.observed}"] if broken else []
+    )

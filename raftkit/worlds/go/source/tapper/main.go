@@ -1,0 +1,213 @@
+// The tapper adds calls of ../taps to the files of a lab and its tester. It inserts text within lines, by Go's syntax
+// and by the few names that all editions of the course share:
+//
+//	func (rf *Raft) GetState() (int, bool) {
+//	func (rf *Raft) GetState() (raftkit0 int, raftkit1 bool) { defer raftkit_taps.Raft("GetState", rf)(&raftkit0, &raftkit1);
+//
+// Its two arguments are files in MessagePack: the files that it reads, and their new texts.
+package main
+
+import (
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"os"
+	"regexp"
+	"sort"
+	"strings"
+)
+
+// Which functions get which tap. The pattern is for PACKAGE:TYPE.NAME; the package is raft, labrpc or empty.
+var taps = []struct {
+	name    string
+	pattern *regexp.Regexp
+}{
+	{"Make", regexp.MustCompile(`^raft:\.Make$`)},
+	{"Raft", regexp.MustCompile(`^raft:\w+\.(Start|GetState|Snapshot|CondInstallSnapshot|Kill)$`)},
+	{"Persister", regexp.MustCompile(`:Persister\.(Save\w*|Copy|Checkpoint)$`)},
+	{"Clerk", regexp.MustCompile(`^:(Clerk\.(Get|Put|Append|Join|Leave|Move|Query)|RSM\.Submit)$`)},
+	{"Call", regexp.MustCompile(`^labrpc:ClientEnd\.Call$`)},
+	{"Carry", regexp.MustCompile(`^labrpc:Network\.[pP]rocessReq$`)},
+	{"Service", regexp.MustCompile(`^labrpc:\.MakeService$`)},
+	{"Network", regexp.MustCompile(
+		`^labrpc:Network\.(MakeEnd|NewEnd|Connect|Enable|AddServer|Serve|DeleteServer|(SetUnr|R)eliable|\w+Reordering)$`)},
+}
+
+var testName = regexp.MustCompile(`^Test[^a-z]`)
+
+type file struct {
+	name, text, pkg string
+	positions       *token.FileSet
+	insertions      []insertion
+	names           int // that it has given to parameters and results
+}
+
+type insertion struct {
+	offset int
+	text   string
+}
+
+func main() {
+	data, err := os.ReadFile(os.Args[1])
+	must(err)
+	request := (&unpacker{data}).value().(map[string]interface{})
+	rows := request["files"].([]interface{})
+	result := packer{}
+	result.array(len(rows))
+	for _, each := range rows {
+		row := each.([]interface{})
+		f := &file{name: row[0].(string), text: row[1].(string), pkg: row[2].(string), positions: token.NewFileSet()}
+		result.text(f.tapped(request["taps"].(string)))
+	}
+	must(os.WriteFile(os.Args[2], result, 0o600))
+}
+
+func must(err error) {
+	if err != nil {
+		println(err.Error())
+		os.Exit(1)
+	}
+}
+
+func (f *file) tapped(path string) string {
+	syntax, err := parser.ParseFile(f.positions, f.name, f.text, parser.SkipObjectResolution)
+	if err != nil { // the lab compiles, so a build constraint excludes this file
+		return f.text
+	}
+	var functions []*ast.FuncDecl
+	hasTests := false
+	for _, each := range syntax.Decls {
+		if function, ok := each.(*ast.FuncDecl); ok && function.Body != nil {
+			functions, hasTests = append(functions, function), hasTests || f.isTest(function)
+		}
+	}
+	for _, function := range functions {
+		if f.tapFunction(function); f.pkg == "labrpc" {
+			f.followRequests(function)
+		} else if hasTests {
+			f.followTest(function)
+		}
+	}
+	if len(f.insertions) > 0 {
+		f.insert(syntax.Name.End(), "; import raftkit_taps %q", path)
+	}
+	sort.SliceStable(f.insertions, func(i, j int) bool { return f.insertions[i].offset < f.insertions[j].offset })
+	text, done := strings.Builder{}, 0
+	for _, each := range f.insertions {
+		text.WriteString(f.text[done:each.offset] + each.text)
+		done = each.offset
+	}
+	return text.String() + f.text[done:]
+}
+
+func (f *file) insert(at token.Pos, format string, arguments ...interface{}) {
+	f.insertions = append(f.insertions, insertion{f.positions.PositionFor(at, false).Offset, fmt.Sprintf(format, arguments...)})
+}
+
+func (f *file) isTest(function *ast.FuncDecl) bool {
+	name := function.Name.Name
+	return strings.HasSuffix(f.name, "_test.go") && function.Recv == nil && testName.MatchString(name) && name != "TestMain"
+}
+
+// tapFunction passes the receiver and the parameters to a tap, and at the function's end the addresses of the results.
+func (f *file) tapFunction(function *ast.FuncDecl) {
+	for _, tap := range taps {
+		if tap.pattern.MatchString(f.pkg + ":" + receiverOf(function) + "." + function.Name.Name) {
+			given := append(f.named(function.Recv, ""), f.named(function.Type.Params, "")...)
+			results := f.named(function.Type.Results, "&")
+			f.insert(function.Body.Lbrace+1, "defer raftkit_taps.%s(%q, %s)(%s); ",
+				tap.name, function.Name.Name, strings.Join(given, ", "), strings.Join(results, ", "))
+		}
+	}
+}
+
+func receiverOf(function *ast.FuncDecl) string {
+	if function.Recv != nil && len(function.Recv.List) == 1 {
+		if pointer, ok := function.Recv.List[0].Type.(*ast.StarExpr); ok {
+			return fmt.Sprint(pointer.X)
+		}
+	}
+	return ""
+}
+
+// named gives a name to each parameter or result that has none, and returns all names with a prefix.
+func (f *file) named(list *ast.FieldList, prefix string) (names []string) {
+	for i := 0; list != nil && i < len(list.List); i++ {
+		field := list.List[i]
+		if len(field.Names) == 0 {
+			if !list.Opening.IsValid() {
+				f.insert(field.Pos(), "(")
+				f.insert(field.End(), ")")
+			}
+			names = append(names, prefix+f.newName(field.Pos(), " "))
+		}
+		for _, name := range field.Names {
+			if name.Name == "_" {
+				names = append(names, prefix+f.newName(name.Pos(), "")+"_")
+			} else {
+				names = append(names, prefix+name.Name)
+			}
+		}
+	}
+	return names
+}
+
+func (f *file) newName(at token.Pos, gap string) string {
+	f.names++
+	f.insert(at, "raftkit%d%s", f.names, gap)
+	return fmt.Sprintf("raftkit%d", f.names)
+}
+
+// followRequests taps where an end sends a request to the network's goroutine, and where reflection calls its handler.
+func (f *file) followRequests(function *ast.FuncDecl) {
+	method := `""`
+	for _, field := range function.Type.Params.List {
+		if fmt.Sprint(field.Type) == "string" && len(field.Names) > 0 && method == `""` {
+			method = field.Names[0].Name
+		}
+	}
+	var before ast.Node // the select of which a send is a case
+	ast.Inspect(function.Body, func(node ast.Node) bool {
+		switch node := node.(type) {
+		case *ast.SelectStmt:
+			before = node
+		case *ast.SendStmt:
+			if request, ok := node.Value.(*ast.Ident); ok && receiverOf(function) == "ClientEnd" {
+				if before == nil || before.End() < node.Pos() {
+					before = node
+				}
+				f.insert(before.Pos(), "raftkit_taps.Pass(%s); ", request.Name)
+			}
+		case *ast.CallExpr:
+			if called, ok := node.Fun.(*ast.SelectorExpr); ok && called.Sel.Name == "Call" && len(node.Args) == 1 {
+				f.insert(called.Pos(), "raftkit_taps.Handler(%s, ", method)
+				f.insert(called.End(), ")")
+			}
+		}
+		return true
+	})
+}
+
+// followTest says before each statement of a test, and of the helpers in its file, on which line it stands.
+func (f *file) followTest(function *ast.FuncDecl) {
+	if f.isTest(function) {
+		f.insert(function.Body.Lbrace+1, "raftkit_taps.BeginTest(); ")
+	}
+	ast.Inspect(function.Body, func(node ast.Node) bool {
+		var statements []ast.Stmt
+		switch node := node.(type) {
+		case *ast.BlockStmt:
+			statements = node.List
+		case *ast.CaseClause:
+			statements = node.Body
+		}
+		for _, each := range statements {
+			switch each.(type) {
+			case *ast.ExprStmt, *ast.AssignStmt, *ast.IfStmt:
+				f.insert(each.Pos(), "raftkit_taps.At(%q, %d); ", f.name, f.positions.PositionFor(each.Pos(), false).Line)
+			}
+		}
+		return true
+	})
+}
