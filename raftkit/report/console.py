@@ -164,8 +164,11 @@ class Console:
         """Print a line that the implementation logged."""
         self._screen.line(log_line(at_ns, author, topic, text, fields), topic_style(topic))
 
-    def result(self, record: ReportedResult) -> None:
-        """Print how a test went. Failures are explained at the end; behind the first of a defect they only count."""
+    def result(self, record: ReportedResult, *, in_full: bool = False) -> None:
+        """Print how a test went. Failures are explained at the end; behind the first of a defect they only count.
+
+        ``in_full`` means for this result what it means for the whole console.
+        """
         result = record.result
         for warning in result.warnings:
             self.warn(warning)
@@ -184,7 +187,7 @@ class Console:
         self._screen.line(ending(result), _STYLES.get(result.verdict, "bold red"))
         if result.verdict is Verdict.NOT_APPLICABLE and result.failure is not None:
             self._screen.line(f"    {sanitize_line(result.failure.summary)}")
-        elif is_new and self._in_full:
+        elif is_new and (in_full or self._in_full):
             width = self._screen.width
             text = failure_text(record, width and width - len(INDENT))
             for line in text.split("\n"):

@@ -201,6 +201,11 @@ class OracleRunner:
         ]
 
     @property
+    def has_unreadable_messages(self) -> bool:
+        """Whether some kind of Raft's messages could never be read."""
+        return bool(self._unreadable.not_judged)
+
+    @property
     def not_judged(self) -> tuple[NotJudged, ...]:
         """The messages that oracles could not read, and the oracles that gave up."""
         unseen = self._unreadable.not_judged

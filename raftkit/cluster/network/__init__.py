@@ -15,12 +15,13 @@ from raftkit.cluster.network._message_faults import (
     Rule,
     SentMessage,
 )
-from raftkit.cluster.network._name_translation import NameTranslator
+from raftkit.cluster.network._name_translation import Learned, NameTranslator
 from raftkit.cluster.network._network import Network, RpcCall, Statistics
 
 __all__ = [
     "LEARNS_AFTER_MS",
     "DeliveryPlan",
+    "Learned",
     "Link",
     "LinkCut",
     "MessageFilter",

@@ -6,7 +6,7 @@ from typing import Any, Protocol
 import msgspec
 
 from raftkit.cluster.raft_group._tester_check_failures import never_offered, not_what_was_applied
-from raftkit.oracles.applied_in_order import check_next, check_same, is_same
+from raftkit.oracles.shared.applied_in_order import check_next, check_same, is_same
 
 _encode = msgspec.msgpack.Encoder().encode
 

@@ -9,7 +9,7 @@ import msgspec
 from raftkit.cluster.raft_group._group_view import AGREE_WAIT_NS, GroupView, find_leader
 from raftkit.errors import RunFailed
 from raftkit.model import MS, ChangeRule, Configuration, seconds
-from raftkit.oracles.applied_in_order import is_same
+from raftkit.oracles.shared.applied_in_order import is_same
 from raftkit.trace import ChangeAnswered, ChangeAsked, MembersRead, Started, StateRead
 
 READ_EVERY_NS = 200 * MS

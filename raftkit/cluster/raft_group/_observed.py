@@ -12,7 +12,7 @@ from raftkit.cluster import Cluster
 from raftkit.cluster.raft_group._group import RaftGroup
 from raftkit.cluster.raft_group._service import ServiceOptions
 from raftkit.errors import RunFailed
-from raftkit.oracles.applied_in_order import check_snapshot
+from raftkit.oracles.shared.applied_in_order import check_snapshot
 from raftkit.trace import Applied, Restored, SnapshotApplied, SnapshotTaken, Started, decode_for_display
 from raftkit.worlds import ApplySeen, SnapshotSeen, StartSeen
 

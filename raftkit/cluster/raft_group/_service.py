@@ -16,7 +16,7 @@ from raftkit.cluster import Cluster
 from raftkit.cluster.raft_group._applied_logs import AppliedLogs
 from raftkit.errors import RunFailed
 from raftkit.model import MS, Remark
-from raftkit.oracles.applied_in_order import check_snapshot
+from raftkit.oracles.shared.applied_in_order import check_snapshot
 from raftkit.trace import Applied, Restored, SnapshotApplied, SnapshotTaken
 from raftkit.worlds import ApplyMessage, Snapshot, TakeApply
 

@@ -1,8 +1,8 @@
 """Tells the tester's ``log.Fatal`` from the lab's. The course's tester ends that way if a wrong command is applied."""
 
 import re
+from pathlib import Path
 
-from raftkit.commands.gotest.build import Package
 from raftkit.course.go.course_files import is_for_tests
 from raftkit.course.go.text import read_text, source_files
 
@@ -10,13 +10,13 @@ _FATAL = re.compile(r'^[ \t]*log\.Fatal\w*\("([^"%\\]{8,})', re.MULTILINE)
 """The words before the first value. Fewer letters might be in any line."""
 
 
-def testers_last_words(lines: str, package: Package) -> tuple[str, str] | None:
+def testers_last_words(lines: str, folder: Path) -> tuple[str, str] | None:
     """Return the last of some lines from the words of a tester's ``log.Fatal`` on, and that call's place.
 
     The place has no line if several calls have these words.
     """
     last = lines.rpartition("\n")[2]
-    for file in source_files(package.folder):
+    for file in source_files(folder):
         text = read_text(file)
         calls = [call for call in _FATAL.finditer(text) if call[1] in last] if is_for_tests(text) else []
         if calls:

@@ -2,6 +2,7 @@
 
 import time
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 
 from raftkit.commands.gotest.results import GoEntry, repeat_result
@@ -21,6 +22,7 @@ from raftkit.runs.batch.task import StressTask
 from raftkit.runs.past.text import saved_files
 from raftkit.support.files import AtomicFile
 from raftkit.support.text import sanitize_lines
+from raftkit.worlds.go.race_report import KIND
 
 WRITE_SECONDS = 1.0
 """How often the JSON file is written anew."""
@@ -62,7 +64,10 @@ class OneSeedView:
         self._line.finish(entry.test, passed=entry.verdict.is_fine)
         self._results.append(entry.result)
         _print_output(self._screen, printed)
-        self._console.result(_record(self._progress, entry))
+        record = _record(self._progress, entry)
+        if (failure := record.result.failure) and failure.kind == KIND:  # Go's long text is for `raftkit why`
+            record = replace(record, result=replace(record.result, failure=replace(failure, details="")))
+        self._console.result(record, in_full=not record.trace)  # then the test's output is all that there is
 
     def show(self, progress: RunProgress) -> None:
         """Do nothing: the screen redraws its live line itself."""

@@ -20,7 +20,7 @@ from raftkit.commands.gotest.report import JsonFile, ManySeedsView, OneSeedView
 from raftkit.commands.gotest.results import GoEntry, GoResultWriter, OrderedPool, read_journal
 from raftkit.commands.gotest.select import list_tests, part_of, select_tests
 from raftkit.commands.gotest.worker import GoTestWorker
-from raftkit.contract.languages import GO
+from raftkit.contract import BUILT
 from raftkit.course.editions import shared_name
 from raftkit.model import Clock, Result
 from raftkit.model.exit_codes import Exit
@@ -102,7 +102,7 @@ def watch_gotest(options: GoTestOptions) -> int:
 
     with (
         interrupt_on_signals(),
-        closing(SavedFiles(WatchedFiles((str(package.root),), GO.suffixes))) as saves,
+        closing(SavedFiles(WatchedFiles((str(package.root),), (*BUILT, "go.mod")))) as saves,
     ):
         saves.wait()
         Watch(session, saves).run()

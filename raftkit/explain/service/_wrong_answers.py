@@ -71,7 +71,7 @@ def _across_groups(
         return NO_CAUSE, [call]
     text += f". S{answer.target} gave the wrong answer, at {at(answer)}"
     text += f", for {group}" if (group := call.history.group_of(answer.target)) else ""
-    return Cause("wrong_answer", (answer.target,), text, wrong.advice if wrong else "", answer), [
+    return Cause("wrong_answer", (answer.target,), text, step=answer), [
         *odd[:1],
         call,
     ]

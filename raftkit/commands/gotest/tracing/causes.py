@@ -1,10 +1,11 @@
 """Puts a cause under the tester's complaint. The explainer gets the failure that ``raftkit test`` would report."""
 
-import re
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
+from raftkit.commands.gotest.tracing.complaints import OF_APPLIES, OF_SNAPSHOTS, UNKNOWN, kind_meant
 from raftkit.commands.gotest.tracing.judging import Objection
 from raftkit.commands.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.explain.failure import explain
@@ -18,18 +19,6 @@ from raftkit.model.failure_kinds import is_overdue
 from raftkit.report.short_failure import cause_of
 from raftkit.trace import Event, SnapshotApplied, Started, TestEnded
 
-_CHECKS = {
-    "reach agreement": "AgreementFailed",
-    r"only \d+ (decided|of \d+ servers applied)": "NotCommitted",
-    "expected one leader": "NoLeader",
-    "disagree on (the )?term": "TermsDiffer",
-    "too many (or few )?RPCs": "TooManyRPCs",
-    "too many RPC bytes": "TooManyBytes",
-    "log size too large": "SavedStateTooLarge",
-}
-"""Complaints that the testers of all editions share, and the checks of raftkit's that mean the same."""
-_WRONG_APPLY = r"appl(y|ied)|commit index=|committed values"
-_BAD_SNAPSHOT = r"snapshot (doesn't match|decode error)|nil snapshot|decode snapshot"
 CRASHES = ("Panic", "FatalError")
 
 
@@ -90,26 +79,36 @@ def _checks(failure: Failure, written: WrittenTrace, events: Sequence[Event]) ->
 
     A run can break a rule without any effect, so the complaint comes first, if raftkit has a check that means it.
     """
-    kind = next(
-        (kind for words, kind in _CHECKS.items() if re.search(words, failure.summary, re.I)), "CheckFailed"
+    kind, last, end = (
+        kind_meant(failure),
+        events[-2],
+        partial(Objection, line=len(events) - 1, at_ns=events[-1].at_ns),
     )
-    accepted = (each.index for each in reversed(events) if type(each) is Started and each.accepted)
-    own, last = Failure(kind=kind, summary="", index=next(accepted, None)), events[-2]
+    wrong_apply = written.wrong_apply if kind in OF_APPLIES else None
+    checks: list[Objection | None]
     if failure.kind != "TestFailed":
-        own = replace(
-            failure, servers=() if written.last_server is None else (written.last_server,), advice=""
+        own = end(
+            replace(failure, servers=() if written.last_server is None else (written.last_server,), advice="")
         )
-    elif type(last) is SnapshotApplied and re.search(_BAD_SNAPSHOT, failure.summary):
-        own = replace(own, kind="SnapshotMismatch" if "match" in failure.summary else "SnapshotCorrupt")
-        own = replace(own, servers=(last.server,), index=last.index)
-    checks = [Objection(own, len(events) - 1, events[-1].at_ns), written.objection]
-    if failure.kind in CRASHES:
-        del checks[1:]
-    elif own.kind in ("CheckFailed", "ProcessDied"):
+        if failure.kind in CRASHES:
+            return [own]
+        checks = (
+            [wrong_apply, written.objection, own]
+            if failure.kind == "ProcessDied"
+            else [own, written.objection]
+        )
+    elif kind in OF_SNAPSHOTS and type(last) is SnapshotApplied:
         checks = [
-            written.wrong_apply if re.search(_WRONG_APPLY, failure.summary) else None,
-            *reversed(checks),
+            end(Failure(kind=kind, summary="", servers=(last.server,), index=last.index)),
+            written.objection,
         ]
+    else:
+        accepted = (each.index for each in reversed(events) if type(each) is Started and each.accepted)
+        own = end(Failure(kind=kind, summary="", index=next(accepted, None)))
+        if kind in (*OF_APPLIES, *OF_SNAPSHOTS, UNKNOWN):
+            checks = [wrong_apply, written.objection, end(replace(own.failure, kind=UNKNOWN))]
+        else:
+            checks = [own, written.objection]
     return [each for at, each in enumerate(checks) if each and each not in checks[:at]]
 
 

@@ -8,7 +8,7 @@ from typing import Any
 from raftkit import trace as events
 from raftkit.cluster.network import NameTranslator
 from raftkit.commands.gotest.tracing import taps
-from raftkit.commands.gotest.tracing.layout import Layout, Name
+from raftkit.commands.gotest.tracing.layout import Name, RunLayout
 from raftkit.commands.gotest.tracing.links import Links
 from raftkit.runner.side_runs.recording_parts import RecordedPart
 from raftkit.trace import Event, Trace, decode_for_display
@@ -56,7 +56,7 @@ class _Call:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class View:
+class TraceView:
     """What a trace shows of a run.
 
     Attributes:
@@ -81,7 +81,7 @@ class EventWriter:
         parts: The recorder's records.
     """
 
-    def __init__(self, layout: Layout, view: View, trace: Trace) -> None:
+    def __init__(self, layout: RunLayout, view: TraceView, trace: Trace) -> None:
         self._layout, self._view, self._trace = layout, view, trace
         self._numbers = {name: number for number, name in enumerate(view.servers)}
         self._links = Links(trace)
@@ -183,16 +183,16 @@ class EventWriter:
                 self._emit(events.ServerCreated, server, life.incarnation, *sizes)
             case taps.Stopped():
                 self._end_life(life)
-            case taps.Saved():
+            case taps.SaveReturned():
                 self._emit(
                     events.Persisted,
                     server,
                     tap.state_bytes,
                     tap.snapshot_bytes if tap.has_snapshot else None,
                 )
-            case taps.StateRead():
+            case taps.GetStateReturned():
                 self._emit(events.StateRead, server, tap.term, tap.leader)
-            case taps.Started() if (
+            case taps.StartReturned() if (
                 tap.accepted or not self._view.has_service
             ):  # a clerk's reply shows a refusal
                 operation = tap.operation - 1 if tap.operation in self._clerks else None

@@ -19,7 +19,7 @@ class Instance:
     links: tuple[str, ...]
 
 
-class Layout:
+class RunLayout:
     """The cast of one run.
 
     Attributes:

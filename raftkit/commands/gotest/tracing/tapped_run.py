@@ -6,9 +6,10 @@ from pathlib import Path
 
 from raftkit.cluster.network import NameTranslator
 from raftkit.commands.gotest.tracing import taps
-from raftkit.commands.gotest.tracing.events import EventWriter, View
+from raftkit.commands.gotest.tracing.complaints import kind_meant
+from raftkit.commands.gotest.tracing.events import EventWriter, TraceView
 from raftkit.commands.gotest.tracing.judging import Judge, Objection
-from raftkit.commands.gotest.tracing.layout import Group, Instance, Layout, title_of
+from raftkit.commands.gotest.tracing.layout import Group, Instance, RunLayout, title_of
 from raftkit.model import NotJudged, Result
 from raftkit.runner.side_runs.recording_parts import RecordedPart
 from raftkit.trace import SCHEMA_VERSION, TestBegan, TestEnded, Trace
@@ -16,7 +17,7 @@ from raftkit.trace import SCHEMA_VERSION, TestBegan, TestEnded, Trace
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Setting:
-    """What is known of a run besides its taps. See :class:`View` for most attributes.
+    """What is known of a run besides its taps. See :class:`TraceView` for most attributes.
 
     Attributes:
         names: Makes what translates the names in the lab's messages.
@@ -57,7 +58,7 @@ class TappedRun:
 
     def __init__(self, run: Sequence[taps.Tap], setting: Setting) -> None:
         self._run, self._setting = run, setting
-        self.layout = Layout(run)
+        self.layout = RunLayout(run)
 
     @property
     def place(self) -> taps.Reached | None:
@@ -83,7 +84,7 @@ class TappedRun:
 
     def _write(self, file: Path | None, group: Group | None, *, is_alone: bool) -> WrittenTrace:
         setting, layout, result = self._setting, self.layout, self._setting.result
-        view = View(
+        view = TraceView(
             servers=group or layout.servers,
             clerks=0 if is_alone else layout.clerks,
             has_service=setting.has_service,
@@ -93,7 +94,8 @@ class TappedRun:
         )
         trace, size = Trace(file), len(view.servers)
         # Old testers, and services with messages of their own, let a server skip indexes. A complaint overrules that.
-        checks_order = not (setting.is_loose or layout.has_own_messages) or "out of order" in result.reason
+        is_blamed = result.failure is not None and kind_meant(result.failure) == "AppliedOutOfOrder"
+        checks_order = is_blamed or not (setting.is_loose or layout.has_own_messages)
         judge = Judge(trace, size, checks_order=checks_order) if group else None
         writer = EventWriter(layout, view, trace)
         try:
@@ -118,7 +120,7 @@ class TappedRun:
             learned=view.names.learned_meanings,
         )
 
-    def _began(self, view: View, *, has_groups: bool) -> TestBegan:
+    def _began(self, view: TraceView, *, has_groups: bool) -> TestBegan:
         result, kinds = self._setting.result, set(map(type, self._run))
         groups = [group for group in self.layout.groups if has_groups and group[0] in view.servers]
         has_versions = any(type(tap) is taps.Called and len(tap.arguments) == 3 for tap in self._run)

@@ -60,7 +60,7 @@ class Stopped(OfServer):
     """The tester has copied the server's persister, or has called Kill."""
 
 
-class Saved(OfServer):
+class SaveReturned(OfServer):
     """The persister's sizes after a save."""
 
     state_bytes: int
@@ -68,7 +68,7 @@ class Saved(OfServer):
     has_snapshot: bool
 
 
-class Started(OfServer):
+class StartReturned(OfServer):
     """Start has returned, perhaps in a handler that works on a clerk's operation."""
 
     operation: int
@@ -78,7 +78,7 @@ class Started(OfServer):
     accepted: bool
 
 
-class StateRead(OfServer):
+class GetStateReturned(OfServer):
     """GetState has returned."""
 
     term: int
@@ -187,9 +187,9 @@ class Ended(Tap):
 
 
 _Any = (
-    Reached | Configured | Making | Made | Stopped | Saved | Started | StateRead | Snapshotting | TookCommand
-    | TookSnapshot | TookOther | Installed | Printed | Sent | Delivered | Replied | Returned | Called | Answered
-    | Records | Ended
+    Reached | Configured | Making | Made | Stopped | SaveReturned | StartReturned | GetStateReturned | Snapshotting
+    | TookCommand | TookSnapshot | TookOther | Installed | Printed | Sent | Delivered | Replied | Returned | Called
+    | Answered | Records | Ended
 )  # fmt: skip
 _decode = msgspec.msgpack.Decoder(list[_Any]).decode
 

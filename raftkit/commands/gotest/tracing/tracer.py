@@ -8,7 +8,6 @@ from functools import cached_property, partial
 from pathlib import Path
 from tempfile import TemporaryDirectory, mkdtemp
 
-from raftkit.cluster.network import NameTranslator
 from raftkit.commands.gotest.build import Package, build_tests
 from raftkit.commands.gotest.go_test_output import read_output, readable_output, without_dump
 from raftkit.commands.gotest.labs import is_service, raft_beside
@@ -16,15 +15,16 @@ from raftkit.commands.gotest.notes import SHARED_FILE, Note
 from raftkit.commands.gotest.process import GoTestProgram, ProcessResult
 from raftkit.commands.gotest.tracing import taps
 from raftkit.commands.gotest.tracing.causes import CRASHES, explained_in_raft
+from raftkit.commands.gotest.tracing.names import LabNames
 from raftkit.commands.gotest.tracing.services import explained_in_service, with_raft_blamed
 from raftkit.commands.gotest.tracing.tapped_run import Setting, TappedRun, WrittenTrace
 from raftkit.contract import Location, edition_of
-from raftkit.course.go.text import read_text
+from raftkit.course.go.text import find_make, package_code, read_text
 from raftkit.errors import ContractError, RaftkitError
 from raftkit.explain.watched.records import Recording
 from raftkit.model import Failure, FailureLocation, Result, RunMode
 from raftkit.runner.child.client import RunCancelled
-from raftkit.runner.go_lab import declared_names
+from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.recording_parts import InvalidRecording, RecordingParts
 from raftkit.runs.past.history import OUTPUT_FILE, TRACE_FILE
 from raftkit.support.paths import states_file
@@ -139,7 +139,7 @@ class Tracer:
             schedule=self._mode.schedule,
             has_service=is_service(self._package),
             is_loose=edition_of(self._raft).allows_loose_applies,
-            names=self._names,
+            names=self._names.translator,
             statement=self._statement,
         )
         tapped = TappedRun(run, setting)
@@ -165,15 +165,19 @@ class Tracer:
 
     @cached_property
     def _raft(self) -> Location:
-        if (raft := raft_beside(self._package)) is None:
-            raise NoTrace("its module has no Raft")
+        raft = raft_beside(self._package)
+        if raft is None or not find_make(package_code(raft.path.parent)):
+            raise NoTrace("its module has no Raft with a function Make")
         return raft
 
-    def _names(self) -> NameTranslator:
-        names = NameTranslator(lambda _: None)
-        if declared := declared_names(self._raft):
-            names.tell(*declared)
-        return names
+    @cached_property
+    def _names(self) -> LabNames:
+        mode, limits = RunMode(isolate=self._mode.isolate), self._program.limits
+        return LabNames(
+            RunRequest(
+                suite="", test="", implementation=str(self._raft.path), seed=0, limits=limits, mode=mode
+            )
+        )
 
     def _statement(self, file: str, line: int) -> str:
         if file not in self._lines:

@@ -141,10 +141,10 @@ func Raft(method string, given ...interface{}) ending {
 			write("Installed", s.number, results[0])
 		} else if method == "Start" && len(given) == 2 && len(results) == 3 {
 			recorder.Emits()
-			write("Started", s.number, here().operation, given[1], results[0], results[1], results[2])
+			write("StartReturned", s.number, here().operation, given[1], results[0], results[1], results[2])
 		} else if method == "GetState" && len(results) == 2 {
 			recorder.Emits()
-			write("StateRead", s.number, results[0], results[1])
+			write("GetStateReturned", s.number, results[0], results[1])
 		}
 	})
 }
@@ -167,7 +167,7 @@ func Persister(method string, given ...interface{}) ending {
 	return func(...interface{}) {
 		if state, snapshot := s.saved(); strings.HasPrefix(method, "Save") {
 			recorder.Emits()
-			write("Saved", s.number, len(state), len(snapshot), len(given) > 2 || strings.Contains(method, "Snap"))
+			write("SaveReturned", s.number, len(state), len(snapshot), len(given) > 2 || strings.Contains(method, "Snap"))
 		} else if !here().isInRaft {
 			s.stop()
 		}

@@ -1,0 +1,27 @@
+"""What the complaint of a lab's tester means, by the words that all editions share."""
+
+import re
+
+from raftkit.model import Failure
+
+_CHECKS = {
+    "reach agreement": "AgreementFailed",
+    r"only \d+ (decided|of \d+ servers applied)": "NotCommitted",
+    "expected one leader": "NoLeader",
+    "disagree on (the )?term": "TermsDiffer",
+    "too many (or few )?RPCs": "TooManyRPCs",
+    "too many RPC bytes": "TooManyBytes",
+    "log size too large": "SavedStateTooLarge",
+    "snapshot doesn't match": "SnapshotMismatch",
+    "snapshot decode error|nil snapshot|decode snapshot": "SnapshotCorrupt",
+    "out of order": "AppliedOutOfOrder",
+    r"appl(y|ied)|commit index=|committed values": "StateMachineSafetyViolated",
+}
+OF_SNAPSHOTS = ("SnapshotMismatch", "SnapshotCorrupt")
+OF_APPLIES = ("AppliedOutOfOrder", "StateMachineSafetyViolated")
+UNKNOWN = "CheckFailed"
+
+
+def kind_meant(failure: Failure) -> str:
+    """Return the kind of failure that raftkit's own check of the same thing reports."""
+    return next((kind for words, kind in _CHECKS.items() if re.search(words, failure.summary, re.I)), UNKNOWN)

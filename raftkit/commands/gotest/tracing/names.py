@@ -1,0 +1,36 @@
+"""What a lab's messages mean: as its comments declare, and as the learning run of ``raftkit test`` shows."""
+
+import threading
+
+from raftkit.cluster.network import NameTranslator
+from raftkit.contract import edition_of
+from raftkit.errors import RaftkitError
+from raftkit.runner.request import RunRequest
+from raftkit.runner.side_runs.learn_fields import Lessons, NotLearned, names_of
+from raftkit.trace.layouts import MethodLayouts
+
+
+class LabNames:
+    """Learns at the first message with unknown names, because that needs another build. Threads may share it."""
+
+    def __init__(self, request: RunRequest) -> None:
+        self._request = request
+        self._lessons = Lessons(request, snapshots=edition_of(request.location).has_snapshots)
+        self._lock = threading.Lock()
+        self._can_learn = True
+
+    def translator(self) -> NameTranslator:
+        """Return what translates the messages of one trace."""
+        return names_of(self._request, self._layouts)
+
+    def _layouts(self, method: str) -> MethodLayouts | None:
+        with self._lock:
+            while self._can_learn:
+                try:
+                    return self._lessons(method)
+                except NotLearned as unknown:
+                    try:
+                        self._lessons.learn(unknown.test)
+                    except RaftkitError:  # a fork's Make may have parameters that only its own tester knows
+                        self._can_learn = False
+        return None
