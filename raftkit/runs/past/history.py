@@ -168,8 +168,10 @@ class SavedRun:
             advice = (
                 f"`raftkit why {folder}` shows the failure, and names its output and the tester's history"
             )
-            why = result.warnings[-1] if result and result.warnings else f"{case} has no trace"
-            raise NoSuchRun(why, advice=advice)
+            why = [f"  {text}" for text in result.warnings] if result else []
+            raise NoSuchRun(
+                "\n".join([f"{case}, a run of the lab's own tests, has no trace", *why]), advice=advice
+            )
         raise NoSuchRun(f"there is no trace of {case} in run {self.id}")
 
     def is_gotest(self, case: str) -> bool:
