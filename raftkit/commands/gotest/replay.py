@@ -24,7 +24,7 @@ from raftkit.report.lab_output import ending, heading
 from raftkit.report.reported_result import next_line
 from raftkit.report.terminal import open_screen, print_error
 from raftkit.runner.child.client import never_cancel
-from raftkit.runner.recipe import Recipe, load_failure, use_recorded_go
+from raftkit.runner.recipe import Recipe, SavedFailure, load_failure, use_recorded_go
 from raftkit.runner.request import RunRequest
 from raftkit.runs.batch.run_folder import write_run_folder, write_timeline
 from raftkit.runs.batch.session import say
@@ -65,7 +65,7 @@ def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -
     named = os.path.relpath(package.folder)
     changes += (other_go := use_recorded_go(tested, str(package.folder)))
     with closing(ScratchFolder()) as scratch:
-        result, tracer = _run_again(package, kept.id, recipe, scratch.path)
+        result, tracer = _run_again(package, kept, recipe, scratch.path)
         if (folder / TRACE_FILE).is_file() and (result.verdict is Verdict.PASSED or can_be_traced(result)):
             result = tracer.explain(result, scratch.path / AGAIN, never_cancel)
         if result.trace_file:
@@ -148,7 +148,7 @@ def trace_saved(folder: Path) -> None:
         return
     package = find_package(recipe.implementation.spec, impls=impls_dir())
     with closing(ScratchFolder()) as scratch:
-        result, tracer = _run_again(package, kept.id, recipe, scratch.path)
+        result, tracer = _run_again(package, kept, recipe, scratch.path)
         with closing(open_screen()) as screen:
             screen.live(lambda: f"running {sanitize_line(kept.id)} again, for its trace")
             result = tracer.explain(result, trace.parent, never_cancel)
@@ -158,10 +158,10 @@ def trace_saved(folder: Path) -> None:
             write_timeline(folder)
 
 
-def _run_again(package: Package, name: str, recipe: Recipe, scratch: Path) -> tuple[Result, Tracer]:
+def _run_again(package: Package, kept: SavedFailure, recipe: Recipe, scratch: Path) -> tuple[Result, Tracer]:
     """Make the run, with its folder in ``scratch``."""
     program = build_program(package, recipe, scratch)
-    (test,) = select_tests(list_tests(program), [name], package)
+    (test,) = select_tests(list_tests(program), [kept.id], package)
     task = StressTask(
         implementation=str(package.folder),
         test=planned_test(test, package),
@@ -173,7 +173,8 @@ def _run_again(package: Package, name: str, recipe: Recipe, scratch: Path) -> tu
     )
     result = GoTestWorker(package, program, never_cancel).make(task).result
     assert result is not None
-    return result, Tracer(package, program, recipe.mode)
+    where = (kept.failure or {}).get("where")  # the trace of a grading quotes no test
+    return result, Tracer(package, program, recipe.mode, shows_source=not where or bool(where.get("step")))
 
 
 def _read(file: Path) -> str:

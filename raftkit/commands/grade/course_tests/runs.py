@@ -8,7 +8,9 @@ from pathlib import Path
 from weakref import finalize
 
 from raftkit.commands.gotest.build import Package, build_tests, daemons_of
+from raftkit.commands.gotest.explaining import can_be_traced
 from raftkit.commands.gotest.process import GoTestProgram
+from raftkit.commands.gotest.tracing.tracer import Tracer
 from raftkit.commands.gotest.worker import GoTestWorker
 from raftkit.contract import go_module
 from raftkit.course.go.text import files_of_tests
@@ -31,9 +33,12 @@ def course_mode(mode: RunMode, clock: Clock = Clock.VIRTUAL) -> RunMode:
 
 
 def run_course_test(
-    task: RunTask, digest: str, hidden: tuple[str, ...], should_stop: Callable[[], bool]
+    task: RunTask, digest: str, hidden: tuple[str, ...], should_stop: Callable[[], bool], *, is_traced: bool
 ) -> Result:
     """Make a run; ``task.implementation`` is the lab's folder in the graded copy with this digest.
+
+    Args:
+        is_traced: Whether a failure gets a trace and a cause. Neither quotes the source of the tests.
 
     Raises:
         ContractError: The lab does not compile.
@@ -53,11 +58,13 @@ def run_course_test(
         )
         result = GoTestWorker(package, program, should_stop).make(one).result
         assert result is not None
+        if is_traced and can_be_traced(result):
+            return build.tracer(program).explain(result, Path(task.folder).absolute(), should_stop)
         return result
 
     first = run(course_mode(task.mode))
     is_slow = first.failure is not None and first.failure.kind == "CpuLimit"
-    if first.verdict not in (Verdict.NOT_APPLICABLE, Verdict.BUSY) and not is_slow:
+    if is_traced or (first.verdict not in (Verdict.NOT_APPLICABLE, Verdict.BUSY) and not is_slow):
         return first
     if task.mode.isolate and daemons_of(package):
         failure = Failure(kind="HarnessFault", summary=NEEDS_TRUST, observed=first.reason)
@@ -73,6 +80,7 @@ class _Build:
         self._package, self._mode = package, mode
         self._building = threading.Lock()
         self._made: Path | ContractError | None = None
+        self._tracers: dict[GoTestProgram, Tracer] = {}
         self._scratch = ScratchFolder()
         finalize(self, self._scratch.close)
 
@@ -86,6 +94,11 @@ class _Build:
         if isinstance(self._made, ContractError):
             raise self._made
         return self._made
+
+    def tracer(self, program: GoTestProgram) -> Tracer:
+        """All failures of a lab share one program with taps."""
+        tracer = Tracer(self._package, program, self._mode, shows_source=False)
+        return self._tracers.setdefault(program, tracer)
 
 
 @lru_cache(KEPT_BUILDS)

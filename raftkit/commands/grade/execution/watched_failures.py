@@ -3,11 +3,20 @@
 from collections.abc import Iterator
 from pathlib import Path
 
+from raftkit.commands.gotest.explaining import TRACE_FACTOR, TRACED_KINDS
+from raftkit.commands.grade.execution.evidence import clock_of
 from raftkit.commands.grade.gradebook import RunGrade, StudentGrade, Visibility
+from raftkit.commands.grade.rubric import Rubric
 from raftkit.errors import NoSuchRun
-from raftkit.model import Result
+from raftkit.model import Clock, Result
 from raftkit.runner.recipe import load_failure
-from raftkit.runner.watch_limits import WATCH_SECONDS, expected_seconds, has_open_blame, may_have_line
+from raftkit.runner.watch_limits import (
+    LONG_WATCH_SECONDS,
+    WATCH_SECONDS,
+    expected_seconds,
+    has_open_blame,
+    may_have_line,
+)
 from raftkit.runs.batch.run_folder import remove_run_folder
 from raftkit.runs.past.failure_folder import replace_failure
 from raftkit.runs.past.history import TRACE_FILE
@@ -17,18 +26,22 @@ SCRATCH = "watched"
 """The folder, inside that of a failure, for the run that repeats it."""
 
 
-def runs_to_watch(grade: StudentGrade, grading: Path) -> Iterator[tuple[int, RunGrade]]:
+def runs_to_watch(grade: StudentGrade, rubric: Rubric, grading: Path) -> Iterator[tuple[int, RunGrade]]:
     """Yield one kept failure of each group that the student may see in full, with the position of its test.
 
     It is the group's quickest one. Groups that have been watched, or would take too long, are left out. Each failure
     of a key/value service is a group of its own, because each must say whether Raft or the service has failed.
     """
     groups: dict[tuple[str, ...], list[tuple[int, RunGrade]]] = {}
+    complaints: dict[tuple[str, ...], list[tuple[int, RunGrade]]] = {}
     for position, test in enumerate(grade.tests):
         run = test.first_failure
         if test.sees is Visibility.ALL and run and run.trace and run.broke and run.verdict.is_failure:
             key = (test.name,) if has_open_blame(run.failure) else run.broke.key
-            groups.setdefault(key, []).append((position, run))
+            is_of_course = rubric.tests[position].test.lab
+            (complaints if is_of_course else groups).setdefault(key, []).append((position, run))
+    for runs in complaints.values():
+        yield from _runs_to_trace(runs, grading)
     for runs in groups.values():
         position, run = min(runs, key=lambda each: each[1].lab_seconds)  # the same on every machine
         is_watched = states_file(grading / run.trace / TRACE_FILE).exists()
@@ -38,18 +51,43 @@ def runs_to_watch(grade: StudentGrade, grading: Path) -> Iterator[tuple[int, Run
             yield position, run
 
 
+def _runs_to_trace(runs: list[tuple[int, RunGrade]], grading: Path) -> Iterator[tuple[int, RunGrade]]:
+    """One complaint of a tester can have another cause in each test. Its quickest failure may take longer."""
+    seconds = LONG_WATCH_SECONDS
+    for position, run in sorted(runs, key=lambda each: each[1].lab_seconds):
+        folder = grading / run.trace
+        if run.failure and run.failure.kind in TRACED_KINDS and clock_of(folder) is Clock.VIRTUAL:
+            if TRACE_FACTOR * run.cpu_seconds <= seconds and not (folder / TRACE_FILE).exists():
+                yield position, run
+            seconds = WATCH_SECONDS
+
+
 def keep_watched(scratch: Path, result: Result | None) -> bool:
-    """Add what a watched run has found to the evidence, if it has the same trace; return whether it has."""
-    folder, states = scratch.parent, states_file(scratch / TRACE_FILE)
+    """Add what a watched run has found to the evidence, if it is the same run; return whether it is.
+
+    A failure of the course's tests gets its trace only now, so it is known by its end.
+    """
+    folder, trace = scratch.parent, scratch / TRACE_FILE
+    files = [file for file in (states_file(trace), trace) if file.exists()]
     try:
-        if not (result and result.failure and (result.failure.blame or states.exists())):
+        if not (result and result.failure and (result.failure.blame or states_file(trace) in files)):
             return False
-        if result.trace_digest != load_failure(folder).trace_digest:
-            return False
-        replace_failure(folder, result.failure)
-        if states.exists():
-            states.replace(states_file(folder / TRACE_FILE))
-        return True
+        kept = load_failure(folder)
+        if kept.trace_digest:
+            is_same, files = (
+                result.trace_digest == kept.trace_digest,
+                [each for each in files if each != trace],
+            )
+        else:
+            is_same = trace in files and (result.reason, result.lab_seconds) == (
+                kept.reason,
+                kept.lab_seconds,
+            )
+        if is_same:
+            replace_failure(folder, result.failure, trace_digest=result.trace_digest)
+            for file in files:
+                file.replace(folder / file.name)
+        return is_same
     except NoSuchRun:
         return False
     finally:

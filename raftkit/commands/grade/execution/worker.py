@@ -147,7 +147,9 @@ class GradingWorker:
         folder.mkdir(parents=True, exist_ok=True)
         try:
             if test.lab:
-                return run_course_test(task, task.graded, task.hidden, self._should_stop)
+                return run_course_test(
+                    task, task.graded, task.hidden, self._should_stop, is_traced=task.is_watched
+                )
             spec = spec_for(task.implementation, test)
             if test.has_clerks:  # the check of the submission has seen only its Raft
                 self._child.check(spec, isolate=task.mode.isolate)

@@ -9,8 +9,11 @@ from raftkit.explain.server_names import short_headline
 from raftkit.model import Result
 from raftkit.report.defects import find_defects
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.short_failure import has_cause
+from raftkit.report.short_failure import cause_of, has_cause
+from raftkit.report.source_listing import code_place
 from raftkit.runs.batch.failure_signature import FailureSignature
+
+COMPLAINTS = ("TestFailed", "TestLimitExceeded")
 
 
 class Case(NamedTuple):
@@ -64,6 +67,16 @@ class Problem:
         """Whose, by their keys, in the gradebook's order."""
         return {case.student.key: case.student for case in self.cases}
 
+    def cause_for(self, student: StudentGrade) -> str:
+        """Why it broke for one of its students, and where; empty if the headline says all that is known."""
+        failures = (case.run.failure for case in self.cases if case.student.key == student.key)
+        if (failure := next(filter(None, failures), None)) is None:
+            return ""
+        label, text = cause_of(failure)
+        is_told = label == "cause" or failure.kind == "ProcessDied"
+        said = text if is_told else failure.blame.text if failure.blame else ""
+        return "; ".join(filter(None, [said, failure.code and code_place(failure.code)]))
+
 
 def failing(students: Iterable[StudentGrade]) -> Iterator[Case]:
     """Yield every run that costs points, in the gradebook's order."""
@@ -78,10 +91,16 @@ def student_problems(student: StudentGrade) -> list[Problem]:
     """Return one student's defects, in the order of ``raftkit test``. A group's failure stands for all its runs."""
     cases: dict[ReportedResult, list[Case]] = {}
     for problem in problems(failing([student])):
-        failure = problem.told.run.failure
-        key = () if failure and has_cause(failure) else problem.told.broke.key
+        # A tester has the same complaint for many bugs, so a test's own cause counts before that of its group.
+        own = {
+            case.test.name: failure
+            for case in problem.cases
+            if (failure := case.run.failure) and failure.kind in COMPLAINTS and failure.where
+        }
         for case in problem.cases:
             test, run = case.test, case.run
+            failure = own.get(test.name, problem.told.run.failure)
+            key = () if failure and has_cause(failure) else problem.told.broke.key
             result = Result(
                 id=test.name, part=test.part, title="", verdict=run.verdict, seed=0, failure=failure
             )
