@@ -18,8 +18,8 @@ def testers_last_words(lines: str, folder: Path) -> tuple[str, str] | None:
     last = lines.rpartition("\n")[2]
     for file in source_files(folder):
         text = read_text(file)
-        calls = [call for call in _FATAL.finditer(text) if call[1] in last] if is_for_tests(text) else []
-        if calls:
+        calls = [call for call in _FATAL.finditer(text) if call[1] in last]
+        if calls and (file.name.endswith("_test.go") or is_for_tests(text)):
             line = text.count("\n", 0, calls[0].start()) + 1
             return last[last.index(calls[0][1]) :], f"{file.name}:{line}" if len(calls) == 1 else file.name
     return None

@@ -8,6 +8,8 @@ from dataclasses import replace
 from itertools import zip_longest
 from pathlib import Path
 
+import msgspec
+
 from raftkit.commands.gotest.build import Package
 from raftkit.commands.gotest.explaining import can_be_traced
 from raftkit.commands.gotest.go_test_output import without_dump
@@ -164,7 +166,7 @@ def _run_again(package: Package, kept: SavedFailure, recipe: Recipe, scratch: Pa
     (test,) = select_tests(list_tests(program), [kept.id], package)
     task = StressTask(
         implementation=str(package.folder),
-        test=planned_test(test, package),
+        test=msgspec.structs.replace(planned_test(test, package), part=kept.part),  # a rubric names its own
         seed=recipe.seed,
         limits=recipe.limits,
         mode=recipe.mode,

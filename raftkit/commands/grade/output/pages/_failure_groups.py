@@ -75,7 +75,7 @@ class Problem:
         label, text = cause_of(failure)
         is_told = label == "cause" or failure.kind == "ProcessDied"
         said = text if is_told else failure.blame.text if failure.blame else ""
-        return "; ".join(filter(None, [said, failure.code and code_place(failure.code)]))
+        return "; ".join(filter(None, [said, code_place(failure.code) if failure.code else ""]))
 
 
 def failing(students: Iterable[StudentGrade]) -> Iterator[Case]:
