@@ -239,6 +239,8 @@ def other_line_in_stack(failure: Failure) -> str:
 def own_frames(failure: Failure) -> list[StackFrame]:
     """Return the implementation's own frames in the first stack that the failure shows, the innermost first."""
     found: list[StackFrame] = []
+    if failure.blame and _line_of_test(failure) and failure.kind in ("TestFailed", "TestLimitExceeded"):
+        return found  # the stack of a service's tester
     for frame in stack_frames(failure.details, failure.thread_lines):
         if frame.thread > 1 or not frame.is_caller:
             break

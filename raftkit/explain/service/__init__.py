@@ -6,7 +6,7 @@ from raftkit.explain.by_kind import NO_CAUSE, find_cause
 from raftkit.explain.cause import Cause, FailureContext, at
 from raftkit.explain.from_trace.threads import misuse
 from raftkit.explain.moments._servers import step_of
-from raftkit.explain.service._operations import ClerkOperation, operations_of, reached
+from raftkit.explain.service._operations import KEY_CALLS, ClerkOperation, operations_of, reached
 from raftkit.explain.service._waiting import stuck_call
 from raftkit.explain.service._wrong_answers import wrong_answer
 from raftkit.explain.value_text import format_value
@@ -25,7 +25,7 @@ from raftkit.trace import (
     Started,
 )
 
-__all__ = ["BEYOND_RAFT", "ClerkOperation", "follow", "operations_of"]
+__all__ = ["BEYOND_RAFT", "KEY_CALLS", "ClerkOperation", "follow", "operations_of"]
 
 BEYOND_RAFT = {
     "handler_not_woken": "Raft has given the command to the service, at the index that it had promised",

@@ -32,7 +32,9 @@ from raftkit.trace import (
     SnapshotApplied,
     Started,
 )
+from raftkit.trace.messages import SERVICE_PREFIX
 
+KEY_CALLS = ("get", "put", "append")
 LONGEST_VALUE = 60
 MOST_LISTED = 4
 """Indexes in a sentence, and attempts in a story."""
@@ -59,12 +61,17 @@ class ClerkRequest:
 
 @dataclass(eq=False)
 class ClerkOperation:
-    """A call of a clerk, and the requests that the clerk sent during it."""
+    """A call of a clerk, and the requests that the clerk sent during it.
+
+    Attributes:
+        lookups: In a sharded service, the requests without the call's key: they ask which group has that key.
+    """
 
     history: RunHistory
     called: OperationCalled
     returned: OperationReturned | None = None
     requests: list[ClerkRequest] = field(default_factory=list)
+    lookups: list[ClerkRequest] = field(default_factory=list)
 
     def __str__(self) -> str:
         return f"{self.clerk}'s {self.call}"
@@ -107,19 +114,44 @@ class ClerkOperation:
     @cached_property
     def starts(self) -> list[Started]:
         """Where leaders accepted its command."""
-        if self.history.names_operations:
-            return [each for each in self.history.starts if each.operation == self.called.operation]
-        return [each for each in self.history.starts if self.count_in(str(each.command))]
+        history, controllers = self.history, {each.server for each in self.lookups}
+        if history.names_operations:
+            own = [each for each in history.starts if each.operation == self.called.operation]
+        else:
+            own = [each for each in history.starts if self._is_in(each)]
+        return [each for each in own if each.server not in controllers]
+
+    @cached_property
+    def deliveries(self) -> list[Applied]:
+        """For each index of a group that has its command: the first time that a service got it."""
+        if self.history.names_operations or self.history.group_of(0):
+            taken = ((start, self.history.applied_for(start)) for start in self.starts)
+            same = {id(each): each for start, each in taken if each and each.command == start.command}
+            return sorted(same.values(), key=self.history.line)
+        return [each for _, each in sorted(self.history.first_applied.items()) if self._is_in(each)]
 
     @cached_property
     def commits(self) -> dict[int, Applied]:
-        """By each index that has its command: the first time that a service got it."""
-        if self.history.names_operations:
-            taken = ((start, self.history.applied_for(start)) for start in self.starts)
-            same = [each for start, each in taken if each and each.command == start.command]
-            return {each.index: each for each in sorted(same, key=lambda each: each.index)}
-        first = self.history.first_applied
-        return {index: first[index] for index in sorted(first) if self.count_in(str(first[index].command))}
+        """The deliveries by their indexes."""
+        return {each.index: each for each in self.deliveries}
+
+    def _is_in(self, event: Started | Applied) -> bool:
+        return event.at_ns >= self.called.at_ns and bool(self.count_in(str(event.command)))
+
+    @property
+    def commits_text(self) -> str:
+        """``indexes 4 and 7``; with several groups, ``index 4 of server-100 and index 2 of server-101``."""
+        groups: dict[str, list[int]] = {}
+        for each in self.deliveries:
+            groups.setdefault(self.history.group_of(each.server), []).append(each.index)
+        texts = [indexes_text(indexes) + f" of {name}" * bool(name) for name, indexes in groups.items()]
+        return listed(texts or [indexes_text([])])
+
+    def sent_text(self, requests: Sequence[ClerkRequest]) -> str:
+        """What these requests are, and where they went. A controller's call consists of several kinds of them."""
+        titles = dict.fromkeys(each.sent.method.removeprefix(SERVICE_PREFIX) for each in requests)
+        is_own = self.called.kind in (*KEY_CALLS, *titles) and requests[0] not in self.lookups
+        return f"{self.call if is_own else listed(titles)} {targets_text(requests)}"
 
     def ended_before(self, event: Event) -> bool:
         """Whether it had returned before an event."""
@@ -127,12 +159,15 @@ class ClerkOperation:
 
     def summary(self) -> ExplanationStep:
         """Say in one sentence to whom it was sent, and where it was started and committed."""
-        text = f"{self} was sent {targets_text(self.requests)}"
+        if not self.requests:  # the tests of rsm call the server itself
+            text = f"{self} was called at {at(self.called)}"
+        elif (sent := self.sent_text(self.requests)).startswith(self.call):
+            text = f"{self} was sent {targets_text(self.requests)}"
+        else:
+            return ExplanationStep(text=f"{self} sent {sent}")
         if self.starts or self.commits:
             text += f"; started at {indexes_text([each.index for each in self.starts])}"
-            places = [f"index {e.index} of {self.history.group_of(e.server)}" for e in self.commits.values()]
-            is_split = self.history.group_of(0) and 0 < len(places) <= MOST_LISTED
-            text += f"; committed at {listed(places) if is_split else indexes_text(list(self.commits))}"
+            text += f"; committed at {self.commits_text}"
         return ExplanationStep(text=text)
 
     def story(self) -> list[ExplanationStep]:
@@ -145,15 +180,16 @@ class ClerkOperation:
 
         say(self.called, f"{self.clerk} called {self.call}")
         for start in first_and_last(self.starts):
-            say(start, f"S{start.server} started it at index {start.index}, term {start.term}")
-            if (taken := history.applied_for(start)) and start.index not in self.commits:
+            group = f" of {name}" if (name := history.group_of(start.server)) else ""
+            say(start, f"S{start.server}{group} started it at index {start.index}, term {start.term}")
+            if (taken := history.applied_for(start)) and taken not in self.deliveries:
                 say(taken, f"S{taken.server} got another command at index {start.index}")
             if (request := self._request_of(start)) and request.delivery:
                 if request.end and history.line(request.end) < history.line(request.delivery):
                     say(request.delivery, self.arrival_text(request))
                 elif request.reply:
                     say(request.reply, self._reply_text(request))
-        for taken in first_and_last(list(self.commits.values())):
+        for taken in first_and_last(self.deliveries):
             say(taken, f"index {taken.index} is committed: Raft gave it to S{taken.server}'s service")
         for request in self.requests:
             if request.reply and request.reply is self.last_answer:
@@ -208,7 +244,10 @@ def operations_of(history: RunHistory) -> dict[int, ClerkOperation]:
                 current.pop(history.size + event.client, None)
             case RpcSent() if event.source in current:
                 requests[event.call] = ClerkRequest(event)
-                current[event.source].requests.append(requests[event.call])
+                operation = current[event.source]
+                is_keyed = operation.called.kind in KEY_CALLS and history.group_of(0)
+                is_lookup = is_keyed and repr(operation.called.key) not in str(event.args)
+                (operation.lookups if is_lookup else operation.requests).append(requests[event.call])
             case RpcDelivered() if request and not request.delivery:
                 request.delivery = event
             case RpcReplied() if request and not request.reply:

@@ -15,6 +15,9 @@ from raftkit.trace import Applied, Event, Restored, ServerCreated, SnapshotAppli
 
 Found = tuple[Cause, ClerkOperation]
 """A cause, and the write that it is about."""
+_MOVE_REQUESTS = (
+    "move the table of executed requests with a shard: a clerk may repeat a request in the new group"
+)
 
 
 def wrong_answer(
@@ -25,7 +28,7 @@ def wrong_answer(
     wrong = first_wrong_answer(on_key)
     call = wrong.call if wrong else blocked
     writes = [each for each in on_key if each.called.value]
-    if call.history.names_operations:
+    if call.history.names_operations or len({each.called.value for each in writes}) < len(writes):
         writes = _distinct(call, on_key)
     if call.history.group_of(0):
         return _across_groups(call, writes, wrong)
@@ -42,6 +45,7 @@ def wrong_answer(
 def _distinct(read: ClerkOperation, on_key: Sequence[ClerkOperation]) -> list[ClerkOperation]:
     """The writes that a read may show, unless a value is part of another: the course's tests repeat values."""
     puts = [each for each in on_key if each.called.kind == "put" and each.ended_before(read.called)]
+    puts = list(filter(_says_done, puts))
     writes = [
         each
         for each in on_key
@@ -56,25 +60,26 @@ def _across_groups(
     call: ClerkOperation, writes: Sequence[ClerkOperation], wrong: WrongAnswer | None
 ) -> tuple[Cause, list[ClerkOperation]]:
     """A key moves between groups, whose indexes cannot be compared. So this only says where a write was committed."""
-    text, answer = wrong.text if wrong else "", call.last_answer
-    odd = [each for each in writes if each.count_in(call.value_read) > 1]
-    odd += [
-        e
-        for e in reversed(writes)
-        if _says_done(e) and e.ended_before(call.called) and not e.count_in(call.value_read)
-    ]
-    if odd and call.called.kind == "get":
-        count = odd[0].count_in(call.value_read)
-        text = f"{call} has {count} times the value of" if count else f"{call} lacks the value of"
-        text += f" this call: {odd[0].summary().text}"
-    if not (text and answer):
+    answer, value, group_of = call.last_answer, call.value_read, call.history.group_of
+    if answer is None:
         return NO_CAUSE, [call]
-    text += f". S{answer.target} gave the wrong answer, at {at(answer)}"
-    text += f", for {group}" if (group := call.history.group_of(answer.target)) else ""
-    return Cause("wrong_answer", (answer.target,), text, step=answer), [
-        *odd[:1],
-        call,
-    ]
+    gave = f"S{answer.target} of {group_of(answer.target)} gave this answer at {at(answer)}"
+    for write in (each for each in writes if each.count_in(value) > 1):
+        text = f"{write} took effect more than once: {call} has its value {write.count_in(value)} times"
+        text += f". It was committed at {write.commits_text}" * bool(write.commits)
+        advice = _MOVE_REQUESTS if len({group_of(each.server) for each in write.deliveries}) > 1 else ""
+        return Cause("executed_again", (answer.target,), text, advice, answer), [write, call]
+    puts = [each for each in writes if each.called.kind == "put" and each.count_in(value)]
+    for write in reversed(writes if call.called.kind == "get" else ()):
+        is_due = _says_done(write) and write.ended_before(call.called) and write.commits
+        if is_due and not write.count_in(value) and all(each.ended_before(write.called) for each in puts):
+            text = (
+                f"{call} lacks {write}, which was committed at {write.commits_text} and had returned. {gave}"
+            )
+            return Cause("write_missing", (answer.target,), text, step=answer), [write, call]
+    return Cause(
+        "wrong_answer", (answer.target,), f"{wrong.text}. {gave}", step=answer
+    ) if wrong else NO_CAUSE, [call]
 
 
 def _reasons(

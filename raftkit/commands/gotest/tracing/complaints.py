@@ -25,3 +25,10 @@ UNKNOWN = "CheckFailed"
 def kind_meant(failure: Failure) -> str:
     """Return the kind of failure that raftkit's own check of the same thing reports."""
     return next((kind for words, kind in _CHECKS.items() if re.search(words, failure.summary, re.I)), UNKNOWN)
+
+
+def service_kind_meant(failure: Failure) -> str:
+    """The same for the tester of a lab above Raft. Its clerks' wrong answers are found in the trace instead."""
+    if re.search(r"(did|does)(n't| not) (return|complete|finish)|no progress", failure.summary, re.I):
+        return "CallNeverReturned"
+    return "ServiceStateTooLarge" if "not trimmed" in failure.summary else UNKNOWN

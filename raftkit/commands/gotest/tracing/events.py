@@ -10,7 +10,9 @@ from raftkit.cluster.network import NameTranslator
 from raftkit.commands.gotest.tracing import taps
 from raftkit.commands.gotest.tracing.layout import Name, RunLayout
 from raftkit.commands.gotest.tracing.links import Links
+from raftkit.explain.value_text import format_value
 from raftkit.runner.side_runs.recording_parts import RecordedPart
+from raftkit.support.text import shorten
 from raftkit.trace import Event, Trace, decode_for_display
 from raftkit.trace.messages import SERVICE_PREFIX
 from raftkit.worlds.go import without_fake_date
@@ -19,6 +21,7 @@ from raftkit.worlds.messages import Recorded
 MOST_PRINTED = 20_000_000
 """Characters in a trace. The run's output has the rest."""
 LONGEST_LINE = 2_000
+LONGEST_ARGUMENTS = 40
 
 
 @dataclass(slots=True)
@@ -89,6 +92,7 @@ class EventWriter:
         self._incarnations = Counter[int]()
         self._calls: dict[int, _Call] = {}
         self._clerks: dict[int, int] = {}
+        self._open: dict[int, taps.Called] = {}
         self._snapshots: dict[int, set[int]] = {}  # by checksum, the indexes at which services have taken it
         self._printed = self._now_ns = self._last_line = 0
         self._part: RecordedPart | None = None
@@ -136,10 +140,10 @@ class EventWriter:
             case taps.Configured():
                 self._configure(tap, link)
             case taps.Called() if self._view.clerks:
-                self._clerks[tap.operation] = tap.clerk
+                self._clerks[tap.operation], self._open[tap.operation] = tap.clerk, tap
                 self._emit(events.OperationCalled, tap.clerk, tap.operation - 1, *_action(tap))
-            case taps.Answered() if tap.operation in self._clerks:
-                clerk = self._clerks[tap.operation]
+            case taps.Answered() if tap.operation in self._open:
+                clerk = self._open.pop(tap.operation).clerk
                 self._emit(events.OperationReturned, clerk, tap.operation - 1, *_outcome(tap.results))
 
     def _configure(self, tap: taps.Configured, link: str) -> None:
@@ -255,8 +259,8 @@ class EventWriter:
         target = self._numbers.get(self._layout.targets.get(link, (0, "")))
         if life := self._lives.get(tap.server):
             source = life.server
-        elif tap.server < 0 and tap.operation in self._clerks:
-            source = len(self._numbers) + self._clerks[tap.operation]
+        elif tap.server < 0 and (clerk := self._clerk_of(tap)) is not None:
+            source = len(self._numbers) + clerk
         else:
             return
         if target is None:
@@ -269,6 +273,14 @@ class EventWriter:
         ends = tap.call, source, target, title
         self._calls[tap.call] = _Call(ends, method, link, tap.server, self._links.is_cut(link))
         self._emit(events.RpcSent, *ends, len(tap.args), args)
+
+    def _clerk_of(self, tap: taps.Sent) -> int | None:
+        """A clerk may send from a goroutine of its own. Then the arguments of a request show whose it is."""
+        if tap.operation or not self._open:
+            return self._clerks.get(tap.operation)
+        sent = str(decode_for_display(bytes(tap.args)))
+        fitting = [each for each in self._open.values() if all(repr(one) in sent for one in each.arguments)]
+        return max(fitting, key=lambda each: len(each.arguments)).clerk if fitting else None
 
     def _follow(self, tap: taps.Delivered | taps.Replied | taps.Returned, call: _Call) -> None:
         if isinstance(tap, taps.Returned):
@@ -309,7 +321,7 @@ def _action(tap: taps.Called) -> tuple[str, str, str, str]:
     if tap.method in ("Get", "Put", "Append") and 1 <= len(texts) <= 3:
         key, value, version, *_ = *texts, "", ""
         return tap.method.lower(), key, value, version
-    return tap.method, ", ".join(texts), "", ""
+    return tap.method, shorten(", ".join(map(format_value, tap.arguments)), LONGEST_ARGUMENTS), "", ""
 
 
 def _outcome(results: list[Any]) -> tuple[str, str | list[str] | None]:

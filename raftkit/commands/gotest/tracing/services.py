@@ -5,12 +5,14 @@ from dataclasses import replace
 from typing import Any
 
 from raftkit.commands.gotest.tracing.causes import CRASHES
+from raftkit.commands.gotest.tracing.complaints import service_kind_meant
+from raftkit.commands.gotest.tracing.layout import title_of
 from raftkit.commands.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.explain.failure import from_trace
 from raftkit.explain.go_words import go_text
 from raftkit.explain.history import RunHistory
 from raftkit.explain.server_names import short_headline
-from raftkit.explain.service import ClerkOperation, operations_of
+from raftkit.explain.service import BEYOND_RAFT, KEY_CALLS, ClerkOperation, operations_of
 from raftkit.linearizability import (
     Action,
     Kind,
@@ -20,7 +22,6 @@ from raftkit.linearizability import (
     VersionedResult,
     check,
     check_versions,
-    headline,
 )
 from raftkit.model import (
     SECOND,
@@ -31,91 +32,132 @@ from raftkit.model import (
     Failure,
     Layer,
     Result,
+    Verdict,
     paper_rules,
+    seconds,
 )
 from raftkit.model.evidence import Evidence
 from raftkit.report.short_failure import own_frames
-from raftkit.trace import Event, TestBegan
+from raftkit.trace import Event, Persisted, Restored, SnapshotApplied
+
+LAST_CALLS = 3
+"""A tester often makes a change, and complains of what the next read returns."""
 
 
-def with_raft_blamed(result: Result, events: Sequence[Event]) -> Result:
+def points_to_raft(result: Result, written: WrittenTrace, events: Sequence[Event]) -> bool:
+    """Whether a broken rule comes first. If all services got the right commands, it can only explain a standstill."""
+    stands_still = result.verdict is Verdict.TIMED_OUT or _is_about(result, "CallNeverReturned")
+    is_possible = written.objection and stands_still and not _wrong_history(RunHistory(events))
+    return bool(written.wrong_apply or is_possible)
+
+
+def with_raft_blamed(result: Result, written: WrittenTrace, events: Sequence[Event]) -> Result:
     """Say that Raft has failed below the service, and in which group."""
-    began, failure = events[0], result.failure
-    assert type(began) is TestBegan
+    failure = result.failure
     assert failure is not None
-    blame = Blame(Layer.RAFT, Basis.RULE, "a rule of Raft is broken", is_final=True)
     if failure.kind in CRASHES:
-        blame = replace(blame, basis=Basis.LINE, text="the failure shows in a line of Raft")
-    for name, _ in began.groups:
-        blame = replace(blame, text=f"{blame.text}, in the group {name}; the trace shows only that group")
-    return replace(result, failure=replace(failure, blame=blame))
+        blame = Blame(Layer.RAFT, Basis.LINE, "the failure shows in a line of Raft")
+    elif written.wrong_apply:
+        blame = Blame(Layer.RAFT, Basis.RULE, "a rule of Raft is broken")
+    else:
+        blame = Blame(
+            Layer.UNDECIDED, Basis.NONE, "a rule of Raft is broken, perhaps without effect on this test"
+        )
+    group = RunHistory(events).group_of(0)
+    text = f"{blame.text}; the trace shows only its group, {group}" if group else blame.text
+    return replace(result, failure=replace(failure, blame=replace(blame, text=text, is_final=True)))
 
 
 def explained_in_service(
     result: Result, written: WrittenTrace, events: Sequence[Event], *, has_raft: bool
 ) -> Result:
     """Return a result with the operation that the tester complains of, as far as the trace tells which one that is."""
-    failure = result.failure
-    assert failure is not None
-    blame = _blame(failure, written, has_raft=has_raft)
+    assert result.failure is not None
+    blame, history = _blame(result.failure, written, has_raft=has_raft), RunHistory(events)
+    failure = replace(result.failure, blame=blame)
     if failure.kind in CRASHES:
-        return replace(result, failure=replace(failure, blame=blame))
-    history = RunHistory(events)
-    operations = operations_of(history)
-    waiting = [number for number, each in operations.items() if each.returned is None]
-    own = _wrong_history(operations)
-    if own is None and waiting and failure.kind == "TestLimitExceeded":
-        own = Failure(kind="CallNeverReturned", summary="", evidence=Evidence(operations=tuple(waiting)))
-    if own is not None:
-        found = from_trace(replace(own, blame=blame), events)
-        seen = found.explanation.broken_by if found.explanation else ""
-        failure = replace(
-            failure,
-            explanation=found.explanation
-            and replace(found.explanation, broken_by=go_text(seen or found.summary)),
-            evidence=found.evidence,
-            advice=go_text(found.advice) or failure.advice,
-            details=found.details or failure.details,
-        )
-    elif operation := _last_operation(operations, history.end_ns):
-        rule = paper_rules.SUITE_CHECK
-        state = (
-            "the last call to return before the complaint" if operation.returned else "the oldest open call"
-        )
-        moments = ExplanationStep(text=f"{state}: {operation.summary().text}"), *operation.story()
-        failure = replace(
-            failure, explanation=Explanation(source=rule.source, rule=rule.text, moments=moments)
-        )
-    return replace(result, failure=replace(failure, blame=blame))
+        return replace(result, failure=failure)
+    own = _wrong_history(history) or _check_meant(result, history)
+    found = from_trace(replace(own, blame=blame), events) if own else None
+    if found is None or (told := found.explanation) is None:
+        return replace(result, failure=replace(failure, explanation=_last_calls(history)))
+    # No Raft can make a service execute a request twice, unless it hands over a wrong snapshot.
+    is_repeated = told.cause == "executed_again" and not [
+        *history.all(SnapshotApplied),
+        *history.all(Restored),
+    ]
+    if not written.objection and (is_repeated or told.cause in BEYOND_RAFT):
+        blame = replace(blame, layer=Layer.SERVICE, basis=Basis.RULE)
+    failure = replace(
+        failure,
+        blame=blame,
+        explanation=replace(told, broken_by=go_text(told.broken_by)),
+        evidence=found.evidence,
+        advice=go_text(found.advice) or ("" if found.kind == "NotLinearizable" else failure.advice),
+    )
+    return replace(result, failure=failure)
 
 
 def _blame(failure: Failure, written: WrittenTrace, *, has_raft: bool) -> Blame:
+    layer, basis, text = Layer.UNDECIDED, Basis.NONE, "no rule of Raft was broken in this run"
     if not has_raft:
-        return Blame(Layer.SERVICE, Basis.RULE, "this test has no Raft", is_final=True)
-    text = "no rule of Raft was broken in this run"
-    if written.objection:
-        text = f"a rule of Raft was broken, too: {short_headline(written.objection.failure.summary)}"
+        layer, basis, text = Layer.SERVICE, Basis.RULE, "this test has no Raft"
+    elif written.objection:  # it numbers the servers of a group from 0
+        broken, name = written.objection.failure, title_of(written.group) if written.group else ""
+        place = f" in {name}" if name and written.servers > len(written.group or ()) else ""
+        what = broken.kind if place else short_headline(broken.summary)
+        text = f"a rule of Raft was also broken{place}, at t={seconds(written.objection.at_ns)}: {what}"
     elif written.not_judged:
         text = "raftkit has seen no broken rule of Raft, but cannot read all its messages"
-    if failure.kind in CRASHES and own_frames(failure):
-        return Blame(
-            Layer.SERVICE, Basis.LINE, f"the failure shows in a line above Raft; {text}", is_final=True
-        )
-    return Blame(Layer.UNDECIDED, Basis.NONE, text, is_final=True)
+    if has_raft and failure.kind in CRASHES and own_frames(failure):
+        text = f"the failure shows in a line above Raft; {text}"
+        layer, basis = (layer, basis) if written.objection else (Layer.SERVICE, Basis.LINE)
+    return Blame(layer, basis, text, is_final=True)
 
 
-def _wrong_history(operations: dict[int, ClerkOperation]) -> Failure | None:
-    """Check the Gets, Puts and Appends as ``raftkit test kv`` does. Lines stand for times, which may be equal."""
-    numbers = [number for number, each in operations.items() if each.called.kind in ("get", "put", "append")]
-    history = [_checked(operations[number]) for number in numbers]
-    has_versions = any(each.action.expected for each in history)
-    found = check_versions(history) if has_versions else check(history, Register()).counterexample
+def _is_about(result: Result, kind: str) -> bool:
+    return result.failure is not None and service_kind_meant(result.failure) == kind
+
+
+def _check_meant(result: Result, history: RunHistory) -> Failure | None:
+    """The check of ``raftkit test kv`` that a complaint stands for, if that is no wrong answer."""
+    # A trace ends at the first complaint, also if the test then hangs.
+    is_overdue = result.verdict is Verdict.TIMED_OUT and history.end_ns > result.lab_ns - SECOND
+    if is_overdue or _is_about(result, "CallNeverReturned"):
+        # A test may leave earlier calls waiting on purpose, as in a minority.
+        waiting = [
+            number
+            for number, each in operations_of(history).items()
+            if not each.returned and each.called.at_ns <= history.end_ns - SECOND
+        ]
+        if waiting:
+            return Failure(kind="CallNeverReturned", summary="", evidence=Evidence(operations=(waiting[-1],)))
+    sizes = {each.server: each.state_bytes for each in history.all(Persisted)}
+    if sizes and _is_about(result, "ServiceStateTooLarge"):
+        largest = max(sizes, key=sizes.__getitem__)
+        return Failure(kind="ServiceStateTooLarge", summary="", servers=(largest,))
+    return None
+
+
+def _wrong_history(history: RunHistory) -> Failure | None:
+    """Check the Gets, Puts and Appends as ``raftkit test kv`` does. Lines stand for times, which may be equal.
+
+    Beside Raft groups, a server without one is the controller's store. Some of its calls are parts of other calls.
+    """
+    checked = {
+        number: _checked(each)
+        for number, each in operations_of(history).items()
+        if each.called.kind in KEY_CALLS
+        and not (history.group_of(0) and each.requests and not history.group_of(each.requests[0].server))
+    }
+    calls = list(checked.values())
+    has_versions = any(each.action.expected for each in calls)
+    found = check_versions(calls) if has_versions else check(calls, Register()).counterexample
     if found is None:
         return None
-    by_line = {each.called_ns: number for each, number in zip(history, numbers, strict=True)}
+    by_line = {each.called_ns: number for number, each in checked.items()}
     shown = dict.fromkeys(by_line[each.called_ns] for each in (found.blocked, *found.operations))
-    summary = short_headline(headline(found, "clerk"))
-    return Failure(kind="NotLinearizable", summary=summary, evidence=Evidence(operations=tuple(shown)))
+    return Failure(kind="NotLinearizable", summary="", evidence=Evidence(operations=tuple(shown)))
 
 
 def _checked(operation: ClerkOperation) -> Operation:
@@ -135,14 +177,16 @@ def _checked(operation: ClerkOperation) -> Operation:
     )
 
 
-def _last_operation(operations: dict[int, ClerkOperation], end_ns: int) -> ClerkOperation | None:
-    """A tester checks an answer at once. Else it may have waited for a call in vain."""
-    returned = (each for each in operations.values() if each.returned and each.returned.at_ns == end_ns)
-    waiting = (
-        each for each in operations.values() if not each.returned and each.called.at_ns < end_ns - SECOND
+def _last_calls(history: RunHistory) -> Explanation | None:
+    """What the clerks did last. A tester checks an answer at once."""
+    ends = {history.line(each.returned): each for each in operations_of(history).values() if each.returned}
+    if not ends:
+        return None
+    last, *before = (ends[line] for line in sorted(ends, reverse=True)[:LAST_CALLS])
+    moments = (
+        ExplanationStep(text=f"the last call that returned: {last.summary().text}"),
+        *(ExplanationStep(text=f"before it: {each.summary().text}") for each in before),
+        *last.story(),
     )
-    return max(
-        returned,
-        key=lambda each: each.history.line(each.returned or each.called),
-        default=next(waiting, None),
-    )
+    rule = paper_rules.SUITE_CHECK
+    return Explanation(source=rule.source, rule=rule.text, moments=moments)

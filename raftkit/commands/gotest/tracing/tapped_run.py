@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
+from math import inf
 from pathlib import Path
 
 from raftkit.cluster.network import NameTranslator
@@ -36,7 +37,7 @@ class WrittenTrace:
     """A trace of a whole run, or of one of its groups.
 
     Attributes:
-        group: The group that it is about; None if it has several, or none.
+        group: Its only group; or of several, the one whose Raft has crashed or broken a rule.
         last_server: Whose goroutine has ended the test, if that is one of its servers.
         objection: The first broken rule. It may be ``wrong_apply``.
     """
@@ -70,17 +71,33 @@ class TappedRun:
         return self.layout.instances.get(getattr(self._run[-1], "server", -1))
 
     def write(self, file: Path, *, has_crashed: bool) -> WrittenTrace:
-        """Write the trace. If the Raft of one of several groups has crashed or broken a rule, it has only that."""
+        """Write the whole trace. Each of several groups is judged alone, and the worst one counts."""
         groups = self.layout.groups
         if len(groups) <= 1 and not (groups and self.layout.others):
             return self._write(file, groups[0] if groups else None, is_alone=False)
+        whole = self._write(file, None, is_alone=False)
         if has_crashed and (last := self._last_instance):
-            return self._write(file, last.group, is_alone=True)
-        judged = [self._write(None, group, is_alone=True) for group in groups]
-        broken = [(each.objection.at_ns, each.group) for each in judged if each.objection]
-        if broken:
-            return self._write(file, min(broken)[1], is_alone=True)
-        return replace(self._write(file, None, is_alone=False), not_judged=judged[0].not_judged)
+            return replace(whole, group=last.group)
+        worst = min(
+            (self._write(None, group, is_alone=True) for group in groups),
+            key=lambda each: (
+                not each.wrong_apply,
+                each.objection.at_ns if each.objection else inf,
+                not each.not_judged,
+            ),
+        )
+        group = worst.group if worst.objection else None
+        return replace(
+            whole,
+            group=group,
+            objection=worst.objection,
+            wrong_apply=worst.wrong_apply,
+            not_judged=worst.not_judged,
+        )
+
+    def write_group(self, file: Path, group: Group) -> WrittenTrace:
+        """Write the trace of one group. It has the clerks only if they have no other servers."""
+        return self._write(file, group, is_alone=len(group) < len(self.layout.servers))
 
     def _write(self, file: Path | None, group: Group | None, *, is_alone: bool) -> WrittenTrace:
         setting, layout, result = self._setting, self.layout, self._setting.result

@@ -16,7 +16,7 @@ from raftkit.commands.gotest.process import GoTestProgram, ProcessResult
 from raftkit.commands.gotest.tracing import taps
 from raftkit.commands.gotest.tracing.causes import CRASHES, explained_in_raft
 from raftkit.commands.gotest.tracing.names import LabNames
-from raftkit.commands.gotest.tracing.services import explained_in_service, with_raft_blamed
+from raftkit.commands.gotest.tracing.services import explained_in_service, points_to_raft, with_raft_blamed
 from raftkit.commands.gotest.tracing.tapped_run import Setting, TappedRun, WrittenTrace
 from raftkit.contract import Location, edition_of
 from raftkit.course.go.text import find_make, package_code, read_text
@@ -91,14 +91,14 @@ class Tracer:
         run, stack = repeat("" if has_service else "all")
         is_raft_crash = any(f"{self._raft.path.parent}/" in line for line in stack.split("\n")[:2])
         written = run.write(file, has_crashed=is_raft_crash)
-        is_in_raft = not has_service or (is_raft_crash if stack else bool(written.objection))
-        is_in_raft &= written.group is not None
-        if is_in_raft and (has_service or len(run.layout.groups) > 1):
-            members = [
-                str(number) for number, each in run.layout.instances.items() if each.group == written.group
-            ]
+        events = list(read_trace(file))
+        is_in_raft = not has_service or (is_raft_crash if stack else points_to_raft(result, written, events))
+        group = written.group if is_in_raft else None
+        if group and (has_service or len(run.layout.groups) > 1):
+            members = [str(number) for number, each in run.layout.instances.items() if each.group == group]
             run, stack = repeat(f",{','.join(members)},")
-            written = run.write(file, has_crashed=is_raft_crash)
+            written = run.write_group(file, group)
+            events = list(read_trace(file))
         traced = replace(
             result,
             trace_file=str(file),
@@ -108,15 +108,14 @@ class Tracer:
         )
         if result.failure is None:
             return replace(traced, warnings=(*result.warnings, *_objections(written)))
-        events = list(read_trace(file))
         failure = replace(result.failure, where=self._where(result, run, events[-1].at_ns))
         traced = replace(traced, failure=replace(failure, details=stack or failure.details))
-        if not is_in_raft:
+        if group is None:
             return explained_in_service(traced, written, events, has_raft=bool(run.layout.groups))
         traced = explained_in_raft(
             traced, written, events, partial(self._recording, written), self._raft.path.parent
         )
-        return with_raft_blamed(traced, events) if has_service else traced
+        return with_raft_blamed(traced, written, events) if has_service else traced
 
     def _repeat(
         self, result: Result, output: str, should_stop: Callable[[], bool], watched: str

@@ -26,7 +26,8 @@ var taps = []struct {
 	{"Make", regexp.MustCompile(`^raft:\.Make$`)},
 	{"Raft", regexp.MustCompile(`^raft:\w+\.(Start|GetState|Snapshot|CondInstallSnapshot|Kill)$`)},
 	{"Persister", regexp.MustCompile(`:Persister\.(Save\w*|Copy|Checkpoint)$`)},
-	{"Clerk", regexp.MustCompile(`^:(Clerk\.(Get|Put|Append|Join|Leave|Move|Query)|RSM\.Submit)$`)},
+	{"Clerk", regexp.MustCompile(
+		`^:(Clerk\.(Get|Put|Append|Join|Leave|Move|Query)|RSM\.Submit|ShardCtrler\.(InitConfig|InitController|ChangeConfigTo))$`)},
 	{"Call", regexp.MustCompile(`^labrpc:ClientEnd\.Call$`)},
 	{"Carry", regexp.MustCompile(`^labrpc:Network\.[pP]rocessReq$`)},
 	{"Service", regexp.MustCompile(`^labrpc:\.MakeService$`)},
