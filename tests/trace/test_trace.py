@@ -105,6 +105,7 @@ def test_every_event_survives_the_journey_through_json() -> None:
             int | None: None,
             OptionalParts: OptionalParts(reads=True),
             tuple[int, ...] | None: (0, 1),
+            tuple[tuple[str, int], ...]: (("x", 1),),
             Configuration: Configuration((0, 1), (2,), (0,)),
             dict[str, Any]: {"a": 1},
         }

@@ -1,0 +1,139 @@
+"""What the oracles say of a tapped run, what a tester's complaint means, and who stood still."""
+
+import pytest
+
+from raftkit.commands.gotest.last_words import testers_last_words as last_words
+from raftkit.commands.gotest.tracing.complaints import kind_meant
+from raftkit.commands.gotest.tracing.judging import Judge
+from raftkit.explain.history import RunHistory
+from raftkit.explain.standstill import who_stood_still
+from raftkit.model import SECOND, Failure
+from raftkit.trace import (
+    Applied,
+    Connected,
+    Disconnected,
+    RpcAnswered,
+    RpcDelivered,
+    RpcReplied,
+    RpcSent,
+    ServerCrashed,
+    SnapshotApplied,
+    Started,
+    TestBegan,
+    TestEnded,
+    Trace,
+)
+
+BEGAN = TestBegan(0, 1, "T", "2B", 1, 3, "reliable", "plain")
+
+
+def call(number, source, target, method, args, reply, at_ns=0):
+    ends = at_ns, number, source, target, method
+    return [
+        RpcSent(*ends, 9, args),
+        RpcDelivered(*ends, False),
+        RpcReplied(*ends, 9, reply),
+        RpcAnswered(*ends),
+    ]
+
+
+def vote(number, candidate, voter, term=1):
+    args = {"Term": term, "CandidateId": candidate, "LastLogIndex": 0, "LastLogTerm": 0}
+    return call(number, candidate, voter, "RequestVote", args, {"Term": term, "VoteGranted": True})
+
+
+def append(number, entries, success=True, at_ns=0):
+    args = {"Term": 1, "PrevLogIndex": 0, "PrevLogTerm": 0, "Entries": entries, "LeaderCommit": 0}
+    return call(number, 0, 1, "AppendEntries", args, {"Term": 1, "Success": success}, at_ns)
+
+
+def judged(*events, checks_order=True):
+    judge = Judge(trace := Trace(), 3, checks_order=checks_order)
+    for event in (BEGAN, *events):
+        trace.emit(event)
+    assert trace.lines == len(events) + 1
+    return judge
+
+
+def committed(entry, success):
+    return [
+        *vote(1, 0, 1),
+        *append(2, []),
+        Started(0, 0, 7, 1, 1, True),
+        *append(3, [entry], success),
+        Applied(0, 0, 1, 1, 7),
+    ]
+
+
+def test_a_broken_rule_is_an_objection_at_its_line():
+    objection = judged(*(events := committed({"Term": 1, "Command": 7}, False))).wrong_message
+    assert (objection.failure.kind, objection.line) == ("CommittedWithoutMajority", len(events) + 1)
+    assert judged(*committed({"Term": 1, "Command": 7}, True)).wrong_message is None
+
+
+def test_entries_that_cannot_be_read_cause_no_objection():
+    judge = judged(*committed({"A": 1, "B": 7}, True))
+    assert (judge.wrong_message, bool(judge.not_judged)) == (None, True)
+
+
+def test_no_rule_of_messages_is_called_broken_while_some_cannot_be_read():
+    """A server may record a leader as its vote, and only AppendEntries shows who leads."""
+    twice = [*vote(8, 0, 1, term=2), *vote(9, 2, 1, term=2)]
+    assert judged(*twice).wrong_message.failure.kind == "VotedTwice"
+    assert judged(*committed({"A": 1, "B": 7}, True), *twice).wrong_message is None
+
+
+FIRST = Applied(0, 0, 1, 1, "a")
+
+
+@pytest.mark.parametrize(
+    ("events", "strict", "loose"),
+    [
+        ([Applied(0, 1, 1, 1, "a"), Applied(0, 0, 1, 2, "b")], None, None),
+        ([ServerCrashed(0, 0, 1), FIRST], None, None),
+        ([SnapshotApplied(0, 0, 1, 5, 1, 9), Applied(0, 0, 1, 6, "b")], None, None),
+        ([Applied(0, 0, 1, 3, "c")], "AppliedOutOfOrder", None),
+        ([SnapshotApplied(0, 0, 1, 0, 1, 9)], "SnapshotWentBack", None),
+        ([Applied(0, 1, 1, 1, "b")], "StateMachineSafetyViolated", "StateMachineSafetyViolated"),
+    ],
+)
+def test_services_get_the_same_commands_in_order(events, strict, loose):
+    found = [judged(FIRST, *events, checks_order=checks).wrong_apply for checks in (True, False)]
+    assert [each and each.failure.kind for each in found] == [strict, loose]
+
+
+@pytest.mark.parametrize(
+    ("complaint", "kind"),
+    [
+        ("one(104) failed to reach agreement", "AgreementFailed"),
+        ("only 1 of 3 servers applied index 2", "NotCommitted"),
+        ("apply error: server 2 apply out of order 7", "AppliedOutOfOrder"),
+        ("apply error: commit index=2 server=0 1 != server=1 2", "StateMachineSafetyViolated"),
+        ("apply error: server 1 snapshot doesn't match m.SnapshotIndex", "SnapshotMismatch"),
+        ("term changed too often", "CheckFailed"),
+    ],
+)
+def test_a_complaint_means_one_of_our_checks(complaint, kind):
+    assert kind_meant(Failure(kind="TestFailed", summary=complaint)) == kind
+
+
+def test_only_a_testers_fatal_words_are_its_complaint(tmp_path):
+    (tmp_path / "config.go").write_text(
+        'package raft\nimport "testing"\nfunc f() {\n\tlog.Fatalf("apply error: %v", e)\n}\n'
+    )
+    (tmp_path / "raft.go").write_text(
+        'package raft\ntype Raft struct{}\nfunc g() {\n\tlog.Fatalf("cannot decode")\n}\n'
+    )
+    assert last_words("x\n12:00:00 apply error: y", tmp_path) == ("apply error: y", "config.go:4")
+    assert last_words("apply error: y\n12:00:00 cannot decode", tmp_path) is None
+
+
+def test_a_standstill_says_who_was_reachable_who_led_and_who_refused():
+    links = [BEGAN, *(Connected(0, server) for server in range(3)), Disconnected(SECOND, 2)]
+    end = TestEnded(5 * SECOND, "failed", "")
+    quiet = who_stood_still(RunHistory([*links, end]))
+    assert "S0 and S1 were connected since t=1.000s" in quiet
+    assert "none of them sent as a leader, and none asked for votes" in quiet
+    for success in (False, True):
+        text = who_stood_still(RunHistory([*links, *append(1, [], success, 4 * SECOND), end]))
+        assert ("S0 led term 1" in text, "S1 refused" in text) == (True, not success)
