@@ -102,7 +102,7 @@ def watch_gotest(options: GoTestOptions) -> int:
 
     with (
         interrupt_on_signals(),
-        closing(SavedFiles(WatchedFiles((str(package.root),), (*BUILT, "go.mod")))) as saves,
+        closing(SavedFiles(WatchedFiles((str(package.root),), (*BUILT, "go.mod"), ignored=()))) as saves,
     ):
         saves.wait()
         Watch(session, saves).run()

@@ -32,16 +32,21 @@ _NO_SOURCES = ("__pycache__", "node_modules")
 
 @dataclass(frozen=True, slots=True)
 class WatchedFiles:
-    """Single ``files``, and the files below ``roots`` that have one of the ``suffixes``. Paths are absolute."""
+    """Single ``files``, and the files below ``roots`` that have one of the ``suffixes``. Paths are absolute.
+
+    Attributes:
+        ignored: Endings of files that are no sources. Only ``gotest`` builds Go's tests.
+    """
 
     roots: tuple[str, ...] = ()
     suffixes: tuple[str, ...] = ()
     files: tuple[str, ...] = ()
+    ignored: tuple[str, ...] = ("_test.go",)
 
     def includes(self, path: str) -> bool:
-        """Whether a file in a watched folder is a source. Editors keep hidden copies; a build ignores Go's tests."""
+        """Whether a file in a watched folder is a source. Editors keep hidden copies."""
         name = os.path.basename(path)
-        is_other = name.startswith(".") or name.endswith("_test.go")
+        is_other = name.startswith(".") or name.endswith(self.ignored)
         return path in self.files or (name.endswith(self.suffixes) and not is_other)
 
     def scan(self) -> tuple[set[str], dict[str, tuple[int, ...]]]:

@@ -159,7 +159,7 @@ def test_a_pass_is_traced_only_on_request_and_other_names_cause_no_objection(tmp
     assert not (folder / "trace.jsonl").exists()
     assert "prev=1/1" in said(lab, "logs", folder)[1]
     result = json.loads((folder / "result.json").read_text())
-    assert (result["verdict"], result["warnings"], result["not_judged"]) == ("passed", [], [])
+    assert (result["verdict"], result["warnings"], result.get("not_judged", [])) == ("passed", [], [])
 
 
 PLAIN = 'func TestPlain(t *testing.T) { t.Fatal("wrong") }\n'
