@@ -41,7 +41,7 @@ READ_BY = {
 LIGHTER = (
     (r" --watch", ""),  # it never ends by itself; tests/cli/test_watch.py runs it
     ("(test|stress) 3[ABC]", r"\1 TestBasicAgree3B"),
-    ("-n 100$", "-n 2"),
+    ("-n [12]00$", "-n 2"),
     ("^raftkit test$", "raftkit test TestBasicAgree3B"),
     ("^raftkit (why|logs|timeline)$", r"raftkit \1 ../failed"),  # in the Go lab's folder
     ("stress 2C -n 1000", "stress TestBasicAgree2B -n 2"),

@@ -55,6 +55,9 @@ def lighter(command: str) -> str:
 @pytest.mark.parametrize("command", [line for line in readme_commands() if " new " not in line])
 def test_the_readmes_commands_run(folder, command):
     """All pass but those on the skeleton, which fail tests and nothing else."""
+    if command.split()[1] == "gotest":  # it needs a Go lab, in which test_examples.py runs that page
+        assert command in blocks(ROOT / "docs/go.md", "sh")[1]
+        return
     if command.split()[1] in AFTER_A_FAILURE:
         run(folder, "raftkit test TestReElection2A --impl mylab", 1)
     run(folder, lighter(command), 1 if "mylab" in command else 0)
