@@ -28,8 +28,8 @@ BASIS_WORDS = {
     CodeBasis.WAIT: "it waits here",
     CodeBasis.PATH: "its path; no line is proved",
 }
-_MARKS = {CodeBasis.CRASH: "!", CodeBasis.WAIT: "!", CodeBasis.PATH: " "}
-"""Only a proved line gets ``>``."""
+_MARKS = {CodeBasis.CRASH: "!", CodeBasis.WAIT: "!", CodeBasis.PATH: " ", CodeBasis.UNWRITTEN: " "}
+"""Only a proved line gets ``>``. No run can prove where missing code belongs."""
 _RULE = "  │ "
 _HANGING = "  "
 _BLAMED = re.compile(r" +[>!] +\d+  ")

@@ -8,7 +8,7 @@ from raftkit.explain.by_kind import HARMS, Harm, harm_of
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import STALL_NS, Finding, Taken
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import TraceMark, Write
+from raftkit.explain.watched.life import END, TraceMark, Write
 from raftkit.explain.watched.rules import (
     NOT_BELOW_A_SERVICE,
     NOT_WITH_FILES,
@@ -87,6 +87,9 @@ def wrong_steps(
     since_ns = min(step_ns, events[-1].at_ns - LATELY_NS)
     leading = (each for each in forbidden if _leads_to(history, each, failure, inputs, since_ns))
     lasting = (each for findings in by_rule for each in _lasting(findings, since_ns))
+    if failure.kind == "TermsDiffer":  # one ignored term is enough, if the server still lacks it
+        ignored = (each for findings in by_rule for each in findings if each.breach is Breach.TERM_IGNORED)
+        lasting = (each for each in ignored if each.at.state.term == each.at.life.state_at(END).term)
     # The trace has taken this message at its word. The sender's fields know better.
     known = failure.explanation
     misread = (

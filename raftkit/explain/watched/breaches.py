@@ -62,7 +62,7 @@ class Breach(Enum):
     VOTE_REFUSED = DELAY, paper.UP_TO_DATE, (), "refused a vote without reason", (
         "grant the vote if voted_for is None or this candidate, and its log is at least as up to date")
     SILENCE = DELAY, paper.ELECTION, (), "stopped sending to a server", (
-        "send to every server several times a second, without waiting for any reply")
+        "send to every server several times a second, also when there is nothing new")
     EARLY_ELECTION = WASTE, paper.ELECTION, (), "began an election too early", (
         "restart the election timer at every request of the present leader, with a timeout of several heartbeats")
     NO_ELECTION = DELAY, paper.ELECTION, (), "began no election", (

@@ -53,7 +53,9 @@ class History:
         self.emitted = sorted((each for life in self.lives for each in life.emitted), key=_POSITION)
         started = [each for each in events if type(each) is Started and each.accepted]
         self._commands = {(each.index, each.term): repr(each.command) for each in started}
-        self._claims = {(each.server, each.term) for each in started}
+        self._claims = {(each.server, each.term) for each in started} | {
+            (call.source, call.term) for call in self.trace.calls if call.is_append
+        }
         self._known_commands = set(self._commands.values()) if self.layout.counts_commands else set()
         self._restored = {
             (each.server, each.incarnation): each.index for each in events if type(each) is Restored
@@ -153,7 +155,7 @@ class History:
     def has_won(self, place: Place, state: State) -> bool:
         """Whether a server leads, or has led in this term: a leader may step down without a later term."""
         voters = self.voters(place.server, state.term or 0, place.position)
-        # If neither its role nor its votes can be read, its own word in ``start`` counts.
+        # If neither its role nor its votes can be read, its own word in ``start`` or in AppendEntries counts.
         has_claimed = (
             state.role is None and not self.reads_votes and (place.server, state.term) in self._claims
         )

@@ -196,6 +196,11 @@ def _outside(state: State, variable: Field, peer: int | None) -> tuple[int, str]
 def _out_of_range(history: History, place: Place, variable: Field, is_crash: bool) -> Iterator[Finding]:
     """The change since which a field has been out of range: a write of the field, or of the log without it."""
     life = place.life
+    counted = _last_write(place, variable, None) if variable is Field.APPLIED and is_crash else None
+    if counted and (counted.thread, counted.new - 1) == (place.thread, counted.old):
+        # `lastApplied++` before the crash may have brought the field just into its range.
+        before = replace(place, position=counted.position - 1)
+        place = before if _outside(before.state, variable, None) else place
     peers: list[int | None] = [each for each in place.state.next or () if each != place.server]
     for peer in peers if variable is Field.NEXT else [None]:
         if not _outside(place.state, variable, peer) or life.born is None:

@@ -163,7 +163,7 @@ class Origin:
         for at, (caller, own) in enumerate(zip(callers, tests, strict=True)):
             if at < 2 or not any(tests[:at]):
                 yield from (caller, *own[: 1 if at else 2])
-        for caller in callers:
+        for caller in (each for each in callers if each.statement.thread == self.use.statement.thread):
             yield from (each for each in self._flow.branches(caller) if not self._is_routine(each))
 
     def _tests(self, use: ValueUse) -> list[ValueUse]:

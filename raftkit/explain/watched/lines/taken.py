@@ -16,6 +16,8 @@ from raftkit.trace.messages import normalize_name
 
 TALLY_BEFORE = 4
 """Statements from ``votes++`` to the test of the majority, with a print or an unlock between them."""
+HELPER_STATEMENTS = 12
+"""A function of up to so many statements, such as ``becomeFollower``, may act for its caller; a role's loop not."""
 SHORT_NAME = 3
 """A name of up to so many letters, such as ``n`` or ``idx``, has no meaning of its own."""
 _COMPUTES = re.compile(r"\w\)?\s*[-+]\s*\w|\.\w+\.\w")
@@ -80,7 +82,8 @@ def _told_by(flow: Flow, step: Taken) -> list[ValueUse]:
     """The step's statement, and its callers as long as each only does what the next has decided."""
     path = flow.stack[:1]
     for caller in flow.stack[1:]:
-        if not _is_told(flow, path[-1], step):
+        is_helper = len(flow.program.functions[path[-1].site.function]) <= HELPER_STATEMENTS
+        if not (is_helper and _is_told(flow, path[-1], step)):
             break
         path.append(caller)
     return path

@@ -146,7 +146,8 @@ def entries(history: History) -> Iterator[Finding]:
                 )
         for index, term in new.lacking_in(old):
             did = f"{write.who} put an entry of term {term} at index {index} {write.when}"
-            if leads and term != change.after.term:
+            is_new = history.holders(index, term, change.position) <= {write.server}
+            if leads and is_new and term != change.after.term:
                 text = f"{did}, but it leads term {change.after.term}"
                 yield Finding(
                     Breach.WRONG_ENTRY,
@@ -156,7 +157,7 @@ def entries(history: History) -> Iterator[Finding]:
                 )
                 break
             may_lead = history.leads(write) or history.has_won(write, change.after)
-            if not may_lead and history.holders(index, term, change.position) <= {write.server}:
+            if is_new and not may_lead:
                 text = (
                     f"{did}{_for_request(write)}. It does not lead, and no other server has had such an entry"
                 )

@@ -1,11 +1,12 @@
 """Heartbeats and election timeouts (§5.2): who must send, who must wait, and who must begin an election."""
 
-from collections.abc import Iterator
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
 from itertools import pairwise
 
 from raftkit.explain.history import APPEND, VOTE
 from raftkit.explain.watched.breaches import TIMER, Breach
-from raftkit.explain.watched.finding import SENDS, STALL_NS, Finding, Omitted
+from raftkit.explain.watched.finding import SENDS, STALL_NS, Finding, Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life, Place, TraceMark, Write
 from raftkit.explain.watched.variables import CANDIDATE, LEADER, Field
@@ -47,6 +48,7 @@ def silent_senders(history: History) -> Iterator[Finding]:
         each.event.method for each in history.emitted if type(each.event) is RpcSent and not each.call
     }
     is_the_papers = not any("vote" not in name.lower() and kind_of(name) is None for name in requests)
+    serial = _serial_senders(history)
     for life in _lives(history) if is_the_papers else ():  # otherwise followers may fetch their entries
         ends = {
             each.event.call: each.at_ns
@@ -71,12 +73,39 @@ def silent_senders(history: History) -> Iterator[Finding]:
                 untils = [*(place.at_ns for place, _ in sent[1:]), end_ns]
                 for (place, free_ns), until_ns in zip(sent, untils, strict=True):
                     if until_ns - free_ns > longest_ns:
-                        yield _silence(place, peer, free_ns, until_ns)
+                        pending = _pending(
+                            life.emitted_between(began.at_ns, until_ns), ends, free_ns, until_ns
+                        )
+                        yield _silence(place, peer, (free_ns, until_ns), pending, serial)
                         break
 
 
-def _silence(place: Place, peer: int, free_ns: int, until_ns: int) -> Finding:
-    state, delay = place.state, until_ns - place.at_ns
+def _pending(
+    marks: Iterable[TraceMark], ends: dict[int, int], first_ns: int, last_ns: int
+) -> TraceMark | None:
+    """The first request that had no reply for more than half of a time. ``ends`` has the end of each call."""
+    for each in marks:
+        if type(each.event) is RpcSent:
+            open_ns = min(ends.get(each.event.call, last_ns), last_ns) - max(each.at_ns, first_ns)
+            if 2 * open_ns > last_ns - first_ns:
+                return each
+    return None
+
+
+def _serial_senders(history: History) -> set[tuple[int, ...]]:
+    """The stacks at which one thread has called more than one server."""
+    targets: dict[tuple[Life, int, tuple[int, ...]], set[int]] = defaultdict(set)
+    for each in history.emitted:
+        if type(each.event) is RpcSent and each.stack:
+            targets[each.life, each.thread, each.stack].add(each.event.target)
+    return {stack for (_, _, stack), called in targets.items() if len(called) > 1}
+
+
+def _silence(
+    place: Place, peer: int, idle: tuple[int, int], pending: TraceMark | None, serial: set[tuple[int, ...]]
+) -> Finding:
+    state, until_ns = place.state, idle[1]
+    delay = until_ns - place.at_ns
     text = (
         f"{place.who} is the {state.role} of term {state.term}, but sent S{peer} nothing "
         f"between t={seconds(place.at_ns)} and t={seconds(until_ns)}"
@@ -88,17 +117,15 @@ def _silence(place: Place, peer: int, free_ns: int, until_ns: int) -> Finding:
         function="elect|vote" if kind is VOTE else "^(?!reset|.*time).*(heartbeat|broadcast|replicat|sync)",
         shown_by=lambda each: each.sent is not None and each.sent.kind is kind,
         within_ns=delay - RACE_NS,
-        idle=(free_ns, until_ns),
+        idle=idle,
     )
-    return Finding(
-        Breach.SILENCE,
-        text,
-        step,
-        delay,
-        advice="ask all servers for their votes at once, without waiting for any reply"
-        if kind is VOTE
-        else None,
-    )
+    if pending is None:
+        return Finding(Breach.SILENCE, text, step, delay, advice="" if kind is VOTE else None)
+    advice = "send each request from a thread of its own, and do not wait for its reply before the next"
+    if pending.stack in serial:
+        text += f". The thread that calls one server after the other waits for a reply from t={seconds(pending.at_ns)}"
+        return Finding(Breach.SILENCE, text, Taken(pending, flaw=Flaw.WAIT), delay, advice=advice)
+    return Finding(Breach.SILENCE, text, step, delay, advice=advice)
 
 
 def _is_from_leader(reply: TraceMark, term: int | None) -> bool:
