@@ -18,7 +18,7 @@ from raftkit.explain.watched.inputs import wrong_input
 from raftkit.explain.watched.life import Place, TraceMark
 from raftkit.explain.watched.lines import Origin, origin_of
 from raftkit.explain.watched.own_step import SHORT_TIMEOUT, own_step
-from raftkit.explain.watched.stubs import find_stub
+from raftkit.explain.watched.stubs import find_stub, to_do_in
 from raftkit.explain.watched.unwritten import never_set, unwritten_function
 from raftkit.model import CodeBasis, Failure
 from raftkit.model.failure_kinds import Trait, has_trait
@@ -55,8 +55,11 @@ def _unwritten(failure: Failure, history: History, finding: Finding | None) -> C
         if finding and is_forbidden and finding.at.line < line:
             continue
         if found := unwritten_function(history, requirement):
+            code, text = found
+            if to_do := to_do_in(history, code.function):
+                code = replace(to_do.code, headline=code.headline)
             return replace(
-                cause, text=f"{cause.text}. {found[1]}", code=found[0], key_lines=_with_end(failure, {line})
+                cause, text=f"{cause.text}. {text}", code=code, key_lines=_with_end(failure, {line})
             )
     return None
 

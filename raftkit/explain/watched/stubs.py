@@ -43,20 +43,26 @@ def find_stub(history: History, origin: Origin | None) -> Stub | None:
     program, is_proved = history.program, origin is not None and origin.basis is CodeBasis.RULE
     way = [] if origin is None else [origin.use.site.function, *origin.called]
     way += [] if origin is None or is_proved else origin.functions
-    parts = [
-        each.part[-1] for each in history.events[:1] if type(each) is TestBegan and each.part[:1].isdigit()
-    ]
-    due = sorted(
-        (each for each in _open_to_dos(program) if each[0] <= "".join(parts or "D")), key=lambda each: each[0]
-    )
+    due = _due_to_dos(history)
     way.sort(key=lambda name: name in program.functions)  # first those without any statement
-    on_the_way = (stub for name in way for _, stub in due if stub.code.function == name)
+    on_the_way = (stub for name in way for stub in due if stub.code.function == name)
     hollow = (
         stub for name in (origin.called if origin else ()) if (stub := _hollow(program, name, is_proved))
     )
-    return (
-        next(on_the_way, None) or next(hollow, None) or next((stub for _, stub in due if not is_proved), None)
-    )
+    return next(on_the_way, None) or next(hollow, None) or next((stub for stub in due if not is_proved), None)
+
+
+def to_do_in(history: History, function: str) -> Stub | None:
+    """Return the first To do of a function that is due."""
+    return next((stub for stub in _due_to_dos(history) if stub.code.function == function), None)
+
+
+def _due_to_dos(history: History) -> list[Stub]:
+    """The open To dos of the test's part and of earlier parts, the earliest part first."""
+    began = (each for each in history.events[:1] if type(each) is TestBegan and each.part[:1].isdigit())
+    last_part = next((each.part[-1] for each in began), "D")
+    to_dos = sorted(_open_to_dos(history.program), key=lambda each: each[0])
+    return [stub for part, stub in to_dos if part <= last_part]
 
 
 def _hollow(program: Program, name: str, is_proved: bool) -> Stub | None:

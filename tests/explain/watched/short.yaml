@@ -114,10 +114,18 @@ tests:
       - disconnect: first
       - start: {server: first, command: random, times: 6}
       - {use: commands, with: {count: 1, among: n - 1}}
+      - check_one_leader: {save: second}
       - connect: first
       - {use: commands, with: {count: 1, among: n}}
-      - disconnect: first
-      - sleep: 2s
+      - let: {third: first + 1}
+      - if: third == second
+        steps: [{let: {third: first + 2}}]
+      - disconnect: third
+      - {use: commands, with: {count: 1, among: n - 1}}
+      - crash: second
+      - freeze: {servers: first, for: 1s}
+      - connect: third
+      - {use: commands, with: {count: 1, among: n - 1}}
 
   TestSlowFollower:
     title: server 2 needs a snapshot soon after its first command

@@ -132,7 +132,8 @@ def _last_related(
             first_round = [each for each in named if each.at_ns - named[0].at_ns < LATE_INDEX_NS // 10]
             return max(first_round, key=lambda each: (each.depth, each.site.line))
     # The function that has tested most is the one that handles the message.
-    tested = Counter(each.site.function for each in own if each.site.kind is SiteKind.CONDITION)
+    conditions = {each.number: each.site for each in own if each.site.kind is SiteKind.CONDITION}
+    tested = Counter(site.function for site in conditions.values())
     last = max(reversed(own), key=lambda each: (tested[each.site.function], -each.depth), default=None)
     return None if isinstance(step.place, Write) else last
 
