@@ -18,7 +18,7 @@ from raftkit.explain.watched.inputs import wrong_input
 from raftkit.explain.watched.life import Place, TraceMark
 from raftkit.explain.watched.lines import Origin, origin_of
 from raftkit.explain.watched.own_step import SHORT_TIMEOUT, own_step
-from raftkit.explain.watched.stubs import find_stub, to_do_in
+from raftkit.explain.watched.stubs import find_stub, next_to_do, to_do_in
 from raftkit.explain.watched.unwritten import never_set, unwritten_function
 from raftkit.model import CodeBasis, Failure
 from raftkit.model.failure_kinds import Trait, has_trait
@@ -36,6 +36,10 @@ def wrong_step(failure: Failure, history: History) -> Cause:
     if unwritten := _unwritten(failure, history, finding):
         return unwritten
     known, also_seen = failure.explanation, [each.text for each in others[:MOST_OTHERS]]
+    if shown and shown.basis is CodeBasis.CRASH and (to_do := next_to_do(history, shown)):
+        # A half-written part breaks rules in many places. The crash is certain, and so is the open To do.
+        text = f"{to_do.text} (line {to_do.code.line})"
+        return Cause("", (), text, to_do.advice, code=shown.code(""), also_seen=also_seen)
     if finding and finding.delay_ns and known and known.cause == SHORT_TIMEOUT:  # the delays follow from it
         finding = None
     if finding is None and shown:
@@ -90,7 +94,7 @@ def _of_finding(failure: Failure, history: History, finding: Finding, uses: tupl
 
 
 def _with_stub(cause: Cause, history: History, origin: Origin | None) -> Cause:
-    """A crash is shown where it is, whatever else is still to be written."""
+    """A crash is shown where it is, whatever helper is still empty."""
     if (origin and origin.basis is CodeBasis.CRASH) or (stub := find_stub(history, origin)) is None:
         return cause
     return replace(

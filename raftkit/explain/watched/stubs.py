@@ -4,7 +4,7 @@ import re
 from bisect import bisect_left
 from collections.abc import Iterator
 from functools import cache
-from itertools import takewhile
+from itertools import chain, takewhile
 from typing import NamedTuple
 
 from raftkit.explain.unwritten import SAVING_FUNCTIONS
@@ -49,7 +49,14 @@ def find_stub(history: History, origin: Origin | None) -> Stub | None:
     hollow = (
         stub for name in (origin.called if origin else ()) if (stub := _hollow(program, name, is_proved))
     )
-    return next(on_the_way, None) or next(hollow, None) or next((stub for stub in due if not is_proved), None)
+    elsewhere = (stub for stub in due if not is_proved)
+    return next(chain(on_the_way, elsewhere, hollow), None)
+
+
+def next_to_do(history: History, origin: Origin) -> Stub | None:
+    """Return the To do that is due in a function on the way to a statement, or else the first one."""
+    due, way = _due_to_dos(history), [origin.use.site.function, *origin.functions]
+    return next(chain((stub for name in way for stub in due if stub.code.function == name), due), None)
 
 
 def to_do_in(history: History, function: str) -> Stub | None:

@@ -143,7 +143,7 @@ def test_a_snapshot_that_overtakes_entries_is_marked_where_it_is_sent(tmp_path):
         tmp_path,
         "TestSlowFollower",
         (hands_over, f"self.last_applied = index\n        {sends}"),
-        (loop, loop + "                time.sleep(3 * (message.command == 77 and self._me == 2))\n"),
+        (loop, loop + "                time.sleep(4 * (message.command == 77 and self._me == 2))\n"),
     )
     assert (failure.explanation.cause, marked(failure)) == ("snapshot_overtaken", sends)
     assert "A snapshot moved the service of S2 to index 9" in failure.explanation.broken_by

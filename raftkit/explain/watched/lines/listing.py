@@ -42,7 +42,8 @@ def origin_of(history: History, step: Taken | Omitted, inputs: Inputs = ()) -> "
     flow = Flow(history.program, execution, taken.place, has_ended=taken.flaw not in (Flaw.CRASH, Flaw.WAIT))
     variables = (taken.place.variable,) if isinstance(taken.place, Write) else getattr(step, "variables", ())
     trail = path_to_origin(flow, taken, names, history.name(variables[0]) if variables else "")
-    if len(trail.path) == 1 and taken.value and isinstance(getattr(taken.place, "event", None), Applied):
+    is_applied = isinstance(getattr(taken.place, "event", None), Applied)
+    if len(trail.path) == 1 and taken.value and is_applied:
         # Another thread has built the message, and has handed it over in a queue.
         for each in execution.recent(taken.place, None):
             if any(
@@ -54,6 +55,10 @@ def origin_of(history: History, step: Taken | Omitted, inputs: Inputs = ()) -> "
                 flow = Flow(history.program, execution, execution.place_of(each), has_ended=False)
                 trail = path_to_origin(flow, taken, names, "")
                 break
+    if taken.flaw is Flaw.DROPPED and any(each.statement.thread != taken.place.thread for each in trail.path):
+        # Each message that another thread has built may have its right index, and the sender may have skipped one.
+        flow = Flow(history.program, execution, taken.place)
+        trail = Trail(flow.stack[:1], is_proved=False)
     return Origin(flow, execution, taken, trail, names) if trail.path else None
 
 

@@ -42,6 +42,8 @@ def wrong_match(write: Write, slot: str, index: int, why: str) -> Finding:
             advice=None if call.term == write.state.term else OLD_REPLY,
         )
     text += f". The reply answers a request that ends at index {call.reach}"
+    if index <= call.reach:  # the leader has only believed the reply
+        return Finding(Breach.WRONG_MATCH, text, Taken(write, flaw=Flaw.UNKNOWN), advice="")
     return Finding(Breach.WRONG_MATCH, text, value)
 
 

@@ -1,0 +1,42 @@
+"""Each unfinished state of the skeleton names a To do that is still open, and marks no line."""
+
+import json
+import re
+from pathlib import Path
+from textwrap import indent
+
+import pytest
+from raftkit_command import run_raftkit
+
+from raftkit.support.paths import impls_dir
+
+
+def written_up_to(part: str, beginning: str) -> str:
+    """Return the skeleton with all answers before the one that begins so."""
+    text = (impls_dir() / "skeleton/raft.py").read_text()
+    for answers in sorted((Path(__file__).parent / "python").glob("*.txt")):
+        for answer in answers.read_text().removeprefix("== ").split("\n== "):
+            head, _, code = answer.partition("\n")
+            if answers.stem == part and head.startswith(beginning):
+                return text
+            to_do = rf"^( *)# To do \({answers.stem}\): {re.escape(head)}.*\n(?:\1#(?! To do).*\n)*"
+            place = re.search(to_do, text, re.MULTILINE)
+            text = text[: place.start()] + indent(code.rstrip() + "\n", place[1]) + text[place.end() :]
+    raise AssertionError(f"no answer of {part} begins with: {beginning}")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("test", "beginning", "basis", "advice"),
+    [
+        ("TestInitialElection2A", "store for whom", "unwritten", "store for whom"),
+        ("TestBasicAgree2B", "the new arguments.", "crash", "the new arguments"),
+        ("TestBasicAgree2B", "if the log has no entry", "crash", "if the log has no entry"),
+    ],
+)
+def test_the_report_names_the_open_to_do(test, beginning, basis, advice, tmp_path):
+    (tmp_path / "raft.py").write_text(written_up_to(test[-2:], beginning))
+    run_raftkit("test", test, "--impl", "raft.py", "--seed", "1", "--json", "report.json", cwd=tmp_path)
+    failure = json.loads((tmp_path / "report.json").read_text())["tests"][0]["failure"]
+    assert failure["code"]["basis"] == basis
+    assert failure["advice"].startswith(advice)
