@@ -239,8 +239,9 @@ def other_line_in_stack(failure: Failure) -> str:
 def own_frames(failure: Failure) -> list[StackFrame]:
     """Return the implementation's own frames in the first stack that the failure shows, the innermost first."""
     found: list[StackFrame] = []
-    if failure.blame and _line_of_test(failure) and failure.kind in ("TestFailed", "TestLimitExceeded"):
-        return found  # the stack of a service's tester
+    is_of_tester = failure.kind == "TestFailed" or (failure.blame and failure.kind == "TestLimitExceeded")
+    if is_of_tester and _line_of_test(failure):
+        return found  # the stack is that of a lab's own tester
     for frame in stack_frames(failure.details, failure.thread_lines):
         if frame.thread > 1 or not frame.is_caller:
             break

@@ -26,7 +26,7 @@ class TermEvidence(msgspec.Struct, frozen=True, gc=False):
     is_promise: bool = False
 
     @property
-    def deed(self) -> str:
+    def action(self) -> str:
         """By what it showed that, in words: ``became a candidate``."""
         message = message_name(self.by.method) if isinstance(self.by, RpcSent | RpcReplied) else ""
         return self.words.format(self.by, message=message)

@@ -84,7 +84,7 @@ def terms_of(history: RunHistory, server: int) -> list[ExplanationStep]:
         if shown.term != term:
             term = shown.term
             told.append(
-                step_of(history, shown.by, f"S{server} {short_server_names(shown.deed)} in term {term}")
+                step_of(history, shown.by, f"S{server} {short_server_names(shown.action)} in term {term}")
             )
     return sorted(told, key=lambda moment: moment.line)[-MOST:]
 
