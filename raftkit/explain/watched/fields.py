@@ -111,6 +111,7 @@ class FieldReading:
         """Return the variables, given the values of all fields."""
         found = {variable: values.get(path) for variable, path in self.paths.items()}
         vote, role = found.get(Field.VOTE), found.get(Field.ROLE)
+        role = role if isinstance(role, int | str) else None  # a field may change its type
         unnamed = OTHER_ROLE if role is not None and LEADER in self._roles.values() else None
         return State(
             term=found.get(Field.TERM),

@@ -72,6 +72,8 @@ def _granted(history: History, reply: Reply, rival: _Vote | None) -> Iterator[Fi
     )
     is_new, logs = _compared(reply)
     if own.term is not None and own.term > call.term:
+        if place.state.term == call.term:
+            return  # it has lowered its term for this request, which is the wrong step
         yield Finding(
             Breach.OLD_TERM_ACCEPTED,
             f"{did}, but its own term was {own.term}",
