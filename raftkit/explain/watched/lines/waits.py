@@ -3,7 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import replace
-from itertools import pairwise
+from itertools import chain, pairwise
 
 from raftkit.explain.watched.finding import SENDS, Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
@@ -16,6 +16,8 @@ from raftkit.trace import RpcDelivered
 APART_NS = 10 * MS
 """Steps that lie this far apart are two rounds of a loop, and not one round over all servers."""
 MOST_ANCESTORS = 8
+MOST_ACTS = 20
+"""The latest requests may be retries after refusals, so the loop's own are looked for among so many."""
 
 
 def cancelling(history: History, execution: Execution, step: Omitted) -> Taken | None:
@@ -90,23 +92,21 @@ def _doer(step: Omitted) -> int | None:
     acts = [each for each in acts if life.born and life.born.position < each.position <= place.position]
     if step.what == SENDS:
         acts = [each for each in acts if each.state.term == place.state.term]
-    if not acts:
-        return None
-    last = max(acts, key=lambda each: each.position)
-    earlier = {
-        thread
-        for each in acts
-        if each.at_ns < last.at_ns - APART_NS
-        for thread in _lineage(life, each.thread)
-    }
-    lineage = [*_lineage(life, last.thread)]
-    repeating = next((thread for thread in lineage if thread in earlier), None)
-    waits_on = (
-        thread
-        for thread in lineage[1:]
-        if any(t.thread == thread and t.at_ns > last.at_ns + APART_NS for _, t in life.turns)
-    )
-    return next(waits_on, None) if repeating is None else repeating
+    acts.sort(key=lambda each: -each.position)
+    last_turns = {turn.thread: turn.at_ns for _, turn in life.turns}
+    for last in acts[:MOST_ACTS]:
+        earlier = {
+            thread
+            for each in acts
+            if each.at_ns < last.at_ns - APART_NS
+            for thread in _lineage(life, each.thread)
+        }
+        lineage = [*_lineage(life, last.thread)]
+        repeating = (thread for thread in lineage if thread in earlier)
+        waits_on = (thread for thread in lineage[1:] if last_turns.get(thread, 0) > last.at_ns + APART_NS)
+        if (doer := next(chain(repeating, waits_on), None)) is not None:
+            return doer
+    return None
 
 
 def _lineage(life: Life, thread: int) -> Iterator[int]:
@@ -141,7 +141,7 @@ def _long_wait(
                 if stack
                 else None
             )
-    if end is None or not end.stack or not turns:
+    if end is None or not end.stack or not turns or 2 * turns[0][1].at_ns > first_ns + last_ns:
         return None
     # A thread that only wakes up to test its condition again waits, too.
     loop = end.stack[0], execution.unrecorded(end.stack[0], end).site.parent
