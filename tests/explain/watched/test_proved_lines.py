@@ -1,7 +1,7 @@
 """A cause leads to the failure, and ``>`` stands only at a line that the run proves."""
 
 import pytest
-from watching import REFERENCE, edited, go_lab, marked, watch
+from watching import REFERENCE, accusations, edited, go_lab, marked, watch
 
 from raftkit.model import CodeBasis
 from raftkit.report.source_listing import listing
@@ -241,3 +241,18 @@ def test_a_go_heartbeat_that_waits_for_all_replies_shows_the_wait(tmp_path):
     )
     failure = watch(lab, "2B::TestFailAgree2B", tmp_path).blamed()
     assert (failure.code.basis, marked(failure)) == (CodeBasis.WAIT, "rf.calls.Wait()")
+
+
+def test_a_wait_whose_condition_reads_no_variable_of_raft_is_not_a_broken_rule(tmp_path):
+    waits = "while not (self._is_dead or self._snapshot_to_apply or self.last_applied < self.commit_index):"
+    failure = blamed(tmp_path, "TestAgree", (waits, "while not self._is_dead:"))
+    assert (failure.code.basis, marks(failure)) == (CodeBasis.WAIT, ["!"])
+
+
+def test_an_empty_log_that_ends_at_minus_one_is_not_outdated(tmp_path):
+    edits = (
+        ("self._me, last, self.log.term_at(last))", "self._me, last or -1, self.log.term_at(last))"),
+        ("self.log.last_index), self.log.last_index)", "self.log.last_index), self.log.last_index or -1)"),
+    )
+    run = watch(edited(tmp_path, *edits), "TestAgree", tmp_path)
+    assert not [text for text in accusations(run.history()) if text.startswith("VOTE_FOR_OLD_LOG")]

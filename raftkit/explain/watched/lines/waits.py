@@ -56,7 +56,7 @@ def idle_thread(
     ends = {at.thread: replace(at, stack=record.stack) for at, record in history.records_of(life, Waiting)}
     if (doer := _doer(step)) is not None:
         if wait := _long_wait(execution, step, turns[doer], ends.get(doer)):
-            return _waiting(execution, step, wait, "The thread that did so last")
+            return _waiting(history, execution, step, wait, "The thread that did so last")
         has_ended = ends and doer not in ends and history.recording.is_complete
         return (
             _ended(execution, turns[doer][-1])
@@ -79,7 +79,7 @@ def idle_thread(
     nearest = sorted(waits[min(waits)], key=lambda each: each.position) if waits and min(waits) <= 1 else []
     if len({each.stack for each in nearest}) != 1:
         return None
-    return _waiting(execution, step, nearest[0], "A thread that can do so")
+    return _waiting(history, execution, step, nearest[0], "A thread that can do so")
 
 
 def _doer(step: Omitted) -> int | None:
@@ -155,11 +155,16 @@ def _is_in_call(life: Life, wait: Place) -> bool:
     )
 
 
-def _waiting(execution: Execution, step: Omitted, wait: Place, who: str) -> Taken:
-    """A thread that woke up after the step was due, and whose condition sent it back to wait, has that line."""
+def _waiting(history: History, execution: Execution, step: Omitted, wait: Place, who: str) -> Taken:
+    """A thread that woke up after the step was due, and whose condition sent it back to wait, has that line.
+
+    The condition must read a variable of Raft. That of a lock which the lab has written itself rightly says to wait.
+    """
     last = next(iter(execution.recent(wait, wait.thread)), None)
     site = execution.unrecorded(wait.stack[0], wait).site
-    if last and last.position > step.place.position and last.number == site.parent and step.what != SENDS:
+    is_woken = last and last.position > step.place.position and last.number == site.parent
+    variables = {history.name(each) for each in history.layout.paths}
+    if last and is_woken and step.what != SENDS and not variables.isdisjoint(last.site.reads):
         return Taken(execution.place_of(last), flaw=Flaw.REFUSAL, also=wait.stack[:1])
     return Taken(
         wait, flaw=Flaw.WAIT, remark=f". {who} waits in {site.function} from t={seconds(wait.at_ns)} on"

@@ -61,7 +61,7 @@ def _compared(reply: Reply) -> tuple[set[bool], str]:
         f"its own log ends at index {ends[0][1]} with term {ends[0][0]}, "
         f"and the candidate's at index {call.index} with term {call.index_term}"
     )
-    return {(max(call.index_term, 0), call.index) >= end for end in ends}, text
+    return {(max(call.index_term, 0), max(call.index, 0)) >= end for end in ends}, text  # -1: an empty log
 
 
 def _granted(history: History, reply: Reply, rival: _Vote | None) -> Iterator[Finding]:
