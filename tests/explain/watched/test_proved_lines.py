@@ -256,3 +256,18 @@ def test_an_empty_log_that_ends_at_minus_one_is_not_outdated(tmp_path):
     )
     run = watch(edited(tmp_path, *edits), "TestAgree", tmp_path)
     assert not [text for text in accusations(run.history()) if text.startswith("VOTE_FOR_OLD_LOG")]
+
+
+def test_a_guard_that_would_have_said_yes_too_is_not_marked(tmp_path):
+    helper = """    def _is_free(self, args):
+        if self.voted_for is None:
+            return True
+        return True
+
+    def request_vote("""
+    edits = (
+        ("    def request_vote(", helper),
+        ("self.voted_for in (None, args.candidate_id)", "self._is_free(args)"),
+    )
+    failure = blamed(tmp_path, "2A::TestManyElections2A", *edits)
+    assert (failure.explanation.cause, marks(failure)) == ("second_vote", [])

@@ -66,7 +66,8 @@ def instead_of(history: History, execution: Execution, step: Omitted) -> Taken |
     if blocked and (
         ran is None or (blocked.kept[0] in targets and blocked.condition.site.function == ran.site.function)
     ):
-        return blocked.as_step(execution, step, is_known)
+        # After a write to the log, either that write or this condition may be wrong.
+        return blocked.as_step(execution, step, is_known and not (ran and Field.LOG in step.variables))
     if ran and step.otherwise:
         flaw = _flaw_at(history, place) if step.otherwise is place else Flaw.UNKNOWN
         return Taken(step.otherwise, flaw=flaw, also=(ran.number,))

@@ -42,7 +42,12 @@ def _ways(flow: Flow, use: ValueUse, depth: int) -> Iterator[list[ValueUse]]:
     yield [use]
     for flag in _flags(flow, use).values() if depth else ():
         is_constant = not variables_of(flag, "")
-        for each in [*flow.conditions(flag), *flow.guards(flag)] if is_constant else [flag]:
+        # A guard whose own branch gives the same answer could not have prevented it.
+        alike = {
+            site.parent for site in flow.program.sites if flow.program.text(site).strip() == flag.text.strip()
+        }
+        guards = [each for each in flow.guards(flag) if each.statement.number not in alike]
+        for each in [*flow.conditions(flag), *guards] if is_constant else [flag]:
             yield from ([use, *[flag] * is_constant, *way] for way in _ways(flow, each, depth - 1))
 
 

@@ -12,6 +12,7 @@ from raftkit.explain.watched.lines.flow import CALLERS, FARTHEST, Flow, ValueUse
 from raftkit.explain.watched.program import mentions, split_at_commas
 from raftkit.explain.watched.records import SiteKind
 from raftkit.explain.watched.variables import Field
+from raftkit.trace import RpcSent
 from raftkit.trace.messages import normalize_name
 
 TALLY_BEFORE = 4
@@ -113,7 +114,10 @@ def _part(flow: Flow, step: Taken, written: str) -> ValueUse | None:
         *((use.statement, use.at) for use in flow.stack),
         *zip(flow.earlier, range(1, 1 << 30), strict=False),
     ]
+    is_request = type(getattr(step.place, "event", None)) is RpcSent
     for each, at in statements if step.value else ():
+        if is_request and mentions("reply|resp", [part.name for part in each.site.assigns if part.is_local]):
+            continue  # Go's empty reply is made before the call, and has a term, too
         for part in each.site.assigns:
             if not part.is_local and mentions(step.value, [part.name]):
                 return flow.use(each, at, part)

@@ -120,7 +120,8 @@ def _silence(
         idle=idle,
     )
     if pending is None:
-        return Finding(Breach.SILENCE, text, step, delay, advice="" if kind is VOTE else None)
+        asks = "in each election, send RequestVote to every other server"
+        return Finding(Breach.SILENCE, text, step, delay, advice=asks if kind is VOTE else None)
     advice = "send each request from a thread of its own, and do not wait for its reply before the next"
     if pending.stack in serial:
         text += f". The thread that calls one server after the other waits for a reply from t={seconds(pending.at_ns)}"
