@@ -29,7 +29,11 @@ def second_vote(context: FailureContext) -> Iterator[Cause]:
             votes.append((call.request, call.source, call.source))
             votes += [(each.last_event, call.target, call.source) for each in call.handlings if each.accepted]
     firsts: dict[int, tuple[Event, int]] = {}
-    for vote, voter, candidate in sorted(votes, key=lambda each: history.line(each[0])):
+    # Another server may have the same bug. The headline names the failure's own, so that one comes first.
+    named = context.failure.servers[:1] if context.failure.kind == "VotedTwice" else ()
+    for vote, voter, candidate in sorted(
+        votes, key=lambda each: (each[1] not in named, history.line(each[0]))
+    ):
         first, chosen = firsts.setdefault(voter, (vote, candidate))
         if chosen != candidate:
             whom, earlier = ("itself" if each == voter else f"S{each}" for each in (candidate, chosen))

@@ -11,6 +11,7 @@ from raftkit.explain.cause import Cause, at
 from raftkit.explain.history import RunHistory
 from raftkit.explain.service._due_answers import WrongAnswer, first_wrong_answer
 from raftkit.explain.service._operations import ClerkOperation, indexes_text, reached
+from raftkit.explain.value_text import difference
 from raftkit.trace import Applied, Event, Restored, ServerCreated, SnapshotApplied
 
 Found = tuple[Cause, ClerkOperation]
@@ -116,8 +117,9 @@ def _executed_again(write: ClerkOperation, read: ClerkOperation, every: Sequence
     proofs: list[Event] = []
     if len(indexes) > 1:
         text += f". Raft delivered it at {indexes_text(indexes)}, which is legal for a repeated request"
-        if len({str(each.command) for each in write.commits.values()}) > 1:
-            text += ". These commands differ"
+        first, *others = (each.command for each in write.commits.values())
+        for other in [each for each in others if str(each) != str(first)][:1]:
+            text += f". These commands differ: {difference(first, other)}"
         own = [each for each in every if each.called.client == write.called.client and each.called.value]
         later = own[own.index(write) + 1 :][:1]
         if later and later[0].commits and min(later[0].commits) < indexes[-1]:
