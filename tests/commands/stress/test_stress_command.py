@@ -61,7 +61,8 @@ def test_failures_are_grouped_and_kept_and_repeatable(lab, raftkit):
     )
     done = raftkit("stress", "2A.yaml", "--seeds", "1..10", "-j", "2", "-o", "out", "--json", "o.json")
     assert done.returncode == 1
-    assert "7 of 20 failed: a failure rate of 35 %" in done.stdout
+    for rate in ("7 of 20 failed", "TestFirst2A in 6 of 10, 60 %", "TestSecond2A in 1 of 10, 10 %"):
+        assert rate in done.stdout
     report = json.loads(Path("o.json").read_text())
     assert report["not_judged"] == []
     assert [(group["kind"], group["count"]) for group in report["groups"]] == [
