@@ -220,5 +220,5 @@ def test_grade_watches_only_what_the_student_may_see(tmp_path: Path) -> None:
         )
         assert len(list((tmp_path / sees).rglob("*.states"))) == is_watched, done.stdout + done.stderr
         [results] = (tmp_path / sees).rglob("results.json")
-        assert ("> " in results.read_text()) is is_watched
+        assert ("! 280 " in results.read_text()) is is_watched  # the line of the crash
         assert not list((tmp_path / sees).rglob("watched"))
