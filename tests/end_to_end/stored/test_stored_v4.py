@@ -5,12 +5,14 @@ the course's tests grade.
 """
 
 import json
+import re
 import shutil
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import pytest
+from raftkit_command import run_raftkit
 
 from raftkit.worlds.sandbox import Level, isolation_here
 
@@ -85,12 +87,22 @@ def test_a_failure_of_the_courses_test_is_shown(said: Command, name: str, summar
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", [RACE, LOST_WRITE, STORM], ids=["race", "lost write", "storm"])
-def test_a_failure_is_repeated_byte_for_byte(
-    lab: Path, raftkit: Command, request: pytest.FixtureRequest, name: str
-) -> None:
-    if name == RACE:
-        request.getfixturevalue("race_detector")
+@pytest.mark.usefixtures("race_detector")
+def test_a_race_is_repeated_up_to_the_detectors_report(lab: Path) -> None:
+    """Go's detector may name either of two fields that race in the same step."""
+    folder = folder_of(lab, RACE)
+    run_raftkit("replay", str(folder), timeout=600)
+    before, now = (
+        re.sub(r"(?m)two goroutines use rf\.(currentTerm|role) .*$", "a race", (folder / name).read_text())
+        for name in ("trace.jsonl", "replay.jsonl")
+    )
+    assert "a race" in now
+    assert now == before
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", [LOST_WRITE, STORM], ids=["lost write", "storm"])
+def test_a_failure_is_repeated_byte_for_byte(lab: Path, raftkit: Command, name: str) -> None:
     folder = folder_of(lab, name)
     told = raftkit("replay", str(folder))
     assert "\nREPEATED  the same trace: " in told
