@@ -157,6 +157,8 @@ class Origin:
             ):
                 yield each
         yield from self._tests(use)[:2]
+        for test in self._tests(use)[: step.flaw is Flaw.RESULT]:
+            yield from self._helpers_of(test)
         caller = flow.caller(use)
         if caller and caller.statement.thread == use.statement.thread:
             yield from (caller, *self._tests(caller)[:1])
@@ -168,8 +170,14 @@ class Origin:
         for at, (caller, own) in enumerate(zip(callers, tests, strict=True)):
             if at < 2 or not any(tests[:at]):
                 yield from (caller, *own[: 1 if at else 2])
+        for test in [each for own in tests for each in own][:1]:
+            yield from self._helpers_of(test)
         for caller in (each for each in callers if each.statement.thread == self.use.statement.thread):
             yield from (each for each in self._flow.branches(caller) if not self._is_routine(each))
+
+    def _helpers_of(self, test: ValueUse) -> Iterator[ValueUse]:
+        """Yield the statements of other functions that have given a condition its answer."""
+        return (each for _, each in self._flow.sources(test) if each.site.function != test.site.function)
 
     def _tests(self, use: ValueUse) -> list[ValueUse]:
         """The conditions that have let a statement run: first those that read the rule's inputs, then the nearest."""

@@ -44,7 +44,10 @@ def path_to_origin(flow: Flow, step: Taken, inputs: Collection[str], written: st
     if step.flaw is Flaw.UNKNOWN:
         return Trail(path if type(step.place) is Place else _told_by(flow, step), False)
     if step.flaw is Flaw.RESULT:
-        return Trail([*path, *_returns(flow, path[0])])
+        way = [
+            *_returns(flow, path[0])
+        ]  # a helper that refuses has decided; one that computes an index has not
+        return Trail([*path, *way] if way and not variables_of(way[-1], "") else path)
     if step.flaw is Flaw.DROPPED and (rival := _rival(flow, path[0])):
         return Trail([*path, rival])
     around = [test for use in flow.stack[:CALLERS] for test in flow.conditions(use)[:1]]
