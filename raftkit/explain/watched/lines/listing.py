@@ -176,8 +176,8 @@ class Origin:
             yield from (each for each in self._flow.branches(caller) if not self._is_routine(each))
 
     def _helpers_of(self, test: ValueUse) -> Iterator[ValueUse]:
-        """Yield the statements of other functions that have given a condition its answer."""
-        return (each for _, each in self._flow.sources(test) if each.site.function != test.site.function)
+        """Yield the statements that have given a condition its answer, in the functions that it calls."""
+        return (each for _, each in self._flow.sources(test) if each.site.function in test.site.calls)
 
     def _tests(self, use: ValueUse) -> list[ValueUse]:
         """The conditions that have let a statement run: first those that read the rule's inputs, then the nearest."""
