@@ -99,7 +99,7 @@ def grade(
         bool,
         typer.Option(
             "--dry-run",
-            help="Show which submissions were found, and estimate the time. No submission is run.",
+            help="Show the submissions, those that do not build, and an estimate of the time. None is run.",
         ),
     ] = False,
 ) -> int:

@@ -12,6 +12,7 @@ from pathlib import Path
 from raftkit.commands.gotest.build import DAEMONS
 from raftkit.commands.gotest.launch import LONGEST_OUTPUT, ChildTest, IsolatedTest, Launch
 from raftkit.commands.gotest.notes import CLOCK_BYTES, SHARED_FILE, TAP_BYTES, TAPS_AT, Note, read_notes
+from raftkit.course.go.text import TEST_DATA
 from raftkit.model import SECOND, Clock, Limits
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runner.isolation import SharedWatchdog
@@ -162,11 +163,13 @@ class GoTestProgram:
         return ""
 
     def _place(self, folder: Path) -> Path:
-        """Make the empty folder in which a test runs. The tester of 2026 needs ``src`` in its path."""
+        """Make the folder in which a test runs. The tester of 2026 needs ``src`` in its path."""
         place = folder / "src" / "package"
         place.mkdir(parents=True)
         if (servers := self.path.parent / DAEMONS).is_dir():
             (place.parent / DAEMONS).symlink_to(servers)
+        if (data := self.path.with_name(TEST_DATA)).is_dir():
+            (place / TEST_DATA).symlink_to(data)
         return place
 
 

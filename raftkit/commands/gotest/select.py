@@ -20,6 +20,8 @@ from raftkit.model import SECOND, Limits
 LISTING = Limits(test_ns=30 * SECOND, cpu_seconds=30.0)
 LISTED_BYTES = 1 << 21
 LAST_WORDS = 2_000
+_ALL = "-test.list=^(Test|Fuzz|Example)"
+"""What `go test` runs. Of a fuzz test, that is only its given inputs."""
 _PART = re.compile(r"\d[A-Z]$")
 _OTHER_EDITION = {"raft": {"2": "3", "3": "2"}, "kvraft": {"3": "4", "4": "3"}}
 """The number of a lab before 2024, and since then. The parts of kvraft1 have other letters, too, and no second name."""
@@ -32,7 +34,7 @@ def list_tests(program: GoTestProgram) -> list[str]:
         ContractError: It does not come to the point of telling.
     """
     with TemporaryDirectory(dir=program.path.parent, ignore_cleanup_errors=True) as folder:
-        told = replace(program, limits=LISTING).run(["-test.list=^Test"], "list", Path(folder))
+        told = replace(program, limits=LISTING).run([_ALL], "list", Path(folder))
         text = readable_output(told.output, LISTED_BYTES)
     if told.code or told.strike:
         raise ContractError(

@@ -15,6 +15,7 @@ from raftkit.course.go.constraints import is_built
 
 LARGEST_BYTES = 1 << 20
 """The rest of a longer file is ignored. A finished raft.go has about 30 KB."""
+TEST_DATA = "testdata"
 # Strings are matched, too, because "http://x" has no comment. What is never closed ends with its line or file.
 _STRING_OR_COMMENT = re.compile(
     r"""("(?:\\.|[^"\\\n])*"?|`[^`]*`?|'(?:\\.|[^'\\\n])*'?)|//[^\n]*|/\*[\s\S]*?(?:\*/|\Z)"""
@@ -27,6 +28,10 @@ NEXT_DECLARATION = re.compile(r"^(?=(?:func|type|var|const)\b)|\Z", re.MULTILINE
 # `type Raft struct`, `func Make(` or `func (rf *Raft) Start(`.
 _DECLARED = re.compile(
     r"^type\s+(\w+)\s+struct\b|^func[ \t]*(?:\((?:\w+[ \t]+)?\*?(\w+)\)[ \t]*)?(\w+)[ \t]*\(", re.MULTILINE
+)
+# Go runs an example only if it has a comment with its output.
+_EXAMPLE = re.compile(
+    r"^func (Example\w*)\(\)(?:.*\n(?!func ))*?.*//\s*(?i:(?:unordered )?output:)", re.MULTILINE
 )
 _MAKE = re.compile(r"^func[ \t]+Make[ \t]*\(([^{]{0,1000}?)\)[^{\n]{0,200}\{", re.MULTILINE)
 _STRUCT = re.compile(r"^type\s+(\w+)\s+struct\s*\{", re.MULTILINE)
@@ -63,6 +68,11 @@ def built_files(folder: Path) -> list[Path]:
 def files_of_tests(folder: Path) -> list[Path]:
     """Return the files with a package's tests."""
     return list(filter(_is_built, source_files(folder, "*_test.go")))
+
+
+def data_files(folder: Path) -> list[Path]:
+    """Return the files in a package's ``testdata``, where Go's tests keep their data."""
+    return sorted(filter(isfile, (folder / TEST_DATA).rglob("*")))
 
 
 def _is_built(file: Path) -> bool:
@@ -167,10 +177,10 @@ def declaring_file(files: Iterable[Path], declaration: str) -> Path | None:
 
 def declared_tests(folder: Path) -> list[str]:
     """Return the tests that a package's source declares."""
-    names = (
-        name for file in files_of_tests(folder) for name in declarations(without_comments(read_text(file)))
-    )
-    return [name for name in names if re.fullmatch(r"Test(?!Main$|[a-z])\w*", name)]
+    texts = [read_text(file) for file in files_of_tests(folder)]
+    names = [name for text in texts for name in declarations(without_comments(text))]
+    examples = [name for text in texts for name in _EXAMPLE.findall(text) if name in names]
+    return [name for name in names if re.fullmatch(r"(Test(?!Main$)|Fuzz)(?![a-z])\w*", name)] + examples
 
 
 def find_make(text: str) -> re.Match[str] | None:

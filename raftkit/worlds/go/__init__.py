@@ -5,7 +5,7 @@ run; through an overlay, so that nothing is written beside it. It speaks the bou
 watched and checked like any world in a process.
 """
 
-from raftkit.worlds.go._build import build, build_notes, build_watched, compile_library, run_build
+from raftkit.worlds.go._build import build, build_notes, build_watched, compile_library, run_build, try_build
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
 from raftkit.worlds.go._go_command import build_progress, run_go
@@ -69,6 +69,7 @@ __all__ = [
     "runtime_settings",
     "setting_notes",
     "toolchain_for",
+    "try_build",
     "unusable_for_snapshots",
     "unusable_method",
     "use_version",

@@ -12,6 +12,7 @@ from raftkit.worlds.go._overlay import DRIVER
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._unusable import unusable_for_commands, unusable_methods
 
+MOST_NAMED = 3
 _AS_IN_THE_LAB = "write Make, Start, GetState and ApplyMsg exactly as in the lab's raft.go"
 _OUR_PLACE = re.compile(rf"^# \S+/{DRIVER}$\n?|^{DRIVER}/\w+\.go:\d+:\d+: ", re.MULTILINE)
 """How the compiler names raftkit's driver, which the user cannot open."""
@@ -97,7 +98,7 @@ def _needs_packages(package: Path, said: str) -> ContractError | None:
     if not names or any(name.startswith(module) or "." not in name.partition("/")[0] for name in names):
         return None
     return ContractError(
-        f"{package.name}/ needs packages that raftkit does not find on this machine",
+        f"{package.name}/ needs {', '.join(names[:MOST_NAMED])}, which raftkit does not find on this machine",
         where=str(package),
         found=re.sub(
             r"^go: finding .*\n|: module lookup disabled by GOPROXY=off", "", said, flags=re.MULTILINE

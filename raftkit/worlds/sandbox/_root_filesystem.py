@@ -117,6 +117,9 @@ def _mount_folder(command: Command) -> None:
     mount(
         "raftkit", command.folder, "tmpfs", options=f"size={FOLDER_BYTES},nr_inodes={FOLDER_FILES},mode=777"
     )
+    for entry in os.scandir(_OLD + command.folder):
+        if entry.is_symlink():
+            os.symlink(os.readlink(entry), os.path.join(command.folder, entry.name))
 
 
 def _show(path: str) -> None:

@@ -31,7 +31,7 @@ def refused(lab: Path, child: RunnerClient) -> str:
         ),
         pytest.param(
             ("import (\n", 'import (\n\t_ "github.com/somebody/raft"\n'),
-            ("raft/ needs packages", "github.com/somebody/raft", "raftkit downloads nothing", "mod tidy"),
+            ("raft/ needs github.com/somebody/raft,", "raftkit downloads nothing", "mod tidy"),
             id="needs-a-download",
         ),
         pytest.param(

@@ -50,7 +50,15 @@ func raftkitNote(kind, text string) {
 	}
 }
 
-func (t *T) raftkitNoteEnd() {
+func (eg *InternalExample) raftkitNoteEnd(passed *bool) {
+	if *passed {
+		raftkitNote("end", "PASS "+eg.Name)
+	} else {
+		raftkitNote("end", "FAIL")
+	}
+}
+
+func (t *common) raftkitNoteEnd() {
 	switch {
 	case t.level != 1: // a subtest
 	case t.Failed():

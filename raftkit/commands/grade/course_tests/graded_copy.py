@@ -16,6 +16,7 @@ from raftkit.course.editions import LABS, folders_of
 from raftkit.course.go.course_files import is_course_file, is_harness
 from raftkit.course.go.text import (
     NEXT_DECLARATION,
+    TEST_DATA,
     bare_code,
     declarations,
     declared_names,
@@ -120,6 +121,8 @@ def _code(handout: Handout, package: Path, is_module: bool) -> Iterator[tuple[st
     skipped = folders_of("main", "mr", "mrapps", "mapreduce", "raft")
     top = package.parent if is_module else package
     for file in [*source_files(top, "**/*.go"), *source_files(top, "**/*.s")]:
+        if TEST_DATA in file.relative_to(top).parts:
+            continue
         if file.is_relative_to(package):
             yield (raft / file.relative_to(package)).as_posix(), file
         elif (name := file.relative_to(package.parent).as_posix()).partition("/")[0] not in skipped:

@@ -2,6 +2,8 @@
 
 import hashlib
 import re
+import shlex
+from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property, partial
 from pathlib import Path
@@ -11,6 +13,7 @@ from raftkit.contract import go_module
 from raftkit.course.editions import LABS, folders_of, shared_name
 from raftkit.course.go.course_files import TESTER_PACKAGES, is_course_file, is_for_tests
 from raftkit.course.go.text import (
+    data_files,
     declared_tests,
     files_of_tests,
     imported_folders,
@@ -68,7 +71,10 @@ class Handout:
             for folder in imported_folders(file, read_text(file), self.root, self.module):
                 if not self._is_in_lab(folder) and shared_name(folder.name) not in EDITABLE:
                     found += [each for each in package_files(folder) if each not in found]
-        return self._read(found)
+        data = [
+            file for folder in dict.fromkeys(file.parent for file in found) for file in data_files(folder)
+        ]
+        return self._read([*found, *data, *(each for file in found for each in _embedded(file))])
 
     @cached_property
     def whole_packages(self) -> set[str]:
@@ -144,6 +150,16 @@ def find_handout(named: str, folder: Path) -> Handout:
             if _labs(root):
                 return Handout(named, root.resolve())
     raise ContractError(f"{named} has no Go lab with tests, such as src/raft1/raft_test.go")
+
+
+def _embedded(file: Path) -> Iterator[Path]:
+    """The files that match a pattern of ``go:embed``. A Go file among them could be the teacher's solution."""
+    for line in re.findall(r"(?m)^\s*//go:embed\s(.*)", read_text(file)):
+        for pattern in shlex.split(line.replace("`", '"')):
+            for path in file.parent.glob(pattern.removeprefix("all:")):
+                yield from (
+                    each for each in (path, *path.rglob("*")) if each.is_file() and each.suffix != ".go"
+                )
 
 
 def _title(test: str) -> str:

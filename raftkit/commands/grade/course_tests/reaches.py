@@ -10,6 +10,7 @@ _REACHES = {
     "go:linkname": r"go:linkname",
     "an import of testing": r"""["`]testing["`/]""",
     "raftkit's additions to Go": r"\bRaftkit[A-Z]|raftkit_",
+    "a path into testdata": r"testdata",
     "/proc/self/mem": r"/proc/\S{0,40}/mem",  # bounded, so that hostile text cannot make the search slow
 }
 _ESCAPE = re.compile(r"\\(?:x([\da-fA-F]{2})|u([\da-fA-F]{4})|U(0000[\da-fA-F]{4})|([0-7]{3}))")

@@ -115,6 +115,8 @@ class GradingWorker:
             return self._claimed(task, task.test) or self._judged(task, task.test)
         except ContractError as error:
             found = _GO_HEADINGS.sub("", error.found).partition("\n")[0].strip()
+            if error.refusal is Refusal.MISSING_MODULE and not task.implementation.endswith(".py"):
+                found = ""  # the message names the module
             return GradingOutcome(
                 task=task, refused=str(_for_student(error, task)), refusal=error.refusal, found=found
             )

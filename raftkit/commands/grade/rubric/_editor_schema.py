@@ -71,6 +71,10 @@ _FIELD: dict[str, Schema] = {
         "description": "The folder with your copy of the course's repository, whose Go tests count. Default: raftkit, "
         "for raftkit's own tests.",
     },
+    "solution": {
+        "type": "string",
+        "description": "The folder or file with your own solution. A grading begins only if it gets all points.",
+    },
     "lab": {
         "type": "string",
         "description": "With the course's tests, the lab of this part, such as kvraft.",

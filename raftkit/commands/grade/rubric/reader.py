@@ -123,6 +123,7 @@ RUBRIC = DocumentKind(
 FIELDS = (
     "title",
     "tests_from",
+    "solution",
     "seeds",
     "points_for",
     "students_see",
@@ -175,6 +176,7 @@ def load_rubric(path: Path) -> Rubric:
         digest=hashlib.sha256(data).hexdigest(),
         late=_late_rule(fields),
         handout=reader.handout,
+        solution=path.parent / text(fields["solution"]) if "solution" in fields else None,
     )
 
 

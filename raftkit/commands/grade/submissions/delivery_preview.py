@@ -17,22 +17,22 @@ def preview(
     delivery: Delivery,
     prepared: Sequence[UnpackedSubmission],
     has_points: Callable[[Submission], bool] = lambda submission: False,
-    syntax_errors: Mapping[str, str] | None = None,
+    errors: Mapping[str, str] | None = None,
 ) -> Iterator[Line]:
     """Yield the table's lines, each with a style; those that need a look come last.
 
     Args:
         prepared: Its submissions, laid out.
         has_points: Whether the staff has given a submission its points.
-        syntax_errors: The first of each submission, by its key.
+        errors: Why submissions do not parse or build, by their keys.
     """
     told = f"delivered by {delivery.system}" if delivery.system else "one folder or file for each student"
     yield f"{pluralize(len(prepared), 'submission')}, {told}", "bold"
     for one in prepared:
         if one.implementation and not one.unreadable:
             yield f"  {_name(one)}{_implementation(one)}{_notes(one.notes)}", ""
-            if syntax_errors and (error := syntax_errors[one.submission.key]):
-                yield f"  {'':{NAME_WIDTH}}syntax error: {sanitize_line(error)}", "yellow"
+            for error in (errors or {}).get(one.submission.key, "").splitlines():
+                yield f"  {'':{NAME_WIDTH}}{sanitize_line(error)}", "yellow"
     stuck = [one for one in prepared if one.refused or one.unreadable]
     for one in stuck:
         if has_points(one.submission):
