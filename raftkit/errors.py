@@ -40,10 +40,11 @@ class SuiteError(RaftkitError):
 
 
 class Refusal(StrEnum):
-    """Why an implementation was refused, as far as that decides whether a second try may succeed."""
+    """Why an implementation was refused, as far as that decides about a second try, or the form of the text."""
 
     UNFINISHED = "unfinished"  # its import loops, or the machine is too busy
     MISSING_MODULE = "missing_module"
+    COMPILE_ERROR = "compile_error"  # ``found`` has the compiler's words, which need no labels
     OTHER = "other"
 
 
@@ -83,6 +84,9 @@ class ContractError(RaftkitError):
         )
 
     def __str__(self) -> str:
+        if self.refusal is Refusal.COMPILE_ERROR:
+            advice = [f"try: {self.advice}"] if self.advice else []
+            return "\n  ".join([self.message, *self.found.splitlines(), *advice])
         lines = [f"ContractError: {self.message}"]
         for label, value in (
             ("where", self.where),

@@ -5,6 +5,7 @@ nothing runs, because it is unclear which one is meant.
 """
 
 import os
+import re
 import shlex
 from pathlib import Path
 
@@ -115,8 +116,14 @@ def several_implementations(folder: Path, found: list[Path], cwd: Path) -> Contr
         where=str(folder),
         found=", ".join([*names[:_SHOWN], *more]),
         wanted="the name of one of them",
-        advice=f"--impl {shlex.quote(names[0])}",
+        advice=f"--impl {shlex.quote(_latest(names))}",
     )
+
+
+def _latest(names: list[str]) -> str:
+    """Of copies that differ only in numbers, as ``week9`` and ``week10``, the last; else the first name."""
+    copies = [name for name in names if re.split(r"\d+", name) == re.split(r"\d+", names[0])]
+    return max(copies, key=lambda name: [*map(int, re.findall(r"\d+", name))])
 
 
 def _python_below(top: Path) -> list[Path]:

@@ -98,6 +98,10 @@ def go_module(file: Path) -> tuple[Path, str]:
     if has_labrpc:
         names = (path.removesuffix("/labrpc") for path in imported if re.fullmatch(r"[^./]\S*/labrpc", path))
         return above, f"{next(names, WITHOUT_NAME)}/{file.parent.name}"
+    for prefix, _, name in (path.rpartition("/") for path in imported):
+        # In a GOPATH, src/github.com/school/raft imports its neighbour as github.com/school/rpc.
+        if above.as_posix().endswith(f"/src/{prefix}") and (above / name).is_dir():
+            return above, f"{prefix}/{file.parent.name}"
     code = text.package_code(file.parent)
     if "type Raft" in text.declarations(code) and "labrpc" not in code and text.find_make(code) is None:
         raise other_raft(file.parent, [file])

@@ -12,7 +12,12 @@ def all_mismatches(
     if len(errors) == 1:
         (only,) = errors
         return ContractError(
-            only.message, where=only.where, found=only.found, wanted=only.wanted, advice=advice
+            only.message,
+            where=only.where,
+            found=only.found,
+            wanted=only.wanted,
+            advice=advice,
+            refusal=only.refusal,
         )
     found: list[str] = []
     details = {""}

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from itertools import islice
 from pathlib import Path
 
+from raftkit.contract._program import could_be_program
 from raftkit.contract._raft_class import is_test
 from raftkit.contract._walk import walk
 from raftkit.course.go.text import read_text
@@ -44,7 +45,7 @@ def other_raft(folder: Path, files: list[Path]) -> ContractError:
         ".ipynb": ("a Python file", "write its code to a file: jupyter nbconvert --to script"),
         ".go": ("a package with `type Raft struct` and the lab's func Make (raftkit docs go)", GO_ADAPTER),
     }.get(
-        files[0].suffix,
+        _language(files[0]),
         (
             "a program that reads and writes lines of JSON",
             "let it speak raftkit's protocol (raftkit docs protocol), and give the program with --impl",
@@ -62,7 +63,16 @@ def other_raft(folder: Path, files: list[Path]) -> ContractError:
 def _sources(top: Path) -> Iterator[Path]:
     for folder, names in walk(top):
         files = (folder / name for name in names)
-        yield from (file for file in files if file.suffix in _SOURCE and not is_test(file))
+        yield from (file for file in files if _language(file) and not is_test(file))
+
+
+def _language(file: Path) -> str:
+    """The suffix of source code. Some courses demand a script without one, which begins with ``#!``."""
+    if file.suffix in _SOURCE:
+        return file.suffix
+    if file.suffix or not could_be_program(file):
+        return ""
+    return ".py" if "python" in read_text(file).partition("\n")[0] else "script"
 
 
 def _looks_like_raft(file: Path) -> bool:

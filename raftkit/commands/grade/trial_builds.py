@@ -63,7 +63,7 @@ def _error(build: Build) -> str:
         with TemporaryDirectory(prefix="raftkit-grade-") as folder:
             build(Path(folder).resolve())
     except ContractError as error:
-        first = next((line for line in error.found.splitlines() if not line.startswith("# ")), "")
+        first = error.found.partition("\n")[0]
         is_complete = error.refusal is Refusal.MISSING_MODULE or not first
         return error.message if is_complete else f"{error.message}: {shorten(first, LONGEST_TEXT)}"
     return ""

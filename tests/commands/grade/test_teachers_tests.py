@@ -136,10 +136,7 @@ def test_a_preview_names_each_lab_that_does_not_build_and_a_grading_the_whole_mo
         "kvraft/ does not compile: kvraft/test_test.go:5:32: undefined: Get",
     ]
     make_course(tmp_path)
-    assert (
-        f"raft/ needs {module}, which raftkit does not find on this machine\n"
-        in grade(tmp_path).stdout
-    )
+    assert f"raft/ needs {module}, which raftkit does not find on this machine\n" in grade(tmp_path).stdout
 
 
 @pytest.mark.slow

@@ -1,6 +1,5 @@
 """How a grading makes one run: twice if the machine may be to blame, and only with the expected isolation."""
 
-import re
 import subprocess
 import sys
 import tempfile
@@ -56,8 +55,6 @@ VENDOR_IT = (
     "run `go mod tidy` and `go mod vendor` in the folder with go.mod, and submit the lab with its folder vendor/. "
     "Or the course staff downloads the modules to the machine that grades"
 )
-_GO_HEADINGS = re.compile(r"\A(?:# \S+(?: \[\S+\])?\n)+")
-"""Go names the package before its first error: ``# 6.824/raft``."""
 _PRINT_ISOLATION = "from raftkit.worlds.sandbox import isolation_here; print(isolation_here().level)"
 
 
@@ -114,7 +111,7 @@ class GradingWorker:
                 return GradingOutcome(task=task, result=self._run(task, task.test))
             return self._claimed(task, task.test) or self._judged(task, task.test)
         except ContractError as error:
-            found = _GO_HEADINGS.sub("", error.found).partition("\n")[0].strip()
+            found = error.found.partition("\n")[0].strip()
             if error.refusal is Refusal.MISSING_MODULE and not task.implementation.endswith(".py"):
                 found = ""  # the message names the module
             return GradingOutcome(
