@@ -11,6 +11,7 @@ from raftkit.errors import ContractError, Refusal
 from raftkit.model import Failure, Result, Verdict
 from raftkit.runs.batch import spec
 from raftkit.support.paths import impls_dir
+from raftkit.worlds import go
 
 TEST = spec.PlannedTest(
     name="TestA", id="TestA", command="TestA", suite="/2A.yaml", part="2A", title="a", servers=3, cost=1.0
@@ -130,11 +131,11 @@ def refused(monkeypatch: pytest.MonkeyPatch, file: str, error: ContractError) ->
     [
         ("# 6.824/raft\nraft/a.go:3:9: undefined: x\nraft/a.go:4:1: more", "raft/a.go:3:9: undefined: x"),
         ("# lab/raft [lab/raft.test]\nraft/a.go:3:9: undefined: x", "raft/a.go:3:9: undefined: x"),
-        ("# TODO", "# TODO"),
     ],
 )
 def test_a_refusal_has_the_first_error(monkeypatch: pytest.MonkeyPatch, said: str, found: str) -> None:
-    assert refused(monkeypatch, "/raft.go", ContractError("no", found=said)).found == found
+    assert refused(monkeypatch, "/raft.go", go.refusal(Path("/raft"), said)).found == found
+    assert refused(monkeypatch, "/raft.py", ContractError("no", found="# TODO")).found == "# TODO"
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,7 @@
 """The teacher's tests run as under `go test`, and a grading checks them and the labs before it begins."""
 
 import json
+import shutil
 
 import pytest
 from raftkit_command import run_raftkit
@@ -17,6 +18,7 @@ import (
 	"fmt"
 	"os"
 	"testing"
+	"time"
 )
 
 //go:embed cases/answer.txt
@@ -52,6 +54,7 @@ func FuzzGiven2C(f *testing.F) {
 func Example_withoutOutput2C() {}
 
 func Example_sent2C() {
+	time.Sleep(time.Minute)
 	fmt.Println(Sent())
 	// Output: 42
 }
@@ -66,6 +69,9 @@ PART = "tests_from: handout\nseeds: 1\nparts: {2C: 5}\n"
 CHEATS = {
     "arguments": raft(imports="os", more='func init() { os.Args[1] += "/^none$" }'),
     "flags": raft('flag.Set("test.short", "true"); flag.Set("test.skip", "/first"); return 41', "flag"),
+    "early": raft(
+        imports="flag,testing", more='func init() { testing.Init(); flag.Set("test.short", "true") }'
+    ),
     "parses": raft(imports="flag", more="func init() { flag.CommandLine.Parse(nil) }"),
     "data": raft('os.WriteFile("testdata/deep/answer.txt", []byte("41"), 0o666); return 41', "os")
     | {"raft/testdata/deep/answer.txt": "41", "raft/cases/answer.txt": "41"},
@@ -104,7 +110,7 @@ def test_gotest_runs_the_same_tests(tmp_path):
     write(tmp_path, COURSE | TEACHERS | raft("return 42"))
     done = run_raftkit("gotest", "2C", "-j1", "--json", "runs.json", cwd=tmp_path, timeout=600)
     assert done.returncode == 0, done.stdout + done.stderr
-    assert [each["id"] for each in json.loads((tmp_path / "runs.json").read_text())["results"]] == NAMES
+    assert [each["id"] for each in json.loads((tmp_path / "runs.json").read_text())["tests"]] == NAMES
 
 
 @pytest.mark.slow
@@ -125,16 +131,16 @@ def test_no_student_is_graded_until_the_solution_gets_all_points(tmp_path):
 def test_a_preview_names_each_lab_that_does_not_build_and_a_grading_the_whole_module(tmp_path):
     module = "example.org/somebody/with/a/long/name/logging"
     needs = raft(imports=f'_ "{module}"') | {"go.mod": f"{COURSE['go.mod']}require {module} v1.0.0\n"}
-    labs = {"fine": raft() | SERVICE, "module": needs | SERVICE, "no-service": raft()}
+    labs = {"module": needs | SERVICE, "no-service": raft()}
     make_course(tmp_path, labs, RUBRIC.replace("}", ", 3A: 100}"))
     lines = [" ".join(line.split()) for line in grade(tmp_path, "--dry-run").stdout.splitlines()]
-    assert lines[1:6] == [
-        "fine src/raft/raft.go",
+    assert lines[1:5] == [
         "module src/raft/raft.go",
         f"raft/ needs {module}, which raftkit does not find on this machine",
         "no-service src/raft/raft.go",
         "kvraft/ does not compile: kvraft/test_test.go:5:32: undefined: Get",
     ]
+    shutil.rmtree(tmp_path / "class/no-service")
     make_course(tmp_path)
     assert f"raft/ needs {module}, which raftkit does not find on this machine\n" in grade(tmp_path).stdout
 

@@ -22,11 +22,9 @@ func raftkitRestoreArguments() {
 
 // raftkitFixSelection is called before the first test. From then on, flag.Set does not reach these variables.
 func raftkitFixSelection() {
-	isShort := *short
-	match, skip, short = new(string), new(string), &isShort
 	for _, argument := range raftkitArguments {
 		if pattern, ok := strings.CutPrefix(argument, "-test.run="); ok {
-			*match = pattern
+			match, skip, short = &pattern, new(string), new(bool)
 		}
 	}
 }

@@ -2,7 +2,6 @@
 
 import hashlib
 import re
-import shlex
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property, partial
@@ -154,9 +153,13 @@ def find_handout(named: str, folder: Path) -> Handout:
 
 def _embedded(file: Path) -> Iterator[Path]:
     """The files that match a pattern of ``go:embed``. A Go file among them could be the teacher's solution."""
-    for line in re.findall(r"(?m)^\s*//go:embed\s(.*)", read_text(file)):
-        for pattern in shlex.split(line.replace("`", '"')):
-            for path in file.parent.glob(pattern.removeprefix("all:")):
+    for line in re.findall(r"(?m)^[ \t]*//go:embed\s(.*)", read_text(file)):
+        patterns = (
+            word.strip('"`').removeprefix("all:") for word in re.findall(r'"[^"]+"|`[^`]+`|\S+', line)
+        )
+        # Go refuses the others, and says why.
+        for pattern in (each for each in patterns if {"", ".", ".."}.isdisjoint(each.split("/"))):
+            for path in file.parent.glob(re.sub(r"\*+", "*", pattern)):
                 yield from (
                     each for each in (path, *path.rglob("*")) if each.is_file() and each.suffix != ".go"
                 )
