@@ -10,6 +10,7 @@ from typing import Annotated, Any
 
 import msgspec
 
+from raftkit.course.forks import fork_of
 from raftkit.course.go.text import find_make, go_directives, package_code
 from raftkit.errors import ContractError
 from raftkit.model import MOST_DRIFT_PPM, PPM, ChangeRule, InForce, OptionalParts
@@ -64,7 +65,7 @@ def go_parts(file: Path) -> OptionalParts:
     except ValueError as error:
         summary = f"//raftkit:parts is not understood: {error}"
         raise ContractError(summary, where=where, found=shorten(text, 200), wanted=PART_NAMES) from None
-    make = find_make(package_code(file.parent))
+    make = find_make(package_code(file.parent), fork_of(file.parent).make)
     if parts.changes and make is not None and "..." not in make[1]:
         raise ContractError(
             "the package declares changes of members, but Make does not take the first voters",

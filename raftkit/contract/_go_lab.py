@@ -6,6 +6,7 @@ from pathlib import Path
 from raftkit.contract._other_raft import GO_ADAPTER, other_raft
 from raftkit.contract._walk import walk
 from raftkit.course.editions import folders_of, is_package
+from raftkit.course.forks import fork_of
 from raftkit.course.go import text
 from raftkit.course.go.command import go_command
 from raftkit.course.go.course_files import TESTER_PACKAGES, with_imported
@@ -32,13 +33,18 @@ def go_labs(top: Path) -> list[Path]:
         return [own]
     folders = (folder for folder, names in walk(top) if any(name.endswith(".go") for name in names))
     ranks = {
-        file: (bool(text.find_make(text.package_code(file.parent))), file.parent.name in folders_of("raft"))
+        file: (has_make(file.parent), file.parent.name in folders_of("raft"))
         for file in filter(None, map(raft_file, folders))
     }
     best = max(ranks.values(), default=None)
     roots = {file: _root(file.parent) for file, rank in ranks.items() if rank == best}
     every = set(roots.values())
     return [file for file, root in roots.items() if every.isdisjoint(root.parents)]
+
+
+def has_make(package: Path) -> bool:
+    """Whether a package declares ``Make``, under its fork's name."""
+    return bool(text.find_make(text.package_code(package), fork_of(package).make))
 
 
 def usual_go_labs(folder: Path) -> list[Path]:
@@ -81,13 +87,13 @@ def go_module(file: Path) -> tuple[Path, str]:
     Raises:
         ContractError: There is no go.mod above it, and no labrpc beside it.
     """
-    above = file.parent.parent
-    has_labrpc = (above / "labrpc").is_dir()
+    above, network = file.parent.parent, fork_of(file.parent).network
+    has_labrpc = (above / network).is_dir()
     imported = [
         path for each in text.built_files(file.parent) for path in text.imported_paths(text.read_text(each))
     ]
     # Then a go.mod further up is another project's.
-    is_in_gopath = has_labrpc and not {"labrpc", "../labrpc"}.isdisjoint(imported)
+    is_in_gopath = has_labrpc and not {network, f"../{network}"}.isdisjoint(imported)
     for folder in (file.parent, above) if is_in_gopath else file.parents:
         if (folder / "go.mod").is_file():
             named = _MODULE.search(text.read_text(folder / "go.mod"))
@@ -96,14 +102,17 @@ def go_module(file: Path) -> tuple[Path, str]:
                 break
             return folder, f"{named[1]}/{inside}"
     if has_labrpc:
-        names = (path.removesuffix("/labrpc") for path in imported if re.fullmatch(r"[^./]\S*/labrpc", path))
+        paths = (
+            path for path in imported if re.fullmatch(rf"[^./]\S*/{network}", path) and path != "net/rpc"
+        )
+        names = (path.removesuffix(f"/{network}") for path in paths)
         return above, f"{next(names, WITHOUT_NAME)}/{file.parent.name}"
     for prefix, _, name in (path.rpartition("/") for path in imported):
         # In a GOPATH, src/github.com/school/raft imports its neighbour as github.com/school/rpc.
         if above.as_posix().endswith(f"/src/{prefix}") and (above / name).is_dir():
             return above, f"{prefix}/{file.parent.name}"
     code = text.package_code(file.parent)
-    if "type Raft" in text.declarations(code) and "labrpc" not in code and text.find_make(code) is None:
+    if "type Raft" in text.declarations(code) and "labrpc" not in code and not has_make(file.parent):
         raise other_raft(file.parent, [file])
     raise ContractError(
         f"{file.name} is not in a Go module",

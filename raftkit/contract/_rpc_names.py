@@ -21,6 +21,7 @@ import re
 from pathlib import Path
 from typing import Any
 
+from raftkit.course.forks import NAMED, is_own_name
 from raftkit.course.go.text import go_directives
 from raftkit.errors import ContractError
 
@@ -113,13 +114,20 @@ def go_rpc_names(file: Path) -> dict[str, str]:
     for where, line in go_directives(file, "names"):
         for pair in line.split():
             own, _, papers = pair.partition("=")
+            if is_own_name(own, papers):
+                continue
+            if papers in NAMED:
+                raise ContractError(
+                    f"//raftkit:names: {own!r} is not a name in Go", where=where, wanted=f"YourName={papers}"
+                )
             if not own or papers not in _IN_GO:
-                close = difflib.get_close_matches(papers, _IN_GO, n=1)
+                close = difflib.get_close_matches(papers, [*_IN_GO, *NAMED], n=1)
                 raise ContractError(
                     f"//raftkit:names: {papers or pair!r} is not one of the paper's names",
                     where=where,
                     found=pair,
-                    wanted="YourName=PapersName; the paper's names are " + ", ".join(_IN_GO),
+                    wanted=f"YourName=PapersName; the paper's names are {', '.join(_IN_GO)}, "
+                    f"and the lab's are {', '.join(NAMED)}",
                     advice=f"did you mean {close[0]}?" if close else "",
                 )
             names[own] = _IN_GO[papers]

@@ -5,6 +5,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from raftkit.course.forks import fork_of
 from raftkit.explain.cause import Cause
 from raftkit.explain.failed_run import FailedRun, Variations
 from raftkit.explain.files.search import lost_write
@@ -77,7 +78,7 @@ def explain(
             result = replace(
                 result, not_judged=tuple(replace(each, missing=()) for each in result.not_judged)
             )
-    return result_in_go(result) if go_package else result, states
+    return result_in_go(result, fork_of(go_package)) if go_package else result, states
 
 
 def from_trace(failure: Failure, events: Sequence[Event]) -> Failure:

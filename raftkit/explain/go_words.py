@@ -6,6 +6,7 @@ The checks and causes are written once, for Python. What people wrote or printed
 import re
 from dataclasses import replace
 
+from raftkit.course.forks import MIT, CourseFork
 from raftkit.model import Explanation, Failure, Remark, Result
 
 _PHRASES = {
@@ -19,15 +20,22 @@ _NAMES = re.compile(
     r"|last_log_index|last_log_term|leader_commit|leader_id|match_index|next_index|prev_log_index|prev_log_term"
     r"|vote_granted|voted_for)\b"
 )
+_INTERFACE = re.compile(r"(?<![\w.])(?:(?:Make|[Ss]tart|[Kk]ill|GetState|get_state)(?=\(\))|ApplyMsg\b)")
 _THREADS = re.compile(r"\bthread(s?)\b(?! ')")
 _WORDS = re.compile("|".join(re.escape(phrase) for phrase in _PHRASES))
 
 
-def go_text(text: str) -> str:
+def go_text(text: str, fork: CourseFork = MIT) -> str:
     """Return a sentence of raftkit's own in Go's words."""
     text = _WORDS.sub(lambda found: _PHRASES[found[0]], text)
     text = _METHODS.sub(lambda found: f"{_exported(found[1])}()", text)
-    return _go_names(_THREADS.sub(r"goroutine\1", text))
+    return _in_fork(_go_names(_THREADS.sub(r"goroutine\1", text)), fork)
+
+
+def _in_fork(text: str, fork: CourseFork) -> str:
+    """Only what the fork has renamed changes: ``start()`` and ``Start()`` become ``PutCommand()``."""
+    own = {name: each for name, each in fork.names.items() if name != each}
+    return _INTERFACE.sub(lambda found: own.get(found[0]) or own.get(_exported(found[0]), found[0]), text)
 
 
 def _go_names(text: str) -> str:
@@ -39,34 +47,36 @@ def _exported(name: str) -> str:
     return name.title().replace("_", "")
 
 
-def result_in_go(result: Result) -> Result:
+def result_in_go(result: Result, fork: CourseFork = MIT) -> Result:
     """Return the result of a Go lab, its failure and its remarks for the lab's author."""
     return replace(
         result,
-        failure=result.failure and _failure_in_go(result.failure),
-        remarks=tuple(_remark_in_go(remark) for remark in result.remarks),
+        failure=result.failure and _failure_in_go(result.failure, fork),
+        remarks=tuple(_remark_in_go(remark, fork) for remark in result.remarks),
+        warnings=tuple(_in_fork(warning, fork) for warning in result.warnings),
     )
 
 
-def _failure_in_go(failure: Failure) -> Failure:
+def _failure_in_go(failure: Failure, fork: CourseFork) -> Failure:
     return replace(
         failure,
-        expected=go_text(failure.expected),
+        summary=_in_fork(failure.summary, fork),
+        expected=go_text(failure.expected, fork),
         observed=_go_names(failure.observed),
-        advice=go_text(failure.advice),
-        explanation=failure.explanation and _explanation_in_go(failure.explanation),
+        advice=go_text(failure.advice, fork),
+        explanation=failure.explanation and _explanation_in_go(failure.explanation, fork),
     )
 
 
-def _explanation_in_go(explanation: Explanation) -> Explanation:
+def _explanation_in_go(explanation: Explanation, fork: CourseFork) -> Explanation:
     return replace(
         explanation,
-        rule=go_text(explanation.rule),
-        broken_by=go_text(explanation.broken_by),
-        moments=tuple(replace(moment, text=go_text(moment.text)) for moment in explanation.moments),
-        look=go_text(explanation.look),
+        rule=go_text(explanation.rule, fork),
+        broken_by=go_text(explanation.broken_by, fork),
+        moments=tuple(replace(moment, text=go_text(moment.text, fork)) for moment in explanation.moments),
+        look=go_text(explanation.look, fork),
     )
 
 
-def _remark_in_go(remark: Remark) -> Remark:
-    return replace(remark, expected=go_text(remark.expected), advice=go_text(remark.advice))
+def _remark_in_go(remark: Remark, fork: CourseFork) -> Remark:
+    return replace(remark, expected=go_text(remark.expected, fork), advice=go_text(remark.advice, fork))

@@ -4,6 +4,7 @@ import time
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
+from raftkit.course.forks import fork_of
 from raftkit.explain.go_words import result_in_go
 from raftkit.model import MISSING_PARTS, NOT_OFFERED, Result, Verdict
 from raftkit.runner import progress
@@ -25,7 +26,7 @@ def explained(
     """Return a result with the explanation of its failure. The states of a recording are written beside the trace."""
     failure, package = result.failure, go_package(request.location)
     if failure is None or result.verdict is Verdict.ERROR or failure.kind in (*MISSING_PARTS, NOT_OFFERED):
-        return result_in_go(result) if package else result  # no rule was broken
+        return result_in_go(result, fork_of(package)) if package else result  # no rule was broken
     # A run that passes has no need of these.
     from raftkit.explain.failure import explain
     from raftkit.explain.watched.states import write_states

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from raftkit.course.editions import folders_of
+from raftkit.course.forks import fork_of
 from raftkit.course.go.course_files import is_course_file
 from raftkit.support.text import pluralize
 from raftkit.worlds.go import own_goroutines
@@ -25,10 +26,7 @@ class Frame:
 
     function: str
     place: str
-
-    @property
-    def is_students(self) -> bool:
-        return not is_course_file(self.place.rpartition(":")[0])
+    is_students: bool
 
     def __str__(self) -> str:
         return f"{self.function} at {self.place}"
@@ -66,10 +64,16 @@ class Stack:
 
 def read_stacks(dump: str, root: Path) -> list[Stack]:
     """Return the goroutines that have a call in the module at ``root``; those that run come first."""
+    network = fork_of(root / "raft").network
+
+    def frame(function: str, place: str) -> Frame:
+        is_courses = place.startswith(f"{network}/") or is_course_file(place.rpartition(":")[0])
+        return Frame(_name(function), place, not is_courses)
+
     stacks = []
     for each in own_goroutines(dump, root):
         frames = tuple(
-            Frame(_name(function), place.removeprefix(f"{root}/"))
+            frame(function, place.removeprefix(f"{root}/"))
             for function, place in each.frames
             if not function.startswith("created by ")
         )

@@ -54,6 +54,7 @@ def add_timing(
         code = bare_code(text)
         if package == "porcupine" or not file.is_relative_to(root):
             insertions = _in_search(code) if file.name == "checker.go" else iter(())
+        # A fork's network under another name counts as the lab's own code: else old seeds would give other runs.
         elif is_package(file.parent, "labrpc", "labgob", "models", "sockrpc", "demux"):
             insertions = _in_network(code, has_daemons)
         elif is_package(file.parent, "tester", "kvtest") or "testing" in imported_paths(text):

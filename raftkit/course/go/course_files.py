@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 
 from raftkit.course.editions import EDITIONS, folders_of, is_package
+from raftkit.course.forks import fork_of
 from raftkit.course.go.text import (
     NEXT_DECLARATION,
     declarations,
@@ -44,6 +45,11 @@ def is_course_file(path: str) -> bool:
     patterns = ["(?:" + "|".join(folders_of(*TESTER_PACKAGES, "models", "porcupine", "main")) + ")/.*"]
     patterns += [r".*[_/]test\.go", *(each for row in EDITIONS.values() for each in row.tester_files)]
     return re.fullmatch("|".join(patterns), path) is not None
+
+
+def is_network(folder: Path) -> bool:
+    """Whether a folder has ``labrpc``, under that name or under the one that the fork beside it has."""
+    return is_package(folder, "labrpc") or folder.name == fork_of(folder.parent / "raft").network
 
 
 def with_imported(

@@ -7,6 +7,7 @@ decide. Test files decide only the names of the parts, because a Dask worker doe
 import re
 from pathlib import Path
 
+from raftkit.course.forks import fork_of
 from raftkit.course.go import text
 
 _TEST_OF_PART = {"2A": "InitialElection", "2B": "BasicAgree", "2C": "Figure8", "2D": "SnapshotBasic"}
@@ -27,12 +28,13 @@ class Marks:
     def __init__(self, package: Path) -> None:
         self.package, self.code = package, text.package_code(package)
         self.declared = set(text.declarations(self.code))
-        tests, fields = " ".join(text.declared_tests(package)), text.apply_msg_fields(self.code)
+        fork = fork_of(package)
+        tests, fields = " ".join(text.declared_tests(package)), text.apply_msg_fields(self.code, fork.message)
         found = {
             part: re.search(rf"\bTest{test}(\d[A-Z]?|)\b", tests) for part, test in _TEST_OF_PART.items()
         }
         self.part_names = {part: name[1] for part, name in found.items() if name}
-        self.has_persister = (make := text.find_make(self.code)) is None or "Persister" in make[1]
+        self.has_persister = (make := text.find_make(self.code, fork.make)) is None or "Persister" in make[1]
         self.has_old_message = "Index" in fields and "CommandValid" not in fields
         if self.has(") start1("):  # the course's tester until 2024
             self.has_snapshots = self.has(") applierSnap(")

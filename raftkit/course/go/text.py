@@ -33,7 +33,7 @@ _DECLARED = re.compile(
 _EXAMPLE = re.compile(
     r"^func (Example\w*)\(\)(?:.*\n(?!func ))*?.*//\s*(?i:(?:unordered )?output:)", re.MULTILINE
 )
-_MAKE = re.compile(r"^func[ \t]+Make[ \t]*\(([^{]{0,1000}?)\)[^{\n]{0,200}\{", re.MULTILINE)
+_MAKE = r"(?m)^func[ \t]+NAME[ \t]*\(([^{]{0,1000}?)\)[^{\n]{0,200}\{"
 _STRUCT = re.compile(r"^type\s+(\w+)\s+struct\s*\{", re.MULTILINE)
 # `Term, Index int`; or `sync.Mutex` and `*Log[int]`, which are embedded and so have no name.
 _FIELD = re.compile(r"(?:^|;)[ \t]*(?:(\w+(?:[ \t]*,\s*\w+){0,99})[ \t]+)?([^\s;`}][^\n;`]*)", re.MULTILINE)
@@ -183,9 +183,9 @@ def declared_tests(folder: Path) -> list[str]:
     return [name for name in names if re.fullmatch(r"(Test(?!Main$)|Fuzz)(?![a-z])\w*", name)] + examples
 
 
-def find_make(text: str) -> re.Match[str] | None:
+def find_make(text: str, name: str = "Make") -> re.Match[str] | None:
     """Find the first line of ``func Make``; group 1 has its parameters."""
-    return _MAKE.search(without_comments(text))
+    return re.search(_MAKE.replace("NAME", name), without_comments(text))
 
 
 @dataclass(frozen=True, slots=True)
@@ -211,7 +211,7 @@ def structs(code: str) -> dict[str, GoStruct]:
     return found
 
 
-def apply_msg_fields(code: str) -> frozenset[str]:
+def apply_msg_fields(code: str, name: str = "ApplyMsg") -> frozenset[str]:
     """Return the names of the fields of ``ApplyMsg``; none if the code lacks the type, or embeds another in it."""
-    message = structs(code).get("ApplyMsg")
+    message = structs(code).get(name)
     return frozenset(message.fields if message and not message.embedded else ())

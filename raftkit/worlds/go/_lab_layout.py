@@ -5,10 +5,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from raftkit.contract import Location
+from raftkit.course.forks import CourseFork, fork_of
 from raftkit.course.go.text import find_make, imports_of
 from raftkit.errors import ContractError
 
-WANTED = "func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg)"
+WANTED = "func {Make}(peers []*{labrpc}.ClientEnd, me int, persister *Persister, applyCh chan {ApplyMsg})"
 OWN_TESTS = "`raftkit gotest` runs the lab as it is, with its own tests"
 
 
@@ -37,12 +38,13 @@ def read_shape(location: Location, texts: dict[Path, str], module: str) -> LabLa
     Raises:
         ContractError: There is no ``Make``, or it takes something else.
     """
+    fork = fork_of(location.path.parent)
     for file, text in texts.items():
-        if (made := find_make(text)) is not None:
+        if (made := find_make(text, fork.make)) is not None:
             imports = imports_of(text)
             found = [
                 _path(made[1], name, imports, location.module)
-                for name in ("ClientEnd", "Persister", "ApplyMsg")
+                for name in ("ClientEnd", "Persister", fork.message)
             ]
             # `a, b int` are two parameters, `f func(int, int)` is one, and `voters ...int` may be left out.
             parameters = [each for each in re.sub(r"\([^()]*\)", "", made[1]).split(",") if each.strip()]
@@ -55,9 +57,9 @@ def read_shape(location: Location, texts: dict[Path, str], module: str) -> LabLa
                 or location.module == found[0]
                 or not all(path.startswith(f"{module}/") for path in needed)
             ):
-                raise _not_the_labs(file, " ".join(made[0].split()))
+                raise _not_the_labs(file, " ".join(made[0].split()), fork)
             return LabLayout(*found)
-    raise _not_the_labs(location.path, f"no func Make in {location.path.parent.name}/")
+    raise _not_the_labs(location.path, f"no func {fork.make} in {location.path.parent.name}/", fork)
 
 
 def _path(signature: str, name: str, imports: dict[str, str], own: str) -> str:
@@ -68,12 +70,13 @@ def _path(signature: str, name: str, imports: dict[str, str], own: str) -> str:
     return imports.get(found[1], "") if found[1] else own
 
 
-def _not_the_labs(file: Path, found: str) -> ContractError:
+def _not_the_labs(file: Path, found: str, fork: CourseFork) -> ContractError:
     return ContractError(
-        f"{file.parent.name}/ has no function Make with the lab's parameters",
+        f"{file.parent.name}/ has no function {fork.make} with the lab's parameters",
         where=str(file),
         found=found,
-        wanted=WANTED,
+        wanted=WANTED.format_map(fork.names),
         advice="keep the lab's parameters; their types may be in other packages, as in raftapi.ApplyMsg. "
+        "If your course has other names, give them in a comment: //raftkit:names YourName=Make. "
         f"{OWN_TESTS}",
     )

@@ -9,8 +9,9 @@ from pathlib import Path
 import msgspec
 
 from raftkit.contract import Location, go_parts
+from raftkit.course.forks import fork_of
 from raftkit.course.go.course_files import is_harness, set_persister_aside
-from raftkit.course.go.text import declarations, package_files, package_name
+from raftkit.course.go.text import declarations, package_code, package_files, package_name
 from raftkit.model import Clock, OptionalParts
 from raftkit.worlds.go._lab_layout import LabLayout, read_shape
 from raftkit.worlds.go._patched_stdlib import SOURCE, patch_real_time, patch_virtual_time
@@ -24,6 +25,7 @@ RECORDER = f"{DRIVER}/recorder"
 # Lines of our driver that a lab without these parts could not compile.
 _WITH_PERSISTER = re.compile(r"^.*// only with a persister$", re.MULTILINE)
 _WITH_CHANGES = re.compile(r"^.*// only with changes of members$", re.MULTILINE)
+_WITH_NAMES = re.compile(r"^.*// only with names of ends$", re.MULTILINE)
 
 
 def write_overlay(
@@ -48,7 +50,8 @@ def write_overlay(
     texts = {file: seen.read(file) for file in package_files(package)}
     shape = read_shape(location, texts, module)
     _put_driver(seen, root, shape, location, module)
-    put_package(seen, root / shape.peers.removeprefix(f"{module}/"), "labrpc.go")
+    network = root / shape.peers.removeprefix(f"{module}/")
+    put_package(seen, network, "labrpc.go")
     for file, text in texts.items():
         if file in left_out or is_harness(text):
             seen.hide(file)
@@ -61,12 +64,17 @@ def write_overlay(
         put_package(seen, tester, "persister.go", "annotations.go")
         if shape.peers == shape.persister == shape.messages:  # no lab: an adapter for a library
             put_package(seen, tester, "adapter.go", "memory.go", "messages.go", "parts.go", "service.go")
+    # With a method String, %v prints an end differently. So ours has one only if the lab's own has.
+    if "ClientEnd.String" not in declarations(package_code(network)):
+        for file in (network / "labrpc.go", root / DRIVER / "server.go"):
+            seen.put(file, _WITH_NAMES.sub("", seen.read(file)))
     return seen, mod
 
 
 def _put_driver(seen: Replacements, root: Path, shape: LabLayout, location: Location, module: str) -> None:
     paths = import_paths(shape, location.module) | {"RECORDER": f"{module}/{RECORDER}"}
-    parts = go_parts(location.path)
+    parts, fork = go_parts(location.path), fork_of(location.path.parent)
+    names = fork.names | {"STATED": "numbered" if fork.state_has_number else "stated"}
     declared = b"" if parts == OptionalParts() else msgspec.msgpack.encode(parts)
     for file in sorted((SOURCE / "world").glob("*.go")):
         text = our_source(f"world/{file.name}", "main", paths)
@@ -74,6 +82,8 @@ def _put_driver(seen: Replacements, root: Path, shape: LabLayout, location: Loca
             text = _WITH_PERSISTER.sub("", text)
         if not parts.changes:
             text = _WITH_CHANGES.sub("", text)
+        for name, own in names.items():
+            text = text.replace(f"RAFTKIT_{name}", own)
         text = text.replace("RAFTKIT_PARTS", "".join(f"\\x{byte:02x}" for byte in declared))
         seen.put(root / DRIVER / file.name, text)
 

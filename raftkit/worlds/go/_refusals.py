@@ -4,6 +4,7 @@ import re
 from pathlib import Path, PurePosixPath
 
 from raftkit.contract import GO_ADAPTER, all_mismatches, go_module
+from raftkit.course.forks import fork_of
 from raftkit.course.go.command import go_command
 from raftkit.course.go.text import declarations, read_text, structs, without_comments
 from raftkit.errors import ContractError, Refusal
@@ -13,7 +14,7 @@ from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._unusable import unusable_for_commands, unusable_methods
 
 MOST_NAMED = 3
-_AS_IN_THE_LAB = "write Make, Start, GetState and ApplyMsg exactly as in the lab's raft.go"
+_AS_IN_THE_LAB = "write {Make}, {Start}, {GetState} and {ApplyMsg} exactly as in the lab's raft.go"
 _AS_IN_THE_SERVICE = "write StartKVServer, MakeClerk and the clerk's methods exactly as in the lab's files"
 # `# 6.824/raft [6.824/raft.test]`, or a place in raftkit's driver, which the user cannot open.
 _NOT_SHOWN = re.compile(rf"^# \S+(?: \[\S+\])?$\n?|^{DRIVER}/\w+\.go:\d+:\d+: ", re.MULTILINE)
@@ -142,10 +143,11 @@ def compiler_errors(said: str) -> str:
 
 def other_interface(package: Path, said: str, *, is_service: bool, compiles: bool) -> ContractError:
     """Return the refusal of a lab that raftkit's driver cannot call."""
+    advice = _AS_IN_THE_SERVICE if is_service else _AS_IN_THE_LAB.format_map(fork_of(package).names)
     return ContractError(
         f"{package.name}/ {'compiles, but ' * compiles}differs from the lab's interface",
         where=str(package),
         found=compiler_errors(said),
         wanted="the functions and types of the course's handout",
-        advice=f"{_AS_IN_THE_SERVICE if is_service else _AS_IN_THE_LAB}. {OWN_TESTS}",
+        advice=f"{advice}. {OWN_TESTS}",
     )

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from raftkit.course.editions import folders_of
+from raftkit.course.forks import fork_of
 from raftkit.course.go.functions import heads
 from raftkit.course.go.text import apply_msg_fields, package_code, structs
 
@@ -60,26 +61,27 @@ def unusable_for_snapshots(package: Path) -> Unusable | None:
 
 def unusable_methods(package: Path, *, compiler_said: str) -> list[Unusable | None]:
     """Check each method that a lab or an adapter needs, except those that the compiler has complained about."""
-    code = package_code(package)
+    code, names = package_code(package), fork_of(package).names
     raft = structs(code).get("Raft")
     # An embedded type may have the method. A mutex and raftkit's adapter have none of these.
     may_inherit = raft is None or any(not re.match(r"\*?(sync|adapter)\.", kind) for kind in raft.embedded)
     found: list[Unusable | None] = []
     for name, parameters in (_OF_AN_ADAPTER if "adapter.Adapter[" in code else _OF_A_LAB).items():
-        if re.search(rf"method {name}\b|call to \w+\.{name}\b", compiler_said):
+        own = names.get(name, name)
+        if re.search(rf"method {own}\b|call to \w+\.{own}\b", compiler_said):
             continue
-        if may_inherit or re.search(rf"\)\s*{name}\(", code):
+        if may_inherit or re.search(rf"\)\s*{own}\(", code):
             found.append(unusable_method(package, name))
         else:
-            found.append(Unusable(f"Raft has no method {name}", f"{name}({parameters})"))
+            found.append(Unusable(f"Raft has no method {own}", f"{own}({parameters})"))
     return [*found, unusable_method(package, "Kill"), unusable_method(package, "Snapshot")]
 
 
 def unusable_method(package: Path, name: str) -> Unusable | None:
     """Find a method of this name that takes more or fewer arguments than the lab's."""
     methods = (head for head in heads(package_code(package)) if head["type"] == "Raft")
+    wanted, name = (_METHODS | _OF_A_LAB | _OF_AN_ADAPTER)[name], fork_of(package).names.get(name, name)
     declared = next((head["parameters"] for head in methods if head["name"] == name), None)
-    wanted = (_METHODS | _OF_A_LAB | _OF_AN_ADAPTER)[name]
     if declared is None or _needed(declared) == _needed(wanted):
         return None
     parameters = " ".join(declared.split())
@@ -93,7 +95,8 @@ def _needed(parameters: str) -> int:
 
 def _fields(package: Path) -> frozenset[str]:
     folders = (package, *(package.parent / name for name in folders_of("raftapi")))
-    return next(filter(None, (apply_msg_fields(package_code(folder)) for folder in folders)), frozenset())
+    name = fork_of(package).message
+    return next(filter(None, (apply_msg_fields(package_code(each), name) for each in folders)), frozenset())
 
 
 def _missing(fields: frozenset[str], wanted: tuple[str, ...]) -> Unusable | None:

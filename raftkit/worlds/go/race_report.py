@@ -11,7 +11,7 @@ from mmap import mmap
 from pathlib import Path
 
 from raftkit.course.editions import is_package
-from raftkit.course.go.course_files import is_harness
+from raftkit.course.go.course_files import is_harness, is_network
 from raftkit.course.go.locks import FOR_READING, Locks, held_locks
 from raftkit.course.go.text import bare_code, package_code, read_text, without_comments
 from raftkit.model import Failure
@@ -134,7 +134,7 @@ def _access(found: re.Match[str], root: Path) -> GoAccess | None:
 
 
 def _is_library(file: Path) -> bool:
-    return is_package(file.parent, "labrpc", "labgob") or file.name == "persister.go"
+    return is_network(file.parent) or is_package(file.parent, "labgob") or file.name == "persister.go"
 
 
 def _line(text: str, number: int) -> str:

@@ -18,8 +18,8 @@ from raftkit.commands.gotest.tracing.causes import CRASHES, explained_in_raft
 from raftkit.commands.gotest.tracing.names import LabNames
 from raftkit.commands.gotest.tracing.services import explained_in_service, points_to_raft, with_raft_blamed
 from raftkit.commands.gotest.tracing.tapped_run import Setting, TappedRun, WrittenTrace
-from raftkit.contract import Location, edition_of
-from raftkit.course.go.text import find_make, package_code, read_text
+from raftkit.contract import Location, edition_of, has_make
+from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError, RaftkitError
 from raftkit.explain.watched.records import Recording
 from raftkit.model import Failure, FailureLocation, Result, RunMode
@@ -165,7 +165,7 @@ class Tracer:
     @cached_property
     def _raft(self) -> Location:
         raft = raft_beside(self._package)
-        if raft is None or not find_make(package_code(raft.path.parent)):
+        if raft is None or not has_make(raft.path.parent):
             raise NoTrace("its module has no Raft with a function Make")
         return raft
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from raftkit.commands.gotest.select import part_of
 from raftkit.contract import go_module
 from raftkit.course.editions import LABS, folders_of, shared_name
-from raftkit.course.go.course_files import TESTER_PACKAGES, is_course_file, is_for_tests
+from raftkit.course.go.course_files import TESTER_PACKAGES, is_course_file, is_for_tests, is_network
 from raftkit.course.go.text import (
     data_files,
     declared_tests,
@@ -68,7 +68,8 @@ class Handout:
         found = [file for file in source_files(self.root, "**/*.go") if self._is_for_tests(file)]
         for file in found:
             for folder in imported_folders(file, read_text(file), self.root, self.module):
-                if not self._is_in_lab(folder) and shared_name(folder.name) not in EDITABLE:
+                is_editable = shared_name(folder.name) in EDITABLE and not is_network(folder)
+                if not (self._is_in_lab(folder) or is_editable):
                     found += [each for each in package_files(folder) if each not in found]
         data = [
             file for folder in dict.fromkeys(file.parent for file in found) for file in data_files(folder)

@@ -6,11 +6,15 @@ import "time"
 // A ClientEnd is one server's way to another.
 type ClientEnd struct {
 	call func(timeout time.Duration, method string, args interface{}, reply interface{}) bool
+
+	RaftkitName string // only with names of ends
 }
+
+func (e *ClientEnd) String() string { return e.RaftkitName } // only with names of ends
 
 // RaftkitEnd returns an end whose calls are made by call.
 func RaftkitEnd(call func(timeout time.Duration, method string, args interface{}, reply interface{}) bool) *ClientEnd {
-	return &ClientEnd{call}
+	return &ClientEnd{call: call}
 }
 
 // Call asks a method of the other server, and waits for its reply; false when it was lost, or nobody is there.

@@ -37,6 +37,9 @@ var taps = []struct {
 
 var testName = regexp.MustCompile(`^Test[^a-z]`)
 
+// What the lab's fork calls Make, Start and so on.
+var ownNames map[string]interface{}
+
 type file struct {
 	name, text, pkg string
 	positions       *token.FileSet
@@ -53,6 +56,7 @@ func main() {
 	data, err := os.ReadFile(os.Args[1])
 	must(err)
 	request := (&unpacker{data}).value().(map[string]interface{})
+	ownNames = request["names"].(map[string]interface{})
 	rows := request["files"].([]interface{})
 	result := packer{}
 	result.array(len(rows))
@@ -113,14 +117,31 @@ func (f *file) isTest(function *ast.FuncDecl) bool {
 
 // tapFunction passes the receiver and the parameters to a tap, and at the function's end the addresses of the results.
 func (f *file) tapFunction(function *ast.FuncDecl) {
+	name := f.labsName(function.Name.Name)
 	for _, tap := range taps {
-		if tap.pattern.MatchString(f.pkg + ":" + receiverOf(function) + "." + function.Name.Name) {
+		if tap.pattern.MatchString(f.pkg + ":" + receiverOf(function) + "." + name) {
 			given := append(f.named(function.Recv, ""), f.named(function.Type.Params, "")...)
 			results := f.named(function.Type.Results, "&")
 			f.insert(function.Body.Lbrace+1, "defer raftkit_taps.%s(%q, %s)(%s); ",
-				tap.name, function.Name.Name, strings.Join(given, ", "), strings.Join(results, ", "))
+				tap.name, name, strings.Join(given, ", "), strings.Join(results, ", "))
 		}
 	}
+}
+
+// labsName returns MIT's name for a function. Where Start is called PutCommand, a method Start is a helper, and has none.
+func (f *file) labsName(name string) string {
+	if f.pkg != "raft" {
+		return name
+	}
+	for labs, own := range ownNames {
+		if own == name {
+			return labs
+		}
+	}
+	if ownNames[name] != nil {
+		return ""
+	}
+	return name
 }
 
 func receiverOf(function *ast.FuncDecl) string {

@@ -142,9 +142,9 @@ func Raft(method string, given ...interface{}) ending {
 		} else if method == "Start" && len(given) == 2 && len(results) == 3 {
 			recorder.Emits()
 			write("StartReturned", s.number, here().operation, given[1], results[0], results[1], results[2])
-		} else if method == "GetState" && len(results) == 2 {
+		} else if n := len(results); method == "GetState" && (n == 2 || n == 3 && hasNumber) {
 			recorder.Emits()
-			write("GetStateReturned", s.number, results[0], results[1])
+			write("GetStateReturned", s.number, results[n-2], results[n-1])
 		}
 	})
 }

@@ -211,7 +211,7 @@ func indirect(t reflect.Type) reflect.Type {
 // interface{} for the command, as in struct{ Term int; Cmd interface{} }. An ApplyMsg has both too, and is no entry.
 func commandField(t reflect.Type) int {
 	command, hasTerm := -1, false
-	for i := 0; t.Kind() == reflect.Struct && t.Name() != "ApplyMsg" && t.Name() != "Raft" && i < t.NumField(); i++ {
+	for i := 0; t.Kind() == reflect.Struct && t.Name() != "RAFTKIT_ApplyMsg" && t.Name() != "Raft" && i < t.NumField(); i++ {
 		each := t.Field(i)
 		hasTerm = hasTerm || strings.Contains(strings.ToLower(each.Name), "term")
 		if each.Type.Kind() == reflect.Interface && each.Type.NumMethod() == 0 && each.IsExported() {

@@ -20,12 +20,15 @@ func started[I, T number, L ~bool](index I, term T, leads L) (int64, int64, bool
 
 func stated[T number, L ~bool](term T, leads L) (int64, bool) { return int64(term), bool(leads) }
 
+// numbered is for a fork whose GetState returns the server's number first.
+func numbered[N, T number, L ~bool](_ N, term T, leads L) (int64, bool) { return stated(term, leads) }
+
 // killer returns what calls Kill; nothing where there is none.
 func (l *lab) killer() func() {
-	if exact, ok := l.rf.(interface{ Kill() }); ok {
-		return exact.Kill
+	if exact, ok := l.rf.(interface{ RAFTKIT_Kill() }); ok {
+		return exact.RAFTKIT_Kill
 	}
-	return l.method("Kill")
+	return l.method("RAFTKIT_Kill")
 }
 
 // snapshotter returns what calls Snapshot; nothing where there is none.

@@ -10,7 +10,7 @@ import (
 
 // serve takes what a server applies, one message at a time: the next when the harness's service has taken this one,
 // and has returned from the Snapshot that it calls in between.
-func (s *server) serve(applyCh chan messages.ApplyMsg) {
+func (s *server) serve(applyCh chan messages.RAFTKIT_ApplyMsg) {
 	for message := range applyCh {
 		if s.isBuried {
 			continue
