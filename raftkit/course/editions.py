@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from raftkit.course.go.marks import Marks
+from raftkit.course.tinykv import HINT, is_tinykv, is_unwritten
 
 LABS = ("raft", "kvsrv", "lock", "rsm", "kvraft", "shardmaster", "shardctrler", "shardkv")
 """The labs that use the simulated network, in the order of the course."""
@@ -35,7 +36,10 @@ class Edition:
         service_names: The same for the lab on a key/value service.
         total_seconds: Its limit for all tests of a lab, where that is not Go's; by a folder that only this lab has.
         has_snapshots: Whether the service calls ``Snapshot``, as in part 2D.
-        missing: The parts that the implementation itself declares to be missing. The two above take them into account.
+        has_lab_demands: Whether it limits the traffic, and the time to repair a log.
+        hint: A line for the user, if the course's names for parts mean something else in raftkit.
+        missing: The parts that the implementation itself declares to be missing. ``has_persister`` and
+            ``has_snapshots`` take them into account.
     """
 
     year: int = 2022
@@ -48,6 +52,8 @@ class Edition:
     total_seconds: Mapping[str, int] = field(default_factory=dict)
     has_persister: bool = True
     has_snapshots: bool = True
+    has_lab_demands: bool = True
+    hint: str = ""
     missing: frozenset[str] = frozenset()
 
     @property
@@ -108,6 +114,9 @@ EDITIONS = {row.year: row for row in (_2016, _2017, _2018, _2020, _2021, _2022, 
 
 def edition_of_lab(package: Path) -> Edition:
     """Return the edition of a lab's package raft, with what the lab itself has or calls differently."""
+    if is_tinykv(package):
+        has_snapshots = not is_unwritten(package, "handleSnapshot")
+        return Edition(has_snapshots=has_snapshots, has_lab_demands=False, hint=HINT)
     lab = Marks(package)
     row = next(row for row in reversed(EDITIONS.values()) if row.fits(lab))
     return replace(

@@ -5,9 +5,12 @@ from collections.abc import Sequence
 
 from raftkit.contract import SAVING, SNAPSHOTS, Edition, Location
 from raftkit.contract.languages import Ability
+from raftkit.course.name_filter import NO_LAB_DEMANDS, parse_keywords
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import NO_SAVING, NO_SNAPSHOTS, NOT_OFFERED, Clock, OptionalParts, RunMode, Verdict
 from raftkit.suite import Test
+
+_is_for_libraries = parse_keywords(NO_LAB_DEMANDS)
 
 
 def lacking(edition: Edition, test: Test) -> str:
@@ -20,6 +23,8 @@ def lacking(edition: Edition, test: Test) -> str:
         return "no snapshots"
     if not edition.counts_bytes and test.id == "TestRPCBytes2B":
         return "no limit on the bytes in RPCs"
+    if not edition.has_lab_demands and not _is_for_libraries(test.id):
+        return "no limits on traffic or repair time"
     return ""
 
 
@@ -35,7 +40,7 @@ def _needs_saving(test: Test) -> bool:
 
 
 def _owner(edition: Edition) -> str:
-    return "this implementation" if edition.missing else "this lab's edition"
+    return "this implementation" if edition.missing or edition.hint else "this lab's edition"
 
 
 def tests_for(edition: Edition, tests: Sequence[Test]) -> tuple[list[Test], str]:

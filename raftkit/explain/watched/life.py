@@ -124,6 +124,7 @@ class Life:
         fields: By the last name of any field: its last recorded value.
         turns: Each turn of its threads, with its position.
         parents: By thread: the thread that started it, and the position where it did.
+        first_id: What its code calls S0. The variables here count from 0 in any case.
     """
 
     server: int
@@ -139,6 +140,7 @@ class Life:
     fields: dict[str, Any] = field(default_factory=dict)
     turns: list[tuple[int, Turn]] = field(default_factory=list)
     parents: dict[int, tuple[int, int]] = field(default_factory=dict)
+    first_id: int = 0
 
     def state_at(self, position: int) -> State:
         """Return the variables after all changes that have begun by a position."""

@@ -54,8 +54,14 @@ def living(recording: Recording, events: Sequence[Event]) -> Iterator[tuple[int,
         if type(each) is ServerCrashed
     }
     turn = None
+    from_one: set[int] = set()
     for position, record in enumerate(recording.records):
-        if type(record) is Turn:
+        if type(record) is Changed and turn is not None:
+            if record.path == "id" and record.value == turn.server + 1:
+                from_one.add(turn.server)
+            elif turn.server in from_one:
+                record = _from_zero(record)
+        elif type(record) is Turn:
             turn = (
                 record
                 if record.line < crashes.get((record.server, record.incarnation), len(events) + 1)
@@ -63,6 +69,18 @@ def living(recording: Recording, events: Sequence[Event]) -> Iterator[tuple[int,
             )
         if turn is not None and type(record) is not Ran:
             yield position, turn, record
+
+
+class _Renumbered(Changed, frozen=True):
+    """Its servers count from 0, while the Raft's own ``id`` counts from 1, as TinyKV's does."""
+
+
+def _from_zero(record: Changed) -> Changed:
+    if isinstance(record.value, dict) and record.path.startswith("Prs[]"):
+        return _Renumbered(record.path, {peer - 1: each for peer, each in record.value.items()}, record.stack)
+    if isinstance(record.value, int) and record.path == "Vote":
+        return _Renumbered(record.path, record.value - 1, record.stack)
+    return record
 
 
 def _servers(events: Sequence[Event]) -> int:
@@ -192,6 +210,8 @@ def read_lives(
         life = replay.life
         if isinstance(record, Changed | EntriesChanged):
             life.fields[record.path.rpartition(".")[2]] = getattr(record, "value", record)
+        if type(record) is _Renumbered:
+            life.first_id = 1
         if isinstance(record, Turn):
             replay.settle(layout, unfinished)
             life.turns.append((position, turn))

@@ -12,11 +12,13 @@ from raftkit.contract import Location, go_parts
 from raftkit.course.forks import fork_of
 from raftkit.course.go.course_files import is_harness, set_persister_aside
 from raftkit.course.go.text import declarations, package_code, package_files, package_name
+from raftkit.course.tinykv import is_tinykv
 from raftkit.model import Clock, OptionalParts
 from raftkit.worlds.go._lab_layout import LabLayout, read_shape
 from raftkit.worlds.go._patched_stdlib import SOURCE, patch_real_time, patch_virtual_time
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._survey import Survey
+from raftkit.worlds.go._tinykv import ADAPTER_FILE, put_adapter
 
 DRIVER = "raftkit_world"
 """The package that is added to the student's module."""
@@ -47,7 +49,11 @@ def write_overlay(
         patch_real_time(seen, toolchain)
     else:
         patch_virtual_time(seen, toolchain)
-    texts = {file: seen.read(file) for file in package_files(package)}
+    files = package_files(package)
+    if is_tinykv(package):
+        location = put_adapter(seen, location)
+        files = [location.path]
+    texts = {file: seen.read(file) for file in files}
     shape = read_shape(location, texts, module)
     _put_driver(seen, root, shape, location, module)
     network = root / shape.peers.removeprefix(f"{module}/")
@@ -118,4 +124,4 @@ def module_of(location: Location) -> str:
 @cache
 def sources() -> list[Path]:
     """All files of ours that a world follows from."""
-    return [*sorted(Path(__file__).parent.glob("*.py")), *sorted(SOURCE.rglob("*.go"))]
+    return [*sorted(Path(__file__).parent.glob("*.py")), *sorted(SOURCE.rglob("*.go")), ADAPTER_FILE]

@@ -280,13 +280,15 @@ def _values(life: Life, statement: Statement) -> str:
 
 
 def _change(write: Write) -> str:
-    old, new = write.old, write.new
+    old, new, first_id = write.old, write.new, write.life.first_id
+    if first_id and write.variable is Field.VOTE:
+        old, new = old + first_id, new + first_id
     if isinstance(new, Entries):
         counts = [len(each) if isinstance(each, Entries) else 0 for each in (old, new)]
         return f"length {counts[0]} → {counts[1]}"
     if isinstance(new, dict):
         changed = [peer for peer in new if write.concerns(peer)]
         if len(changed) == 1 and changed[0] in (old or {}):
-            return f"[{changed[0]}]: {old[changed[0]]} → {new[changed[0]]}"
+            return f"[{changed[0] + first_id}]: {old[changed[0]]} → {new[changed[0]]}"
         return f"→ {list(new.values())}"[:LONGEST_LINE]
     return f"{old} → {new}"

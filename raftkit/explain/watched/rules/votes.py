@@ -132,7 +132,7 @@ def _forgotten(
         step = Omitted(start, (Field.VOTE,), "cand|^me$|id$")
         yield Finding(
             Breach.VOTE_NOT_NOTED,
-            f"{did}, but did not set {name} to {vote.candidate}",
+            f"{did}, but did not set {name} to {vote.candidate + place.life.first_id}",
             step,
         )
 
@@ -170,7 +170,7 @@ def _refused(history: History, reply: Reply) -> Iterator[Finding]:
             ONCE_NS,
         )
     elif began and voted and voted.state.term != own.term and own.role == FOLLOWER:
-        text = f"{did}: {history.name(Field.VOTE)} is still {own.vote} from an earlier term"
+        text = f"{did}: {history.name(Field.VOTE)} is still {own.vote + life.first_id} from an earlier term"
         yield Finding(
             Breach.VOTE_NOT_CLEARED,
             text,

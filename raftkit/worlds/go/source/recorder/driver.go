@@ -41,6 +41,9 @@ func Create(label unsafe.Pointer, number int64, incarnation int64, applyCh inter
 // Made is called with the result of Make. If the lab's code has not shown the server's struct, this does.
 func Made(object interface{}) {
 	if t := current(); t.server != nil {
+		if adapter, ok := object.(interface{ RaftkitNode() interface{} }); ok {
+			object, t.server.hasOutbox = adapter.RaftkitNode(), true
+		}
 		if reflect.ValueOf(object).Kind() == reflect.Ptr && !t.server.object.IsValid() {
 			t.Built(object)
 		}
@@ -76,10 +79,21 @@ func Received(line int64) {
 // Emits says that this goroutine causes the next output.
 func Emits() {
 	t := current()
-	if t.isRecorded() {
+	if t.isRecorded() && t.server.hasOutbox && len(t.frames) == 0 {
+		t.server.begin(t.id, emittedTag, 1).sites(nil) // the adapter's own doing
+	} else if t.isRecorded() {
 		t.server.begin(t.id, emittedTag, 1).stack(t)
 	}
 	t.release()
+}
+
+// EmitsMessage is Emits for a request or a reply. One from an outbox is caused by the statement that put it there.
+func EmitsMessage() {
+	if s := labelled(Label()); s != nil && s.hasOutbox && !isFull {
+		s.begin(s.posted.thread, emittedTag, 1).sites(s.posted.stack)
+	} else {
+		Emits()
+	}
 }
 
 // Takes says that the service has taken a message from a server's applyCh.

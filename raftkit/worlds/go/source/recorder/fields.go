@@ -132,9 +132,12 @@ func isInteger(t reflect.Type) bool {
 	return reflect.Int <= t.Kind() && t.Kind() <= reflect.Uint64 && t.PkgPath() != "time"
 }
 
-// isOwn tells whether a struct is the lab's, and not one of Go's library or the persister.
+// isOwn tells whether a struct is the lab's, and not one of Go's library, the persister, or an adapter's storage.
 func isOwn(t reflect.Type) bool {
 	path := t.PkgPath()
+	if strings.HasSuffix(path, "/raftkit_adapter") {
+		return false
+	}
 	return t.Kind() == reflect.Struct && t.Name() != "Persister" && (path == "" || strings.HasPrefix(path, module+"/"))
 }
 
@@ -279,6 +282,9 @@ func (f *part) lookAtEntries(t *Thread, v reflect.Value) {
 	if f.isKnown && first == f.first && kept == len(terms) && kept == len(f.terms) {
 		return
 	}
+	if f.path == "msgs" && len(terms) > len(f.terms) {
+		t.post(len(f.terms) == 0)
+	}
 	f.isKnown, f.first, f.terms = true, first, append(f.terms[:kept], terms[kept:]...)
 	p := f.changed(t, entriesChangedTag, 5)
 	p.integer(int64(kept))
@@ -288,6 +294,15 @@ func (f *part) lookAtEntries(t *Thread, v reflect.Value) {
 	}
 	p.value(first)
 	p.stack(t)
+}
+
+// post notes that the statement under way has added a message to the outbox.
+func (t *Thread) post(isFirst bool) {
+	if stack := t.stack(nil); isFirst {
+		t.server.posted = send{thread: t.id, stack: stack}
+	} else if !slices.Equal(stack, t.server.posted.stack) {
+		t.server.posted.stack = nil
+	}
 }
 
 // readEntries sets terms, and returns the index of the first entry. In a map, the keys are the indexes.

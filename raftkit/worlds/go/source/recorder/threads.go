@@ -32,6 +32,8 @@ type server struct {
 	fields              part
 	sends               []send // on applyCh, which the service has not yet taken
 	applying            send   // the one that it has taken last
+	hasOutbox           bool   // its Raft appends messages to the field msgs, and an adapter sends them
+	posted              send   // what has filled the outbox; without a stack if several statements have
 }
 
 // A send is a statement that sends on applyCh.

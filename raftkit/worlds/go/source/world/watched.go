@@ -36,6 +36,8 @@ func watchStop()                { recorder.Stop() }
 func (s *server) watchOutput(kind string) {
 	if kind == "ApplyMessage" || kind == "ApplySeen" {
 		recorder.Applies(unsafe.Pointer(s))
+	} else if strings.HasPrefix(kind, "Rpc") {
+		recorder.EmitsMessage()
 	} else if kind != "LogLine" && kind != "SnapshotSeen" {
 		recorder.Emits()
 	}

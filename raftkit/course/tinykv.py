@@ -1,0 +1,21 @@
+"""TinyKV, PingCAP's course. Its Raft has etcd's interface, and runs through the adapter in ``impls/guests/tinykv``."""
+
+from pathlib import Path
+
+from raftkit.course.go.functions import heads
+from raftkit.course.go.text import find_make, package_code
+
+HINT = "TinyKV: 2A to 2C here test its part 2A, and 2D its 2C. S0 has the id 1."
+
+
+def is_tinykv(package: Path) -> bool:
+    """Whether a package is the Raft of a TinyKV checkout, and its author has not given it the lab's ``Make``."""
+    is_checkout = (package / "rawnode.go").is_file() and (package.parent / "proto/pkg/eraftpb").is_dir()
+    return is_checkout and find_make(package_code(package)) is None
+
+
+def is_unwritten(package: Path, function: str) -> bool:
+    """Whether a function is still as the course hands it out: empty, or with only ``return nil, nil``."""
+    code = package_code(package)
+    bodies = (code[head.end() :].partition("}")[0] for head in heads(code) if head["name"] == function)
+    return any(body.split() in ([], ["return", "nil,", "nil"]) for body in bodies)

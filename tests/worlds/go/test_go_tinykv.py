@@ -1,0 +1,87 @@
+"""A checkout in TinyKV's layout, with a small Raft of ours: it is found, run through the adapter, and explained."""
+
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from go_runs import Run
+from variants import needs_go
+
+from raftkit.contract import default_implementation, edition_of, locate
+from raftkit.errors import ContractError
+from raftkit.model import Clock, Verdict
+from raftkit.runner.left_out import tests_for as kept_for
+from raftkit.suite import find_tests, suites_dir
+from raftkit.worlds.go import build
+
+CHECKOUT = Path(__file__).with_name("tinykv")
+IN_SNAPSHOT = "func (r *Raft) handleSnapshot(m pb.Message) {"
+UNWRITTEN = IN_SNAPSHOT + "\n\t// Your Code Here (2C).\n}\n\nfunc (r *Raft) unused(m pb.Message) {"
+
+
+def changed(folder: Path, file: str, *changes: tuple[str, str]) -> Path:
+    checkout = Path(shutil.copytree(CHECKOUT, folder / "tinykv"))
+    text = (checkout / file).read_text()
+    for old, new in changes:
+        assert text.count(old) == 1
+        text = text.replace(old, new)
+    (checkout / file).write_text(text)
+    return checkout
+
+
+@pytest.mark.parametrize("has_snapshots", [True, False])
+def test_only_a_written_part_is_tested(has_snapshots: bool, tmp_path: Path) -> None:
+    checkout = changed(tmp_path, "raft/raft.go", (IN_SNAPSHOT, IN_SNAPSHOT if has_snapshots else UNWRITTEN))
+    edition = edition_of(locate(default_implementation(checkout), cwd=checkout))
+    kept, _ = kept_for(edition, find_tests(["2B", "2C", "2D"], suites_dir=suites_dir()))
+    names = {test.id for test in kept}
+    assert ("TestSnapshotBasic2D" in names) is has_snapshots
+    assert {"TestRejoin2B", "TestPersist12C"} <= names
+    assert names.isdisjoint({"TestCount2B", "TestBackup2B"})
+
+
+@needs_go
+def test_a_checkout_without_its_raw_node_is_told_so(tmp_path: Path) -> None:
+    checkout = changed(
+        tmp_path, "raft/rawnode.go", ("return &RawNode{newRaft(config)}, nil", "return nil, nil")
+    )
+    with pytest.raises(ContractError, match="NewRawNode is not written yet"):
+        build(locate(str(checkout)), Clock.VIRTUAL)
+
+
+@needs_go
+@pytest.mark.slow
+def test_a_changed_interface_is_not_called_a_compile_error(tmp_path: Path) -> None:
+    checkout = changed(tmp_path, "raft/rawnode.go", ("Advance(Ready)", "Advance()"))
+    with pytest.raises(ContractError, match="raft/ compiles, but raftkit's adapter"):
+        build(locate(str(checkout)), Clock.VIRTUAL)
+
+
+@needs_go
+@pytest.mark.slow
+@pytest.mark.parametrize("test", ["TestReElection2A", "TestPersist12C", "TestSnapshotInstallCrash2D"])
+def test_a_sound_raft_passes(test: str, run: Run) -> None:
+    result = run(CHECKOUT, test)
+    assert (result.verdict, result.not_judged) == (Verdict.PASSED, ()), result.reason
+
+
+@needs_go
+@pytest.mark.slow
+def test_a_failure_in_the_checkout_names_the_students_line(tmp_path: Path) -> None:
+    """The vote is shown as the code counts its servers: 0 is nobody."""
+    forgets = "\tif r.Vote != m.From {\n\t\tr.Vote = 0\n\t}\n"
+    checkout = changed(
+        tmp_path,
+        "raft/raft.go",
+        ("\tisBehind :=", forgets + "\tisBehind :="),
+        ("rand.Intn(r.config.ElectionTick)", "rand.Intn(2)"),
+    )
+    line = (checkout / "raft/raft.go").read_text().splitlines().index("\t\tr.Vote = 0") + 1
+    command = [sys.executable, "-m", "raftkit", "test", "TestManyElections2A", "--seed", "1", "-j", "1"]
+    done = subprocess.run(command, cwd=checkout, capture_output=True, text=True, timeout=300)
+    assert done.returncode == 1, done.stdout + done.stderr
+    assert "2D its 2C" in done.stdout
+    assert f"raft/raft.go:{line} in handleRequestVote (a rule is broken here)" in done.stdout
+    assert " → 0\n" in done.stdout

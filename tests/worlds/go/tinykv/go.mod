@@ -1,0 +1,3 @@
+module example.org/course/tinykv
+
+go 1.13
