@@ -67,7 +67,9 @@ def test_a_fork_in_a_gopath_runs_its_own_tests(tmp_path):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-@pytest.mark.parametrize(("copies", "suggested"), [(["week9", "week10"], "week10"), (["lab", "old2"], "lab")])
+@pytest.mark.parametrize(
+    ("copies", "suggested"), [(["week1", "week9", "week10"], "week10"), (["lab", "old2"], "lab")]
+)
 def test_of_numbered_copies_the_last_is_suggested(copies, suggested, tmp_path):
     for name in copies:
         shutil.copytree(LAB / "src", tmp_path / name / "src")
