@@ -6,9 +6,10 @@ from itertools import chain, islice
 
 from raftkit.explain.by_kind import HARMS, Harm, harm_of
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import STALL_NS, Finding, Taken
+from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, TraceMark, Write
+from raftkit.explain.watched.program import mentions
 from raftkit.explain.watched.rules import (
     NOT_BELOW_A_SERVICE,
     NOT_WITH_FILES,
@@ -114,16 +115,9 @@ def _leads_to(
     place, step = finding.at, finding.step
     call = place.call if isinstance(place, TraceMark) else None
     if has_trait(failure.kind, Trait.RAISED):
-        variables = (
-            (step.place.variable,)
-            if isinstance(step.place, Write)
-            else getattr(step, "variables", OF_THE_LOG)
-        )
-        servers = (
-            {place.server, call.target} if call and finding.breach is Breach.WRONG_REQUEST else {place.server}
-        )
-        is_used = not inputs or any(history.name(each) in inputs for each in variables)
-        return not servers.isdisjoint(failure.servers[:1] or servers) and is_used
+        receivers = {call.target} if call and finding.breach is Breach.WRONG_REQUEST else set()
+        servers = {place.server, *receivers}
+        return not servers.isdisjoint(failure.servers[:1] or servers) and _is_read(history, step, inputs)
     known = failure.explanation
     is_convicted = known is not None and place.line in known.evidence[-1:]
     if not (finding.has_effect or is_convicted):
@@ -143,6 +137,17 @@ def _leads_to(
     # Entries that every service has got cannot hold up later ones.
     settled = min((index for index, _ in history.trace.reached.values()), default=0)
     return finding.breach.rule not in _OF_ELECTIONS and (highest is None or highest > settled)
+
+
+def _is_read(history: History, step: Taken | Omitted, inputs: Collection[str]) -> bool:
+    """Whether a crash depends on what a step has made wrong.
+
+    An entry's wrong term does not put ``log[-2]`` out of range: the crash has to read that part of the entry, too.
+    """
+    if not isinstance(step.place, Write):
+        return any(history.name(each) in inputs for each in getattr(step, "variables", OF_THE_LOG))
+    part = step.value if isinstance(step, Taken) and isinstance(step.value, str) else ""
+    return history.name(step.place.variable) in inputs and (not part or mentions(part, inputs))
 
 
 def _highest_index(finding: Finding) -> int | None:

@@ -271,3 +271,17 @@ def test_a_guard_that_would_have_said_yes_too_is_not_marked(tmp_path):
     )
     failure = blamed(tmp_path, "2A::TestManyElections2A", *edits)
     assert (failure.explanation.cause, marks(failure)) == ("second_vote", [])
+
+
+@pytest.mark.parametrize(
+    ("crashes", "cause"),
+    [
+        ("self.log.entries[len(self.log.entries)]", "exception"),
+        ("1 // self.log.entries[-1].term", "wrong_entry"),
+    ],
+)
+def test_an_entry_with_a_wrong_term_causes_only_a_crash_that_reads_its_term(tmp_path, crashes, cause):
+    appends = "self.log.append([Entry(self.current_term, command)])"
+    failure = blamed(tmp_path, "TestAgree", (appends, f"self.log.append([Entry(0, command)]); {crashes}"))
+    assert failure.explanation.cause == cause
+    assert any("term 0" in text for text in failure.explanation.also_seen) == (cause == "exception")
