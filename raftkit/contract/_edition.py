@@ -5,16 +5,17 @@ from dataclasses import replace
 from raftkit.contract._locate import Location
 from raftkit.contract._missing_parts import SAVING, missing_parts
 from raftkit.course.editions import Edition, edition_of_lab
+from raftkit.course.go.reader import WITHOUT_GO, GoReader
 
 
-def edition_of(location: Location) -> Edition:
-    """Return the edition of an implementation.
+def edition_of(location: Location, reader: GoReader = WITHOUT_GO) -> Edition:
+    """Return the edition of an implementation. Before a build, ``raftkit.worlds.go.built_edition`` asks Go's parser.
 
     Raises:
         ContractError: Its declaration of missing parts is not understood.
     """
     location = location.raft
-    edition = edition_of_lab(location.path.parent) if location.is_go else Edition()
+    edition = edition_of_lab(location.path.parent, reader) if location.is_go else Edition()
     missing = missing_parts(location)
     return replace(
         edition,

@@ -1,6 +1,7 @@
 """Where a Go lab is: its package raft, the module around it, and a key/value service that uses this Raft."""
 
 import re
+from collections.abc import Iterable
 from pathlib import Path
 
 from raftkit.contract._other_raft import GO_ADAPTER, other_raft
@@ -10,7 +11,8 @@ from raftkit.course.forks import fork_of
 from raftkit.course.go import text
 from raftkit.course.go.command import go_command
 from raftkit.course.go.course_files import TESTER_PACKAGES, with_imported
-from raftkit.course.go.functions import heads
+from raftkit.course.go.reader import WITHOUT_GO
+from raftkit.course.go.syntax import GoFile, find
 from raftkit.errors import ContractError
 
 WITHOUT_NAME = "lab"
@@ -44,7 +46,7 @@ def go_labs(top: Path) -> list[Path]:
 
 def has_make(package: Path) -> bool:
     """Whether a package declares ``Make``, under its fork's name."""
-    return bool(text.find_make(text.package_code(package), fork_of(package).make))
+    return find(WITHOUT_GO.package(package), fork_of(package).make) is not None
 
 
 def usual_go_labs(folder: Path) -> list[Path]:
@@ -89,9 +91,8 @@ def go_module(file: Path) -> tuple[Path, str]:
     """
     above, network = file.parent.parent, fork_of(file.parent).network
     has_labrpc = (above / network).is_dir()
-    imported = [
-        path for each in text.built_files(file.parent) for path in text.imported_paths(text.read_text(each))
-    ]
+    own = WITHOUT_GO.package(file.parent)
+    imported = [path for each in own for path in each.imported_paths]
     # Then a go.mod further up is another project's.
     is_in_gopath = has_labrpc and not {network, f"../{network}"}.isdisjoint(imported)
     for folder in (file.parent, above) if is_in_gopath else file.parents:
@@ -112,7 +113,7 @@ def go_module(file: Path) -> tuple[Path, str]:
         if above.as_posix().endswith(f"/src/{prefix}") and (above / name).is_dir():
             return above, f"{prefix}/{file.parent.name}"
     code = text.package_code(file.parent)
-    if "type Raft" in text.declarations(code) and "labrpc" not in code and not has_make(file.parent):
+    if find(own, "type Raft") and "labrpc" not in code and not has_make(file.parent):
         raise other_raft(file.parent, [file])
     raise ContractError(
         f"{file.name} is not in a Go module",
@@ -138,9 +139,12 @@ def go_files(file: Path, root: Path) -> list[Path]:
 
 def raft_file(folder: Path) -> Path | None:
     """Return a package's file with ``type Raft struct``, if it has one."""
-    return text.declaring_file(
-        sorted(text.built_files(folder), key=lambda file: file.name != "raft.go"), "type Raft"
-    )
+    files = sorted(WITHOUT_GO.package(folder), key=lambda file: file.path.name != "raft.go")
+    return _declaring(files, "type Raft")
+
+
+def _declaring(files: Iterable[GoFile], name: str) -> Path | None:
+    return next((file.path for file in files if name in file.declared), None)
 
 
 def _usual_places() -> list[str]:
@@ -158,15 +162,15 @@ def go_service(folder: Path) -> tuple[Path, Path] | None:
     The package ``rsm`` stands for the service above it. ``kvsrv``, a server without Raft, is none.
     """
     folder = folder.parent if is_package(folder, "rsm") else folder
-    if (server := text.declaring_file(text.built_files(folder), "StartKVServer")) is None:
+    if (server := _declaring(WITHOUT_GO.package(folder), "StartKVServer")) is None:
         return None
     try:
         root, package = go_module(server)
     except ContractError:
         return None
     module = package.removesuffix(f"/{folder.relative_to(root).as_posix()}")
-    used = with_imported(text.built_files(folder), root, module, text.read_text, but=TESTER_PACKAGES)
-    below = text.declaring_file((file for file in used if file.parent != folder), "type Raft")
+    used = with_imported(text.built_files(folder), root, module, WITHOUT_GO, but=TESTER_PACKAGES)
+    below = _declaring((file for file in used if file.path.parent != folder), "type Raft")
     return (server, raft_file(below.parent) or below) if below else None
 
 
@@ -179,6 +183,5 @@ def go_services_on(raft: Path) -> list[Path]:
 
 def has_versions(package: Path) -> bool:
     """Whether the clerk is that of 2025 and later, which gets a ``tester.Clnt``."""
-    return any(
-        h["name"] == "MakeClerk" and ".Clnt" in h["parameters"] for h in heads(text.package_code(package))
-    )
+    found = ((file, file.declared.get("MakeClerk")) for file in WITHOUT_GO.package(package))
+    return any(".Clnt" in file.text[each.start : each.end].partition(")")[0] for file, each in found if each)

@@ -5,7 +5,7 @@ import os
 from raftkit.contract._default_implementation import REFERENCE, SERVICE_FILE, default_implementation
 from raftkit.contract._locate import DataModel, Location, Service, locate
 from raftkit.course.editions import EDITIONS, edition_of_lab
-from raftkit.course.go.text import declared_tests
+from raftkit.course.go.reader import WITHOUT_GO
 from raftkit.course.names import SERVICE_NAMINGS, Naming
 from raftkit.support.paths import impls_dir
 
@@ -50,4 +50,4 @@ def service_naming(service: Service) -> Naming:
     """Return what the course's edition calls the parts of a service's lab."""
     if service.model is DataModel.VERSIONS:
         return EDITIONS[max(2025, edition_of_lab(service.raft.path.parent).year)].service_names
-    return SERVICE_NAMINGS[2024 if "TestBasic4A" in declared_tests(service.code.path.parent) else 2022]
+    return SERVICE_NAMINGS[2024 if "TestBasic4A" in WITHOUT_GO.tests(service.code.path.parent) else 2022]

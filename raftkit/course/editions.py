@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from raftkit.course.go.marks import Marks
+from raftkit.course.go.reader import WITHOUT_GO, GoReader
 from raftkit.course.tinykv import HINT, is_tinykv, is_unwritten
 
 LABS = ("raft", "kvsrv", "lock", "rsm", "kvraft", "shardmaster", "shardctrler", "shardkv")
@@ -112,12 +113,12 @@ _2026 = replace(_2025, year=2026, fits=lambda lab: _2025.fits(lab) and lab.has("
 EDITIONS = {row.year: row for row in (_2016, _2017, _2018, _2020, _2021, _2022, _2023, _2024, _2025, _2026)}
 
 
-def edition_of_lab(package: Path) -> Edition:
+def edition_of_lab(package: Path, reader: GoReader = WITHOUT_GO) -> Edition:
     """Return the edition of a lab's package raft, with what the lab itself has or calls differently."""
     if is_tinykv(package):
-        has_snapshots = not is_unwritten(package, "handleSnapshot")
+        has_snapshots = not is_unwritten(package, "handleSnapshot", reader)
         return Edition(has_snapshots=has_snapshots, has_lab_demands=False, hint=HINT)
-    lab = Marks(package)
+    lab = Marks(package, reader)
     row = next(row for row in reversed(EDITIONS.values()) if row.fits(lab))
     return replace(
         row,

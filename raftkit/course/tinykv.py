@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from raftkit.course.go.functions import heads
+from raftkit.course.go.reader import WITHOUT_GO, GoReader
 from raftkit.course.go.text import find_make, package_code
 
 HINT = "TinyKV: 2A to 2C here test its part 2A, and 2D its 2C. S0 has the id 1."
@@ -14,8 +14,11 @@ def is_tinykv(package: Path) -> bool:
     return is_checkout and find_make(package_code(package)) is None
 
 
-def is_unwritten(package: Path, function: str) -> bool:
+def is_unwritten(package: Path, function: str, reader: GoReader = WITHOUT_GO) -> bool:
     """Whether a function is still as the course hands it out: empty, or with only ``return nil, nil``."""
-    code = package_code(package)
-    bodies = (code[head.end() :].partition("}")[0] for head in heads(code) if head["name"] == function)
+    found = ((file, each) for file in reader.package(package) for each in file.declarations)
+    codes = (
+        file.code[each.start : each.end] for file, each in found if each.name.rpartition(".")[2] == function
+    )
+    bodies = (code.partition("{")[2].partition("}")[0] for code in codes if "{" in code)
     return any(body.split() in ([], ["return", "nil,", "nil"]) for body in bodies)

@@ -2,9 +2,9 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
+from raftkit.course.go.syntax import GoFile
 from raftkit.explain.history import RunHistory
 from raftkit.model import Failure, Result
 from raftkit.model.file_changes import CrashedFolder, MadeChange
@@ -55,12 +55,12 @@ class FailedRun:
     Attributes:
         failure: That of the result, as the finders so far have explained it.
         watched: The servers' statements and fields.
-        go_package: The folder of the Raft, if it is a Go lab.
+        go_package: The files of the Raft, if it is a Go lab.
     """
 
     result: Result
     failure: Failure
     history: RunHistory
     watched: "History | None" = None
-    go_package: Path | None = None
+    go_package: list[GoFile] | None = None
     variations: Variations | None = None

@@ -2,10 +2,10 @@
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 from raftkit.course.forks import fork_of
+from raftkit.course.go.syntax import GoFile
 from raftkit.explain.cause import Cause
 from raftkit.explain.failed_run import FailedRun, Variations
 from raftkit.explain.files.search import lost_write
@@ -50,7 +50,7 @@ def explain(
     events: Sequence[Event],
     recording: "Recording | None" = None,
     *,
-    go_package: Path | None = None,
+    go_package: list[GoFile] | None = None,
     variations: Variations | None = None,
 ) -> tuple[Result, list["ServerState"]]:
     """Return a result with the cause, the line and the advice of its failure; and the servers' states, if recorded.
@@ -78,7 +78,7 @@ def explain(
             result = replace(
                 result, not_judged=tuple(replace(each, missing=()) for each in result.not_judged)
             )
-    return result_in_go(result, fork_of(go_package)) if go_package else result, states
+    return result_in_go(result, fork_of(go_package[0].path.parent)) if go_package else result, states
 
 
 def from_trace(failure: Failure, events: Sequence[Event]) -> Failure:

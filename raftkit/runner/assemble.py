@@ -7,9 +7,10 @@ from typing import TYPE_CHECKING
 
 from raftkit.cluster import Cluster, ClusterOptions, Simulation
 from raftkit.cluster.raft_group import ObservedGroup, RaftGroup, ServiceOptions
-from raftkit.contract import DataModel, edition_of
+from raftkit.contract import DataModel
 from raftkit.errors import RunFailed
 from raftkit.runner import progress
+from raftkit.runner.go_lab import edition_for
 from raftkit.runner.make_world import make_world
 from raftkit.runner.request import RunRequest
 from raftkit.suite import Test
@@ -54,7 +55,7 @@ def assemble_test(
         every=test.snapshot_every,
         staggered=test.service in ("staggered", "slow"),
         slow=test.service == "slow",
-        loose_applies=edition_of(request.location).allows_loose_applies,
+        loose_applies=edition_for(request.location, request.mode).allows_loose_applies,
     )
     return _group(simulation, seed, trace, test, cluster_options, service_options)
 

@@ -24,9 +24,11 @@ def explained(
     recording: "Recording | None" = None,
 ) -> Result:
     """Return a result with the explanation of its failure. The states of a recording are written beside the trace."""
-    failure, package = result.failure, go_package(request.location)
+    failure, package = result.failure, go_package(request.location, request.mode)
     if failure is None or result.verdict is Verdict.ERROR or failure.kind in (*MISSING_PARTS, NOT_OFFERED):
-        return result_in_go(result, fork_of(package)) if package else result  # no rule was broken
+        return (
+            result_in_go(result, fork_of(package[0].path.parent)) if package else result
+        )  # no rule was broken
     # A run that passes has no need of these.
     from raftkit.explain.failure import explain
     from raftkit.explain.watched.states import write_states

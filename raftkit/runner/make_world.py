@@ -5,11 +5,11 @@ from functools import partial
 from random import Random
 from typing import TYPE_CHECKING, cast
 
-from raftkit.contract import edition_of, locate, missing_parts
+from raftkit.contract import locate, missing_parts
 from raftkit.contract.languages import GO, PYTHON, Ability
 from raftkit.model import Clock
 from raftkit.runner import progress
-from raftkit.runner.go_lab import check_go, go_worlds
+from raftkit.runner.go_lab import check_go, edition_for, go_worlds
 from raftkit.runner.isolation import check_isolated, hidden_from, hidden_with_runs, shared_watch
 from raftkit.runner.left_out import refuse_mode
 from raftkit.runner.request import RunRequest
@@ -39,7 +39,7 @@ def make_world(request: RunRequest, test: Test, seed: str, debugger: "TimeDebugg
     is_apart = mode.apart or Ability.SHARED_PROCESS not in language.can
     if mode.clock is Clock.VIRTUAL and language.faults_apart & test.step_names:
         is_apart = True
-    if mode.race and edition_of(request.location).has_server_processes:
+    if mode.race and edition_for(request.location, mode).has_server_processes:
         is_apart = True  # there, two servers that use a package's variable have no race
     world: World
     with progress.reported_by(build_progress):  # until there is a world that moves

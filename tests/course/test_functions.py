@@ -1,55 +1,43 @@
 """Adding statements at the beginning of a Go function."""
 
-from pathlib import Path
 from random import Random
 
 import pytest
+from go_reading import parsed
 
-from raftkit.course.go.functions import find_function, functions
-from raftkit.worlds.go import Replacements
-
-
-def seen_with(text: str, folder: Path) -> tuple[Replacements, list[Path]]:
-    seen = Replacements(folder)
-    seen.put(folder / "raft.go", text)
-    return seen, [folder / "raft.go"]
+from raftkit.course.go.functions import find_function
 
 
 @pytest.mark.parametrize(
     ("declared", "parameters", "results"),
     [
-        ("(command interface{}) (int, int, bool)", "command", "raftkitResult0 raftkitResult1 raftkitResult2"),
-        ("(c any) (index, _ int, ok bool)", "c", "index raftkitResult1 ok"),
-        ("(interface{}, chan int) *Raft", "raftkitGiven0 raftkitGiven1", "raftkitResult0"),
+        ("(command interface{}) (int, int, bool)", "command", "? ? ?"),
+        ("(c any) (index, _ int, ok bool)", "c", "index ? ok"),
+        ("(interface{}, chan int) *Raft", "? ?", "?"),
         ("(\n\ta, b int, // c, d\n\tf func(int, int),\n)", "a b f", ""),
-        ("(more ...int) interface{}", "more", "raftkitResult0"),
+        ("(more ...int) interface{}", "more", "?"),
     ],
 )
-def test_everything_gets_a_name_and_no_line_moves(
-    declared: str, parameters: str, results: str, tmp_path: Path
-) -> None:
-    text = f"// func (rf *Raft) Start() {{\nfunc (rf *Raft) Start{declared} {{\n\tbody()\n}}\n"
-    seen, files = seen_with(text, tmp_path)
-    for _ in range(2):
-        found = find_function(seen, files, "Start", "Raft")
-        assert found is not None
-        assert (found.parameters, found.results) == (parameters.split(), results.split())
-        found.begin_with(seen, "first()")
-    assert seen.read(files[0]).count("\n") == text.count("\n")
-    assert seen.read(files[0]).endswith("{ first();  first(); \n\tbody()\n}\n")
+def test_everything_gets_a_name_and_no_line_moves(declared: str, parameters: str, results: str) -> None:
+    text = f"package raft\n// func (rf *Raft) Start() {{\nfunc (*Raft) Start{declared} {{\n\tbody()\n}}\n"
+    (file,) = parsed(text)
+    found = find_function([file], "Raft.Start")
+    assert found is not None
+    given = ["?" if name.startswith("raftkit") else name for name in (*found.parameters, "|", *found.results)]
+    assert given == f"{parameters} | {results}".split()
+    (file,) = parsed(file.edited(found.begin_with("first()")))
+    after = file.declared["Raft.Start"]
+    names = [each.name for each in (*after.receiver, *after.parameters, *after.results)]
+    assert names == [found.receiver, *found.parameters, *found.results]
+    assert [each.name for each in file.names_in(after.body, after.end)] == ["first", "body"]
+    assert file.text.count("\n") == text.count("\n")
 
 
-def test_a_method_is_no_function_and_of_its_own_type(tmp_path: Path) -> None:
-    seen, files = seen_with("func (p *Proxy) Start() {}\nfunc (Raft) Kill() {}\nfunc Make() {}\n", tmp_path)
-    names = [[each.head["name"] for each in functions(seen, files, kind)] for kind in ("Raft", None)]
-    assert names == [["Kill"], ["Make"]]
-
-
-def test_broken_code_keeps_its_lines(tmp_path: Path) -> None:
+def test_broken_code_keeps_its_lines() -> None:
     words = ["\nfunc Make(", "(", ")", ") {", "{", "}", ",", "a", " ", "_", "\n", '"', "//", "chan "]
-    for seed in range(200):
-        text = "".join(Random(seed).choices(words, k=30))
-        seen, files = seen_with(text, tmp_path)
-        if found := find_function(seen, files, "Make"):
-            found.begin_with(seen, "first()")
-        assert seen.read(files[0]).count("\n") == text.count("\n"), seed
+    files = parsed(*("package a\n" + "".join(Random(seed).choices(words, k=30)) for seed in range(200)))
+    found = [function for file in files if (function := find_function([file], "Make"))]
+    assert found
+    for function in found:
+        text = function.file.text
+        assert function.file.edited(function.begin_with("first()")).count("\n") == text.count("\n"), text

@@ -1,9 +1,9 @@
 """Which locks a line of Go holds. A lock that some path lacks is never named."""
 
 import pytest
+from go_reading import parsed
 
 from raftkit.course.go.locks import Locks, held_locks
-from raftkit.course.go.text import bare_code
 
 LOCK, UNLOCK = "rf.mu.Lock()", "rf.mu.Unlock()"
 
@@ -11,8 +11,8 @@ LOCK, UNLOCK = "rf.mu.Lock()", "rf.mu.Unlock()"
 def held(body: str, *of_caller: str, is_deferred: bool = False) -> list[str]:
     """Return the locks at HERE. Each ``|`` is a line break, and the function before has taken a lock."""
     lines = body.replace("|", "\n")
-    code = bare_code(f"package raft\n\nfunc other() {{\n{LOCK}\n}}\n\nfunc (rf *Raft) f() {{\n{lines}\n}}\n")
-    return sorted(held_locks(code, code.index("HERE"), Locks(of_caller), is_deferred=is_deferred))
+    (file,) = parsed(f"package raft\n\nfunc other() {{\n{LOCK}\n}}\n\nfunc (rf *Raft) f() {{\n{lines}\n}}\n")
+    return sorted(held_locks(file, file.text.index("HERE"), Locks(of_caller), is_deferred=is_deferred))
 
 
 @pytest.mark.parametrize(

@@ -3,10 +3,9 @@
 import random
 
 import pytest
+from go_reading import parsed
 
-from raftkit.course.go.loops import backward_gotos, open_loops, range_bodies
-from raftkit.course.go.text import bare_code
-
+HEAD = "package raft // é\n"
 OPEN = [
     "for {}",
     "for !rf.killed() { tick() }",
@@ -31,7 +30,8 @@ BOUNDED = [
 
 
 def loops_in(text: str) -> list[str]:
-    return [text[loop.start : loop.end] for loop in open_loops(bare_code(text))]
+    (file,) = parsed(HEAD + text)
+    return [file.text[loop.start : loop.end] for loop in file.open_loops]
 
 
 @pytest.mark.parametrize("after", ["\n", "; next()\n", " // done\n", ""])
@@ -43,8 +43,8 @@ def test_only_open_loops_are_found(statement: str, after: str) -> None:
 
 
 def test_the_body_of_a_range_loop_comes_after_its_literals() -> None:
-    text = "func f() {\n\tfor _, each := range []struct{ a int }{{1}} {body()}; next()\n}"
-    assert list(range_bodies(text)) == [text.index("body")]
+    text = HEAD + "func f() {\n\tfor _, each := range []struct{ a int }{{1}} {body()}; next()\n}"
+    assert list(parsed(text)[0].range_bodies) == [text.index("body")]
 
 
 def test_a_case_is_no_label() -> None:
@@ -52,18 +52,25 @@ def test_a_case_is_no_label() -> None:
 
 
 def test_only_a_goto_upwards_makes_a_loop() -> None:
-    text = "func f() {\nagain:\n\tgoto end\nend:\n\tgoto again\n}"
-    assert list(backward_gotos(text)) == [text.index("goto again")]
+    text = HEAD + "func f() {\nagain:\n\tgoto end\nend:\n\tgoto again\n}"
+    assert list(parsed(text)[0].backward_gotos) == [text.index("goto again")]
 
 
-@pytest.mark.parametrize("seed", range(20))
-def test_in_any_text_a_loop_is_a_for_with_a_block(seed: int) -> None:
-    chance = random.Random(seed)
+def test_schedule_3_takes_a_label_of_another_function_for_one_above() -> None:
+    text = HEAD + "func f() {\nend:\n\tgoto end\n}\nfunc g() {\n\tgoto end\nend:\n}"
+    assert len(parsed(text)[0].backward_gotos) == 2
+
+
+def test_in_any_text_a_loop_is_a_for_with_a_block() -> None:
+    chance = random.Random(1)
     pieces = [*OPEN, *BOUNDED, "for", "{", "}", "(", ")", '"', "`", "/*", "é", ";", "\n", "\n", "\n"]
-    for _ in range(50):
-        text = " ".join(chance.choices(pieces, k=chance.randrange(8)))
-        code = bare_code(text)
-        assert len(code) == len(text)
-        for loop in open_loops(code):
-            assert code.startswith(("for", "outer"), loop.start)
-            assert text[loop.body - 1] + text[loop.end - 1] == "{}"
+    bodies = ("\n".join(chance.choices(pieces, k=chance.randrange(8))) for _ in range(200))
+    loops = [
+        (file.text, loop)
+        for file in parsed(*(f"{HEAD}func f() {{{body}\n}}" for body in bodies))
+        for loop in file.open_loops
+    ]
+    assert loops
+    for text, loop in loops:
+        assert text.startswith(("for", "outer"), loop.start)
+        assert text[loop.body - 1] + text[loop.end - 1] == "{}"

@@ -1,6 +1,7 @@
 """Go's runtime stops at some later use of its timers if one of them was copied."""
 
 import pytest
+from go_reading import reader
 
 from raftkit.explain.failure import explain
 from raftkit.model import Failure, Result, Verdict
@@ -10,7 +11,7 @@ def explained(folder, statement, message):
     (folder / "raft.go").write_text(f"package raft\n\nfunc Make() {{\n\t{statement}\n}}\n")
     failure = Failure(kind="FatalError", summary="", variant=message)
     result = Result(id="T", part="2A", title="", verdict=Verdict.CRASHED, seed=1, failure=failure)
-    return explain(result, [], go_package=folder)[0].failure
+    return explain(result, [], go_package=reader().package(folder))[0].failure
 
 
 @pytest.mark.parametrize("message", ["bad ts", "ts set in timer"])

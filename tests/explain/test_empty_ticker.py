@@ -1,6 +1,7 @@
 """A handout whose ticker is an empty loop is told that its election is not written."""
 
 import pytest
+from go_reading import reader
 
 from raftkit.explain.failure import explain
 from raftkit.model import CodeBasis, Failure, Result, Verdict
@@ -14,7 +15,7 @@ def explained(folder, body, rpcs=0):
         kind="BusyLoop", summary="", details=f"raft.(*Raft).ticker(...)\n    {folder}/raft.go:4"
     )
     result = Result(id="T", part="2A", title="", verdict=Verdict.BUSY, seed=1, rpcs=rpcs, failure=failure)
-    return explain(result, [], go_package=folder)[0].failure
+    return explain(result, [], go_package=reader().package(folder))[0].failure
 
 
 def test_an_empty_loop_is_not_written_yet(tmp_path):

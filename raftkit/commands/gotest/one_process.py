@@ -7,7 +7,8 @@ raftkit's files in the place of both (``source/``), and links each server's ``ma
 from pathlib import Path
 
 from raftkit.course.editions import folders_of
-from raftkit.course.go.text import files_of_tests, package_clause, source_files
+from raftkit.course.go.reader import GoReader
+from raftkit.course.go.text import source_files
 from raftkit.worlds.go import Replacements
 
 SOURCE = Path(__file__).with_name("source")
@@ -19,7 +20,7 @@ def sockets_of(root: Path) -> Path | None:
 
 
 def put_in_one_process(
-    seen: Replacements, root: Path, module: str, package: Path, daemons: list[Path]
+    seen: Replacements, reader: GoReader, root: Path, module: str, package: Path, daemons: list[Path]
 ) -> None:
     """Let the build see a tester whose servers are goroutines.
 
@@ -42,16 +43,15 @@ def put_in_one_process(
 
     for daemon in daemons:
         # A package main cannot be imported. The line directive keeps the file's own name in stacks.
-        program = seen.read(daemon)
-        if clause := package_clause(program):
-            program = (
-                f"{program[: clause.start()]}package daemon; import {exec_path}{program[clause.end() :]}"
-            )
+        read = reader.file(daemon)
+        program = read.edited(
+            [(*read.clause[:2], f"package daemon; import {exec_path}")] if read.clause else []
+        )
         registration = f'func init() {{ exec.Programs["{daemon.stem}"] = main }}'
         text = f"//line {daemon}:1\n{program}\n{registration}\n"
         seen.put(root / "raftkit_daemons" / daemon.stem / "main.go", text)
     imports = "".join(f'import _ "{module}/raftkit_daemons/{daemon.stem}"\n' for daemon in daemons)
-    clauses = (package_clause(seen.read(file)) for file in files_of_tests(package))
-    name = next((clause[1].removesuffix("_test") for clause in clauses if clause), package.name)
+    clauses = (file.clause for file in reader.test_files(package))
+    name = next((clause.value.removesuffix("_test") for clause in clauses if clause), package.name)
     # Only an external test package may import a program that imports the package under test.
     seen.put(package / "raftkit_daemons_test.go", f"package {name}_test\n\n{imports}")

@@ -79,7 +79,7 @@ def first_lines(options: GoTestOptions, package: Package, progress: RunProgress,
     if progress.before:
         runs += f", {pluralize(progress.before, 'run')} done already"
     words = f"its own tests, in {mode.clock.value} time" + (", with Go's race detector" if mode.race else "")
-    if daemons_of(package):
+    if daemons_of(package, isolate=mode.isolate):
         shared = "; unlike with --real, the servers share one process and its variables"
         words += shared if mode.clock is Clock.VIRTUAL else ": they start their servers as processes"
     lines = [(sanitize_line(f"raftkit: {spec.versions[0].named}   {runs}   ({words})"), "bold")]

@@ -12,7 +12,7 @@ from raftkit.commands.gotest.go_test_output import readable_output
 from raftkit.commands.gotest.labs import is_service, labs_beside
 from raftkit.commands.gotest.notes import Note
 from raftkit.commands.gotest.process import GoTestProgram
-from raftkit.course.go.text import declared_tests
+from raftkit.course.go.reader import WITHOUT_GO
 from raftkit.course.names import name_among
 from raftkit.errors import ContractError, SuiteError
 from raftkit.model import SECOND, Limits
@@ -77,7 +77,9 @@ def _meant(tests: Sequence[str], name: str, package: Package | None) -> list[str
             return found
     beside = labs_beside(package) if package else {}
     commands = [
-        f"raftkit gotest {lab} {name}" for lab in beside if _called(declared_tests(beside[lab].folder), name)
+        f"raftkit gotest {lab} {name}"
+        for lab in beside
+        if _called(WITHOUT_GO.tests(beside[lab].folder), name)
     ]
     close = get_close_matches(name, tests, n=3, cutoff=0.4)
     advice = " or ".join(commands or close) or ", ".join(tests[:8])

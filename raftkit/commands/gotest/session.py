@@ -137,7 +137,7 @@ def _choose_package(options: GoTestOptions) -> tuple[Package, GoTestOptions]:
 
 def _spec(options: GoTestOptions, package: Package) -> BatchSpec:
     """All of a new run but its tests, which only the built program knows."""
-    needs_real_time = daemons_of(package) and not sockets_of(package.root)
+    needs_real_time = daemons_of(package, isolate=options.mode.isolate) and not sockets_of(package.root)
     runs = options.runs or (None if options.is_endless else 1)
     return BatchSpec(
         versions=(implementation(options.implementation, str(package.folder)),),

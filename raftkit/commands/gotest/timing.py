@@ -2,18 +2,24 @@
 
 Each call is added within a line, so stacks keep their line numbers. The calls depend on Go's syntax, and on a few
 functions of ``labrpc``, ``Persister`` and Porcupine that all editions share. They do not depend on the text of a test.
+
+Schedule 3 has these gaps, and keeps them so that its seeds keep their runs:
+
+- A method of ``labrpc`` or ``Persister`` gets its call only if its head is one line. In ``ClientEnd.Call``, nothing
+  may follow the brace in that line; nor may anything follow the receive from ``replyCh``. ``Save`` needs the type
+  right after its first name: ``Save(state, snapshot []byte)`` gets no call.
+- A fork's network under another name counts as the lab's own code.
+- Labels count by their names in the whole file, and so does a key that no comma precedes in its line of a literal. So a
+  ``goto`` downwards takes time, too, if its label has such a namesake above.
 """
 
 import json
-import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from raftkit.commands.gotest.one_process import SOURCE
 from raftkit.course.editions import is_package
-from raftkit.course.go.functions import heads
-from raftkit.course.go.loops import open_loops, range_bodies
-from raftkit.course.go.text import bare_code, imported_paths
+from raftkit.course.go.syntax import GoDeclaration, GoFile
 from raftkit.model import RunMode
 from raftkit.worlds.go import Replacements
 from raftkit.worlds.go.loop_turns import (
@@ -29,18 +35,12 @@ from raftkit.worlds.go.loop_turns import (
 
 FIRST_SCHEDULE = 3
 """Under earlier schedules, only the lab's own sleeps take time."""
-_WRAPPED = re.compile(
-    r"(?<![\w.])(?:time\.(Sleep|Since)|runtime\.(ReadMemStats))\("
-)  # how a tester waits and measures
-_CALL = re.compile(
-    r"\*ClientEnd\) Call\((?P<method>[a-zA-Z]\w*) string, [^,\n]+, (?P<reply>[a-zA-Z]\w*) .*\{(?=\s*\n)"
-)
-"""In labrpc: ``func (e *ClientEnd) Call(svcMeth string, args interface{}, reply interface{}) bool {``."""
-_WAITS = re.compile(r"\b(?:Sleep|After)\(")  # time.Sleep(d), time.After(d)
+_WRAPPED = ("time.Sleep", "time.Since", "runtime.ReadMemStats")
+"""How a tester waits and measures."""
 
 
 def add_timing(
-    seen: Replacements, root: Path, module: str, files: Iterable[Path], *, has_daemons: bool, mode: RunMode
+    seen: Replacements, root: Path, module: str, files: Iterable[GoFile], *, has_daemons: bool, mode: RunMode
 ) -> None:
     """Let the build see ``source/timing``, and calls of it in the files.
 
@@ -50,20 +50,18 @@ def add_timing(
     """
     own_files = []
     for file in files:
-        text, package = seen.read(file), file.parent.name.partition("@")[0]
-        code = bare_code(text)
-        if package == "porcupine" or not file.is_relative_to(root):
-            insertions = _in_search(code) if file.name == "checker.go" else iter(())
-        # A fork's network under another name counts as the lab's own code: else old seeds would give other runs.
-        elif is_package(file.parent, "labrpc", "labgob", "models", "sockrpc", "demux"):
-            insertions = _in_network(code, has_daemons)
-        elif is_package(file.parent, "tester", "kvtest") or "testing" in imported_paths(text):
-            insertions = _in_tester(text, code, file.relative_to(root))
+        folder = file.path.parent
+        if folder.name.partition("@")[0] == "porcupine" or not file.path.is_relative_to(root):
+            insertions = _in_search(file) if file.path.name == "checker.go" else iter(())
+        elif is_package(folder, "labrpc", "labgob", "models", "sockrpc", "demux"):
+            insertions = _in_network(file, has_daemons)
+        elif is_package(folder, "tester", "kvtest") or "testing" in file.imported_paths:
+            insertions = _in_tester(file, root)
         else:
-            insertions = in_own_file(text, code, file.relative_to(root))
-            own_files.append(file)
-        if found := [*insertions, *_in_persister(code)]:
-            seen.put(file, with_calls(text, module, found))
+            insertions = in_own_file(file, root)
+            own_files.append(file.path)
+        if found := [*insertions, *_in_persister(file)]:
+            seen.put(file.path, with_calls(file, module, found))
     for source in (LOOPS, *(SOURCE / "timing").glob("*.go")):
         seen.put(root / TIMING / source.name, source.read_text("utf-8"))
     flags = f"const hasDaemons, seeksRaces, isCalm = {json.dumps([has_daemons, mode.race, mode.calm])[1:-1]}"
@@ -71,47 +69,63 @@ def add_timing(
     seen.put(root / TIMING / "lab.go", f"package {TIMING}\n\n{facts}\n")
 
 
-def _in_tester(text: str, code: str, file: Path) -> Iterator[Insertion]:
-    for loop in open_loops(code):
+def _in_tester(file: GoFile, root: Path) -> Iterator[Insertion]:
+    calls = [each for each in file.names if each.is_called]
+    waits = [call.start for call in calls if call.last in ("Sleep", "After")]
+    for loop in file.open_loops:
         # A client works until a flag or a channel stops it. The other loops count, or wait by the clock.
-        waits = _WAITS.search(code, loop.body, loop.end)
-        is_client = not loop.compares and ("atomic." in loop.header or not waits)
-        yield from each_turn(
-            loop, "ClientTurn" if is_client else "TesterTurn", quoted_place(text, loop.body, file)
+        is_client = not loop.compares and (
+            loop.is_atomic or not any(loop.body <= at < loop.end for at in waits)
         )
-    for body in range_bodies(code):
+        yield from each_turn(
+            loop, "ClientTurn" if is_client else "TesterTurn", quoted_place(file, loop.body, root)
+        )
+    for body in file.range_bodies:
         yield body, f"{TIMING}.Progress();"
-    for call in _WRAPPED.finditer(code):
-        # Sleep(time.Sleep)(d) keeps the file's import of time in use.
-        yield call.start(), f"{TIMING}.{call[1] or call[2]}("
-        yield call.end() - 1, ")"
+    for call in calls:
+        if call.name in _WRAPPED:  # Sleep(time.Sleep)(d) keeps the file's import of time in use
+            yield call.start, f"{TIMING}.{call.last}("
+            yield call.end, ")"
 
 
-def _in_network(code: str, has_daemons: bool) -> Iterator[Insertion]:
-    for head in _methods(code, r"Network\.[pP]rocessReq"):
-        yield head.end(), f"{TIMING}.Travel();"
-    for call in _CALL.finditer(code):
-        yield call.end(), f"defer {TIMING}.Answered({call['method']}, {call['reply']});"
-    for reply in re.finditer(r":= <-\w+\.replyCh(?=[ \t\r]*\n)", code):
-        yield reply.end(), f"; {TIMING}.Travel()"
+def _in_network(file: GoFile, has_daemons: bool) -> Iterator[Insertion]:
+    for method in _methods(file, "Network.processReq", "Network.ProcessReq"):
+        yield method.body, f"{TIMING}.Travel();"
+    for call in _methods(file, "ClientEnd.Call"):
+        match call.parameters:
+            case [name, _, reply, *_] if (
+                name.type == "string" and name.name[:1].isalpha() and reply.name[:1].isalpha()
+            ):
+                if _ends_line(file, call.body):
+                    yield call.body, f"defer {TIMING}.Answered({name.name}, {reply.name});"
+    for each in file.assignments:
+        is_reply = each.value.startswith("<-") and each.value.partition(".")[2] == "replyCh"
+        if is_reply and each.operator == ":=" and _ends_line(file, each.end):
+            yield each.end, f"; {TIMING}.Travel()"
     if not has_daemons:  # there, the tester's own calls come this way, too; see sockrpc.go
-        yield from ((head.end(), f"{TIMING}.Serve();") for head in _methods(code, r"Service\.dispatch"))
+        yield from ((method.body, f"{TIMING}.Serve();") for method in _methods(file, "Service.dispatch"))
 
 
-def _in_persister(code: str) -> Iterator[Insertion]:
-    for head in _methods(code, r"Persister\.Save\w*"):
-        if state := re.match(r"([a-zA-Z]\w*) \[\]byte", head["parameters"]):
-            yield head.end(), f"{TIMING}.Saved(len({state[1]}));"
+def _in_persister(file: GoFile) -> Iterator[Insertion]:
+    for method in _methods(file, *(name for name in file.declared if name.startswith("Persister.Save"))):
+        for state in method.parameters[:1]:
+            if state.name[:1].isalpha() and file.code.startswith(f"{state.name} []byte", state.start):
+                yield method.body, f"{TIMING}.Saved(len({state.name}));"
 
 
-def _in_search(code: str) -> Iterator[Insertion]:
-    for step in re.finditer(r"\bif atomic\.LoadInt32\(kill\)", code):
-        yield step.start(), f"{TIMING}.SearchStep(); "
-    for result in re.finditer(r"\bresult = Unknown\b", code):
-        yield result.start(), f"{TIMING}.SearchGaveUp(); "
+def _in_search(file: GoFile) -> Iterator[Insertion]:
+    for call in file.names:
+        if file.code.startswith("if atomic.LoadInt32(kill)", start := call.start - len("if ")):
+            yield start, f"{TIMING}.SearchStep(); "
+    for each in file.assignments:
+        if (each.target, each.operator, each.value) == ("result", "=", "Unknown"):
+            yield each.start, f"{TIMING}.SearchGaveUp(); "
 
 
-def _methods(code: str, name: str) -> Iterator[re.Match[str]]:
-    """Only heads of one line, as the course writes them: to accept more would change the runs of old seeds."""
-    found = (head for head in heads(code) if re.fullmatch(name, f"{head['type']}.{head['name']}"))
-    return (head for head in found if "\n" not in head[0])
+def _methods(file: GoFile, *names: str) -> Iterator[GoDeclaration]:
+    found = (file.declared[name] for name in names if name in file.declared)
+    return (each for each in found if each.body and "\n" not in file.text[each.start : each.body])
+
+
+def _ends_line(file: GoFile, offset: int) -> bool:
+    return not file.code[offset:].partition("\n")[0].strip()

@@ -69,7 +69,15 @@ class GoTestWorker:
             output = read_output(ended.output, has_stacks=ended.has_stacks, has_races=task.mode.race)
             histories = _histories(Path(scratch))
             output = replace(output, lines=_renamed(output.lines, histories))
-            ending = judge(test, ended, output, task.limits, self.package.root, self.package.folder)
+            ending = judge(
+                test,
+                ended,
+                output,
+                task.limits,
+                self.package.root,
+                self.package.folder,
+                isolate=task.mode.isolate,
+            )
             remarks = remarks_on(ended, output)
             if ending is None and remarks and task.mode.fail_on_remarks:
                 remark = remarks[0]

@@ -27,6 +27,7 @@ from raftkit.commands.grade.output._gradescope import gradescope_results
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.submission import submission_at
+from raftkit.report.terminal import print_error
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.suite import suites_dir
 from raftkit.support.files import AtomicFile
@@ -101,8 +102,13 @@ def grade_one(
     results.parent.mkdir(parents=True, exist_ok=True)
 
     def write() -> None:
-        AtomicFile(results).write_value(results_so_far(grading.students(KEY)[0], grading.done, grading.total))
+        so_far = results_so_far(grading.students(KEY)[0], grading.done, grading.total)
+        AtomicFile(results).write_value(so_far | for_staff)
 
+    # Students see neither this field nor the output. A hidden test would hide their total, too.
+    for_staff = {"extra_data": {"warnings": grading.warnings}} if grading.warnings else {}
+    for warning in grading.warnings:
+        print_error(f"warning: {warning}")
     write()
     pool = DeadlinePool(is_over, write)
     try:

@@ -44,7 +44,7 @@ def build_errors(
 def _builds(one: UnpackedSubmission, rubric: Rubric, mode: RunMode) -> Iterator[Build]:
     if handout := rubric.handout:
         labs = dict.fromkeys(test.test.lab for test in rubric.tests if test.test.lab)
-        root = lay_out(handout, labs, one).root
+        root = lay_out(handout, labs, one, isolate=mode.isolate).root
         for lab in labs:
             yield partial(
                 build_tests, Package(root / lab, root, f"{handout.module}/{lab}"), course_mode(mode)

@@ -16,7 +16,7 @@ from raftkit.commands.stress.page_view import PageView
 from raftkit.commands.stress.result_writer import ResultWriter
 from raftkit.commands.stress.watch_groups import watch_groups
 from raftkit.commands.stress.worker import StressWorker
-from raftkit.contract import SAVING, edition_of, locate
+from raftkit.contract import SAVING, locate
 from raftkit.course.name_filter import NameFilter
 from raftkit.model import USUAL_MODE, Limits, RunMode
 from raftkit.model.exit_codes import Exit
@@ -116,7 +116,7 @@ def _begin(options: StressOptions, jobs: int, stack: ExitStack) -> RunProgress |
         if not options.names:
             more = tests_of_parts(offered_parts(version.spec, options.mode)) + tests_of_files(version.spec)
             named_tests += [test for test in more if _fits(test, options.fits)]
-        tests = _planned_tests(named_tests, version)
+        tests = _planned_tests(named_tests, version, options.mode)
     else:
         version = load_implementation(name_of_raft(options.implementation, "chaos"))
         tests = (tested_chaos(_possible(options.chaos, version, options.mode)),)
@@ -144,10 +144,11 @@ def _fits(test: Test, fits: NameFilter | None) -> bool:
     return fits is None or fits(f"{test.id} {test.title}")
 
 
-def _planned_tests(tests: list[Test], version: Implementation) -> tuple[PlannedTest, ...]:
+def _planned_tests(tests: list[Test], version: Implementation, mode: RunMode) -> tuple[PlannedTest, ...]:
+    from raftkit.runner.go_lab import edition_for
     from raftkit.runner.left_out import tests_for
 
-    kept, left_out = tests_for(edition_of(locate(version.spec)), tests)
+    kept, left_out = tests_for(edition_for(locate(version.spec), mode), tests)
     if left_out:
         print_text(left_out)
     return name_tests(kept)
@@ -155,10 +156,11 @@ def _planned_tests(tests: list[Test], version: Implementation) -> tuple[PlannedT
 
 def _possible(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> ChaosOptions:
     """Leave out the faults and services that the implementation does not support, and add its optional parts."""
+    from raftkit.runner.go_lab import edition_for
     from raftkit.runner.left_out import impossible_faults
 
     location = locate(version.spec)
-    edition = edition_of(location)
+    edition = edition_for(location, mode)
     impossible = impossible_faults(location, mode) | (
         frozenset() if edition.has_persister else NEED_A_PERSISTER
     )

@@ -4,40 +4,36 @@ Those of known editions are known by what they declare. Others show by not compi
 """
 
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator
 from pathlib import Path
 
 from raftkit.course.editions import EDITIONS, folders_of, is_package
 from raftkit.course.forks import fork_of
-from raftkit.course.go.text import (
-    NEXT_DECLARATION,
-    declarations,
-    imported_folders,
-    imported_paths,
-    package_files,
-)
+from raftkit.course.go.reader import GoReader
+from raftkit.course.go.syntax import GoFile
+from raftkit.course.go.text import imported_folders, package_files
 
 TESTER_PACKAGES = ("labrpc", "labgob", "tester", "kvtest")
 """The course's packages that a lab's own code may import."""
 _OF_SERVICE = {"type KVServer", "type Clerk", "type RSM", "StartKVServer", "MakeClerk"}
 _BROKEN = re.compile(r"^(?:\./)?(\S[^:\n]*\.go):\d+:\d+: (.*)$", re.MULTILINE)  # raft/a.go:3:9: undefined: x
-_OF_PERSISTER = re.compile(r"type Persister|Persister\.\w+|MakePersister")
+_OF_PERSISTER = ("Persister", "MakePersister")
 
 
-def is_harness(text: str) -> bool:
+def is_harness(file: GoFile) -> bool:
     """Whether a file is one that the course's tester has in a lab's package."""
     known = {name for row in EDITIONS.values() for name in row.tester_declarations}
-    return not known.isdisjoint(declarations(text)) and not _has_part_of_raft(text)
+    return not known.isdisjoint(file.declared) and not _has_part_of_raft(file)
 
 
-def is_for_tests(text: str) -> bool:
+def is_for_tests(file: GoFile) -> bool:
     """Whether a file above Raft seems to be the tester's: it imports ``testing``, and has no part of a service."""
-    is_own = _has_part_of_raft(text) or not _OF_SERVICE.isdisjoint(declarations(text))
-    return not is_own and ("testing" in imported_paths(text) or is_harness(text))
+    is_own = _has_part_of_raft(file) or not _OF_SERVICE.isdisjoint(file.declared)
+    return not is_own and ("testing" in file.imported_paths or is_harness(file))
 
 
-def _has_part_of_raft(text: str) -> bool:
-    return any(name in ("type Raft", "Make") or name.startswith("Raft.") for name in declarations(text))
+def _has_part_of_raft(file: GoFile) -> bool:
+    return any(name in ("type Raft", "Make") or name.startswith("Raft.") for name in file.declared)
 
 
 def is_course_file(path: str) -> bool:
@@ -53,26 +49,22 @@ def is_network(folder: Path) -> bool:
 
 
 def with_imported(
-    files: list[Path], root: Path, module: str, read: Callable[[Path], str], but: tuple[str, ...] = ()
-) -> Iterator[Path]:
+    paths: list[Path], root: Path, module: str, reader: GoReader, but: tuple[str, ...] = ()
+) -> Iterator[GoFile]:
     """Yield the files, then those of all packages that they use in their module, ``but`` for some of the course's."""
-    files, folders = list(files), {file.parent for file in files}
+    files, folders = reader.files(paths), {path.parent for path in paths}
     for file in files:
         yield file
-        for folder in imported_folders(file, read(file), root, module):
+        for folder in imported_folders(file, root, module):
             if folder not in folders and not is_package(folder, *but):
                 folders.add(folder)
-                files += package_files(folder)
+                files += reader.files(package_files(folder))
 
 
-def harness_in(said: str, texts: Mapping[Path, str], root: Path, module: str) -> dict[Path, str]:
+def harness_in(said: str, files: list[GoFile], root: Path, module: str) -> dict[Path, str]:
     """Find files that compile only beside the course's harness: those to leave out, each with the compiler's words.
 
     A file with a part of Raft is never one, nor is one that imports nothing of the lab's.
-
-    Args:
-        said: What the compiler said.
-        texts: The package's files, and what stands in each.
     """
     broken: dict[Path, str] = {}
     for place, why in _BROKEN.findall(said):
@@ -80,21 +72,23 @@ def harness_in(said: str, texts: Mapping[Path, str], root: Path, module: str) ->
             return {}  # the student's own affair, and nothing else is known before it is mended
         broken.setdefault(root / place, why)
     found = {}
-    for file, text in texts.items():
-        uses = imported_folders(file, text, root, module)
-        why = next((why for each, why in broken.items() if each == file or each.parent in uses), "")
-        if why and uses and not _has_part_of_raft(text):
-            found[file] = why
+    for file in files:
+        uses = imported_folders(file, root, module)
+        why = next((why for each, why in broken.items() if each == file.path or each.parent in uses), "")
+        if why and uses and not _has_part_of_raft(file):
+            found[file.path] = why
     return found
 
 
-def set_persister_aside(text: str) -> str:
+def set_persister_aside(file: GoFile) -> str:
     """Return a file's text with another name for its type Persister, and all else left to use ours. No line moves.
 
     The file cannot be hidden: students have put methods of ``Raft`` into it.
     """
-    parts = NEXT_DECLARATION.split(text)
-    for number, part in enumerate(parts):
-        if any(map(_OF_PERSISTER.fullmatch, declarations(part))):
-            parts[number] = re.sub(r"\b(Make)?Persister\b", r"raftkit\1Aside", part)
-    return "".join(parts)
+    parts = (each for each in file.declarations if each.name.partition(".")[0] in _OF_PERSISTER)
+    used = (
+        name for part in parts for name in file.names_in(part.start, part.end) if name.name in _OF_PERSISTER
+    )
+    return file.edited(
+        (each.start, each.end, f"raftkit{each.name.removesuffix('Persister')}Aside") for each in used
+    )

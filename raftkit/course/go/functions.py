@@ -1,92 +1,63 @@
-"""Finds a function in the files of a package, and adds statements at its beginning. No line moves."""
+"""Adds statements at the beginning of a function. No line moves."""
 
-import re
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Iterable, Iterator
 from pathlib import Path
-from typing import Protocol
+from typing import NamedTuple
 
-from raftkit.course.go.text import bare_code, end_of_declaration
-
-_LIST = r"(?:[^()]|\([^()]*\)){0,1000}?"  # `a int, f func(int)`: one level of brackets
-# Up to the brace of the body. That of a result, as in `func f() interface{} {`, is passed over.
-_FUNCTION = re.compile(
-    rf"^func[ \t]*(?:\((?P<receiver>\w+)?[ \t]*\*?\b(?P<type>\w+)\)[ \t]*)?(?P<name>\w+)"
-    rf"[ \t]*\((?P<parameters>{_LIST})\)"
-    rf"[ \t]*(?P<results>\({_LIST}\)|(?:[^{{\n]|\{{\}}(?= *\{{)){{0,200}}?)[ \t]*\{{(?!\}} *\{{)",
-    re.MULTILINE,
-)
+from raftkit.course.go.syntax import Edit, GoDeclaration, GoField, GoFile, GoName
 
 
-class SeenFiles(Protocol):
-    """The files of a lab, as a build sees them."""
+class Function(NamedTuple):
+    """A function or method. Its receiver, parameters and results have the names that ``begin_with`` leaves them."""
 
-    def read(self, path: Path) -> str: ...
-    def put(self, path: Path, text: str) -> None: ...
+    file: GoFile
+    declared: GoDeclaration
 
-
-@dataclass(frozen=True, slots=True)
-class Function:
-    """A function or method, as the build sees it now.
-
-    Attributes:
-        head: Its match, up to the brace that begins the body.
-        body: Its bare code, up to the next declaration.
-    """
-
-    file: Path
-    head: re.Match[str]
-    body: str
+    @property
+    def receiver(self) -> str:
+        return "".join(_names(self.declared.receiver))
 
     @property
     def parameters(self) -> list[str]:
-        """Their names, as ``begin_with`` leaves them."""
-        return _named(self.head["parameters"], "raftkitGiven")[0]
+        return _names(self.declared.parameters)
 
     @property
     def results(self) -> list[str]:
-        """Their names, as ``begin_with`` leaves them."""
-        return _named(self.head["results"].removeprefix("(").removesuffix(")"), "raftkitResult")[0]
+        return _names(self.declared.results)
 
-    def begin_with(self, seen: SeenFiles, statements: str) -> None:
-        """Name all parameters and results, and add statements. Functions of this file must then be found again."""
-        head, text = self.head, seen.read(self.file)
-        parameters = _named(head["parameters"], "raftkitGiven")[1]
-        results = _named(head["results"].removeprefix("(").removesuffix(")"), "raftkitResult")[1]
-        before, after = text[: head.start("parameters")], text[head.end() :]
-        seen.put(self.file, f"{before}{parameters}) ({results}) {{ {statements}; {after}")
+    @property
+    def used(self) -> list[GoName]:
+        return self.file.names_in(self.declared.body, self.declared.end)
 
-
-def functions(seen: SeenFiles, files: list[Path], of_type: str | None = None) -> Iterator[Function]:
-    """Yield the methods of a type, or without one the plain functions."""
-    for file in files:
-        code = bare_code(seen.read(file))
-        for head in heads(code):
-            if head["type"] == of_type:
-                yield Function(file, head, code[head.end() : end_of_declaration(code, head.end())])
+    def begin_with(self, statements: str) -> Iterator[Edit]:
+        """Yield the edits that name all parameters and results, and add statements."""
+        declared = self.declared
+        fields = (*declared.receiver, *declared.parameters, *declared.results)
+        for last in declared.results[-1:]:
+            if ")" not in self.file.code[last.end : declared.body]:
+                yield from ((last.start, last.start, "("), (last.end, last.end, ")"))
+        for field, name in zip(fields, _names(fields), strict=True):
+            if name != field.name:
+                yield field.start, field.start + len(field.name), name if field.name else f"{name} "
+        yield declared.body, declared.body, f" {statements}; "
 
 
-def heads(code: str) -> Iterator[re.Match[str]]:
-    """Find the heads in code without comments; their groups are receiver, type, name, parameters and results."""
-    return _FUNCTION.finditer(code)
+def find_function(files: Iterable[GoFile], name: str) -> Function | None:
+    """Find ``Make`` or ``Raft.Start``."""
+    return next((Function(file, file.declared[name]) for file in files if name in file.declared), None)
 
 
-def find_function(
-    seen: SeenFiles, files: list[Path], name: str, of_type: str | None = None
-) -> Function | None:
-    """Find one of them by its name."""
-    return next((each for each in functions(seen, files, of_type) if each.head["name"] == name), None)
+def begin_functions(added: list[tuple[Function, str]]) -> dict[Path, str]:
+    """Return the texts of files after statements were added to their functions."""
+    files = {function.file.path: function.file for function, _ in added}
+    edits = [(each.file.path, edit) for each, statements in added for edit in each.begin_with(statements)]
+    return {path: file.edited(edit for of, edit in edits if of == path) for path, file in files.items()}
 
 
-def _named(declared: str, prefix: str) -> tuple[list[str], str]:
-    """Return the names in a list of parameters or results, and the list with a name for each that has none."""
-    items = re.split(r",(?![^()]*\))", declared)
-    # `a, b int` has names; `chan int, error` has two words in an item, and none.
-    has_names = any(re.match(r"\s*(?!chan\b|func\b|interface\b)\w+\s+\S", item) for item in items)
-    names = []
-    for number, item in enumerate(items):
-        if words := item.split():
-            name = words[0] if has_names and words[0] != "_" else f"{prefix}{number}"
-            items[number] = item.replace(words[0], name if has_names else f"{name} {words[0]}", 1)
-            names.append(name)
-    return names, ",".join(items)
+def signature(file: GoFile, function: GoDeclaration) -> str:
+    """Return the head of a function, in one line."""
+    return " ".join(file.code[function.start : function.body or function.end].split())
+
+
+def _names(fields: Iterable[GoField]) -> list[str]:
+    return [f"raftkit{field.start}" if field.name in ("", "_") else field.name for field in fields]

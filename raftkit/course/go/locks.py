@@ -1,20 +1,17 @@
-"""Reads from Go text which locks a function holds at a line. Go's race detector does not tell.
+"""Reads from Go's syntax which locks a function holds at a line. Go's race detector does not tell.
 
 A lock counts only if every path to the line holds it. So the answer may lack a lock.
 """
 
-import re
 from dataclasses import dataclass
+
+from raftkit.course.go.syntax import GoFile
 
 Locks = frozenset[str]
 """Such as ``rf.mu``, or ``rf.mu for reading``."""
 FOR_READING = " for reading"
-# `rf.mu.Lock()`, or a student's wrapper `rf.lock("ticker")`; the head of `func() {`; and what ends or begins a path.
-_STEP = re.compile(
-    r"(?P<defer>\bdefer +)?(?:\b(?P<lock>[\w.]{1,99})\.(?i:(?P<reads>r)?(?P<un>un)?lock)\("
-    r"|(?P<literal>\bfunc ?\((?:[^{\n]|\{\}){0,300}\{))"
-    r"|(?P<branch>\} else\b[^{\n]{0,300}\{|\b(?:case|default)\b)|\b(?:return|continue|break|goto)\b|[{}]"
-)
+_OF_LOCKS = ("lock", "rlock", "unlock", "runlock")
+"""In small letters: ``rf.mu.Lock()``, or a student's wrapper ``rf.lock("ticker")``."""
 
 
 @dataclass(slots=True)
@@ -27,33 +24,38 @@ class _Block:
     has_jumped: bool = False
 
 
-def held_locks(code: str, offset: int, of_caller: Locks, *, is_deferred: bool = False) -> Locks:
-    """Return the locks at an offset of bare code. With ``is_deferred``, those of the call that is deferred there."""
-    start = code.rfind("\nfunc ", 0, offset) + len("\nfunc ")
+def held_locks(file: GoFile, offset: int, of_caller: Locks, *, is_deferred: bool = False) -> Locks:
+    """Return the locks at an offset. With ``is_deferred``, those of the call that is deferred there."""
+    start = around.start if (around := file.declaration_at(offset)) else offset
+    steps = [(at, step, "") for at, step in file.flow if start <= at < offset]
+    for call in file.names_in(start, offset):
+        lock = call.name.rpartition(".")[0].lstrip(".")
+        if lock and call.is_called and call.last.lower() in _OF_LOCKS:
+            steps.append((call.start, "defer" if call.role == "defer" else call.last.lower(), lock))
     held, until_return = of_caller, of_caller
     blocks = [_Block(held, held)]
-    for step in _STEP.finditer(code, start, offset):
+    for _, step, lock in sorted(steps):
         block = blocks[-1]
-        if step["literal"]:
+        if step in ("func", "defer func"):
             blocks.append(_Block(held, held, is_function=True))
-            held = held & until_return if step["defer"] else of_caller
-        elif step["defer"]:
-            until_return |= held - _released(held, step["lock"])
-        elif step["un"]:
-            held = _released(held, step["lock"])
-        elif step["lock"]:
-            held |= {step["lock"] + (FOR_READING if step["reads"] else "")}
-        elif step[0] == "{":
+            held = of_caller if step == "func" else held & until_return
+        elif step == "defer":
+            until_return |= held - _released(held, lock)
+        elif step.endswith("unlock"):
+            held = _released(held, lock)
+        elif lock:
+            held |= {lock + (FOR_READING if step == "rlock" else "")}
+        elif not step:
             blocks.append(_Block(held, held))
-        elif step[0] == "}" or step["branch"]:
+        elif step in ("end", "else", "case"):
             if not (block.has_jumped or block.is_function):
                 block.after &= held
             held, block.has_jumped = block.before, False
-            if step[0] == "}" and len(blocks) > 1:
+            if step == "end" and len(blocks) > 1:
                 held = blocks.pop().after
-        else:
+        elif step != "fallthrough":
             block.has_jumped = True
-            for outer in blocks[:-1] if step[0] in ("break", "goto") else ():
+            for outer in blocks[:-1] if step in ("break", "goto") else ():
                 outer.after &= outer.after if outer.is_function else held
     return held & until_return if is_deferred else held
 

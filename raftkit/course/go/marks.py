@@ -8,12 +8,11 @@ import re
 from pathlib import Path
 
 from raftkit.course.forks import fork_of
-from raftkit.course.go import text
+from raftkit.course.go.reader import GoReader
+from raftkit.course.go.syntax import find, message_fields
 
 _TEST_OF_PART = {"2A": "InitialElection", "2B": "BasicAgree", "2C": "Figure8", "2D": "SnapshotBasic"}
 """For each part, a test that every edition with this part has."""
-_AGREES = re.compile(r"Raft\) CondInstallSnapshot\([^{]{0,500}\{\s*return true\s*\}")
-"""From 2022 on, the handout says that CondInstallSnapshot should only return true."""
 
 
 class Marks:
@@ -25,35 +24,41 @@ class Marks:
         is_after_2021: Whether it has snapshots, and its tester is not that of 2021, which lacks ``ingestSnap``.
     """
 
-    def __init__(self, package: Path) -> None:
-        self.package, self.code = package, text.package_code(package)
-        self.declared = set(text.declarations(self.code))
+    def __init__(self, package: Path, reader: GoReader) -> None:
+        self._reader, self._files = reader, reader.package(package)
+        self.declared = {name for file in self._files for name in file.declared}
+        methods = {name.rpartition(".")[2] for name in self.declared if "." in name}
         fork = fork_of(package)
-        tests, fields = " ".join(text.declared_tests(package)), text.apply_msg_fields(self.code, fork.message)
+        tests, fields = " ".join(reader.tests(package)), message_fields(self._files, fork.message)
         found = {
             part: re.search(rf"\bTest{test}(\d[A-Z]?|)\b", tests) for part, test in _TEST_OF_PART.items()
         }
         self.part_names = {part: name[1] for part, name in found.items() if name}
-        self.has_persister = (make := text.find_make(self.code, fork.make)) is None or "Persister" in make[1]
+        make = find(self._files, fork.make)
+        self.has_persister = (
+            make is None or not make.parameters or any("Persister" in each.type for each in make.parameters)
+        )
         self.has_old_message = "Index" in fields and "CommandValid" not in fields
-        if self.has(") start1("):  # the course's tester until 2024
-            self.has_snapshots = self.has(") applierSnap(")
+        if "start1" in methods:  # the course's tester until 2024
+            self.has_snapshots = "applierSnap" in methods
         else:
-            methods = self.declared & {"Raft.Snapshot", "Raft.CondInstallSnapshot"}
-            self.has_snapshots = not fields or "SnapshotValid" in fields or bool(methods)
-        is_of_2021 = self.has(") applierSnap(") and not self.has(") ingestSnap(")
+            own = self.declared & {"Raft.Snapshot", "Raft.CondInstallSnapshot"}
+            self.has_snapshots = not fields or "SnapshotValid" in fields or bool(own)
+        is_of_2021 = "applierSnap" in methods and "ingestSnap" not in methods
         self.is_after_2021 = self.has_snapshots and not self.has_old_message and not is_of_2021
 
     def has(self, *texts: str) -> bool:
         """Whether its code, without comments, has one of the texts."""
-        return any(each in self.code for each in texts)
+        return any(each in file.code for file in self._files for each in texts)
 
     def always_installs(self) -> bool:
-        """Whether its ``CondInstallSnapshot`` only returns true."""
-        return _AGREES.search(self.code) is not None
+        """Whether its ``CondInstallSnapshot`` only returns true, as the handout says from 2022 on."""
+        found = ((file, file.declared.get("Raft.CondInstallSnapshot")) for file in self._files)
+        bodies = (file.code[each.start : each.end].partition("{")[2] for file, each in found if each)
+        return any("".join(body.split()) == "returntrue}" for body in bodies)
 
     def is_lab_3(self) -> bool:
         """Whether its tests say so, or else the skeleton's comment "Your code here (3A)"."""
         if "2A" in self.part_names:
             return self.part_names["2A"] == "3A"
-        return any("(3A" in text.read_text(file) for file in text.built_files(self.package))
+        return any("(3A" in self._reader.read(file.path) for file in self._files)

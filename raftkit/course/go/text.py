@@ -1,17 +1,17 @@
-"""Reads the text of Go files: code without comments, the package's name, imports, declarations and structs.
+"""Finds the files of a Go lab, and reads by patterns what it takes to find a lab on a machine without Go.
 
-The patterns expect a declaration at the start of a line, where gofmt puts it. Their repetitions are bounded, so that
-hostile text cannot make a search slow.
+Wherever a build follows, Go's parser reads the files instead. The patterns expect a declaration at the start of a line,
+where gofmt puts it. Their repetitions are bounded, so that hostile text cannot make a search slow.
 """
 
 import re
-from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping
 from functools import lru_cache
 from os.path import isdir, isfile, normpath
 from pathlib import Path
 
 from raftkit.course.go.constraints import is_built
+from raftkit.course.go.syntax import GoDeclaration, GoField, GoFile, GoToken, message_fields
 
 LARGEST_BYTES = 1 << 20
 """The rest of a longer file is ignored. A finished raft.go has about 30 KB."""
@@ -23,18 +23,16 @@ _STRING_OR_COMMENT = re.compile(
 _PACKAGE = re.compile(r"^\ufeff?[ \t]*package\s+(\w+)", re.MULTILINE)  # Go allows a byte order mark
 # `import "sync"`, `import ("lab/raft")`, or a line of a block: `tester "6.5840/tester1"`.
 _IMPORT = re.compile(r'^(?:import)?[ \t(;]*(?:(?P<name>[\w.]+)[ \t]+)?"(?P<path>[^"\n]+)"', re.MULTILINE)
-NEXT_DECLARATION = re.compile(r"^(?=(?:func|type|var|const)\b)|\Z", re.MULTILINE)
+_NEXT_DECLARATION = re.compile(r"^(?=(?:func|type|var|const)\b)|\Z", re.MULTILINE)
 """Where the imports or a declaration end, even if the brackets do not match."""
-# `type Raft struct`, `func Make(` or `func (rf *Raft) Start(`.
+# `type Raft struct`, the same in a block `type (`, `func Make(` or `func (rf *Raft) Start(`.
 _DECLARED = re.compile(
-    r"^type\s+(\w+)\s+struct\b|^func[ \t]*(?:\((?:\w+[ \t]+)?\*?(\w+)\)[ \t]*)?(\w+)[ \t]*\(", re.MULTILINE
-)
-# Go runs an example only if it has a comment with its output.
-_EXAMPLE = re.compile(
-    r"^func (Example\w*)\(\)(?:.*\n(?!func ))*?.*//\s*(?i:(?:unordered )?output:)", re.MULTILINE
+    r"^type\s+(?:\([^)]{0,5000}?^\t(?=Raft\s))?(\w+)\s+struct\b\s*\{?"
+    r"|^func[ \t]*(?:\((?:\w+[ \t]+)?\*?(\w+)\)[ \t]*)?(\w+)[ \t]*\(",
+    re.MULTILINE,
 )
 _MAKE = r"(?m)^func[ \t]+NAME[ \t]*\(([^{]{0,1000}?)\)[^{\n]{0,200}\{"
-_STRUCT = re.compile(r"^type\s+(\w+)\s+struct\s*\{", re.MULTILINE)
+_FUNCTION = re.compile(_MAKE.replace("NAME", r"\w+"))
 # `Term, Index int`; or `sync.Mutex` and `*Log[int]`, which are embedded and so have no name.
 _FIELD = re.compile(r"(?:^|;)[ \t]*(?:(\w+(?:[ \t]*,\s*\w+){0,99})[ \t]+)?([^\s;`}][^\n;`]*)", re.MULTILINE)
 
@@ -78,7 +76,7 @@ def data_files(folder: Path) -> list[Path]:
 def _is_built(file: Path) -> bool:
     text = read_text(file)
     clause = _PACKAGE.search(text)
-    return is_built(text[: clause.start() if clause else 0])
+    return is_built(file.name, text[: clause.start() if clause else 0])
 
 
 @lru_cache(maxsize=64)  # each run locates its lab several times
@@ -87,12 +85,9 @@ def without_comments(text: str) -> str:
     return _STRING_OR_COMMENT.sub(lambda found: found[1] or "\n" * found[0].count("\n"), text)
 
 
-@lru_cache(maxsize=64)  # a build looks for several functions in the same files
-def bare_code(text: str) -> str:
-    """Return Go text with blanks for comments and ``_`` for strings, so that each offset stays valid."""
-    return _STRING_OR_COMMENT.sub(
-        lambda found: "_" * len(found[0]) if found[1] else re.sub(r"[^\n]", " ", found[0]), text
-    )
+def without_strings(text: str) -> str:
+    """Return Go code without its comments, and with ``_`` for each string."""
+    return _STRING_OR_COMMENT.sub(lambda found: "_" * len(found[0]) if found[1] else " ", text)
 
 
 def package_code(folder: Path) -> str:
@@ -108,79 +103,18 @@ def go_directives(file: Path, name: str) -> Iterator[tuple[str, str]]:
             yield f"{path}:{text.count(chr(10), 0, line.start()) + 1}", line[1].strip()
 
 
-def package_clause(text: str) -> re.Match[str] | None:
-    """Find ``package NAME``; group 1 has the name."""
-    return _PACKAGE.search(bare_code(text))
-
-
-def package_name(folder: Path) -> str:
-    """The name that a package's files give it; without files, that of the course's rule: ``tester`` in ``tester1``."""
-    clauses = (package_clause(read_text(file)) for file in reversed(built_files(folder)))
-    return next((clause[1] for clause in clauses if clause), folder.name.rstrip("0123456789"))
-
-
-def imported_paths(text: str) -> list[str]:
-    """Return the paths that a file imports."""
-    return [each["path"] for each in _IMPORT.finditer(text, 0, end_of_declaration(text))]
-
-
-def imports_of(text: str) -> dict[str, str]:
-    """Return them by the names under which the file knows the packages, or else by those of the course's rule."""
-    return {
-        each["name"] or each["path"].rpartition("/")[2].rstrip("0123456789"): each["path"]
-        for each in _IMPORT.finditer(text, 0, end_of_declaration(text))
-    }
-
-
-def imported_folders(file: Path, text: str, root: Path, module: str) -> list[Path]:
+def imported_folders(file: GoFile, root: Path, module: str) -> list[Path]:
     """Return the packages of its module that a file imports: ``lab/raft``; until 2020 ``raft`` or ``../raft``."""
     folders = (
-        Path(normpath(file.parent / path if path.startswith(".") else root / path.removeprefix(f"{module}/")))
-        for path in imported_paths(text)
+        Path(
+            normpath(
+                file.path.parent / path if path.startswith(".") else root / path.removeprefix(f"{module}/")
+            )
+        )
+        for path in file.imported_paths
         if path.startswith((".", f"{module}/")) or not isfile(root / "go.mod")
     )
     return [folder for folder in folders if root in folder.parents and isdir(folder)]
-
-
-def map_imports(text: str, change: Callable[[str], str]) -> str:
-    """Return the text with each imported path changed, and all else where it was."""
-    end = end_of_declaration(text)
-    head = _IMPORT.sub(lambda found: f'{found[0][: -len(found[2]) - 1]}{change(found[2])}"', text[:end])
-    return head + text[end:]
-
-
-def end_of_declaration(text: str, start: int = 0) -> int:
-    """Return where the next declaration begins, or the text ends."""
-    found = NEXT_DECLARATION.search(text, start)
-    return found.start() if found else len(text)
-
-
-@lru_cache(maxsize=64)
-def declarations(text: str) -> list[str]:
-    """Return the structs, functions and methods of a text, as ``type Raft``, ``Make`` and ``Raft.Start``."""
-    return [
-        f"type {struct}" if struct else f"{receiver}.{name}".lstrip(".")
-        for struct, receiver, name in _DECLARED.findall(text)
-    ]
-
-
-def declared_names(declaration: str) -> list[str]:
-    """Return what one function, type, or block such as ``const (...)`` declares, in code without comments."""
-    names = declarations(declaration) or re.findall(r"(?m)^(?:type|var|const)?[ \t(]*(\w*)", declaration)
-    return [name.removeprefix("type ") for name in names if name]
-
-
-def declaring_file(files: Iterable[Path], declaration: str) -> Path | None:
-    """Find the first file with one of ``declarations``."""
-    return next((file for file in files if declaration in declarations(read_text(file))), None)
-
-
-def declared_tests(folder: Path) -> list[str]:
-    """Return the tests that a package's source declares."""
-    texts = [read_text(file) for file in files_of_tests(folder)]
-    names = [name for text in texts for name in declarations(without_comments(text))]
-    examples = [name for text in texts for name in _EXAMPLE.findall(text) if name in names]
-    return [name for name in names if re.fullmatch(r"(Test(?!Main$)|Fuzz)(?![a-z])\w*", name)] + examples
 
 
 def find_make(text: str, name: str = "Make") -> re.Match[str] | None:
@@ -188,30 +122,41 @@ def find_make(text: str, name: str = "Make") -> re.Match[str] | None:
     return re.search(_MAKE.replace("NAME", name), without_comments(text))
 
 
-@dataclass(frozen=True, slots=True)
-class GoStruct:
-    """A struct type: the offset after its brace, each field's type and offset by name, and the embedded types."""
-
-    start: int
-    fields: dict[str, tuple[str, int]]
-    embedded: list[str]
-
-
-def structs(code: str) -> dict[str, GoStruct]:
-    """Return the structs of code without comments, by name. The fields of an inner struct count as its own."""
-    found = {}
-    for head in _STRUCT.finditer(code):
-        end = end_of_declaration(code, head.end())
-        body = code[head.end() : end].rpartition("}")[0]
-        struct = found[head[1]] = GoStruct(head.end(), {}, [])
-        for field in _FIELD.finditer(body):
-            names, kind = re.findall(r"\w+", field[1] or ""), field[2].strip()
-            struct.fields.update(dict.fromkeys(names, (kind, head.end() + field.start())))
-            struct.embedded.extend([] if names else [kind])
-    return found
-
-
 def apply_msg_fields(code: str, name: str = "ApplyMsg") -> frozenset[str]:
     """Return the names of the fields of ``ApplyMsg``; none if the code lacks the type, or embeds another in it."""
-    message = structs(code).get(name)
-    return frozenset(message.fields if message and not message.embedded else ())
+    return message_fields([_outline(Path(), code)], name)
+
+
+def outlines(texts: Mapping[Path, str]) -> list[GoFile]:
+    """Return the imports, structs and functions of files. Parameters are one field, and methods have none."""
+    return [_outline(path, text) for path, text in texts.items()]
+
+
+@lru_cache(maxsize=64)
+def _outline(path: Path, text: str) -> GoFile:
+    code, declared = without_comments(text), []
+    for head in _DECLARED.finditer(code):
+        end = _end_of_declaration(code, head.end())
+        if head[1]:
+            fields = _FIELD.findall(code[head.end() : end].rpartition("}")[0])
+            own = (GoField(name.strip(), kind) for names, kind in fields for name in names.split(","))
+            declared.append(GoDeclaration("struct", head[1], fields=tuple(own)))
+        else:
+            make = _FUNCTION.match(code, head.start())
+            name, given = f"{head[2] or ''}.{head[3]}".lstrip("."), (GoField("", make[1]),) if make else ()
+            declared.append(GoDeclaration("func", name, start=head.start(), end=end, parameters=given))
+    imports = _IMPORT.finditer(code, 0, _end_of_declaration(code, 0))
+    clause = _PACKAGE.search(text)
+    return GoFile(
+        path,
+        code,
+        is_built=is_built(path.name, text[: clause.start() if clause else 0]),
+        imports=tuple(GoToken(0, 0, each["path"]) for each in imports),
+        declarations=tuple(declared),
+        tests=tuple(each.name for each in declared if re.fullmatch(r"Test(?!Main$|[a-z])\w*", each.name)),
+    )
+
+
+def _end_of_declaration(code: str, start: int) -> int:
+    found = _NEXT_DECLARATION.search(code, start)
+    return found.start() if found else len(code)

@@ -3,18 +3,13 @@
 The course's ``labgob`` warns of them. Under raftkit messages do not pass through it, so they are found in the text.
 """
 
-import re
 from dataclasses import dataclass
-from pathlib import Path
 
-from raftkit.course.go.functions import heads
-from raftkit.course.go.text import built_files, read_text, structs, without_comments
+from raftkit.course.go.syntax import GoField, GoFile
 from raftkit.model import SourceLine
 
 MOST_TOLD = 4
 """More warnings would push the first from the screen, and have the same cure."""
-_CALLED = re.compile(r'"\w+\.([A-Z]\w*)"')  # "Raft.RequestVote", as labrpc's Call takes it
-_OF_HANDLER = re.compile(r"\s*\w+\s+\*?(\w+),\s*\w+\s+\*(\w+)\s*")  # args *VoteArgs, reply *VoteReply
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,29 +31,40 @@ class UnsentField:
         )
 
 
-def unsent_fields(package: Path) -> tuple[UnsentField, ...]:
-    """Return such fields in what handlers of RPCs take and return, and in what that contains."""
-    texts = {file: without_comments(read_text(file)) for file in built_files(package)}
-    if any("GobEncode" in text for text in texts.values()):
+def unsent_fields(files: list[GoFile]) -> tuple[UnsentField, ...]:
+    """Return such fields in what a package's handlers of RPCs take and return, and in what that contains."""
+    declared = [(file, each) for file in files for each in file.declarations]
+    if any(each.name.endswith(".GobEncode") for _, each in declared):
         return ()  # it says itself what is sent
-    types = {name: (file, struct) for file, text in texts.items() for name, struct in structs(text).items()}
-    called = {name for text in texts.values() for name in _CALLED.findall(text)}
-    handlers = (
-        head for text in texts.values() for head in heads(text) if head["type"] and head["name"] in called
-    )
-    taken = (_OF_HANDLER.fullmatch(head["parameters"]) for head in handlers)
-    sent, unsent = [kind for found in taken if found for kind in found.groups()], list[UnsentField]()
+    types = {each.name: (file, each) for file, each in declared if each.kind == "struct"}
+    called = {each.value.partition(".")[2] for file in files for each in file.strings}  # "Raft.RequestVote"
+    sent, unsent = list[str](), list[UnsentField]()
+    for file, each in declared:
+        is_handler = len(each.parameters) == 2 and each.parameters[1].type.startswith("*")
+        if (
+            is_handler
+            and each.receiver
+            and (name := each.name.partition(".")[2]) in called
+            and name[0].isupper()
+        ):
+            sent += [kind for field in each.parameters for kind in _types(file, field)]
     for kind in sent:
         if kind not in types:
             continue
         file, struct = types.pop(kind)
-        for name, (holds, offset) in struct.fields.items():
-            if not name[0].islower():
-                sent += re.findall(r"\w+", holds)
+        for field in (field for field in struct.fields if field.name):
+            if not field.name[0].islower():
+                sent += _types(file, field)
             elif len(unsent) < MOST_TOLD:
-                before = texts[file].count("\n", 0, offset)
-                text = texts[file].split("\n")[before].rstrip()
+                line = file.line_at(field.start)
+                text = file.code.split("\n")[line - 1].rstrip()
                 unsent.append(
-                    UnsentField(name, SourceLine(file=file.name, line=before + 1, function=kind, text=text))
+                    UnsentField(
+                        field.name, SourceLine(file=file.path.name, line=line, function=kind, text=text)
+                    )
                 )
     return tuple(unsent)
+
+
+def _types(file: GoFile, field: GoField) -> list[str]:
+    return [each.name for each in file.names_in(field.type_at, field.end)]

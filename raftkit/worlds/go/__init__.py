@@ -5,7 +5,8 @@ run; through an overlay, so that nothing is written beside it. It speaks the bou
 watched and checked like any world in a process.
 """
 
-from raftkit.worlds.go._build import build, build_notes, build_watched, compile_library, run_build, try_build
+from raftkit.worlds.go._build import build, build_watched, compile_library, run_build, try_build
+from raftkit.worlds.go._cache import build_notes
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
 from raftkit.worlds.go._go_command import build_progress, run_go
@@ -19,6 +20,7 @@ from raftkit.worlds.go._patched_stdlib import (
     patch_virtual_time,
 )
 from raftkit.worlds.go._process import GoProcess, limits_for, runtime_settings
+from raftkit.worlds.go._reader import built_edition, go_reader
 from raftkit.worlds.go._refusals import refusal
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._survey import Survey
@@ -51,10 +53,12 @@ __all__ = [
     "build_notes",
     "build_progress",
     "build_watched",
+    "built_edition",
     "check_toolchain",
     "compile_library",
     "find_toolchain",
     "go_line",
+    "go_reader",
     "limits_for",
     "modules_at_hand",
     "own_goroutines",

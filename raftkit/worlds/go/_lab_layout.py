@@ -1,12 +1,12 @@
 """The shape of a lab: where an edition keeps ``ApplyMsg`` and ``Persister``, judging by the parameters of ``Make``."""
 
-import re
 from dataclasses import dataclass
 from pathlib import Path
 
 from raftkit.contract import Location
 from raftkit.course.forks import CourseFork, fork_of
-from raftkit.course.go.text import find_make, imports_of
+from raftkit.course.go.functions import find_function, signature
+from raftkit.course.go.syntax import GoField, GoFile
 from raftkit.errors import ContractError
 
 WANTED = "func {Make}(peers []*{labrpc}.ClientEnd, me int, persister *Persister, applyCh chan {ApplyMsg})"
@@ -28,46 +28,45 @@ class LabLayout:
     messages: str
 
 
-def read_shape(location: Location, texts: dict[Path, str], module: str) -> LabLayout:
+def read_shape(location: Location, files: list[GoFile], module: str) -> LabLayout:
     """Find the shape of a package.
 
     Args:
-        texts: Its files, and what stands in each.
         module: The name of its module, of which all that it is given must be.
 
     Raises:
         ContractError: There is no ``Make``, or it takes something else.
     """
     fork = fork_of(location.path.parent)
-    for file, text in texts.items():
-        if (made := find_make(text, fork.make)) is not None:
-            imports = imports_of(text)
-            found = [
-                _path(made[1], name, imports, location.module)
-                for name in ("ClientEnd", "Persister", fork.message)
-            ]
-            # `a, b int` are two parameters, `f func(int, int)` is one, and `voters ...int` may be left out.
-            parameters = [each for each in re.sub(r"\([^()]*\)", "", made[1]).split(",") if each.strip()]
-            has_three, has_more = len(parameters) == 3, sum("..." not in each for each in parameters) > 4
-            needed = (
-                found[::2] if has_three and "Persister" not in made[1] and "..." not in made[1] else found
-            )
-            if (
-                has_more
-                or location.module == found[0]
-                or not all(path.startswith(f"{module}/") for path in needed)
-            ):
-                raise _not_the_labs(file, " ".join(made[0].split()), fork)
-            return LabLayout(*found)
-    raise _not_the_labs(location.path, f"no func {fork.make} in {location.path.parent.name}/", fork)
+    if (make := find_function(files, fork.make)) is None:
+        raise _not_the_labs(location.path, f"no func {fork.make} in {location.path.parent.name}/", fork)
+    parameters = make.declared.parameters
+    found = [
+        _path(parameters, name, make.file, location.module)
+        for name in ("ClientEnd", "Persister", fork.message)
+    ]
+    # `voters ...int` may be left out.
+    given = [each for each in parameters if not each.type.startswith("...")]
+    lacks_persister = len(parameters) == len(given) == 3 and not any(
+        "Persister" in each.type for each in given
+    )
+    needed = found[::2] if lacks_persister else found
+    if (
+        len(given) > 4
+        or location.module == found[0]
+        or not all(path.startswith(f"{module}/") for path in needed)
+    ):
+        raise _not_the_labs(make.file.path, signature(*make), fork)
+    return LabLayout(*found)
 
 
-def _path(signature: str, name: str, imports: dict[str, str], own: str) -> str:
-    """By what path a type of the signature is imported; empty when that is not known."""
-    found = re.search(rf"(?:\b(\w+)\.)?\b{name}\b", signature)
-    if found is None:
-        return ""
-    return imports.get(found[1], "") if found[1] else own
+def _path(parameters: tuple[GoField, ...], name: str, file: GoFile, own: str) -> str:
+    """By what path a type of the parameters is imported; empty when that is not known."""
+    for used in (used for each in parameters for used in file.names_in(each.type_at, each.end)):
+        if used.last == name:
+            imported = file.imports_by_name.get(used.name.partition(".")[0])
+            return own if used.name == name else imported.value if imported else ""
+    return ""
 
 
 def _not_the_labs(file: Path, found: str, fork: CourseFork) -> ContractError:

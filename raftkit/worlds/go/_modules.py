@@ -14,7 +14,8 @@ from functools import partial
 from pathlib import Path
 
 from raftkit.course.go.command import go_command
-from raftkit.course.go.text import map_imports, read_text, source_files
+from raftkit.course.go.reader import GoReader
+from raftkit.course.go.text import read_text, source_files
 from raftkit.errors import ContractError
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._toolchain import Toolchain, go_line, toolchain_for
@@ -130,7 +131,9 @@ def _directives(text: str, kind: str) -> Iterator[list[str]]:
             yield words
 
 
-def put_in_module(seen: Replacements, root: Path, module: str, toolchain: Toolchain) -> None:
+def put_in_module(
+    seen: Replacements, reader: GoReader, root: Path, module: str, toolchain: Toolchain
+) -> None:
     """Let the build see a go.mod, if there is none, and imports that begin with the module's name.
 
     Editions until 2020 import ``labrpc`` or ``../labrpc``. The standard library goes first, as it did then.
@@ -141,11 +144,10 @@ def put_in_module(seen: Replacements, root: Path, module: str, toolchain: Toolch
     for nested in root.rglob("go.mod"):  # of a package that was put beside the lab's, as in a GOPATH
         seen.hide(nested)
     library = toolchain.root / "src"
-    for file in source_files(root, "**/*.go")[:MOST_FILES]:
-        text = seen.read(file)
-        mapped = map_imports(text, partial(_in_module, root, module, library, file.parent))
-        if mapped != text:
-            seen.put(file, mapped)
+    for file in reader.files(source_files(root, "**/*.go")[:MOST_FILES]):
+        mapped = file.with_imports(partial(_in_module, root, module, library, file.path.parent))
+        if mapped != file.text:
+            seen.put(file.path, mapped)
 
 
 def _in_module(root: Path, module: str, library: Path, folder: Path, path: str) -> str:

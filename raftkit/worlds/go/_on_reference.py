@@ -6,20 +6,15 @@ as getters of sizes do. A service that needs more is refused: it would get wrong
 """
 
 import json
-import re
+from itertools import pairwise
 from pathlib import Path
 
 from raftkit.contract import Location
 from raftkit.course.editions import EDITIONS
-from raftkit.course.go.functions import Function, find_function, functions
-from raftkit.course.go.text import (
-    apply_msg_fields,
-    bare_code,
-    built_files,
-    package_code,
-    package_name,
-    structs,
-)
+from raftkit.course.go.functions import Function, begin_functions, find_function
+from raftkit.course.go.reader import GoReader
+from raftkit.course.go.syntax import GoFile, GoName, find, message_fields
+from raftkit.course.go.text import package_files
 from raftkit.errors import ContractError
 from raftkit.support.paths import impls_dir
 from raftkit.worlds.go._lab_layout import LabLayout
@@ -35,9 +30,16 @@ _PASSED_ON = {
     "Kill": (0, 0, "{rf}.raftkit.Kill(); return"),
 }
 """The lab's methods: their numbers of parameters and results, and what they do instead."""
-_LAB_FIELDS = re.compile(
-    r"Command(?:Valid|Index)?|Snapshot(?:Valid|Term|Index)?"
-)  # those of the handout's ApplyMsg
+_LAB_FIELDS = {
+    "Command",
+    "CommandValid",
+    "CommandIndex",
+    "Snapshot",
+    "SnapshotValid",
+    "SnapshotTerm",
+    "SnapshotIndex",
+}
+"""Those of the handout's ApplyMsg."""
 _FOLDERS = EDITIONS[2025].folders
 """The layout of raftkit's Raft."""
 _CHANGES = {
@@ -52,85 +54,112 @@ _CHANGES = {
 def reference_files() -> list[Path]:
     """The files of raftkit's Raft."""
     source = impls_dir() / "go" / "2025" / "src"
-    return [file for name in ("raft", "raftapi", "labgob") for file in built_files(source / _FOLDERS[name])]
+    return [file for name in ("raft", "raftapi", "labgob") for file in package_files(source / _FOLDERS[name])]
 
 
 def put_reference(
-    seen: Replacements, location: Location, shape: LabLayout, files: list[Path], service: str
+    seen: Replacements, reader: GoReader, location: Location, shape: LabLayout, service: list[GoName]
 ) -> None:
-    """Change the files of the user's Raft, for a service with this bare code.
+    """Change the files of the user's Raft, for a service that uses these names.
 
     Raises:
         ContractError: The service needs something that only its own Raft has.
     """
     root, package, module = location.roots[0], location.path.parent, module_of(location)
-    text = seen.read(location.path)
-    struct, make = structs(bare_code(text)).get("Raft"), find_function(seen, files, "Make")
+    files = reader.package(package)
+    struct, make = find(files, "type Raft"), find_function(files, "Make")
     if struct is None or make is None or len(make.parameters) < 4:
         raise _needs(package, "a Raft that is made in another way than the lab's")
-    fields = {name: kind for name, (kind, _) in struct.fields.items()}
+    fields = {field.name: field.type for field in struct.fields if field.name}
     given = _given_fields(fields, make)
-    methods = {each.head["name"]: each for each in functions(seen, files, "Raft")}
-    passed_on = [name for name, each in methods.items() if _is_the_labs(each)]
+    methods = {
+        name.removeprefix("Raft."): Function(file, each)
+        for file in files
+        for name, each in file.declared.items()
+        if name.startswith("Raft.")
+    }
+    passed_on = [
+        name
+        for name, each in methods.items()
+        if (len(each.parameters), len(each.results)) == _PASSED_ON.get(name, ())[:2]
+    ]
     known = {
         *given,
         *passed_on,
-        *(name for name, kind in fields.items() if re.fullmatch(r"sync\.\w*Mutex", kind)),
+        *(name for name, kind in fields.items() if kind in ("sync.Mutex", "sync.RWMutex")),
     }
     used = service + _used_methods(package, service, methods, fields, known)
-    if re.search(r"\.ReadRaftState\(", used):
+    called = {each.last for each in used if each.is_called}
+    if "ReadRaftState" in called:
         raise _needs(package, "the format of its own Raft's saved state: it calls ReadRaftState")
-    messages = package_code(root / shape.messages.removeprefix(f"{module}/"))
-    own_code = "\n".join(bare_code(seen.read(file)) for file in files)
+    messages = reader.package(root / shape.messages.removeprefix(f"{module}/"))
+    own_names = [name for file in files for name in file.names]
     facts = {
-        "sendsSavedSnapshot": json.dumps(".ReadSnapshot(" not in used),
-        "closesAtKill": json.dumps(_expects_closing(service, own_code)),
+        "sendsSavedSnapshot": json.dumps("ReadSnapshot" not in called),
+        "closesAtKill": json.dumps(_expects_closing(service, own_names)),
         "termFields": f"[]string{{{', '.join(map(json.dumps, _term_fields(package, messages, service)))}}}",
     }
     reference = f"{module}/{DRIVER}/reference"
     _put_copy(seen, root / DRIVER / "reference", reference, shape.peers, facts)
-    seen.put(location.path, f"{text[: struct.start]} raftkit *raftkitReference; {text[struct.start :]}")
     values = "".join(f"{name}: {value}, " for name, value in given.items())
     below = f"raftkitMake({', '.join(make.parameters[:4])})"
-    _replace(seen, find_function(seen, files, "Make"), f"return &Raft{{{values}raftkit: {below}}}")
+    added = [(make, f"return &Raft{{{values}raftkit: {below}}}")]
     for name in passed_on:
         method = methods[name]
-        instead = _PASSED_ON[name][2].format(rf=method.head["receiver"], given=", ".join(method.parameters))
-        _replace(seen, find_function(seen, files, name, "Raft"), instead)
+        added.append(
+            (method, _PASSED_ON[name][2].format(rf=method.receiver, given=", ".join(method.parameters)))
+        )
+    # The old body keeps the file's imports in use.
+    for path, text in begin_functions(
+        [(each, f"if true {{ {instead} }}") for each, instead in added]
+    ).items():
+        seen.put(path, text)
+    for file in reader.package(package):
+        if raft := file.declared.get("type Raft"):
+            seen.put(file.path, file.edited([(raft.body, raft.body, " raftkit *raftkitReference; ")]))
     paths = {"LABRPC": shape.peers, "REFERENCE": f"{reference}/{_FOLDERS['raft']}"}
-    seen.put(package / "raftkit_shell.go", our_source("kv/reference/shell.go", package_name(package), paths))
-
-
-def _replace(seen: Replacements, function: Function | None, statements: str) -> None:
-    assert function is not None
-    function.begin_with(seen, f"if true {{ {statements} }}")  # the old body keeps the file's imports in use
-
-
-def _is_the_labs(method: Function) -> bool:
-    counts = len(method.parameters), len(method.results)
-    return counts == _PASSED_ON.get(method.head["name"], ())[:2]
+    seen.put(
+        package / "raftkit_shell.go", our_source("kv/reference/shell.go", reader.package_name(package), paths)
+    )
 
 
 def _given_fields(fields: dict[str, str], make: Function) -> dict[str, str]:
     """Return the fields of Raft that only keep an argument of Make, each with that argument."""
-    peers, me, persister = make.parameters[:3]
+    inside = (each for each in make.file.assignments if make.declared.body <= each.start < make.declared.end)
     # `rf.me = me`, or `me: me,` in a literal.
-    kept = re.findall(rf"(\w+)[ \t]*[:=][ \t]*({peers}|{me}|{persister})[ \t\r]*[,;}}\n]", make.body)
+    kept = [
+        (each.target.rpartition(".")[2], each.value) for each in inside if each.value in make.parameters[:3]
+    ]
     by_argument = {argument: name for name, argument in reversed(kept) if name in fields}
     return {name: argument for argument, name in by_argument.items()}
 
 
 def _used_methods(
-    package: Path, service: str, methods: dict[str, Function], fields: dict[str, str], known: set[str]
-) -> str:
-    """Return the code of Raft's other methods that a service calls.
+    package: Path,
+    service: list[GoName],
+    methods: dict[str, Function],
+    fields: dict[str, str],
+    known: set[str],
+) -> list[GoName]:
+    """Return the names in Raft's other methods that a service calls.
 
     Raises:
         ContractError: It, or one of these, reads a field that raftkit's Raft does not keep up to date.
     """
-    names = [name for name in re.findall(r"\.([A-Z]\w*)\(", service) if name in methods]
-    names += re.findall(r"\b(?:rf|[rR]aft(?:\(\))?)\.([A-Z]\w*)", service)
-    waiting, code = [(name, name) for name in names], ""
+    names = [each.last for each in service if each.is_called and "." in each.name and each.last in methods]
+    names += [
+        name
+        for each in service
+        for of, name in pairwise(each.name.split("."))
+        if of in ("rf", "raft", "Raft")
+    ]
+    # `kv.Raft().Term` is two names.
+    names += [
+        after.name.split(".")[1]
+        for of, after in pairwise(service)
+        if of.last in ("raft", "Raft") and of.is_called and after.start == of.end + 2
+    ]
+    waiting, used = [(name, name) for name in names if name[0].isupper()], list[GoName]()
     for asked, name in waiting:
         if name in known:
             continue
@@ -140,32 +169,34 @@ def _used_methods(
                 package, f"{asked} of its own Raft" + (f", which reads {name}" if name != asked else "")
             )
         if (method := methods.get(name)) is not None:
-            code += method.body
-            read = re.findall(rf"\b{method.head['receiver']}\.(\w+)\b(?![ \t]*=[^=])", method.body)
-            waiting += [(asked, each) for each in read]
-    return code
+            used += method.used
+            for each in method.used:
+                of, *selected = each.name.split(".")
+                if of == method.receiver and selected and (each.role != "set" or selected[1:]):
+                    waiting.append((asked, selected[0]))
+    return used
 
 
-def _term_fields(package: Path, messages: str, service: str) -> list[str]:
+def _term_fields(package: Path, messages: list[GoFile], service: list[GoName]) -> list[str]:
     """Return the fields that the user has added to ApplyMsg for the term of an entry.
 
     Raises:
         ContractError: The service may read an added field with another meaning.
     """
-    added = sorted(name for name in apply_msg_fields(messages) if not _LAB_FIELDS.fullmatch(name))
+    added = sorted(message_fields(messages) - _LAB_FIELDS)
     terms = [name for name in added if name.endswith("Term")]
     for name in added:
-        if name not in terms and re.search(rf"\.{name}\b", service):
+        if name not in terms and any(name in each.name.split(".")[1:] for each in service):
             raise _needs(package, f"the field {name} of its own ApplyMsg")
     return terms
 
 
-def _expects_closing(service: str, raft: str) -> bool:
+def _expects_closing(service: list[GoName], raft: list[GoName]) -> bool:
     """Whether applyCh is closed after Kill: if the user's Raft does so, or if the service waits for it."""
-    closes = re.compile(r"\bclose\([\w.]*[aA]pply\w*\)")
+    own, below = ([each for each in names if "apply" in each.name.lower()] for names in (service, raft))
     # `range applyCh` and `msg, ok := <-kv.applyCh` end only if the channel is closed.
-    waits = re.search(r"(?:\brange |, *\w+ *:?= *<-) *[\w.]*[aA]pply", service)
-    return not closes.search(service) and bool(waits or closes.search(raft))
+    is_awaited = any(each.role == "drain" for each in own) or any(each.passed_to == "close" for each in below)
+    return is_awaited and not any(each.passed_to == "close" for each in own)
 
 
 def _put_copy(seen: Replacements, folder: Path, path: str, labrpc: str, facts: dict[str, str]) -> None:

@@ -3,7 +3,6 @@
 import json
 import re
 from collections.abc import Collection, Mapping
-from functools import cache
 from pathlib import Path
 
 import msgspec
@@ -11,14 +10,16 @@ import msgspec
 from raftkit.contract import Location, go_parts
 from raftkit.course.forks import fork_of
 from raftkit.course.go.course_files import is_harness, set_persister_aside
-from raftkit.course.go.text import declarations, package_code, package_files, package_name
+from raftkit.course.go.reader import GoReader
+from raftkit.course.go.syntax import find
+from raftkit.course.go.text import package_files
 from raftkit.course.tinykv import is_tinykv
 from raftkit.model import Clock, OptionalParts
 from raftkit.worlds.go._lab_layout import LabLayout, read_shape
 from raftkit.worlds.go._patched_stdlib import SOURCE, patch_real_time, patch_virtual_time
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._survey import Survey
-from raftkit.worlds.go._tinykv import ADAPTER_FILE, put_adapter
+from raftkit.worlds.go._tinykv import put_adapter
 
 DRIVER = "raftkit_world"
 """The package that is added to the student's module."""
@@ -49,31 +50,33 @@ def write_overlay(
         patch_real_time(seen, toolchain)
     else:
         patch_virtual_time(seen, toolchain)
-    files = package_files(package)
+    reader = survey.reader_of(seen)
+    files = reader.package(package)
     if is_tinykv(package):
         location = put_adapter(seen, location)
-        files = [location.path]
-    texts = {file: seen.read(file) for file in files}
-    shape = read_shape(location, texts, module)
+        files = [reader.file(location.path)]
+    shape = read_shape(location, files, module)
     _put_driver(seen, root, shape, location, module)
     network = root / shape.peers.removeprefix(f"{module}/")
-    put_package(seen, network, "labrpc.go")
-    for file, text in texts.items():
-        if file in left_out or is_harness(text):
-            seen.hide(file)
-        if shape.persister == location.module and "type Persister" in declarations(text):
-            seen.put(file, set_persister_aside(text))
+    put_package(seen, reader, network, "labrpc.go")
+    for file in files:
+        if file.path in left_out or is_harness(file):
+            seen.hide(file.path)
+        if shape.persister == location.module and "type Persister" in file.declared:
+            seen.put(file.path, set_persister_aside(file))
     if shape.persister == location.module:
         seen.put(package / "raftkit_persister.go", our_source("lab/persister.go", "raft"))
     elif shape.persister:
         tester = root / shape.persister.removeprefix(f"{module}/")
-        put_package(seen, tester, "persister.go", "annotations.go")
+        put_package(seen, reader, tester, "persister.go", "annotations.go")
         if shape.peers == shape.persister == shape.messages:  # no lab: an adapter for a library
-            put_package(seen, tester, "adapter.go", "memory.go", "messages.go", "parts.go", "service.go")
+            put_package(
+                seen, reader, tester, "adapter.go", "memory.go", "messages.go", "parts.go", "service.go"
+            )
     # With a method String, %v prints an end differently. So ours has one only if the lab's own has.
-    if "ClientEnd.String" not in declarations(package_code(network)):
-        for file in (network / "labrpc.go", root / DRIVER / "server.go"):
-            seen.put(file, _WITH_NAMES.sub("", seen.read(file)))
+    if not find(survey.reader.package(network), "ClientEnd.String"):
+        for path in (network / "labrpc.go", root / DRIVER / "server.go"):
+            seen.put(path, _WITH_NAMES.sub("", seen.read(path)))
     return seen, mod
 
 
@@ -99,12 +102,12 @@ def import_paths(shape: LabLayout, package: str) -> dict[str, str]:
     return {"LABRPC": shape.peers, "MESSAGES": shape.messages, "PERSISTER": shape.persister, "RAFT": package}
 
 
-def put_package(seen: Replacements, folder: Path, *ours: str) -> None:
+def put_package(seen: Replacements, reader: GoReader, folder: Path, *ours: str) -> None:
     """Let there be nothing in a package but files of ours."""
     for file in package_files(folder):
         seen.hide(file)
     for each in ours:
-        seen.put(folder / each, our_source(f"lab/{each}", package_name(folder)))
+        seen.put(folder / each, our_source(f"lab/{each}", reader.package_name(folder)))
 
 
 def our_source(file: str, package: str, paths: Mapping[str, str] | None = None) -> str:
@@ -119,9 +122,3 @@ def module_of(location: Location) -> str:
     """The name of a lab's module."""
     inside = location.path.parent.relative_to(location.roots[0]).as_posix()
     return location.module.removesuffix(f"/{inside}")
-
-
-@cache
-def sources() -> list[Path]:
-    """All files of ours that a world follows from."""
-    return [*sorted(Path(__file__).parent.glob("*.py")), *sorted(SOURCE.rglob("*.go")), ADAPTER_FILE]

@@ -5,7 +5,9 @@ from pathlib import Path
 
 from raftkit.contract import Location
 from raftkit.course.go.course_files import with_imported
-from raftkit.course.go.text import declaring_file, package_clause, package_files, read_text
+from raftkit.course.go.reader import GoReader
+from raftkit.course.go.syntax import GoFile
+from raftkit.course.go.text import package_files, read_text
 from raftkit.worlds.go._isolated_build import run_helper
 from raftkit.worlds.go._overlay import module_of
 from raftkit.worlds.go._patched_stdlib import SOURCE
@@ -26,21 +28,18 @@ DIFFERENCES = {
 """By the word that our program writes: nothing that a student's file prints is ever shown."""
 
 
-def find_persister(location: Location, ignored: list[Path]) -> Path | None:
+def find_persister(location: Location, reader: GoReader) -> GoFile | None:
     """Find the file that declares the lab's Persister: in the package itself, or in one that it imports."""
     root = location.roots[0]
-    files = with_imported(package_files(location.path.parent), root, module_of(location), read_text)
-    return declaring_file(
-        (file for file in files if file not in ignored and file.resolve().is_relative_to(root)),
-        "type Persister",
-    )
+    files = with_imported(package_files(location.path.parent), root, module_of(location), reader)
+    built = (file for file in files if file.is_built and file.path.resolve().is_relative_to(root))
+    return next((file for file in built if "type Persister" in file.declared), None)
 
 
-def put_comparison(seen: Replacements, persister: Path, root: Path) -> None:
+def put_comparison(seen: Replacements, persister: GoFile, root: Path) -> None:
     """Add the comparison to the module, as one more program."""
-    text = read_text(persister)
-    clause = package_clause(text)
-    seen.put(root / PROGRAM / "persister.go", f"package main{text[clause.end() :]}" if clause else "")
+    text, clause = persister.text, persister.clause
+    seen.put(root / PROGRAM / "persister.go", f"package main{text[clause.end :]}" if clause else "")
     seen.put(root / PROGRAM / "compare.go", read_text(SOURCE / "persister" / "compare.go"))
 
 

@@ -6,11 +6,14 @@ from pathlib import Path, PurePosixPath
 from raftkit.contract import GO_ADAPTER, all_mismatches, go_module
 from raftkit.course.forks import fork_of
 from raftkit.course.go.command import go_command
-from raftkit.course.go.text import declarations, read_text, structs, without_comments
+from raftkit.course.go.reader import GoReader
+from raftkit.course.go.syntax import GoFile
+from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError, Refusal
 from raftkit.worlds.go._lab_layout import OWN_TESTS
 from raftkit.worlds.go._overlay import DRIVER
 from raftkit.worlds.go._replacements import Replacements
+from raftkit.worlds.go._survey import Survey
 from raftkit.worlds.go._unusable import unusable_for_commands, unusable_methods
 
 MOST_NAMED = 3
@@ -32,21 +35,18 @@ def lacks_module(said: str) -> bool:
     return _NOT_HERE.search(said) is not None
 
 
-def missed_names(said: str, seen: Replacements, root: Path) -> dict[str, Path]:
+def missed_names(said: str, seen: Replacements, survey: Survey) -> dict[str, Path]:
     """Return the names that the compiler has complained about and that the build took away, each with its file."""
     missed = {name or f"{kind}.{member}" for kind, member, name in _MISSED.findall(said)}
     missed |= {f"Persister.{name}" for name in _MISCALLED.findall(said)}
-    return {
-        name: file
-        for file in (seen.replaced(root) if missed else ())
-        for name in sorted(missed & (_names(read_text(file)) - _names(seen.read(file))))
-    }
+    paths = seen.replaced(survey.root) if missed else []
+    pairs = zip(survey.reader.files(paths), survey.reader_of(seen).files(paths), strict=True)
+    return {name: own.path for own, ours in pairs for name in sorted(missed & (_names(own) - _names(ours)))}
 
 
-def _names(text: str) -> set[str]:
-    code = without_comments(text)
-    fields = {f"{kind}.{name}" for kind, struct in structs(code).items() for name in struct.fields}
-    return fields | {name.removeprefix("type ") for name in declarations(code)}
+def _names(file: GoFile) -> set[str]:
+    fields = {f"{each.name}.{field.name}" for each in file.declarations for field in each.fields}
+    return fields | {each.name for each in file.declarations}
 
 
 def needs_own_tester(package: Path, said: str, missed: dict[str, Path]) -> ContractError:
@@ -63,12 +63,15 @@ def needs_own_tester(package: Path, said: str, missed: dict[str, Path]) -> Contr
     )
 
 
-def with_mismatches(package: Path, *errors: ContractError) -> ContractError:
+def with_mismatches(reader: GoReader, package: Path, *errors: ContractError) -> ContractError:
     """Add the differences from the interface that a build has not come to: it stops at the first."""
     said = "".join(error.found for error in errors)
     more = [
         ContractError(each.found, where=str(package), wanted=each.wanted)
-        for each in (unusable_for_commands(package), *unusable_methods(package, compiler_said=said))
+        for each in (
+            unusable_for_commands(reader, package),
+            *unusable_methods(reader, package, compiler_said=said),
+        )
         if each is not None
     ]
     advice = errors[0].advice if errors else "keep the lab's names; you may add other fields and methods"

@@ -3,6 +3,7 @@
 from pathlib import Path
 
 from raftkit.contract import Location
+from raftkit.course.go.reader import GoReader
 from raftkit.course.tinykv import is_unwritten
 from raftkit.errors import ContractError
 from raftkit.support.paths import impls_dir
@@ -21,13 +22,13 @@ def put_adapter(seen: Replacements, location: Location) -> Location:
     return Location(file, location.roots, f"{module}/{ADAPTER_FOLDER}")
 
 
-def refuse_without_node(package: Path) -> None:
+def refuse_without_node(package: Path, reader: GoReader) -> None:
     """Refuse a checkout whose author has not come to RawNode.
 
     Raises:
         ContractError: ``NewRawNode`` is as the course hands it out.
     """
-    if is_unwritten(package, "NewRawNode"):
+    if is_unwritten(package, "NewRawNode", reader):
         raise ContractError(
             "NewRawNode is not written yet, and raftkit runs TinyKV's Raft through RawNode",
             where=str(package / "rawnode.go"),

@@ -9,8 +9,8 @@ from pathlib import Path
 
 from raftkit.course.editions import folders_of
 from raftkit.course.forks import fork_of
-from raftkit.course.go.functions import heads
-from raftkit.course.go.text import apply_msg_fields, package_code, structs
+from raftkit.course.go.reader import GoReader
+from raftkit.course.go.syntax import find, message_fields
 
 _METHODS = {
     "Kill": "",
@@ -42,61 +42,63 @@ class Unusable:
     wanted: str
 
 
-def unusable_for_commands(package: Path) -> Unusable | None:
+def unusable_for_commands(reader: GoReader, package: Path) -> Unusable | None:
     """Find what keeps raftkit from reading the commands on ``applyCh``."""
-    fields = _fields(package)
+    fields = _fields(reader, package)
     if "Index" in fields and "CommandValid" not in fields:
         return _missing(fields, ("Index", "Command"))  # until 2017
     return _missing(fields, ("CommandValid", "Command", "CommandIndex"))
 
 
-def unusable_for_snapshots(package: Path) -> Unusable | None:
+def unusable_for_snapshots(reader: GoReader, package: Path) -> Unusable | None:
     """Find what keeps raftkit's service from taking or installing snapshots."""
     return (
-        unusable_method(package, "Snapshot")
-        or unusable_method(package, "CondInstallSnapshot")
-        or _missing(_fields(package), _SNAPSHOT_FIELDS)
+        unusable_method(reader, package, "Snapshot")
+        or unusable_method(reader, package, "CondInstallSnapshot")
+        or _missing(_fields(reader, package), _SNAPSHOT_FIELDS)
     )
 
 
-def unusable_methods(package: Path, *, compiler_said: str) -> list[Unusable | None]:
+def unusable_methods(reader: GoReader, package: Path, *, compiler_said: str) -> list[Unusable | None]:
     """Check each method that a lab or an adapter needs, except those that the compiler has complained about."""
-    code, names = package_code(package), fork_of(package).names
-    raft = structs(code).get("Raft")
+    files, names = reader.package(package), fork_of(package).names
+    raft = find(files, "type Raft")
+    embedded = [field.type.lstrip("*") for field in (raft.fields if raft else ()) if not field.name]
     # An embedded type may have the method. A mutex and raftkit's adapter have none of these.
-    may_inherit = raft is None or any(not re.match(r"\*?(sync|adapter)\.", kind) for kind in raft.embedded)
+    may_inherit = raft is None or any(not kind.startswith(("sync.", "adapter.")) for kind in embedded)
+    is_adapter = any(used.name == "adapter.Adapter" for file in files for used in file.names)
     found: list[Unusable | None] = []
-    for name, parameters in (_OF_AN_ADAPTER if "adapter.Adapter[" in code else _OF_A_LAB).items():
+    for name, parameters in (_OF_AN_ADAPTER if is_adapter else _OF_A_LAB).items():
         own = names.get(name, name)
         if re.search(rf"method {own}\b|call to \w+\.{own}\b", compiler_said):
             continue
-        if may_inherit or re.search(rf"\)\s*{own}\(", code):
-            found.append(unusable_method(package, name))
+        if may_inherit or find(files, f"Raft.{own}"):
+            found.append(unusable_method(reader, package, name))
         else:
             found.append(Unusable(f"Raft has no method {own}", f"{own}({parameters})"))
-    return [*found, unusable_method(package, "Kill"), unusable_method(package, "Snapshot")]
+    return [*found, unusable_method(reader, package, "Kill"), unusable_method(reader, package, "Snapshot")]
 
 
-def unusable_method(package: Path, name: str) -> Unusable | None:
+def unusable_method(reader: GoReader, package: Path, name: str) -> Unusable | None:
     """Find a method of this name that takes more or fewer arguments than the lab's."""
-    methods = (head for head in heads(package_code(package)) if head["type"] == "Raft")
     wanted, name = (_METHODS | _OF_A_LAB | _OF_AN_ADAPTER)[name], fork_of(package).names.get(name, name)
-    declared = next((head["parameters"] for head in methods if head["name"] == name), None)
-    if declared is None or _needed(declared) == _needed(wanted):
+    method = find(reader.package(package), f"Raft.{name}")
+    if method is None:
         return None
-    parameters = " ".join(declared.split())
-    return Unusable(f"raftkit cannot call {name}({parameters})", f"{name}({wanted})")
+    if sum(not each.type.startswith("...") for each in method.parameters) == wanted.count(",") + bool(wanted):
+        return None
+    # In `a, b int` only the last name has the type after it.
+    last = {each.type_at: each for each in method.parameters}.values()
+    parameters = (f"{each.name} {each.type * (each in last)}".strip() for each in method.parameters)
+    return Unusable(f"raftkit cannot call {name}({', '.join(parameters)})", f"{name}({wanted})")
 
 
-def _needed(parameters: str) -> int:
-    """Count the arguments that a call needs."""
-    return sum(bool(each.strip()) and "..." not in each for each in parameters.split(","))
-
-
-def _fields(package: Path) -> frozenset[str]:
+def _fields(reader: GoReader, package: Path) -> frozenset[str]:
     folders = (package, *(package.parent / name for name in folders_of("raftapi")))
     name = fork_of(package).message
-    return next(filter(None, (apply_msg_fields(package_code(each), name) for each in folders)), frozenset())
+    return next(
+        filter(None, (message_fields(reader.package(folder), name) for folder in folders)), frozenset()
+    )
 
 
 def _missing(fields: frozenset[str], wanted: tuple[str, ...]) -> Unusable | None:

@@ -7,8 +7,7 @@ import json
 from collections.abc import Iterator
 from pathlib import Path
 
-from raftkit.course.go.loops import OpenLoop, backward_gotos, open_loops
-from raftkit.course.go.text import package_clause
+from raftkit.course.go.syntax import GoFile, OpenLoop
 from raftkit.worlds.go._patched_stdlib import SOURCE
 
 TIMING = "raftkit_timing"
@@ -19,18 +18,10 @@ Insertion = tuple[int, str]
 """An offset in a file's text, and what is inserted there."""
 
 
-def with_calls(text: str, module: str, calls: list[Insertion]) -> str:
+def with_calls(file: GoFile, module: str, calls: list[Insertion]) -> str:
     """Return a file's text with calls of the added package, and with its import."""
-    if (clause := package_clause(text)) is None:
-        return text
-    pieces, position = [], 0
-    insertions = [(clause.end(), f'; import "{module}/{TIMING}"'), *calls]
-    for offset, addition in sorted(
-        insertions, key=lambda each: each[0]
-    ):  # those at one offset keep their order
-        pieces += [text[position:offset], addition]
-        position = offset
-    return "".join([*pieces, text[position:]])
+    insertions = [(file.clause.end, f'; import "{module}/{TIMING}"'), *calls] if file.clause else []
+    return file.edited((offset, offset, addition) for offset, addition in insertions)
 
 
 def own_files_variable(files: list[Path], root: Path) -> str:
@@ -39,12 +30,12 @@ def own_files_variable(files: list[Path], root: Path) -> str:
     return f"var ownFiles = []string{{{', '.join(names)}}}"
 
 
-def in_own_file(text: str, code: str, file: Path) -> Iterator[Insertion]:
-    """Yield the calls for the loops in a file of the student's; ``code`` is its bare code."""
-    for loop in open_loops(code):
-        yield from each_turn(loop, "Turn", quoted_place(text, loop.body, file))
-    for goto in backward_gotos(code):
-        yield goto, f"{TIMING}.Jump({quoted_place(text, goto, file)}); "
+def in_own_file(file: GoFile, root: Path) -> Iterator[Insertion]:
+    """Yield the calls for the loops in a file of the student's."""
+    for loop in file.open_loops:
+        yield from each_turn(loop, "Turn", quoted_place(file, loop.body, root))
+    for goto in file.backward_gotos:
+        yield goto, f"{TIMING}.Jump({quoted_place(file, goto, root)}); "
 
 
 def each_turn(loop: OpenLoop, method: str, place: str) -> Iterator[Insertion]:
@@ -57,7 +48,6 @@ def each_turn(loop: OpenLoop, method: str, place: str) -> Iterator[Insertion]:
     yield loop.end, "}"
 
 
-def quoted_place(text: str, offset: int, file: Path) -> str:
+def quoted_place(file: GoFile, offset: int, root: Path) -> str:
     """A string of Go's with the file and the line."""
-    line = text.count("\n", 0, offset) + 1
-    return json.dumps(f"{file.as_posix()}:{line}", ensure_ascii=False)
+    return json.dumps(f"{file.path.relative_to(root).as_posix()}:{file.line_at(offset)}", ensure_ascii=False)

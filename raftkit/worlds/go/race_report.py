@@ -13,7 +13,8 @@ from pathlib import Path
 from raftkit.course.editions import is_package
 from raftkit.course.go.course_files import is_harness, is_network
 from raftkit.course.go.locks import FOR_READING, Locks, held_locks
-from raftkit.course.go.text import bare_code, package_code, read_text, without_comments
+from raftkit.course.go.reader import GoReader
+from raftkit.course.go.syntax import GoFile, GoName
 from raftkit.model import Failure
 
 KIND, HEADING = "DataRace", "WARNING: DATA RACE"
@@ -28,12 +29,8 @@ _FRAME = re.compile(r"^  (\S.*)\(\)\n +(\S.*):(\d{1,9}) \+0x", re.MULTILINE)
 _PROCESS = re.compile(r"^ +process:(\d+) ", re.MULTILINE)  # see raftkitMarkProcess
 _WRAPPER = re.compile(r"\.gowrap\d")  # the compiler's function around the call of a go statement
 _ADDRESS = re.compile(r"(?<=[a-z]) at 0x[0-9a-f]+(?= by )")
-_NAME = r"(?<![\w.])(?!(?:for|if|range|_)\b)[^\W\d][\w.]*"
-# What stands before `=`, `+=` or `++`, without indexes: `rf.nextIndex` in `rf.nextIndex[peer]--`.
-_ASSIGNED = re.compile(r"([^=]*?)(?:(?<![!<>])=(?!=)|\+\+|--)")
-_CHANGED = re.compile(
-    rf"\b(?:append|copy|delete|clear|close)\(({_NAME})"
-)  # these write to their first argument
+_CHANGING = ("append", "copy", "delete", "clear", "close")
+"""These write to their first argument."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +41,7 @@ class GoAccess:
         caller: The place that called its function, if the lab has one: a small function may rely on its caller's lock.
         callee: The function of a library that this line has called, and that made the access; mostly empty.
         is_in_message: Whether an RPC made the access, when it encoded its arguments or decoded its reply.
+        names: Those in its line.
     """
 
     is_write: bool
@@ -55,6 +53,7 @@ class GoAccess:
     locks: Locks
     callee: str
     is_in_message: bool
+    names: tuple[GoName, ...]
 
     @property
     def holding(self) -> str:
@@ -79,17 +78,17 @@ def without_addresses(text: str) -> str:
     return _ADDRESS.sub("", text)
 
 
-def read_accesses(report: str, root: Path) -> list[GoAccess]:
+def read_accesses(report: str, root: Path, reader: GoReader) -> list[GoAccess]:
     """Return those of the two accesses that lie in the module; one without a lock comes last."""
-    found = (_access(each, root) for each in list(_ACCESS.finditer(report))[:2])
+    found = (_access(each, root, reader) for each in list(_ACCESS.finditer(report))[:2])
     return sorted(
         filter(None, found), key=lambda each: (not each.locks, not each.is_write, each.file, each.line)
     )
 
 
-def race_failure(report: str, root: Path) -> Failure:
+def race_failure(report: str, root: Path, reader: GoReader) -> Failure:
     """Describe the race of one report."""
-    accesses = read_accesses(report, root)
+    accesses = read_accesses(report, root, reader)
     variable = _variable(accesses)
     own_text = without_addresses(report).splitlines()[:SHOWN_LINES]
     frames = [f"{each.file}:{each.line} in {each.function}" for each in accesses]
@@ -97,12 +96,12 @@ def race_failure(report: str, root: Path) -> Failure:
         kind=KIND,
         summary=f"two goroutines use {variable} at the same time, and nothing orders them",
         observed="; ".join(_sentence(each, accesses[0]) for each in accesses),
-        advice=_advice(accesses, variable),
+        advice=_advice(accesses, variable, reader),
         details="\n".join([*frames, *own_text]),
     )
 
 
-def _access(found: re.Match[str], root: Path) -> GoAccess | None:
+def _access(found: re.Match[str], root: Path, reader: GoReader) -> GoAccess | None:
     frames = [(function, Path(file), int(line)) for function, file, line in _FRAME.findall(found["stack"])]
     in_module = [each for each in frames if each[1].resolve().is_relative_to(root) and each[1].is_file()]
     own = [each for each in in_module if not _is_library(each[1])] or in_module
@@ -110,31 +109,35 @@ def _access(found: re.Match[str], root: Path) -> GoAccess | None:
         return None
     locks = Locks()
     for function, file, line in reversed(own):
-        text = read_text(file)
-        if file != own[0][1] and (is_package(file.parent, "tester") or is_harness(text)):
+        read = reader.file(file)
+        if file != own[0][1] and (is_package(file.parent, "tester") or is_harness(read)):
             continue  # the lab cannot take the tester's locks
-        code = bare_code(text)
-        offset = sum(len(each) + 1 for each in code.split("\n")[: line - 1])
         # A function that begins in this line, and the call of a go statement, do not hold the locks around them.
-        if not _WRAPPER.search(function) and not (".func" in function and "func(" in _line(code, line)):
-            locks = held_locks(code, offset, locks, is_deferred=".deferwrap" in function)
+        if not _WRAPPER.search(function) and not (".func" in function and "func(" in _line(read.code, line)):
+            locks = held_locks(read, _start_of(read, line), locks, is_deferred=".deferwrap" in function)
     function, file, line = own[0]
+    read = reader.file(file)
     callee = next((inner[0] for inner, outer in pairwise(frames) if outer == own[0]), "")
     return GoAccess(
         is_write=found["how"].lower() == "write",
         file=file,
         line=line,
         function=re.sub(r"[(*)]", "", function.rpartition("/")[2].partition(".")[2]),
-        source=_statement(_line(without_comments(read_text(file)), line)),
+        source=_statement(_line(read.code, line)),
         caller=f"{own[1][1].name}:{own[1][2]}" if own[1:] and not _WRAPPER.search(own[1][0]) else "",
         locks=locks,
         callee="" if re.match(r"(?:internal/)?runtime\b", callee) else callee.rpartition(".")[2],
         is_in_message="(*ClientEnd).Call" in found["stack"],
+        names=tuple(read.names_in(_start_of(read, line), _start_of(read, line + 1))),
     )
 
 
 def _is_library(file: Path) -> bool:
     return is_network(file.parent) or is_package(file.parent, "labgob") or file.name == "persister.go"
+
+
+def _start_of(file: GoFile, line: int) -> int:
+    return sum(len(each) + 1 for each in file.text.split("\n")[: line - 1])
 
 
 def _line(text: str, number: int) -> str:
@@ -143,13 +146,14 @@ def _line(text: str, number: int) -> str:
 
 def _statement(line: str) -> str:
     """Of a function in one line, only the body."""
-    found = re.fullmatch(r"func .*?\{ (.*) \}", line.strip())
-    return found[1] if found else line.strip().removesuffix(" {")
+    line = line.strip()
+    is_function = line.startswith("func ") and line.endswith(" }")
+    return line[:-2].partition("{ ")[2] if is_function else line.removesuffix(" {")
 
 
 def _variable(accesses: list[GoAccess]) -> str:
     """Name what a line writes. If it writes several things, the other line must use exactly one of them."""
-    words = [set(re.findall(r"\w+", each.source)) for each in accesses]
+    words = [{word for used in each.names for word in used.name.split(".")} for each in accesses]
     for access in (each for each in accesses if each.is_write):
         names = _written(access)
         if len(names) > 1:
@@ -160,13 +164,13 @@ def _variable(accesses: list[GoAccess]) -> str:
 
 
 def _written(access: GoAccess) -> set[str]:
-    code = bare_code(access.source[: 10 * SHOWN_CHARACTERS])
+    used = [each for each in access.names if each.name != "_" and not each.name.startswith(".")]
     if access.callee:  # `random` in `random.Intn(10)`; but `sort` in `sort.Ints(indexes)` is a package
-        names = set(re.findall(rf"({_NAME})\.{re.escape(access.callee)}\(", code))
-        return set() if access.is_in_message else names - {"sort", "slices", "atomic", "maps"}
-    assigned = _ASSIGNED.match(code)
-    left = re.sub(r"\[.*?\]+[\w.]*", "", re.split("[{;]", assigned[1])[-1]) if assigned else ""
-    return {*re.findall(_NAME, left), *_CHANGED.findall(code)}
+        names = {
+            each.name.rpartition(".")[0] for each in used if each.is_called and each.last == access.callee
+        }
+        return set() if access.is_in_message else names - {"", "sort", "slices", "atomic", "maps"}
+    return {each.name for each in used if each.role in ("set", "change") or each.passed_to in _CHANGING}
 
 
 def _sentence(access: GoAccess, first: GoAccess) -> str:
@@ -177,7 +181,7 @@ def _sentence(access: GoAccess, first: GoAccess) -> str:
     return f"{access.file.name}:{access.line} `{source}`{called} {'writes' if access.is_write else 'reads'} it{locks}"
 
 
-def _advice(accesses: list[GoAccess], variable: str) -> str:
+def _advice(accesses: list[GoAccess], variable: str, reader: GoReader) -> str:
     locks = [lock for each in accesses for lock in sorted(each.locks)]
     if any(each.is_in_message and not each.is_write for each in accesses):
         return "give the message its own copy of each slice and map: Call reads them while no lock is held"
@@ -187,9 +191,8 @@ def _advice(accesses: list[GoAccess], variable: str) -> str:
         return f"close {variable} in the goroutine that sends on it, after its last send"
     if any(each.is_write and any(FOR_READING in lock for lock in each.locks) for each in accesses):
         return "take Lock for the write: several goroutines can hold RLock at once"
-    if accesses and re.search(
-        rf"^var {re.escape(variable)}\b", package_code(accesses[0].file.parent), re.MULTILINE
-    ):
+    files = reader.package(accesses[0].file.parent) if accesses else []
+    if any((each.kind, each.name) == ("var", variable) for file in files for each in file.declarations):
         return (
             f"all servers in a process share {variable}: give each its own, or add one lock for all of them"
         )

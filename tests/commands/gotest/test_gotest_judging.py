@@ -1,6 +1,7 @@
 """What the oracles say of a tapped run, what a tester's complaint means, and who stood still."""
 
 import pytest
+from go_reading import reader
 
 from raftkit.commands.gotest.last_words import testers_last_words as last_words
 from raftkit.commands.gotest.tracing.complaints import kind_meant
@@ -124,8 +125,8 @@ def test_only_a_testers_fatal_words_are_its_complaint(tmp_path):
     (tmp_path / "raft.go").write_text(
         'package raft\ntype Raft struct{}\nfunc g() {\n\tlog.Fatalf("cannot decode")\n}\n'
     )
-    assert last_words("x\n12:00:00 apply error: y", tmp_path) == ("apply error: y", "config.go:4")
-    assert last_words("apply error: y\n12:00:00 cannot decode", tmp_path) is None
+    assert last_words("x\n12:00:00 apply error: y", tmp_path, reader()) == ("apply error: y", "config.go:4")
+    assert last_words("apply error: y\n12:00:00 cannot decode", tmp_path, reader()) is None
 
 
 def test_a_standstill_says_who_was_reachable_who_led_and_who_refused():

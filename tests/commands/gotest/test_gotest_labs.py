@@ -6,7 +6,7 @@ import pytest
 
 from raftkit.commands.gotest import Package, find_package, select_tests
 from raftkit.commands.gotest.labs import labs_beside, names_a_lab
-from raftkit.course.go.text import declared_tests
+from raftkit.course.go.reader import WITHOUT_GO
 from raftkit.errors import ContractError, SuiteError
 
 OLD = {"raft": "Election2A", "kvraft": "Basic3A Size3B", "shardctrler": "Basic", "mr": "", "main": ""}
@@ -101,7 +101,7 @@ def test_a_part_means_what_it_means_in_the_package(
     tmp_path: Path, lab: str, name: str, expected: str
 ) -> None:
     package = find(make_course(tmp_path, OLD), ".", lab)
-    assert select_tests(declared_tests(package.folder), [name], package) == [expected]
+    assert select_tests(WITHOUT_GO.tests(package.folder), [name], package) == [expected]
 
 
 @pytest.mark.parametrize(
@@ -113,4 +113,4 @@ def test_a_name_of_another_lab_is_refused_with_the_command_for_it(
 ) -> None:
     package = find(make_course(tmp_path, course), ".", lab)
     with pytest.raises(SuiteError, match=f"raftkit gotest {other} {name}"):
-        select_tests(declared_tests(package.folder), [name], package)
+        select_tests(WITHOUT_GO.tests(package.folder), [name], package)

@@ -114,6 +114,7 @@ type Config struct{ Shards []int }
 func (c *Config) Check(t *testing.T) { sort.Ints(c.Shards) }
 """
 SHARDS_FILE = "shardkv/shardcfg/shardcfg.go"
+USES_SHARDS = {"raft/shards_test.go": 'package raft\n\nimport _ "6.824/shardkv/shardcfg"\n'}
 
 
 def test_what_a_submission_adds_to_shardcfg_counts_and_what_it_changes_does_not(tmp_path):
@@ -125,17 +126,15 @@ def test_what_a_submission_adds_to_shardcfg_counts_and_what_it_changes_does_not(
         tmp_path, COURSE | raft() | {SHARDS_FILE: changed + added}, {SHARDS_FILE: SHARDS}
     )
     assert (files[SHARDS_FILE], copy.reaches) == (SHARDS, ())
-    assert (
-        files["shardkv/shardcfg/raftkit_added_shardcfg.go"]
-        == f'package shardcfg\nimport sort "sort"\n{added}'
-    )
+    beside = files["shardkv/shardcfg/raftkit_added_shardcfg.go"]
+    assert beside.replace(";", " ").split() == f'package shardcfg import sort "sort" {added}'.split()
 
 
 @pytest.mark.parametrize(
     ("name", "added", "reaches"),
     [
         (SHARDS_FILE, "", ()),
-        (SHARDS_FILE, "var t *testing.T\n", (f"an import of testing in {SHARDS_FILE}",)),
+        (SHARDS_FILE, "var t *testing.T\n", (f"an import of testing in {SHARDS_FILE}:5",)),
         ("labrpc/labrpc.go", "func init() {}\n", ()),
         ("check/check.go", "func init() {}\n", ()),
         ("raft/test_test.go", "func init() {}\n", ()),
@@ -144,7 +143,7 @@ def test_what_a_submission_adds_to_shardcfg_counts_and_what_it_changes_does_not(
 def test_additions_are_searched_like_other_code_and_count_in_no_file_of_the_tester(
     name, added, reaches, tmp_path
 ):
-    course = COURSE | {SHARDS_FILE: SHARDS}
+    course = COURSE | USES_SHARDS | {SHARDS_FILE: SHARDS}
     copy, files = graded_copy(tmp_path, course | raft() | {name: course[name] + added}, course)
     assert (copy.reaches, any("raftkit_added" in each for each in files)) == (reaches, bool(reaches))
 
@@ -162,14 +161,18 @@ def test_a_raft_alone_or_in_a_module_of_another_name_is_put_in_its_place(tmp_pat
         (raft(imports="unsafe"), "unsafe in raft/raft.go"),
         (raft(imports='u "\\x75nsaf\\145"'), "unsafe in raft/raft.go"),
         (raft(more="//go:linkname a testing.b"), "go:linkname in raft/raft.go"),
-        (raft() | {"own/own.go": "package own; import `testing`"}, "an import of testing in own/own.go"),
+        (
+            raft(imports='_ "6.824/own"') | {"own/own.go": "package own; import `testing`"},
+            "an import of testing in own/own.go",
+        ),
         (raft() | {"raft/fast.s": '#include "textflag.h"\n'}, "assembly in raft/fast.s"),
         (raft(more="var _ = runtime.RaftkitNow"), "raftkit's additions to Go in raft/raft.go"),
         (raft(more='var _ = "/proc/self/mem"'), "/proc/self/mem in raft/raft.go"),
     ],
 )
 def test_code_that_could_reach_into_the_tester_is_named(files, what, tmp_path):
-    assert graded_copy(tmp_path, COURSE | files)[0].reaches == (what,)
+    (reach,) = graded_copy(tmp_path, COURSE | files)[0].reaches
+    assert reach.partition(":")[0] == what or reach.rpartition(":")[0] == what
 
 
 def test_the_assembler_cannot_include_a_test(tmp_path):

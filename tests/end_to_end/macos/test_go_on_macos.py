@@ -15,6 +15,7 @@ from raftkit.commands.gotest import build_tests, find_package
 from raftkit.contract import locate
 from raftkit.model import USUAL_MODE, Clock
 from raftkit.worlds.go import _build, _go_command, _toolchain, find_toolchain
+from raftkit.worlds.go._helpers import build_helper
 
 pytestmark = needs_go
 
@@ -28,6 +29,8 @@ def test_a_world_and_the_labs_own_tests_build_for_macos(
     cpu: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Also the tester of 2026 in one process; and the real clock for one processor, as it needs a library of its own."""
+    for root in (LAB / "src", ROOT / "tests" / "commands" / "gotest" / "process_lab" / "src", ROOT):
+        build_helper(_toolchain.toolchain_for(root), "reader")  # it runs on this machine
     environment = _go_command._environment() | {"GOOS": "darwin", "GOARCH": cpu}
     monkeypatch.setattr(_go_command, "_environment", lambda: environment)
     programs = []

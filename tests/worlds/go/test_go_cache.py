@@ -2,7 +2,7 @@
 
 import os
 
-from raftkit.worlds.go._build import _clear_out
+from raftkit.worlds.go._cache import _clear_out
 
 
 def test_the_folder_of_a_killed_build_is_removed_and_that_of_a_running_build_stays(tmp_path):

@@ -4,6 +4,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
+from go_reading import reader
 
 from raftkit.commands.gotest.go_test_output import read_output
 from raftkit.model import Failure
@@ -45,7 +46,7 @@ def described(root: Path, write: str, read: str, source: str = SOURCE, **frames:
     (root / "raft").mkdir()
     (root / "raft" / "raft.go").write_text(source.replace("WRITE", write).replace("READ", read))
     (found,) = race_reports(f"a line without an end{report(root, **frames)}PASS\n".encode())
-    return race_failure(found, root)
+    return race_failure(found, root, reader())
 
 
 def test_it_names_the_field_both_lines_and_the_lock(tmp_path: Path) -> None:
@@ -133,7 +134,7 @@ def test_no_file_outside_the_module_is_read(tmp_path: Path) -> None:
     described(tmp_path, "rf.secret++", "return rf.secret")
     module = tmp_path / "module"
     module.mkdir()
-    failure = race_failure(report(module / ".."), module)
+    failure = race_failure(report(module / ".."), module, reader())
     assert (failure.observed, "secret" in failure.summary) == ("", False)
 
 
@@ -159,4 +160,6 @@ def test_any_text_and_any_source_is_described(tmp_path: Path, seed: int) -> None
     for _ in range(100):
         (tmp_path / "raft" / "raft.go").write_text("".join(chance.choices(words, k=100)))
         text = "".join(line for line in lines * 2 if chance.random() < 0.9)
-        assert all(race_failure(each, tmp_path).kind == "DataRace" for each in race_reports(text.encode()))
+        assert all(
+            race_failure(each, tmp_path, reader()).kind == "DataRace" for each in race_reports(text.encode())
+        )

@@ -6,6 +6,7 @@ from functools import cache
 from pathlib import Path
 
 import pytest
+from go_reading import reader
 from service_mutants import FAMILIES, SWITCH, make_mutants
 from variants import LAB, NEWER_LAB, ROOT, copy_lab, needs_go
 
@@ -191,13 +192,13 @@ def test_a_service_that_needs_more_than_the_reference_has_is_refused(
     seen = Replacements(tmp_path)
     if needs:
         with pytest.raises(ContractError, match=needs):
-            put_service(seen, location, Clock.VIRTUAL)
+            put_service(seen, replace(reader(), read=seen.read), location, Clock.VIRTUAL)
     else:
-        put_service(seen, location, Clock.VIRTUAL)
+        put_service(seen, replace(reader(), read=seen.read), location, Clock.VIRTUAL)
         assert "return &Raft{me: me, persister: persister, peers: peers, " in seen.read(location.path)
 
 
 def test_a_raft_whose_start_cannot_be_observed_is_refused(tmp_path: Path) -> None:
     lab = changed(LAB, {"raft/raft.go": ("(rf *Raft) Start(", "(rf *Raft) Propose(")}, tmp_path)
     with pytest.raises(ContractError, match="cannot see what passes between the service and raft/"):
-        put_service(Replacements(tmp_path), locate(str(lab), service=True), Clock.VIRTUAL)
+        put_service(Replacements(tmp_path), reader(), locate(str(lab), service=True), Clock.VIRTUAL)

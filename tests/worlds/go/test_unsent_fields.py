@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+from go_reading import reader
 
 from raftkit.course.go.unsent_fields import unsent_fields
 from raftkit.explain.failure import explain
@@ -58,7 +59,7 @@ func (rf *Raft) send(p int) { rf.peers[p].Call("Raft.Append", &Args{}, &Reply{})
 def test_small_letters_in_messages_are_told(tmp_path: Path, name: str, warnings: tuple[str, ...]) -> None:
     """What is not sent may have them: the server itself, or what a method that is no handler takes."""
     (tmp_path / "raft.go").write_text(LAB % name)
-    assert tuple(map(str, unsent_fields(tmp_path))) == warnings
+    assert tuple(map(str, unsent_fields(reader().package(tmp_path)))) == warnings
 
 
 @pytest.mark.parametrize(
@@ -74,7 +75,7 @@ def test_a_field_of_figure_2_that_messages_lack_is_the_cause(
     result = Result(
         id="T", part="2B", title="", verdict=verdict, seed=1, failure=failure, not_judged=(blind,)
     )
-    told = explain(result, [], go_package=tmp_path)[0]
+    told = explain(result, [], go_package=reader().package(tmp_path))[0]
     if not is_cause:
         assert told == result
         return

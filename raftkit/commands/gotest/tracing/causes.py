@@ -3,11 +3,11 @@
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
-from pathlib import Path
 
 from raftkit.commands.gotest.tracing.complaints import OF_APPLIES, OF_SNAPSHOTS, UNKNOWN, kind_meant
 from raftkit.commands.gotest.tracing.judging import Objection
 from raftkit.commands.gotest.tracing.tapped_run import WrittenTrace
+from raftkit.course.go.syntax import GoFile
 from raftkit.explain.failure import explain
 from raftkit.explain.history import RunHistory
 from raftkit.explain.server_names import short_headline, short_server_names
@@ -27,7 +27,7 @@ def explained_in_raft(
     written: WrittenTrace,
     events: Sequence[Event],
     recording_until: Callable[[int], Recording | None],
-    package: Path,
+    package: list[GoFile],
 ) -> Result:
     """Return a result with the cause of its failure, and write the servers' states beside its trace."""
     failure, tries = result.failure, []

@@ -3,11 +3,11 @@
 import threading
 
 from raftkit.cluster.network import NameTranslator
-from raftkit.contract import edition_of
 from raftkit.errors import RaftkitError
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.learn_fields import Lessons, NotLearned, names_of
 from raftkit.trace.layouts import MethodLayouts
+from raftkit.worlds.go import built_edition
 
 
 class LabNames:
@@ -15,7 +15,9 @@ class LabNames:
 
     def __init__(self, request: RunRequest) -> None:
         self._request = request
-        self._lessons = Lessons(request, snapshots=edition_of(request.location).has_snapshots)
+        self._lessons = Lessons(
+            request, snapshots=built_edition(request.location, isolate=request.mode.isolate).has_snapshots
+        )
         self._lock = threading.Lock()
         self._can_learn = True
 

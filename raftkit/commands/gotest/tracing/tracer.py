@@ -18,7 +18,8 @@ from raftkit.commands.gotest.tracing.causes import CRASHES, explained_in_raft
 from raftkit.commands.gotest.tracing.names import LabNames
 from raftkit.commands.gotest.tracing.services import explained_in_service, points_to_raft, with_raft_blamed
 from raftkit.commands.gotest.tracing.tapped_run import Setting, TappedRun, WrittenTrace
-from raftkit.contract import Location, edition_of, has_make
+from raftkit.contract import Location, has_make
+from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError, RaftkitError
 from raftkit.explain.watched.records import Recording
@@ -30,7 +31,7 @@ from raftkit.runs.past.history import OUTPUT_FILE, TRACE_FILE
 from raftkit.support.paths import states_file
 from raftkit.support.text import shorten
 from raftkit.trace import read_trace
-from raftkit.worlds.go import Replacements, Survey, own_goroutines, put_taps
+from raftkit.worlds.go import Replacements, Survey, built_edition, go_reader, own_goroutines, put_taps
 from raftkit.worlds.messages import SourceLoaded
 
 COMPARED_BYTES = 1 << 26
@@ -113,7 +114,7 @@ class Tracer:
         if group is None:
             return explained_in_service(traced, written, events, has_raft=bool(run.layout.groups))
         traced = explained_in_raft(
-            traced, written, events, partial(self._recording, written), self._raft.path.parent
+            traced, written, events, partial(self._recording, written), self._files(self._raft)
         )
         return with_raft_blamed(traced, written, events) if has_service else traced
 
@@ -137,7 +138,7 @@ class Tracer:
             result=result,
             schedule=self._mode.schedule,
             has_service=is_service(self._package),
-            is_loose=edition_of(self._raft).allows_loose_applies,
+            is_loose=built_edition(self._raft, isolate=self._mode.isolate).allows_loose_applies,
             names=self._names.translator,
             statement=self._statement,
         )
@@ -168,6 +169,9 @@ class Tracer:
         if raft is None or not has_make(raft.path.parent):
             raise NoTrace("its module has no Raft with a function Make")
         return raft
+
+    def _files(self, raft: Location) -> list[GoFile]:
+        return go_reader(self._package.root, isolate=self._mode.isolate).package(raft.path.parent)
 
     @cached_property
     def _names(self) -> LabNames:

@@ -11,18 +11,18 @@ from raftkit.commands.gotest.select import part_of
 from raftkit.contract import go_module
 from raftkit.course.editions import LABS, folders_of, shared_name
 from raftkit.course.go.course_files import TESTER_PACKAGES, is_course_file, is_for_tests, is_network
+from raftkit.course.go.reader import GoReader
+from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import (
     data_files,
-    declared_tests,
     files_of_tests,
     imported_folders,
     package_files,
-    read_text,
     source_files,
 )
 from raftkit.errors import ContractError
 from raftkit.runs.batch.spec import PlannedTest
-from raftkit.worlds.go import go_line, modules_at_hand
+from raftkit.worlds.go import go_line, go_reader, modules_at_hand
 
 DEPTH = 3
 """How far below the named folder the module may lie: ``6.5840/src`` is two."""
@@ -58,23 +58,30 @@ class Handout:
         planned = partial(PlannedTest, suite="", part=name, servers=0, cost=1.0, lab=folder)
         return [
             planned(name=test, id=test, command=test, title=_title(test))
-            for test in declared_tests(self.root / folder)
+            for test in self._reader.tests(self.root / folder)
             if name in (part_of(test), test) or shared_name(name) == lab
         ]
 
     @cached_property
     def files(self) -> dict[str, bytes]:
         """The tests, and all that they use except the labs' own code, by their paths in the module."""
-        found = [file for file in source_files(self.root, "**/*.go") if self._is_for_tests(file)]
-        for file in found:
-            for folder in imported_folders(file, read_text(file), self.root, self.module):
+        read = [
+            file
+            for file in self._reader.files(source_files(self.root, "**/*.go"))
+            if self._is_for_tests(file)
+        ]
+        found = [file.path for file in read]
+        for file in read:
+            for folder in imported_folders(file, self.root, self.module):
                 is_editable = shared_name(folder.name) in EDITABLE and not is_network(folder)
                 if not (self._is_in_lab(folder) or is_editable):
-                    found += [each for each in package_files(folder) if each not in found]
+                    more = [each for each in package_files(folder) if each not in found]
+                    found += more
+                    read += self._reader.files(more)
         data = [
             file for folder in dict.fromkeys(file.parent for file in found) for file in data_files(folder)
         ]
-        return self._read([*found, *data, *(each for file in found for each in _embedded(file))])
+        return self._read([*found, *data, *(each for file in read for each in _embedded(file))])
 
     @cached_property
     def whole_packages(self) -> set[str]:
@@ -119,12 +126,17 @@ class Handout:
         """SHA-256 of all that a run takes from here."""
         return digest_of(self.files | self.spare_files)
 
-    def _is_for_tests(self, file: Path) -> bool:
+    @cached_property
+    def _reader(self) -> GoReader:
+        return go_reader(self.root, isolate=False)  # the teacher's files are trusted
+
+    def _is_for_tests(self, read: GoFile) -> bool:
+        file = read.path
         name = file.relative_to(self.root).as_posix()
         if file.parent.name == "main":  # only the servers of the 2026 tester; the rest is for MapReduce
-            return "InitDaemon(" in read_text(file)
+            return "InitDaemon(" in read.code
         if self._is_in_lab(file.parent):
-            return is_course_file(name) or is_for_tests(read_text(file))
+            return is_course_file(name) or is_for_tests(read)
         return name.partition("/")[0] in folders_of(*TESTER_PACKAGES) and not name.endswith("_test.go")
 
     def _is_in_lab(self, folder: Path) -> bool:
@@ -152,15 +164,17 @@ def find_handout(named: str, folder: Path) -> Handout:
     raise ContractError(f"{named} has no Go lab with tests, such as src/raft1/raft_test.go")
 
 
-def _embedded(file: Path) -> Iterator[Path]:
+def _embedded(file: GoFile) -> Iterator[Path]:
     """The files that match a pattern of ``go:embed``. A Go file among them could be the teacher's solution."""
-    for line in re.findall(r"(?m)^[ \t]*//go:embed\s(.*)", read_text(file)):
+    for line in (
+        each.value[len("//go:embed") :] for each in file.comments if each.value.split()[0] == "//go:embed"
+    ):
         patterns = (
             word.strip('"`').removeprefix("all:") for word in re.findall(r'"[^"]+"|`[^`]+`|\S+', line)
         )
         # Go refuses the others, and says why.
         for pattern in (each for each in patterns if {"", ".", ".."}.isdisjoint(each.split("/"))):
-            for path in file.parent.glob(re.sub(r"\*+", "*", pattern)):
+            for path in file.path.parent.glob(re.sub(r"\*+", "*", pattern)):
                 yield from (
                     each for each in (path, *path.rglob("*")) if each.is_file() and each.suffix != ".go"
                 )

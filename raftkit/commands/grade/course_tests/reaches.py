@@ -1,27 +1,37 @@
 """Finds what in a submission's code could reach into the tester, with which it shares a process."""
 
-import re
+from collections.abc import Iterator
 
-from raftkit.course.go.text import without_comments
+from raftkit.course.go.syntax import GoFile
+from raftkit.course.go.text import TEST_DATA
 
-# These search the whole text and not its imports, which Go accepts in any layout and with escapes.
-_REACHES = {
-    "unsafe": r"""["`]unsafe["`]""",
-    "go:linkname": r"go:linkname",
-    "an import of testing": r"""["`]testing["`/]""",
-    "raftkit's additions to Go": r"\bRaftkit[A-Z]|raftkit_",
-    "a path into testdata": r"testdata",
-    "/proc/self/mem": r"/proc/\S{0,40}/mem",  # bounded, so that hostile text cannot make the search slow
-}
-_ESCAPE = re.compile(r"\\(?:x([\da-fA-F]{2})|u([\da-fA-F]{4})|U(0000[\da-fA-F]{4})|([0-7]{3}))")
+_OURS = "raftkit's additions to Go"
 
 
-def reaches_in(name: str, text: str) -> list[str]:
-    """Name the means that a file of Go or assembly has for that."""
-    if name.endswith(".s"):
-        return ["assembly"]
-    code = without_comments(text).replace("\r", "")
-    code = _ESCAPE.sub(lambda sign: chr(int(sign[sign.lastindex or 0], 8 if sign[4] else 16)), code)
-    return [
-        what for what, sign in _REACHES.items() if re.search(sign, text if what == "go:linkname" else code)
-    ]
+def reaches_in(name: str, file: GoFile) -> list[str]:
+    """Name the means that a Go file has for that, each with its first line."""
+    # The grading builds for virtual time, and for real time if that cannot judge a test.
+    found = sorted(_reaches(file), reverse=True) if file.is_built or file.is_built_in_virtual_time else []
+    first = {what: offset for offset, what in found}
+    return [f"{what} in {name}:{file.line_at(first[what])}" for what in sorted(first, key=first.__getitem__)]
+
+
+def _reaches(file: GoFile) -> Iterator[tuple[int, str]]:
+    for each in file.imports:
+        if each.value == "unsafe":
+            yield each.start, "unsafe"
+        elif each.value.partition("/")[0] == "testing":
+            yield each.start, "an import of testing"
+    yield from (
+        (each.start, "go:linkname") for each in file.comments if each.value.startswith("//go:linkname")
+    )
+    yield from (
+        (each.start, _OURS) for each in file.names if "Raftkit" in each.name or "raftkit_" in each.name
+    )
+    for each in file.strings:
+        if "raftkit_" in each.value:
+            yield each.start, _OURS
+        if TEST_DATA in each.value:
+            yield each.start, "a path into testdata"
+        if "/mem" in each.value.partition("/proc/")[2]:
+            yield each.start, "/proc/self/mem"

@@ -66,7 +66,7 @@ def run_course_test(
     is_slow = first.failure is not None and first.failure.kind == "CpuLimit"
     if is_traced or (first.verdict not in (Verdict.NOT_APPLICABLE, Verdict.BUSY) and not is_slow):
         return first
-    if task.mode.isolate and daemons_of(package):
+    if task.mode.isolate and daemons_of(package, isolate=True):
         failure = Failure(kind="HarnessFault", summary=NEEDS_TRUST, observed=first.reason)
         return replace(first, verdict=Verdict.ERROR, reason=NEEDS_TRUST, failure=failure)
     real = run(course_mode(task.mode, Clock.REAL))

@@ -7,7 +7,8 @@ from pathlib import Path
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.contract import Location, has_own_service, locate, modules_imported_by
 from raftkit.course.go.course_files import TESTER_PACKAGES, is_course_file, with_imported
-from raftkit.course.go.text import built_files, read_text
+from raftkit.course.go.reader import WITHOUT_GO
+from raftkit.course.go.text import built_files
 from raftkit.errors import ContractError
 
 MOST_BYTES = 2 << 20
@@ -35,9 +36,9 @@ def _files(location: Location) -> Iterator[Path]:
     if location.language.is_package:
         root, package = location.roots[0], location.path.parent
         module = location.module.removesuffix(f"/{package.relative_to(root).as_posix()}")
-        for file in with_imported(built_files(package), root, module, read_text, but=TESTER_PACKAGES):
-            if file in built_files(file.parent) and not is_course_file(file.relative_to(root).as_posix()):
-                yield file
+        for read in with_imported(built_files(package), root, module, WITHOUT_GO, but=TESTER_PACKAGES):
+            if read.is_built and not is_course_file(read.path.relative_to(root).as_posix()):
+                yield read.path
         return
     files = [location.path]
     for file in files:

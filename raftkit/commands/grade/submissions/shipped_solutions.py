@@ -12,7 +12,7 @@ from pathlib import Path
 
 from raftkit.contract import parse_python
 from raftkit.course.editions import folders_of
-from raftkit.course.go.text import bare_code, built_files, read_text
+from raftkit.course.go.text import built_files, read_text, without_strings
 from raftkit.support.paths import impls_dir
 
 SOLUTIONS = (
@@ -51,7 +51,7 @@ def _sequences(files: Iterable[Path]) -> set[int]:
     found: set[int] = set()
     for file in files:
         if file.suffix == ".go":
-            tokens = _GO_TOKEN.findall(_GO_NAME.sub("x", bare_code(read_text(file))))
+            tokens = _GO_TOKEN.findall(_GO_NAME.sub("x", without_strings(read_text(file))))
         else:
             tokens = list(_python_tokens(file))
         found.update(hash(tuple(tokens[start : start + LENGTH])) for start in range(len(tokens) - LENGTH + 1))

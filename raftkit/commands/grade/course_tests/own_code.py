@@ -1,0 +1,128 @@
+"""Which files of a submission go into the module that is graded, and in what form."""
+
+import os
+import re
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass, field
+from pathlib import Path, PurePosixPath
+
+from raftkit.commands.grade.course_tests.additions import additions
+from raftkit.commands.grade.course_tests.handout import Handout
+from raftkit.commands.grade.course_tests.reaches import reaches_in
+from raftkit.course.editions import LABS, folders_of
+from raftkit.course.go.course_files import is_course_file, is_harness
+from raftkit.course.go.reader import GoReader
+from raftkit.course.go.syntax import GoFile
+from raftkit.course.go.text import TEST_DATA, source_files
+
+_OTHER_INCLUDE = re.compile(r'include(?! "textflag\.h")')  # the assembler would read any file
+
+
+@dataclass
+class OwnCode:
+    """A submission's part of the module. All names are paths in that module.
+
+    Attributes:
+        module: What the submission calls its module.
+        files: Its own, and those of the course's that it lacks.
+        with_fields: The teacher's files to whose structs it has added fields.
+        replaced: Its changed copies of the teacher's files.
+        reaches: By folder, what could reach into the tester.
+    """
+
+    handout: Handout
+    module: str
+    reader: GoReader
+    files: dict[str, bytes] = field(default_factory=dict)
+    with_fields: dict[str, bytes] = field(default_factory=dict)
+    replaced: list[str] = field(default_factory=list)
+    left_out: list[str] = field(default_factory=list)
+    reaches: list[tuple[str, str]] = field(default_factory=list)
+
+    def take(self, package: Path, labs: Collection[str], *, is_module: bool) -> None:
+        """Take the files around a submission's Raft, which may have been handed in alone."""
+        others = tuple(f"vendor/{path}/" for path in self.handout.vendor[0])
+        texts = {
+            Path(name): file.read_bytes().decode("utf-8", "replace")
+            for name, file in self._sources(package, is_module)
+            if not name.startswith(others)
+            and (not name.endswith("_test.go") or os.path.dirname(name) in labs)
+        }
+        read = {
+            file.path: file
+            for file in self.reader.parse({path: texts[path] for path in texts if path.suffix == ".go"})
+        }
+        for path, text in texts.items():
+            self._take(read.get(path) or GoFile(path, text))
+
+    def complete(self) -> None:
+        """Add what the files need besides the tests."""
+        texts = {Path(name): data.decode() for name, data in self.files.items() if name.endswith(".go")}
+        files = [file for file in self.reader.parse(texts) if file.is_built or file.is_built_in_virtual_time]
+        for name, data in self.handout.spare_files.items():
+            own = [file for file in files if file.path.parent == Path(name).parent]
+            # util.go only if the code needs DPrintf from there.
+            is_called = any(each.is_called and each.name == "DPrintf" for file in own for each in file.names)
+            lacks = is_called and not any(
+                each.name == "DPrintf" for file in own for each in file.declarations
+            )
+            if lacks if os.path.dirname(name) in folders_of(*LABS) else not own:
+                self.files.setdefault(name, data)
+        # Each package starts after testing, which closes the file for the verdict.
+        for file in files:
+            if file.clause:
+                text = f'package {file.clause.value}\n\nimport _ "testing"\n'
+                self.files[file.path.with_name("raftkit_order.go").as_posix()] = text.encode()
+
+    def _sources(self, package: Path, is_module: bool) -> Iterator[tuple[str, Path]]:
+        raft = PurePosixPath(self.handout.labs.get("raft", package.name))
+        skipped = folders_of("main", "mr", "mrapps", "mapreduce", "raft")
+        top = package.parent if is_module else package
+        for file in [*source_files(top, "**/*.go"), *source_files(top, "**/*.s")]:
+            if TEST_DATA in file.relative_to(top).parts:
+                continue
+            if file.is_relative_to(package):
+                yield (raft / file.relative_to(package)).as_posix(), file
+            elif (name := file.relative_to(package.parent).as_posix()).partition("/")[0] not in skipped:
+                yield name, file
+
+    def _take(self, file: GoFile) -> None:
+        name, folder = file.path.as_posix(), file.path.parent.as_posix()
+        is_testers = folder in self.handout.whole_packages or is_harness(file)
+        if name in self.handout.files:
+            teachers = self.handout.files[name].decode("utf-8", "replace")
+            if file.text.split() != teachers.split():
+                self.replaced.append(name)
+                if not (is_testers or is_course_file(name)):
+                    self._take_additions(file, teachers)
+        elif is_testers or name.endswith("_test.go"):
+            self.left_out.append(name)
+        elif name.endswith(".s"):
+            self.reaches.append((folder, f"assembly in {name}"))
+            if _OTHER_INCLUDE.search(file.text):
+                self.left_out.append(name)
+            else:
+                self.files[name] = file.text.encode()
+        else:
+            # It embeds no file: the tests lie beside it.
+            self.files[name] = file.with_imports(self._in_handout).replace("go:embed", "go-embed").encode()
+            self.reaches += [(folder, each) for each in reaches_in(name, file)]
+
+    def _take_additions(self, file: GoFile, teachers: str) -> None:
+        def read(text: str) -> GoFile:
+            return self.reader.parse({file.path: text})[0]
+
+        name, folder = file.path.as_posix(), file.path.parent.as_posix()
+        added = additions(read(file.with_imports(self._in_handout)), read(teachers))
+        if added.beside:
+            self.files[f"{folder}/raftkit_added_{file.path.name}"] = added.beside.encode()
+        if added.teachers:
+            self.with_fields[name] = added.teachers.encode()
+        self.reaches += [(folder, each) for each in reaches_in(name, read(added.to_search))]
+
+    def _in_handout(self, path: str) -> str:
+        return (
+            self.handout.module + path.removeprefix(self.module)
+            if path.startswith(f"{self.module}/")
+            else path
+        )

@@ -1,0 +1,211 @@
+"""What a Go file declares and uses, as Go's parser tells: see ``raftkit/worlds/go/source/reader``.
+
+Each place is an offset in the file's text. Of a file with a syntax error, the bodies of functions are not known.
+"""
+
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass
+from functools import cached_property
+from pathlib import Path
+from typing import NamedTuple
+
+Edit = tuple[int, int, str]
+"""The start and the end of a part of a text, and what takes its place."""
+
+
+class GoToken(NamedTuple):
+    """A comment, a string, an imported path or the package clause, with its ``value``.
+
+    ``name`` is that which an import is given, or that of the function whose first argument a string is.
+    """
+
+    start: int
+    end: int
+    value: str
+    name: str = ""
+
+
+class GoField(NamedTuple):
+    """A parameter, a result or a field; an embedded one has no name. Its type and tag begin at ``type_at``."""
+
+    name: str
+    type: str
+    start: int = 0
+    type_at: int = 0
+    end: int = 0
+
+
+class GoDeclaration(NamedTuple):
+    """One name at the top level. Its ``kind`` is func, struct, type, var or const.
+
+    Attributes:
+        name: ``Raft.Start`` for a method.
+        block_start: Where ``const (`` begins, if it stands in such a block, or else its own keyword.
+        body: Just after the brace of a function or struct.
+        fields: Those of a struct, and of the structs in it.
+    """
+
+    kind: str
+    name: str
+    name_at: int = 0
+    start: int = 0
+    end: int = 0
+    block_start: int = 0
+    block_end: int = 0
+    body: int = 0
+    fields: tuple[GoField, ...] = ()
+    receiver: tuple[GoField, ...] = ()
+    parameters: tuple[GoField, ...] = ()
+    results: tuple[GoField, ...] = ()
+
+
+class GoName(NamedTuple):
+    """A name with its selectors: ``rf.mu.Lock``, or ``.mu.Lock`` after ``peers[i]``.
+
+    Attributes:
+        role: ``call``, ``defer``, or ``copy`` in ``*f()``; ``set`` before ``=``, ``change`` before ``++`` or ``[i] =``;
+            ``drain`` after ``range`` or ``value, ok := <-``; else empty.
+        passed_to: The function whose first argument begins with it.
+    """
+
+    start: int
+    end: int
+    name: str
+    role: str
+    passed_to: str
+
+    @property
+    def last(self) -> str:
+        return self.name.rpartition(".")[2]
+
+    @property
+    def is_called(self) -> bool:
+        return self.role in ("call", "defer", "copy")
+
+
+class GoAssignment(NamedTuple):
+    """A statement such as ``rf.me = me`` or ``reply := <-req.replyCh``, or ``me: me`` in a literal."""
+
+    start: int
+    end: int
+    target: str
+    operator: str
+    value: str
+
+
+class OpenLoop(NamedTuple):
+    """A ``for`` statement that has no ``range``, and does not count to a bound.
+
+    Attributes:
+        start: With its label, if ``break`` or ``continue`` names that.
+        body: Just after its ``{``.
+        is_goto_target: Whether a ``goto`` names the label at ``start``.
+        compares: Whether its header has ``<`` or ``>`` outside of brackets.
+        is_atomic: Whether it has ``atomic`` there.
+    """
+
+    start: int
+    body: int
+    end: int
+    is_goto_target: bool
+    compares: bool
+    is_atomic: bool
+
+
+@dataclass(frozen=True)
+class GoFile:
+    """A file.
+
+    Attributes:
+        is_built: Whether Go builds it, by its name and its constraints.
+        is_built_in_virtual_time: The same with the tag ``faketime``.
+        tests: The tests, fuzz tests and examples that Go would run.
+        flow: Where a path begins or ends: ``func``, ``defer func``, ``else`` or nothing at an opening brace, ``end`` at
+            a closing one that no ``else`` follows, ``case``, and the keywords that jump.
+    """
+
+    path: Path = Path()
+    text: str = ""
+    is_built: bool = True
+    is_built_in_virtual_time: bool = True
+    clause: GoToken | None = None
+    imports: tuple[GoToken, ...] = ()
+    comments: tuple[GoToken, ...] = ()
+    strings: tuple[GoToken, ...] = ()
+    declarations: tuple[GoDeclaration, ...] = ()
+    tests: tuple[str, ...] = ()
+    names: tuple[GoName, ...] = ()
+    assignments: tuple[GoAssignment, ...] = ()
+    open_loops: tuple[OpenLoop, ...] = ()
+    range_bodies: tuple[int, ...] = ()
+    backward_gotos: tuple[int, ...] = ()
+    flow: tuple[tuple[int, str], ...] = ()
+
+    @cached_property
+    def declared(self) -> dict[str, GoDeclaration]:
+        """Its structs, functions and methods, as ``type Raft``, ``Make`` and ``Raft.Start``."""
+        known = (each for each in self.declarations if each.kind in ("struct", "func"))
+        return {"type " * (each.kind == "struct") + each.name: each for each in known}
+
+    @cached_property
+    def code(self) -> str:
+        """Its text with blanks for comments."""
+        return self.edited(map(self.blanked, self.comments))
+
+    @property
+    def imported_paths(self) -> list[str]:
+        return [each.value for each in self.imports]
+
+    @property
+    def imports_by_name(self) -> dict[str, GoToken]:
+        """An import without a name gets a guess: ``tester`` for ``tester1``, ``rand`` for ``rand/v2``."""
+        return {
+            each.name or each.value.rstrip("0123456789").removesuffix("/v").rpartition("/")[2]: each
+            for each in self.imports
+        }
+
+    def blanked(self, part: tuple[int, int] | GoToken) -> Edit:
+        """Return the edit that empties a part, and moves nothing."""
+        lines = self.text[part[0] : part[1]].split("\n")
+        return part[0], part[1], "\n".join(" " * len(line) for line in lines)
+
+    def edited(self, edits: Iterable[Edit]) -> str:
+        """Return its text after edits that do not overlap. Those at one offset keep their order."""
+        pieces, position = [], 0
+        for start, end, text in sorted(edits, key=lambda edit: edit[0]):
+            pieces += [self.text[position:start], text]
+            position = end
+        return "".join([*pieces, self.text[position:]])
+
+    def line_at(self, offset: int) -> int:
+        """Return the number of a line."""
+        return self.text.count("\n", 0, offset) + 1
+
+    def declaration_at(self, offset: int) -> GoDeclaration | None:
+        """Find the declaration around an offset."""
+        return next((each for each in self.declarations if each.start <= offset < each.end), None)
+
+    def names_in(self, start: int, end: int) -> list[GoName]:
+        """Return the names in a part."""
+        return [each for each in self.names if start <= each.start < end]
+
+    def with_imports(self, change: Callable[[str], str]) -> str:
+        """Return its text with each imported path changed. A path has no character that needs an escape."""
+        changed = ((each, change(each.value)) for each in self.imports)
+        return self.edited((each.start, each.end, f'"{new}"') for each, new in changed if new != each.value)
+
+
+Parse = Callable[[Mapping[Path, str]], list[GoFile]]
+"""Reads several files at once, by their paths and texts."""
+
+
+def find(files: Iterable[GoFile], name: str) -> GoDeclaration | None:
+    """Find a struct, function or method by its name in ``GoFile.declared``."""
+    return next((file.declared[name] for file in files if name in file.declared), None)
+
+
+def message_fields(files: Iterable[GoFile], name: str = "ApplyMsg") -> frozenset[str]:
+    """Return the names of the fields of ``ApplyMsg``; none if the files lack the type, or it embeds another."""
+    message = find(files, f"type {name}")
+    names = frozenset(field.name for field in message.fields) if message else frozenset()
+    return frozenset() if "" in names else names

@@ -1,0 +1,119 @@
+"""Builds and runs raftkit's own programs that work on the syntax of a lab. They run none of its code."""
+
+import hashlib
+from collections.abc import Collection
+from pathlib import Path
+from typing import TypeVar
+
+import msgspec
+
+from raftkit.errors import ContractError
+from raftkit.model import Clock, Limits
+from raftkit.worlds.go._cache import Made, cached, sources
+from raftkit.worlds.go._go_command import run_go
+from raftkit.worlds.go._isolated_build import run_helper
+from raftkit.worlds.go._patched_stdlib import RACE_OPTIONS, SOURCE, patch_real_time, patch_virtual_time
+from raftkit.worlds.go._process import runtime_settings
+from raftkit.worlds.go._replacements import Replacements
+from raftkit.worlds.go._toolchain import Toolchain
+
+WATCHED_TAG = "raftkit_watched"
+HELPER_SECONDS = 60
+_T = TypeVar("_T")
+Library = dict[Path, str]
+"""The changed files of Go's standard library, where they are others than a world's."""
+
+
+def build_helper(toolchain: Toolchain, name: str) -> Path:
+    """Return the reader, the rewriter or the tapper. All labs share it, so no lab has a part in its build.
+
+    Built like a world, it reuses the library that Go has compiled.
+    """
+
+    def make(folder: Path, built: Path) -> Made:
+        clock = Clock.VIRTUAL
+        try:
+            seen = empty_module(toolchain, clock, folder)
+        except ContractError:  # `gotest --real` works with a release whose library is not known
+            seen, clock = Replacements(folder), Clock.REAL
+        put_source(seen, folder / "module" / name, name, "main")
+        command = build_command(toolchain, clock, seen.save(), folder / "module/go.mod", built, name)
+        code, said = run_go(command, folder / "module")
+        if code:
+            raise ContractError(f"{toolchain.version} cannot build raftkit's {name}", found=said)
+        return b"", {}
+
+    texts = [toolchain.version.encode(), *(file.read_bytes() for file in sources())]
+    return cached(f"{hashlib.sha256(b''.join(texts)).hexdigest()[:32]}-{name}.world", make)
+
+
+def ask_helper(program: Path, request: object, answer: type[_T], folder: Path, *, isolate: bool) -> _T:
+    """Let one of our own programs read or rewrite files.
+
+    Raises:
+        ContractError: It cannot read them.
+    """
+    given, result = folder / "request", folder / "result"
+    given.write_bytes(msgspec.msgpack.encode(request))
+    arguments, settings = [str(given), str(result)], runtime_settings(Clock.VIRTUAL, Limits())
+    code, said = run_helper(
+        program, arguments, settings, folder, HELPER_SECONDS, is_ours=True, isolate=isolate
+    )
+    if code:
+        raise ContractError(
+            "raftkit cannot read this package",
+            found=said[:2_000],
+            wanted="a helper program that ends without an error",
+        )
+    return msgspec.msgpack.decode(result.read_bytes(), type=answer)
+
+
+def put_source(
+    seen: Replacements, folder: Path, source: str, name: str, shared: Collection[str] = ()
+) -> None:
+    """Add a folder of ``source/`` as a package, with MessagePack and the ``shared`` files of the world's driver."""
+    for file in sorted((SOURCE / source).glob("*.go")):
+        seen.put(folder / file.name, file.read_text(encoding="utf-8"))
+    for each in ("msgpack.go", *shared):
+        text = (SOURCE / "world" / each).read_text(encoding="utf-8")
+        seen.put(folder / each, text.replace("package main", f"package {name}", 1))
+
+
+def empty_module(
+    toolchain: Toolchain, clock: Clock, folder: Path, library: Library | None = None
+) -> Replacements:
+    """Make a module without packages in ``folder / "module"``; return the changes of the standard library."""
+    (folder / "module").mkdir()
+    (folder / "module/go.mod").write_text("module raftkit\n\ngo 1.21\n", encoding="utf-8")
+    seen = Replacements(folder)
+    if library is None:
+        (patch_real_time if clock is Clock.REAL else patch_virtual_time)(seen, toolchain)
+    for path, text in (library or {}).items():
+        seen.put(path, text)
+    return seen
+
+
+def build_command(
+    toolchain: Toolchain,
+    clock: Clock,
+    overlay: Path,
+    mod: Path,
+    built: Path,
+    package: str,
+    *,
+    is_watched: bool = False,
+    race: bool = False,
+) -> list[str]:
+    """Return the command that builds a package into a program."""
+    return [
+        toolchain.go, "build", *tag_options(toolchain, clock, is_watched), "-overlay", str(overlay),
+        "-modfile", str(mod),
+        "-ldflags=-s -w",  # linking is faster without a debugger's tables; crash reports use the runtime's own
+        *RACE_OPTIONS * race, "-buildvcs=false", "-o", str(built), f"./{package}",
+    ]  # fmt: skip
+
+
+def tag_options(toolchain: Toolchain, clock: Clock, is_watched: bool = False) -> list[str]:
+    """Return the option with the build tags."""
+    own = ["faketime", WATCHED_TAG] if is_watched else ["faketime"]
+    return toolchain.tag_options(*([] if clock is Clock.REAL else own))

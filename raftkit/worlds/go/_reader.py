@@ -1,0 +1,90 @@
+"""Lets Go's parser read a lab: ``source/reader``. Its answers are kept in the cache, by a file's name and text."""
+
+import hashlib
+import os
+import tempfile
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import replace
+from functools import cache as once
+from functools import lru_cache, partial
+from pathlib import Path
+
+import msgspec
+
+from raftkit.contract import Edition, Location, edition_of
+from raftkit.course.go.reader import WITHOUT_GO, GoReader
+from raftkit.course.go.syntax import GoFile
+from raftkit.errors import ContractError
+from raftkit.worlds.go._cache import ANSWERS
+from raftkit.worlds.go._go_command import cache
+from raftkit.worlds.go._helpers import ask_helper, build_helper
+from raftkit.worlds.go._patched_stdlib import SOURCE
+from raftkit.worlds.go._toolchain import Toolchain, toolchain_for
+
+
+def go_reader(root: Path, *, isolate: bool) -> GoReader:
+    """Return the reader for a module. On a machine without Go no build follows, and patterns do."""
+    try:
+        return reader_with(toolchain_for(root), isolate=isolate)
+    except ContractError:
+        return WITHOUT_GO
+
+
+def reader_with(toolchain: Toolchain, *, isolate: bool) -> GoReader:
+    """Return the reader that a toolchain builds."""
+    return GoReader(partial(_parse, toolchain, isolate))
+
+
+def built_edition(location: Location, *, isolate: bool) -> Edition:
+    """Return the edition of an implementation that is going to run.
+
+    Raises:
+        ContractError: As ``edition_of``.
+    """
+    raft = location.raft
+    return edition_of(
+        raft, go_reader(raft.roots[0], isolate=isolate) if raft.language.is_package else WITHOUT_GO
+    )
+
+
+def _parse(toolchain: Toolchain, isolate: bool, texts: Mapping[Path, str]) -> list[GoFile]:
+    tags, answers = toolchain.flags.get("tags", ""), cache() / ANSWERS
+    asked = f"{_source()} {toolchain.version} {tags}"
+    places = {path: answers / _digest(asked, path.name, text) for path, text in texts.items()}
+    if missing := [path for path, text in texts.items() if text and not _is_kept(places[path])]:
+        answers.mkdir(exist_ok=True)
+        request = {"tags": tags, "files": [(_valid(path.name), _valid(texts[path])) for path in missing]}
+        program = build_helper(toolchain, "reader")
+        with tempfile.TemporaryDirectory(prefix="build-", dir=cache()) as name:
+            folder = Path(name)
+            given = ask_helper(program, request, list[bytes], folder, isolate=isolate)
+            for path, answer in zip(missing, given, strict=True):
+                (folder / "answer").write_bytes(answer)
+                os.replace(folder / "answer", places[path])
+    return [_loaded(places[path], path, text) if text else GoFile(path) for path, text in texts.items()]
+
+
+def _valid(text: str) -> str:
+    return text.encode(errors="replace").decode()
+
+
+def _digest(*texts: str) -> str:
+    return hashlib.sha256("\0".join(texts).encode(errors="replace")).hexdigest()[:32]
+
+
+@once
+def _source() -> str:
+    return _digest(*(file.read_text(encoding="utf-8") for file in sorted(SOURCE.glob("reader/*.go"))))
+
+
+def _is_kept(answer: Path) -> bool:
+    with suppress(FileNotFoundError):
+        os.utime(answer)  # it is in use: others go first
+        return answer.stat().st_size > 0  # a power cut may have left it empty
+    return False
+
+
+@lru_cache(maxsize=256)
+def _loaded(answer: Path, path: Path, text: str) -> GoFile:
+    return replace(msgspec.msgpack.decode(answer.read_bytes(), type=GoFile), path=path, text=text)

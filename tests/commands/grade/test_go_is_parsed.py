@@ -1,0 +1,118 @@
+"""What Go's parser finds in a submission and a handout, and patterns did not."""
+
+import json
+import shutil
+
+import pytest
+from small_course import COURSE, make_course, raft, write
+
+from raftkit.commands.gotest.build import Package, build_tests
+from raftkit.commands.grade.course_tests.graded_copy import lay_out
+from raftkit.commands.grade.gradescope_autograder import grade_one
+from raftkit.commands.grade.rubric.reader import load_rubric
+from raftkit.commands.grade.submissions.submission import prepare, submission_at
+from raftkit.contract import edition_of, locate
+from raftkit.model import USUAL_MODE
+from raftkit.support.paths import impls_dir
+
+pytest.importorskip("go", reason="no Go toolchain here")
+
+SHARDS = "shardkv/shardcfg/shardcfg.go"
+TEACHERS = """package shardcfg
+
+import "testing"
+
+const (
+	First = iota + 1
+	Second
+)
+
+type (
+	Shard int
+)
+
+var (
+	Count = 12
+)
+
+type Config struct{ Shards []int }
+
+func (c *Config) Check(t *testing.T) {}
+"""
+USES = "func _(c shardcfg.Config) { _ = [3]int{}[shardcfg.Third-1]; _ = [1]int{}[shardcfg.Third-3]; %s }"
+
+
+def laid_out(folder, files, teachers=None):
+    write(folder / "handout/src", teachers or {})
+    handout = load_rubric(make_course(folder)).handout
+    write(folder / "one", COURSE | files)
+    return lay_out(
+        handout, ["raft"], prepare(submission_at(folder / "one", "one"), folder / "evidence/submission")
+    )
+
+
+def test_what_is_added_to_a_block_or_a_struct_of_the_teachers_compiles(tmp_path):
+    own = (
+        TEACHERS.replace("\tSecond\n", "\tSecond\n\tThird\n")
+        .replace("\tShard int\n", "\tShard int\n\tMove struct{ To Shard }\n")
+        .replace("= 12\n", "= 1\n\tSpare, Other = 1, 2\n")
+        .replace("[]int }", "[]int; A, B sync.Mutex `t`; time.Time }")
+        .replace('"testing"', '("sync"; "testing"; "time")')
+    ) + "func Min[T int](a, b T) T { return a }\n"
+    used = "c.B.Lock(); _ = c.Time; _ = shardcfg.Move{}; shardcfg.Min(shardcfg.Spare, shardcfg.Other)"
+    files = {SHARDS: own} | raft(imports="6.824/shardkv/shardcfg", more=USES % used)
+    copy = laid_out(tmp_path, files, {SHARDS: TEACHERS})
+    assert "Count = 12" in (copy.root / SHARDS).read_text()
+    assert copy.reaches == ()
+    assert build_tests(Package(copy.root / "raft", copy.root, "6.824/raft"), USUAL_MODE, tmp_path).exists()
+
+
+def test_an_added_field_is_searched_for_ways_into_the_tester(tmp_path):
+    own = TEACHERS.replace("[]int }", "[]int; P unsafe.Pointer }").replace(
+        '"testing"', '"testing"\nimport "unsafe"'
+    )
+    copy = laid_out(tmp_path, {SHARDS: own} | raft(imports="6.824/shardkv/shardcfg"), {SHARDS: TEACHERS})
+    assert copy.reaches == (f"unsafe in {SHARDS}:4",)
+
+
+def test_a_file_that_go_leaves_out_does_not_decide_the_edition(tmp_path):
+    lab = shutil.copytree(impls_dir() / "go/2022", tmp_path / "lab")
+    (lab / "src/raft/a_plan9.go").write_text("package raft\n\nfunc Make(me int) *Raft {\n\treturn nil\n}\n")
+    assert edition_of(locate(str(lab))).has_persister
+
+
+def test_only_tests_that_go_runs_are_graded(tmp_path):
+    test = 'package raft\n\nimport "testing"\n\n%sfunc Test%s2A(t *testing.T) {}\n'
+    write(
+        tmp_path / "handout/src/raft",
+        {"x_windows_test.go": test % ("", "Windows"), "y_test.go": test % (" ", "Indented")},
+    )
+    names = [each.test.id for each in load_rubric(make_course(tmp_path)).tests if each.test.id.endswith("2A")]
+    assert names == ["TestEasy2A", "TestIndented2A"]
+
+
+@pytest.mark.parametrize(
+    ("name", "head", "is_named"),
+    [
+        ("raft/more.go", "", True),
+        ("raft/more.go", "//go:build faketime", True),
+        ("raft/more_plan9.go", "", False),
+        ("kvraft/more.go", "", False),
+    ],
+)
+def test_only_graded_code_is_named_and_with_its_line(name, head, is_named, tmp_path):
+    text = f'{head}\n\npackage {name.partition("/")[0]}\n\nimport _ "unsafe"\n\nvar _ = "testing"\n'
+    assert laid_out(tmp_path, raft() | {name: text}).reaches == (f"unsafe in {name}:5",) * is_named
+
+
+def test_gradescopes_results_name_that_code_for_the_staff(tmp_path, capsys):
+    rubric = load_rubric(make_course(tmp_path, {"one": raft(imports='_ "unsafe"')}))
+    results = tmp_path / "results.json"
+    grade_one(
+        rubric, tmp_path / "class/one", results, tmp_path / "out", isolation="trusted", is_over=lambda: True
+    )
+    written = json.loads(results.read_text())
+    (warning,) = written.pop("extra_data")["warnings"]
+    assert "unsafe in raft/raft.go:" in warning
+    assert "unsafe" in capsys.readouterr().err
+    assert "unsafe" not in json.dumps(written)
