@@ -268,6 +268,14 @@ class Driver:
                 return
             yield self.reorder_seconds / REORDER_LOOKS
 
+    def _result_of_call(self, to: int, answer: Message | None) -> Message | None:
+        """The reply without its labels; None if the node has sent none."""
+        if not answer or "stamp" not in answer:
+            return None
+        if self.reorder_seconds:  # a reply has its place among the messages of its sender, too
+            self._heard[to] = max(self._heard.get(to, ()), tuple(answer["stamp"]))
+        return {key: value for key, value in answer.items() if key not in ("kind", "stamp", "sender")}
+
     def _begin_call(self, to: int, kind: str, message: Message) -> None:
         raise NotImplementedError
 

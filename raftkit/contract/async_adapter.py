@@ -60,6 +60,19 @@ class AsyncAdapter(AdapterBase):
         """Remove the service's first ``applied`` commands from the log, and save the rest with the snapshot."""
         raise NotImplementedError("for snapshots (2D), an adapter needs a method compact()")
 
+    # -- for the library's own tasks to call ------------------------------------
+
+    async def call(
+        self, to: int, kind: str, message: Message, timeout: float | None = None
+    ) -> Message | None:
+        """Send a request, as an RPC client does, and return the reply that the other server's ``step`` sends back.
+
+        The result is None if the request or the reply is lost, or if ``timeout`` seconds pass first. The reply is not
+        given to ``step``. Do not await this in ``tick``, ``step`` or ``propose``: the server would answer nothing
+        meanwhile.
+        """
+        return await self._raftkit.call(to, kind, message, timeout)
+
     # -- the contract ----------------------------------------------------------
 
     async def start(self, command: Any) -> tuple[int, int, bool]:
@@ -160,6 +173,23 @@ class _Driver(Driver):
                 return {}
             await self._take(message, Request(None))
             return self._end_request(message["sender"], kind)
+
+    async def call(self, to: int, kind: str, message: Message, timeout: float | None) -> Message | None:
+        """Send a request, and wait for its reply."""
+        request = self._labelled(to, kind, message)
+        answers: asyncio.Queue[Message | None] = asyncio.Queue()
+
+        async def run() -> None:
+            answer = await self.peers[to].call_async(kind, request)
+            if answer and "stamp" in answer:
+                await self._await_earlier(answer)
+            answers.put_nowait(self._result_of_call(to, answer))
+
+        self._spawn(run(), f"{kind} to S{to}")
+        try:
+            return await asyncio.wait_for(answers.get(), timeout)
+        except TimeoutError:
+            return None
 
     async def _await_earlier(self, message: Message) -> None:
         for pause in self._pauses_before(message):

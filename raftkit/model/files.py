@@ -12,6 +12,8 @@ import msgspec
 PARENT = "/proc/raftkit"
 """Where the servers' folders seem to be. No process can create this, so code in C writes nothing by such a path."""
 ROOT = 1
+ABOVE = (1 << 61) + 1
+"""The node of ``PARENT``. No image has it, so its sync covers nothing."""
 MOST_BYTES = 32 << 20
 MOST_NAMES = 10_000
 """The limits of one server's folder."""
@@ -38,6 +40,7 @@ class FolderOperation(StrEnum):
     ASSUMED_SYNC = (
         "assumed_sync"  # the server has made none, but raftkit takes the node's changes for durable
     )
+    ATTRIBUTES = "attributes"  # they are durable at once
     BUFFERED = "buffered"  # the server sends a message while bytes for this file are in a buffer of Python
     SNAPSHOT_WRITTEN = (
         "snapshot_written"  # it sends its first message since a snapshot and a change of a file
@@ -61,6 +64,14 @@ class CallSite(msgspec.Struct, frozen=True, gc=False):
         return self.file, self.line
 
 
+class Attributes(msgspec.Struct, frozen=True, gc=False):
+    """What ``chmod`` and ``utime`` have set. A time of None is that of the last write."""
+
+    mode: int
+    accessed_ns: int | None = None
+    modified_ns: int | None = None
+
+
 class FileChange(msgspec.Struct, frozen=True, gc=False):
     """One operation on a node.
 
@@ -70,6 +81,7 @@ class FileChange(msgspec.Struct, frozen=True, gc=False):
         names: A folder, a name in it, and the node that this name now means. All change at once.
         time_ns: The server's time of day.
         by: ``sqlite`` or ``mmap``, if it was no call for plain files.
+        is_wal: Whether the database of an assumed sync is in WAL mode from now on.
     """
 
     operation: FolderOperation
@@ -83,6 +95,8 @@ class FileChange(msgspec.Struct, frozen=True, gc=False):
     time_ns: int = 0
     site: CallSite | None = None
     by: str = ""
+    attributes: Attributes | None = None
+    is_wal: bool = False
 
     @property
     def end(self) -> int:
@@ -114,6 +128,7 @@ class FolderImage(msgspec.Struct, frozen=True, gc=False):
     files: dict[int, bytes] = {}
     times_ns: dict[int, int] = {}
     last_node: int = ROOT
+    attributes: dict[int, Attributes] = {}
 
     @property
     def size(self) -> int:
@@ -139,6 +154,7 @@ class FolderContents:
         self.folders = {ROOT: {}, **{node: dict(names) for node, names in image.folders.items()}}
         self.files: dict[int, bytes | bytearray] = dict(image.files)
         self.times_ns = dict(image.times_ns)
+        self.attributes = dict(image.attributes)
         self.last_node = image.last_node
 
     def take(self, change: FileChange) -> None:
@@ -148,6 +164,8 @@ class FolderContents:
                 self.folders.setdefault(folder, {})[name] = node
             else:
                 self.folders.get(folder, {}).pop(name, None)
+        if change.attributes is not None:
+            self.attributes[change.node] = change.attributes
         if change.operation is FolderOperation.CREATE:
             self.times_ns.setdefault(change.node, change.time_ns)
         if change.operation not in WRITES:
@@ -172,6 +190,7 @@ class FolderContents:
             {node: bytes(data) for node, data in self.files.items() if node in nodes},
             {node: time_ns for node, time_ns in self.times_ns.items() if node in nodes},
             self.last_node,
+            {node: each for node, each in self.attributes.items() if node in nodes},
         )
 
 
@@ -184,6 +203,7 @@ UNTRACED = frozenset(
         FolderOperation.FAILED_WRITE,
         FolderOperation.FAILED_SYNC,
         FolderOperation.ASSUMED_SYNC,
+        FolderOperation.ATTRIBUTES,
         FolderOperation.BUFFERED,
         FolderOperation.SNAPSHOT_WRITTEN,
     }

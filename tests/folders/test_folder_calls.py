@@ -41,6 +41,18 @@ SCRIPTS = {
         with tempfile.NamedTemporaryFile(dir="."), tempfile.TemporaryDirectory(dir="."), tempfile.TemporaryFile(): pass
         print(sorted(map(str, pathlib.Path().rglob("*"))), pathlib.Path("h").resolve().read_text(), open("t").read())
     """,
+    "rare calls": """
+        import fcntl
+        with open("a", "w+b", 0) as f, open("a") as g, open("b", "w+b", 0) as h:
+            f.write(b"x" * 4096); print(f.seek(5, os.SEEK_DATA), f.seek(5, os.SEEK_HOLE))
+            for access in (mmap.ACCESS_WRITE, mmap.ACCESS_COPY):
+                with mmap.mmap(f.fileno(), 0, access=access) as m:
+                    m[0] += 1; m.madvise(mmap.MADV_DONTNEED); print(m[:2])
+            print(os.sendfile(h.fileno(), f.fileno(), 0, 3), open("b").read())
+            if hasattr(os, "readinto"): print(os.readinto(g.fileno(), bytearray(3)), pathlib.Path("a").copy("c").stat().st_size)
+            fcntl.flock(f, fcntl.LOCK_EX); import threading
+            threading.Timer(0.05, lambda: (print("frees"), f.close())).start(); fcntl.flock(g, fcntl.LOCK_EX); print("has")
+    """,
     "mmap": """
         with open("m", "w+b") as f:
             f.truncate(16); m = mmap.mmap(f.fileno(), 0); m[:2] = b"ab"; struct.pack_into("<H", m, 4, 7)
@@ -108,6 +120,9 @@ def test_sqlite_waits_for_a_lock_in_virtual_time(outputs_of: Run) -> None:
         ("open('x', 'w').truncate(32 * 2**20 + 1)", "more than 32 MiB"),
         ("[os.mkdir(str(n)) for n in range(10_001)]", "more than 10,000 files"),
         ("import shelve; shelve.open('x')", "raftkit cannot see"),
+        ("os.dup2(os.open('x', os.O_CREAT), 99)", "a chosen descriptor"),
+        ("open('x', 'w'); os.setxattr('x', 'user.a', b'')", "an extended attribute"),
+        ("os.rmdir(self.folder); open(self.folder, 'w')", "the folder above"),
         ("io.FileIO(self.folder + '/x')", "raftkit cannot follow"),
     ],
 )
@@ -120,6 +135,14 @@ def test_what_leaves_the_folder_is_refused_by_name(
     assert what in refusal.summary
     assert "self.folder" in refusal.advice
     assert os.listdir(out) == []
+
+
+def test_a_folder_can_be_removed_and_made_again(outputs_of: Run) -> None:
+    outputs = outputs_of("""
+        open("a", "w").close(); shutil.rmtree(self.folder); print(os.path.exists(self.folder))
+        os.makedirs(self.folder); open(self.folder + "/b", "w").close(); print(os.listdir(self.folder))
+    """)
+    assert [each.text for each in outputs if type(each) is LogLine] == ["False", "['b']"]
 
 
 def test_a_folder_may_be_full_and_locked(outputs_of: Run) -> None:

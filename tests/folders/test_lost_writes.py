@@ -41,6 +41,21 @@ def test_a_missing_sync_is_named_with_its_promise(run_skeleton: Run, tmp_path: P
     assert len(after) < len(before)
 
 
+def test_a_sync_of_the_folder_above_covers_nothing(run_skeleton: Run) -> None:
+    edit = "os.open(self.folder,", "os.open(os.path.dirname(self.folder),"
+    failure = run_skeleton("TestAllServersDisk", "posix", edit).failure
+    assert failure.explanation.cause == "file_unsynced_name"
+
+
+@pytest.mark.parametrize(("mode", "warnings"), [("wal", 0), ("delete", 1)])
+def test_only_a_rollback_journal_gets_the_warning(run_skeleton: Run, mode: str, warnings: int) -> None:
+    code = f"db = __import__('sqlite3').connect('db'); db.execute('PRAGMA journal_mode={mode}'); "
+    code += "db.execute('CREATE TABLE t (v)'); db.close(); self.folder, self.path ="
+    result = run_skeleton("TestInitialElection2A", "posix", ("self.folder, self.path =", code), suite="2A")
+    assert result.verdict is Verdict.PASSED
+    assert sum("journal_mode=DELETE" in each for each in result.warnings) == warnings
+
+
 def test_a_raft_that_never_syncs_is_told_so_and_passes_kill(run_skeleton: Run) -> None:
     result = run_skeleton("TestAllServersDisk", "kill", ("os.fsync(", "("))
     assert result.verdict is Verdict.PASSED

@@ -9,7 +9,7 @@ from raftkit.cluster.folders._power_loss import losses
 from raftkit.cluster.folders._saved import KEPT_CHANGES, SavedFolder
 from raftkit.model import DiskModel
 from raftkit.model.file_changes import COPY, CrashedFolder, FolderMoment, MadeChange
-from raftkit.model.files import MOST_BYTES, WRITES, FileChange, FolderImage, FolderOperation
+from raftkit.model.files import MOST_BYTES, MOST_NAMES, WRITES, FileChange, FolderImage, FolderOperation
 from raftkit.model.repair import Repair
 from raftkit.simulator import NEVER, random_stream
 from raftkit.trace import FileSynced, Persisted, PowerLost, Trace
@@ -39,13 +39,19 @@ class Folders:
         self.has_size_limit = False
         self._seed, self._trace, self._servers = seed, trace, servers
         self._operations: set[FolderOperation] = set()
+        self._in_wal_mode: dict[str, bool] = {}  # by database that has had a rollback journal
 
     def take(self, server: int, change: FileChange, now_ns: int) -> None:
         """Take an operation of a running server."""
         machine, trace, operation = self._servers[server], self._trace, change.operation
         folder = machine.folder = machine.folder or SavedFolder(self.model, FolderImage())
         self._operations.add(operation)
-        if operation is FolderOperation.BUFFERED:
+        if operation is FolderOperation.ASSUMED_SYNC and len(self._in_wal_mode) < MOST_NAMES:
+            self._in_wal_mode[change.path] = change.is_wal or self._in_wal_mode.get(change.path, False)
+        if operation is FolderOperation.ATTRIBUTES:
+            if change.attributes is not None:
+                folder.set_attributes(change.node, change.attributes)
+        elif operation is FolderOperation.BUFFERED:
             if change.site is not None and len(self.buffered) < KEPT_CHANGES:
                 self.buffered.pop(change.site.place, None)
                 self.buffered[change.site.place] = server, MadeChange(change, trace.lines, now_ns)
@@ -122,7 +128,7 @@ class Folders:
             texts.append(
                 "this Raft never syncs its files, so a power loss can take back its votes and entries"
             )
-        if has_losses and FolderOperation.ASSUMED_SYNC in seen:
+        if has_losses and not all(self._in_wal_mode.values()):
             texts.append(
                 "with journal_mode=DELETE, a power loss can undo sqlite's last commit unless synchronous=EXTRA; "
                 "raftkit does not test that"

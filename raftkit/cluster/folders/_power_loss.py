@@ -19,7 +19,8 @@ configurations of six file systems.
 - A file's size may be recorded without its new bytes. They are then zeros or old data (ext4(5), ``data=writeback``;
   ALICE §2.2.1). An append may be cut at any byte, as in the default model of ALICE's tool.
 
-Neither model damages what was synced, tears a sector that is overwritten, or tears a rename.
+Neither model damages what was synced, tears a sector that is overwritten, or tears a rename. Both keep
+the changes of names in one folder in their order, which POSIX does not promise.
 """
 
 from collections.abc import Sequence

@@ -15,6 +15,7 @@ from raftkit.model.file_changes import FolderMoment, MadeChange
 from raftkit.model.files import (
     MOST_BYTES,
     MOST_NAMES,
+    Attributes,
     FileChange,
     FolderContents,
     FolderImage,
@@ -66,6 +67,12 @@ class SavedFolder:
         self._weight += self._weights[-1]
         if len(self._log) > 2 * KEPT_CHANGES + self._pages or self._weight > 2 * KEPT_BYTES:
             self._write_back()
+
+    def set_attributes(self, node: int, attributes: Attributes) -> None:
+        """Take a mode and times. No crash loses them."""
+        known = self._base.attributes
+        if node in known or len(known) < 4 * MOST_NAMES:  # only a world that lies has more nodes
+            known[node] = attributes
 
     def sync(self, sync: FileChange, line: int) -> None:
         """Make the changes durable that a sync covers, and the earlier ones that they rest on."""

@@ -1,12 +1,15 @@
 """Open files: descriptors, and the file objects that ``open`` returns."""
 
 import errno
+import fcntl
 import io
 import os
 from typing import Any
 from weakref import WeakValueDictionary
 
 from raftkit.model.files import CallSite, FolderOperation, is_folder
+from raftkit.simulator import Task
+from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.inline.folder._file_system import Elsewhere, FileSystem, fail
 
 FIRST_DESCRIPTOR = 1 << 30
@@ -14,25 +17,27 @@ FIRST_DESCRIPTOR = 1 << 30
 BUFFER_BYTES = 4096
 """Python's own choice differs between its versions, and between file systems."""
 _SYNCING = os.O_SYNC | os.O_DSYNC
+ONLY_PATH = getattr(os, "O_PATH", 0)
 _FLAGS = {"r": 0, "w": os.O_CREAT | os.O_TRUNC, "a": os.O_CREAT | os.O_APPEND, "x": os.O_CREAT | os.O_EXCL}
 
 
 class OpenNode:
-    """A file or a folder that is open, with its position."""
+    """A file or a folder that is open, with its position, and the kind of lock that it has from ``flock``."""
 
     def __init__(self, files: FileSystem, node: int, flags: int) -> None:
         self.files, self.node, self.flags = files, node, flags
         self.can_read = flags & os.O_ACCMODE != os.O_WRONLY
         self.can_write = flags & os.O_ACCMODE != os.O_RDONLY
         self.position = 0
+        self.lock = 0
 
     def read(self, size: int, offset: int | None = None) -> bytes:
         """Read at an offset, or else from the position on."""
-        if not self.can_read or is_folder(self.node):
-            fail(errno.EISDIR if self.can_read else errno.EBADF)
         start = self.position if offset is None else offset
         if start < 0 or size < 0:
             fail(errno.EINVAL)
+        if not self.can_read or is_folder(self.node):
+            fail(errno.EISDIR if self.can_read else errno.EBADF)
         data = bytes(self.files.data(self.node)[start : start + size])
         self.position += len(data) if offset is None else 0
         return data
@@ -42,8 +47,8 @@ class OpenNode:
         data = bytes(memoryview(buffer))
         start = self.position if offset is None else offset
         if not self.can_write or start < 0:
-            fail(errno.EINVAL if self.can_write else errno.EBADF)
-        if self.flags & os.O_APPEND:
+            fail(errno.EINVAL if start < 0 else errno.EBADF)
+        if self.flags & os.O_APPEND and data:
             start = len(self.files.data(self.node))
         # A buffer writes the rest itself, so a short write would be no fault there.
         size = self.files.write(self.node, start, data, site, may_be_short=site is None)
@@ -54,8 +59,13 @@ class OpenNode:
         return size
 
     def seek(self, offset: int, whence: int) -> int:
-        """Move the position."""
-        starts = (0, self.position, len(self.files.data(self.node)))
+        """Move the position. As lseek(2) allows, a file's only hole is at its end."""
+        size = len(self.files.data(self.node))
+        if whence in (os.SEEK_DATA, os.SEEK_HOLE):
+            if not 0 <= offset < size:
+                fail(errno.ENXIO)
+            offset, whence = offset if whence == os.SEEK_DATA else size, os.SEEK_SET
+        starts = (0, self.position, size)
         if whence not in range(len(starts)) or starts[whence] + offset < 0:
             fail(errno.EINVAL)
         self.position = starts[whence] + offset
@@ -81,6 +91,7 @@ class Descriptors:
         self.buffered: WeakValueDictionary[int, Any] = WeakValueDictionary()
         self.unflushed = set[int]()
         self._open: dict[int, OpenNode] = {}
+        self._waiting: list[Task] = []
         # A finalizer of a crashed server may close a descriptor while another server runs.
         self._last = FIRST_DESCRIPTOR + (files.server.incarnation % 32 * 32 + files.server.number % 32 << 20)
 
@@ -91,18 +102,52 @@ class Descriptors:
         self.files.opens[opened.node] += 1
         return self._last
 
-    def get(self, descriptor: Any) -> OpenNode:
-        """Return what a descriptor, or an object with ``fileno``, stands for."""
+    def get(self, descriptor: Any, *, may_be_path: bool = False) -> OpenNode:
+        """Return what a descriptor, or an object with ``fileno``, stands for. Few calls take one with ``O_PATH``."""
         number = descriptor.fileno() if hasattr(descriptor, "fileno") else descriptor
         if not isinstance(number, int) or number < FIRST_DESCRIPTOR:
             raise Elsewhere
-        return self._open.get(number) or fail(errno.EBADF)
+        opened = self._open.get(number)
+        return opened if opened and (may_be_path or not opened.flags & ONLY_PATH) else fail(errno.EBADF)
 
     def close(self, descriptor: int) -> None:
         """Give a descriptor up."""
-        self.files.release(self.get(descriptor).node)
+        opened = self.get(descriptor, may_be_path=True)
+        self.files.release(opened.node)
         del self._open[descriptor]
         self.unflushed.discard(descriptor)
+        if opened.lock and opened not in self._open.values():
+            self._unlock(opened)
+
+    def flock(self, descriptor: Any, operation: int) -> None:
+        """Lock a file as flock(2) does: each opening of it is a holder of its own, also in one process."""
+        opened, kind = self.get(descriptor), operation & ~fcntl.LOCK_NB
+        if kind not in (fcntl.LOCK_SH, fcntl.LOCK_EX, fcntl.LOCK_UN):
+            fail(errno.EINVAL)
+        self._unlock(opened)
+        if kind == fcntl.LOCK_UN:
+            return
+        kernel = self.files.server.world.kernel
+        while any(
+            other.node == opened.node and other.lock and fcntl.LOCK_EX in (kind, other.lock)
+            for other in self._open.values()
+        ):
+            if operation & fcntl.LOCK_NB or kernel.current is None:
+                fail(errno.EWOULDBLOCK)
+            self._waiting.append(kernel.current)
+            kernel.park(Wait(f"a lock on the file {self.files.path_of(opened.node)!r}"))
+        opened.lock = kind
+
+    def lockf(self, descriptor: Any, operation: int, *_: int) -> None:
+        """Such a lock belongs to the process, so it is always free."""
+        opened, kind = self.get(descriptor), operation & ~fcntl.LOCK_NB
+        if not {fcntl.LOCK_SH: opened.can_read, fcntl.LOCK_EX: opened.can_write}.get(kind, True):
+            fail(errno.EBADF)
+
+    def _unlock(self, opened: OpenNode) -> None:
+        opened.lock = 0
+        while self._waiting:
+            self.files.server.world.kernel.wake(self._waiting.pop(0))
 
     def report_buffers(self, flushed: tuple[str, int] | None) -> None:
         """Report bytes that are still in buffers. Those from the line ``flushed`` are flushed and synced instead."""
@@ -148,7 +193,7 @@ class _RawFile(io.RawIOBase):
 
     def readinto(self, buffer: Any) -> int:
         view = memoryview(buffer).cast("B")
-        data = self._checked().read(len(view))
+        data = self._checked("reading").read(len(view))
         view[: len(data)] = data
         return len(data)
 
@@ -156,7 +201,7 @@ class _RawFile(io.RawIOBase):
         return self._checked().read(1 << 40)
 
     def write(self, buffer: Any) -> int:
-        size = self._checked().write(buffer, site=self.site)
+        size = self._checked("writing").write(buffer, site=self.site)
         self.site, self.is_reported = None, False
         self._descriptors.unflushed.discard(self._number)
         return size
@@ -171,7 +216,7 @@ class _RawFile(io.RawIOBase):
 
     def truncate(self, size: int | None = None) -> int:
         size = self.opened.position if size is None else size
-        self._checked().resize(size)
+        self._checked("writing").resize(size)
         return size
 
     def close(self) -> None:
@@ -180,9 +225,11 @@ class _RawFile(io.RawIOBase):
             if self.closefd:
                 self._descriptors.close(self._number)
 
-    def _checked(self) -> OpenNode:
+    def _checked(self, use: str = "") -> OpenNode:
         if self.closed:
             raise ValueError("I/O operation on closed file")
+        if use and not (self.readable() if use == "reading" else self.writable()):
+            raise io.UnsupportedOperation(f"File not open for {use}")
         return self._descriptors.get(self._number)
 
 

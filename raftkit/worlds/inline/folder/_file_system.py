@@ -6,11 +6,13 @@ import os
 import sys
 from collections import Counter
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import TYPE_CHECKING, Any, NamedTuple, NoReturn
 
 from msgspec.structs import replace
 
 from raftkit.model.files import (
+    ABOVE,
+    LONGEST_NAME,
     LONGEST_PATH,
     MOST_BYTES,
     MOST_CALLERS,
@@ -18,6 +20,7 @@ from raftkit.model.files import (
     PARENT,
     ROOT,
     WRITES,
+    Attributes,
     CallSite,
     FileChange,
     FolderContents,
@@ -37,6 +40,7 @@ if TYPE_CHECKING:
 
 SHORT_WRITES = 0.5
 """The share of failing calls of ``os.write`` that write a part and raise nothing, as write(2) allows."""
+_TO_PARENT = PARENT.split("/")[1:]
 
 
 class Elsewhere(Exception):
@@ -45,7 +49,21 @@ class Elsewhere(Exception):
 
 def fail(number: int, path: Any = None) -> NoReturn:
     """Raise the error that the operating system would give."""
-    raise OSError(number, os.strerror(number), *(() if path is None else (path,)))
+    shown = () if path is None else (path if isinstance(path, int) else os.fspath(path),)
+    raise OSError(number, os.strerror(number), *shown)
+
+
+class Found(NamedTuple):
+    """Where a path ends. ``name`` may be ``.`` or ``..``, and ``node`` is 0 if the folder lacks the name."""
+
+    folder: int
+    name: str
+    node: int
+    has_slash: bool
+
+    @property
+    def is_dots(self) -> bool:
+        return self.name in (".", "..")
 
 
 class FileSystem:
@@ -63,7 +81,9 @@ class FileSystem:
         self.server = server
         self.path = f"{PARENT}/S{server.number}"
         self.contents = FolderContents(image)
-        self.links = Counter({ROOT: 1})
+        self._own_name = os.path.basename(self.path)
+        self.contents.folders[ABOVE] = {self._own_name: ROOT}
+        self.links = Counter({ABOVE: 1, ROOT: 1})
         self.opens = Counter[int]()
         self.before_use: list[Callable[[], None]] = []
         self.after_write: list[Callable[[FileChange], None]] = []
@@ -79,25 +99,43 @@ class FileSystem:
 
     # -- paths -----------------------------------------------------------------
 
-    def parts(self, path: str, start: int = ROOT) -> list[str]:
-        """Return the names that lead from the root to a path. A relative path begins at the folder ``start``."""
-        if not path.startswith("/"):
-            path = f"{self.path}/{self.path_of(start)}/{path}"
-        path = os.path.normpath(path)
-        if path in (self.path, PARENT):  # careful code syncs the folder above its own, too
-            return []
-        if not path.startswith(f"{self.path}/"):
-            raise Elsewhere
-        return path[len(self.path) + 1 :].split("/")
-
-    def find(self, parts: list[str], shown: Any) -> tuple[int, str, int]:
-        """Return the folder, the name and the node of a path. The node is 0 if only the last name is missing."""
-        folder, name, node = ROOT, "", ROOT
-        for name in parts:
+    def find(self, path: Any, start: int = ROOT) -> Found:
+        """Follow a path name by name, as Linux does. A relative path begins at the folder ``start``."""
+        text = os.fsdecode(path)
+        if "\0" in text:
+            raise ValueError("embedded null byte")
+        if not text:
+            fail(errno.ENOENT, path)
+        outside: list[str] | None = [] if text.startswith("/") else None  # the names from the real root on
+        folder, name, node = start, ".", start
+        for step in filter(None, text.split("/")):
+            if outside is None and node == ABOVE and step not in (".", self._own_name):
+                outside = _TO_PARENT
+            if outside is not None:
+                outside = outside[:-1] if step == ".." else outside if step == "." else [*outside, step]
+                if outside == _TO_PARENT:
+                    outside, folder, name, node = None, ABOVE, ".", ABOVE
+                continue
             if not is_folder(node):
-                fail(errno.ENOTDIR if node else errno.ENOENT, shown)
-            folder, node = node, self.names_in(node).get(name, 0)
-        return folder, name, node
+                fail(errno.ENOTDIR if node else errno.ENOENT, path)
+            if len(os.fsencode(step)) > LONGEST_NAME:
+                fail(errno.ENAMETOOLONG, path)
+            folder, name = node, step
+            if step != ".":
+                node = self.above(node) if step == ".." else self.names_in(node).get(step, 0)
+        if outside is not None:
+            raise Elsewhere
+        return Found(folder, name, node, text.endswith("/"))
+
+    def above(self, folder: int) -> int:
+        """Return the folder that has or had the name of a folder; 0 if there is none."""
+        return ABOVE if folder == ROOT else self._places.get(folder, (0, ""))[0]
+
+    def is_within(self, folder: int, other: int) -> bool:
+        """Whether a folder is the other one, or lies below it."""
+        while folder and folder != other:
+            folder = self.above(folder)
+        return bool(folder)
 
     def names_in(self, folder: int) -> dict[str, int]:
         """Return the nodes in a folder, by their names."""
@@ -122,6 +160,8 @@ class FileSystem:
     def name(self, node: int, old: tuple[int, str] | None, new: tuple[int, str] | None, by: str = "") -> None:
         """Take a name from a node, give it a name, or both at once. A name comes with its folder."""
         self.catch_up()
+        if ABOVE in (place[0] for place in (old, new) if place):
+            self.refuse(f"replacing {self.path!r}", "a change to the folder above its own")
         old_path, names = self._path_at(old), [(*old, 0)] if old else []
         if new is not None:
             if not is_name(new[1]) or encodable(new[1]) != new[1] or len(self._path_at(new)) > LONGEST_PATH:
@@ -146,6 +186,20 @@ class FileSystem:
             self.links[each] -= 1
             self._names -= 1
             self._forget_if_unused(each)
+
+    def set_root(self, *, exists: bool) -> None:
+        """Remove the empty folder of the server, or make it again. Each start finds it, so the harness is not told."""
+        self.links[ROOT] = int(exists)
+        self.contents.folders[ABOVE] = {self._own_name: ROOT} if exists else {}
+
+    def attributes(self, node: int) -> Attributes:
+        """Return the mode of a node, and the times that were set."""
+        return self.contents.attributes.get(node) or Attributes(0o755 if is_folder(node) else 0o644)
+
+    def set_attributes(self, node: int, **changes: int | None) -> None:
+        """Change some attributes of a node."""
+        if (new := replace(self.attributes(node), **changes)) != self.attributes(node):
+            self.report(FolderOperation.ATTRIBUTES, node, attributes=new)
 
     def release(self, node: int) -> None:
         """Count one user less of an open node."""
@@ -237,6 +291,8 @@ class FileSystem:
             copy(change)
         if not server.cut and (self.links[node] or not node):
             server.world.emit(FolderChanged(server.number, server.incarnation, change, self.is_trial))
+        if operation in WRITES and node in self.contents.attributes:
+            self.set_attributes(node, modified_ns=None)
 
     def now_ns(self) -> int:
         """Return the server's time of day."""
@@ -288,6 +344,7 @@ class FileSystem:
                 self._places,
                 self.contents.folders,
                 self.contents.times_ns,
+                self.contents.attributes,
             ):
                 table.pop(node, None)
 

@@ -5,15 +5,17 @@ servers. Outside a server with a folder, and for other paths, each does what it 
 """
 
 import builtins
+import fcntl
 import io
 import mmap
 import os
+import shutil
 import sys
 import tempfile
 from collections.abc import Callable, Iterator
 from functools import cache, update_wrapper
 from types import FunctionType, MethodType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NoReturn
 
 from raftkit.model.files import ROOT, FolderImage, FolderOperation
 from raftkit.simulator import Kernel
@@ -74,7 +76,7 @@ class ServerFolder:
         """Whether something that the guard would refuse stays in this folder."""
         if event == "sqlite3.connect":
             return self._lead_sqlite(arguments[0])
-        if event in ("fcntl.flock", "fcntl.lockf") and arguments:  # no other process can hold such a lock
+        if event in ("fcntl.flock", "fcntl.lockf") and arguments:
             try:
                 return bool(self.calls.descriptors.get(arguments[0]))
             except Elsewhere:
@@ -134,6 +136,11 @@ def _running_files() -> FileSystem:
     return folder.files
 
 
+def _copy_by_writes(*_: object) -> NoReturn:
+    """Make ``shutil`` read and write: which faster call it would choose depends on the build of Python."""
+    raise vars(shutil)["_GiveupOnFastCopy"]
+
+
 def _leading(real: Any, own: Callable[[ServerFolder], Callable[..., Any]]) -> Any:
     def call(_: object, /, *args: Any, **options: Any) -> Any:
         if _folders and (folder := _running()) is not None:
@@ -176,6 +183,10 @@ def _install() -> dict[int, Any]:
             replace(os, name, lambda folder, name=name: getattr(folder.calls, name))  # type: ignore[misc]
     for module in (io, builtins):
         replace(module, "open", lambda folder: folder.calls._open_file)
+    replace(fcntl, "flock", lambda folder: folder.calls.descriptors.flock)
+    replace(fcntl, "lockf", lambda folder: folder.calls.descriptors.lockf)
+    for name in {"_fastcopy_sendfile", "_fastcopy_copy_file_range"} & set(vars(shutil)):
+        replace(shutil, name, lambda folder: _copy_by_writes)
     replace(tempfile, "_gettempdir", lambda folder: lambda: folder.files.path)
     replace(tempfile, "_get_candidate_names", lambda folder: folder._temporary_names)
     mmap.mmap = _AnyMap("mmap", (mmap.mmap,), {"__module__": "mmap"})  # type: ignore[misc, assignment]

@@ -9,6 +9,7 @@ unknown.
 import errno
 import mmap
 import struct
+import sys
 import weakref
 from bisect import bisect_left
 from collections.abc import Callable
@@ -98,6 +99,18 @@ class FileMap(LendingMap):  # type: ignore[misc]
         if self._access == mmap.ACCESS_WRITE and size:
             take_time(self._files.server)
             self._files.sync(self._node, self._offset + offset, size, "mmap")
+
+    def madvise(self, option: int, start: int = 0, length: int = sys.maxsize >> 1, /) -> None:
+        """Give no advice on the anonymous memory, which would lose its bytes by some."""
+        super().madvise(mmap.MADV_NORMAL, start, length)  # it checks the range
+        if option == getattr(mmap, "MADV_REMOVE", None):
+            self._files.refuse("mmap.madvise(MADV_REMOVE)", "a hole in a file of its folder")
+        if option == getattr(mmap, "MADV_FREE", None):  # Linux takes it only for anonymous memory
+            fail(errno.EINVAL)
+        if option == mmap.MADV_DONTNEED and self._access == mmap.ACCESS_COPY:  # the private changes are lost
+            end = min(len(self), start + -(-length // PAGE) * PAGE)
+            data = self._files.data(self._node)[self._offset + start : self._offset + end]
+            _REAL.__setitem__(self, slice(start, end), data.ljust(end - start, b"\0"))
 
     def close(self) -> None:
         if hooks := self.__dict__.pop("_hooks", None):

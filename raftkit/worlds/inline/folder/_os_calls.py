@@ -4,21 +4,54 @@ import errno
 import os
 import stat
 import zlib
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from typing import Any, Self
 
-from raftkit.model.files import MOST_BYTES, MOST_NAMES, ROOT, SECTOR, is_folder
+from raftkit.model.files import ABOVE, MOST_BYTES, MOST_NAMES, ROOT, SECTOR, is_folder
 from raftkit.worlds.inline._persister import take_time
 from raftkit.worlds.inline.folder._descriptors import (
     BUFFER_BYTES,
+    FIRST_DESCRIPTOR,
+    ONLY_PATH,
     Descriptors,
     OpenNode,
     file_object,
     flags_of,
 )
-from raftkit.worlds.inline.folder._file_system import Elsewhere, FileSystem, fail
+from raftkit.worlds.inline.folder._file_system import Elsewhere, FileSystem, Found, fail
 
 _TMPFILE = getattr(os, "O_TMPFILE", -1)
+_LATEST_NS = (1 << 63) - 1
+
+
+def _refusing(name: str, what: str, *places: int) -> Callable[..., None]:
+    """Return a method that ends the test if an argument at one of these places is in the folder."""
+
+    def call(self: "_OsCalls", *args: Any, **options: Any) -> None:
+        arguments = (*args, *options.values())
+        for place in places:
+            try:
+                self._node(arguments[place], None)
+            except Elsewhere:
+                continue
+            self._files.refuse(f"os.{name}", f"{what} in its folder")
+        raise Elsewhere
+
+    return call
+
+
+@contextmanager
+def _naming(src: Any, dst: Any) -> Iterator[None]:
+    """Let an error name both paths."""
+    if "\0" in os.fsdecode(dst):  # Python checks both before it uses the first
+        raise ValueError("embedded null byte")
+    try:
+        yield
+    except OSError as error:
+        if error.errno:
+            error.filename, error.filename2 = os.fspath(src), os.fspath(dst)
+        raise
 
 
 class _OsCalls:
@@ -32,22 +65,28 @@ class _OsCalls:
         self._files, self._reads_cwd = files, reads_cwd
         self.descriptors = Descriptors(files)
         self._opened = self.descriptors.get
+        self._umask = 0o022
 
     # -- descriptors -------------------------------------------------------------
 
     def open(self, path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = None) -> int:
-        files, is_writing = self._files, bool(flags & (os.O_ACCMODE | os.O_CREAT))
-        folder, name, node = self._find(path, dir_fd, is_writing)
+        if flags & ONLY_PATH:
+            flags &= ONLY_PATH | os.O_DIRECTORY
+        files, is_writing = self._files, bool(flags & (os.O_ACCMODE | os.O_CREAT | os.O_TRUNC))
+        found = self._find(path, dir_fd, is_writing)
+        node = found.node
         if flags & _TMPFILE == _TMPFILE:
             fail(errno.EOPNOTSUPP, path)  # tempfile then makes a file with a name
+        if flags & os.O_CREAT and found.has_slash and not found.is_dots:
+            fail(errno.EISDIR, path)
         if node and flags & os.O_CREAT and flags & os.O_EXCL:
             fail(errno.EEXIST, path)
         if not node and not flags & os.O_CREAT:
             fail(errno.ENOENT, path)
-        if is_writing if is_folder(node) else flags & os.O_DIRECTORY:
+        if is_writing if is_folder(node) else flags & os.O_DIRECTORY or found.has_slash:
             fail(errno.EISDIR if is_folder(node) else errno.ENOTDIR, path)
         if not node:
-            files.name(node := files.new_node(), None, (folder, name))
+            node = self._create(found, path, mode & 0o7777, is_dir=False)
         elif flags & os.O_TRUNC:
             files.resize(node, 0)
         return self.descriptors.add(OpenNode(files, node, flags))
@@ -64,10 +103,17 @@ class _OsCalls:
         opener: Any = None,
     ) -> Any:
         flags, name = flags_of(mode), file if isinstance(file, int) else os.fspath(file)
-        if not isinstance(name, int):
-            self._parts(name, None, flags != os.O_RDONLY)
-        number = name if isinstance(name, int) else (opener or self.open)(name, flags)
+        if isinstance(name, int):
+            number = name
+        elif opener is None:
+            number = self.open(name, flags, 0o666)
+        else:
+            with suppress(OSError):  # the opener may begin the path at another folder
+                self._find(name, None, flags != os.O_RDONLY)
+            number = opener(name, flags)
         if is_folder(self._opened(number).node):
+            if not isinstance(name, int):
+                self.close(number)
             fail(errno.EISDIR, name)
         return file_object(
             self.descriptors, number, name, mode, buffering, closefd, encoding, errors, newline
@@ -77,17 +123,36 @@ class _OsCalls:
         self.descriptors.close(fd)
 
     def dup(self, fd: int) -> int:
-        return self.descriptors.add(self._opened(fd))
+        return self.descriptors.add(self._opened(fd, may_be_path=True))
 
     def read(self, fd: int, size: int, offset: int | None = None) -> bytes:
         return self._opened(fd).read(size, offset)
 
-    def readv(self, fd: int, buffers: Any, offset: int | None = None) -> int:
+    def readv(self, fd: int, buffers: Any, offset: int | None = None, flags: int = 0) -> int:
         views = [memoryview(each).cast("B") for each in buffers]
         rest = data = self.read(fd, sum(map(len, views)), offset)
         for view in views:
             view[: len(rest)], rest = rest[: len(view)], rest[len(view) :]
         return len(data)
+
+    def readinto(self, fd: int, buffer: Any, /) -> int:
+        return self.readv(fd, [buffer])
+
+    def copy_file_range(
+        self, src: int, dst: int, count: int, offset_src: int | None = None, offset_dst: int | None = None
+    ) -> int:
+        """One of the two files may be a real one."""
+        if max(src, dst) < FIRST_DESCRIPTOR:
+            raise Elsewhere
+        start = os.lseek(src, 0, os.SEEK_CUR) if offset_src is None else offset_src
+        data = os.pread(src, min(count, MOST_BYTES), start)
+        size = os.write(dst, data) if offset_dst is None else os.pwrite(dst, data, offset_dst)
+        if offset_src is None:
+            os.lseek(src, start + size, os.SEEK_SET)
+        return size
+
+    def sendfile(self, out_fd: int, in_fd: int, offset: int | None, count: int) -> int:
+        return self.copy_file_range(in_fd, out_fd, count, offset)
 
     def write(self, fd: int, data: Any, offset: int | None = None) -> int:
         return self._opened(fd).write(data, offset)
@@ -105,6 +170,11 @@ class _OsCalls:
         self._opened(fd).resize(length)
 
     def posix_fallocate(self, fd: int, offset: int, length: int) -> None:
+        can_write = self._opened(fd).can_write
+        if offset < 0 or length <= 0:
+            fail(errno.EINVAL)
+        if not can_write:
+            fail(errno.EBADF)
         self.ftruncate(fd, max(offset + length, self.stat(fd).st_size))
 
     def fsync(self, fd: Any) -> None:
@@ -119,66 +189,113 @@ class _OsCalls:
     # -- names -------------------------------------------------------------------
 
     def mkdir(self, path: Any, mode: int = 0o777, *, dir_fd: int | None = None) -> None:
-        folder, name, node = self._find(path, dir_fd, True)
-        if node:
+        found = self._find(path, dir_fd, True)
+        if found.node:
             fail(errno.EEXIST, path)
-        self._files.name(self._files.new_node(is_dir=True), None, (folder, name))
+        if found.folder == ABOVE:
+            self._files.set_root(exists=True)
+        else:
+            self._create(found, path, mode & 0o1777, is_dir=True)
 
     def unlink(self, path: Any, *, dir_fd: int | None = None) -> None:
-        folder, name, node = self._existing(path, dir_fd, True)
+        folder, name, node, _ = self._existing(path, dir_fd, True)
         if is_folder(node):
             fail(errno.EISDIR, path)
         self._files.name(node, (folder, name), None)
 
     def rmdir(self, path: Any, *, dir_fd: int | None = None) -> None:
-        folder, name, node = self._existing(path, dir_fd, True)
-        if not is_folder(node) or self._files.names_in(node):
+        folder, name, node, _ = self._existing(path, dir_fd, True)
+        if name == ".":
+            fail(errno.EINVAL, path)
+        if not is_folder(node) or name == ".." or self._files.names_in(node):
             fail(errno.ENOTEMPTY if is_folder(node) else errno.ENOTDIR, path)
-        if node != ROOT:  # code that removes its folder in order to make it anew finds it empty
+        if node == ROOT:
+            self._files.set_root(exists=False)
+        else:
             self._files.name(node, (folder, name), None)
 
     def rename(
         self, src: Any, dst: Any, *, src_dir_fd: int | None = None, dst_dir_fd: int | None = None
     ) -> None:
-        source, target = self._parts(src, src_dir_fd, True), self._parts(dst, dst_dir_fd, True)
-        old_folder, old_name, node = self._existing(src, src_dir_fd, True)
-        folder, name, replaced = self._files.find(target, os.fspath(dst))
-        if replaced == node:
-            return
-        if target[: len(source)] == source:
-            fail(errno.EINVAL, src)
-        if replaced and is_folder(replaced) != is_folder(node):
-            fail(errno.EISDIR if is_folder(replaced) else errno.ENOTDIR, dst)
-        if self._files.names_in(replaced):
-            fail(errno.ENOTEMPTY, dst)
-        self._files.name(node, (old_folder, old_name), (folder, name))
+        files = self._files
+        with _naming(src, dst):
+            old, new = self._find(src, src_dir_fd, True), self._find(dst, dst_dir_fd, True)
+            if old.is_dots or new.is_dots:
+                fail(errno.EBUSY)
+            if not old.node or not files.links[new.folder]:
+                fail(errno.ENOENT)
+            if files.is_within(new.folder, old.node):
+                fail(errno.EINVAL)
+            if files.is_within(old.folder, new.node):
+                fail(errno.ENOTEMPTY)
+            if not is_folder(old.node) and (old.has_slash or new.has_slash):
+                fail(errno.ENOTDIR)
+            if new.node == old.node:
+                return
+            if new.node and is_folder(new.node) != is_folder(old.node):
+                fail(errno.EISDIR if is_folder(new.node) else errno.ENOTDIR)
+            if files.names_in(new.node):
+                fail(errno.ENOTEMPTY)
+        files.name(old.node, old[:2], new[:2])
 
     def link(
         self, src: Any, dst: Any, *, src_dir_fd: int | None = None, dst_dir_fd: int | None = None, **_: Any
     ) -> None:
-        folder, name, taken = self._find(dst, dst_dir_fd, True)
-        node = self._existing(src, src_dir_fd, True)[2]
-        if taken or is_folder(node):
-            fail(errno.EEXIST if taken else errno.EPERM, dst)
-        self._files.name(node, None, (folder, name))
+        with _naming(src, dst):
+            node, new = self._existing(src, src_dir_fd, True).node, self._find(dst, dst_dir_fd, True)
+            if new.node:
+                fail(errno.EEXIST)
+            if new.has_slash or not self._files.links[new.folder]:
+                fail(errno.ENOENT)
+            if is_folder(node):
+                fail(errno.EPERM)
+        self._files.name(node, None, new[:2])
 
     def symlink(self, src: Any, dst: Any, target_is_directory: bool = False, *, dir_fd: Any = None) -> None:
-        self._parts(dst, dir_fd, True)
+        self._find(dst, dir_fd, True)
         self._files.refuse("os.symlink", "a symbolic link in its folder")
 
     def mknod(self, path: Any, *_: Any, dir_fd: int | None = None, **__: Any) -> None:
-        self._parts(path, dir_fd, True)
+        self._find(path, dir_fd, True)
         self._files.refuse("os.mknod or os.mkfifo", "a special file in its folder")
 
     def truncate(self, path: Any, length: int) -> None:
+        if isinstance(path, int):
+            self.ftruncate(path, length)
+            return
         if is_folder(node := self._node(path, None, True)):
             fail(errno.EISDIR, path)
         self._files.resize(node, length)
 
+    # -- attributes: the server is root, so a mode forbids nothing -----------------
+
+    def umask(self, mask: int, /) -> int:
+        before, self._umask = self._umask, mask & 0o777
+        return before
+
+    def chmod(self, path: Any, mode: int, *, dir_fd: int | None = None, **_: Any) -> None:
+        self._files.set_attributes(self._node(path, dir_fd, True), mode=mode & 0o7777)
+
+    def utime(
+        self, path: Any, times: Any = None, *, ns: Any = None, dir_fd: int | None = None, **_: Any
+    ) -> None:
+        try:
+            node = self._node(path, dir_fd, True)
+        except OSError as error:
+            fail(error.errno or 0)  # Python's own names no path
+        chosen = ns or [int(each * 10**9) for each in times or ()] or [self._files.now_ns()] * 2
+        accessed_ns, modified_ns = (max(-_LATEST_NS, min(each, _LATEST_NS)) for each in chosen)
+        self._files.catch_up()
+        self._files.set_attributes(node, accessed_ns=accessed_ns, modified_ns=modified_ns)
+
+    def chown(self, path: Any, *_: Any, dir_fd: int | None = None, **__: Any) -> None:
+        """Accept a call that changes nothing here: there is one user, and no other process."""
+        self._node(path, dir_fd, True)
+
     # -- questions ---------------------------------------------------------------
 
     def getcwd(self) -> str:
-        self._parts(".", None, False)
+        self._find(".", None, False)
         return self._files.path
 
     def getcwdb(self) -> bytes:
@@ -196,9 +313,10 @@ class _OsCalls:
 
     def access(self, path: Any, mode: int, *, dir_fd: int | None = None, **_: Any) -> bool:
         try:
-            return is_folder(self._node(path, dir_fd)) or not mode & os.X_OK
+            node = self._node(path, dir_fd)
         except OSError:
             return False
+        return is_folder(node) or not mode & os.X_OK or bool(self._files.attributes(node).mode & 0o111)
 
     def readlink(self, path: Any, *, dir_fd: int | None = None) -> None:
         self._node(path, dir_fd)
@@ -219,45 +337,64 @@ class _OsCalls:
         self._node("." if path is None else path, None)
         return []
 
-    def chmod(self, path: Any, *_: Any, dir_fd: int | None = None, **__: Any) -> None:
-        """Accept a call that changes nothing here: the folder keeps no owners, rights or chosen times."""
-        self._node(path, dir_fd, True)
+    def getxattr(self, path: Any, attribute: Any, **_: Any) -> None:
+        self._node(path, None)
+        fail(errno.ENODATA, path)
 
     pread, preadv, pwrite, pwritev, fdatasync = read, readv, write, writev, fsync
     remove, replace, mkfifo, lstat, fstat, fstatvfs = unlink, rename, mknod, stat, stat, statvfs
-    fchmod = chown = fchown = utime = lockf = posix_fadvise = set_inheritable = chmod
+    fchmod, removexattr = chmod, getxattr
+    fchown = lchown = lockf = posix_fadvise = set_inheritable = set_blocking = chown
+    dup2 = _refusing("dup2", "a chosen descriptor for a file", 0, 1)
+    splice = _refusing("splice", "a pipe to a file", 0, 1)
+    setxattr = _refusing("setxattr", "an extended attribute of a file", 0)
+    pathconf = fpathconf = _refusing("pathconf", "the limits of a file", 0)
+    get_inheritable = _refusing("get_inheritable", "the flags of a file", 0)
+    get_blocking = _refusing("get_blocking", "the flags of a file", 0)
 
     # -- inside ------------------------------------------------------------------
 
-    def _parts(self, path: Any, dir_fd: int | None, is_writing: bool) -> list[str]:
-        text = os.fsdecode(path)
-        if text.startswith("/"):
-            return self._files.parts(text)
-        if not text or (dir_fd is None and self._reads_cwd and not is_writing and not self._files.is_used):
+    def _find(self, path: Any, dir_fd: int | None, is_writing: bool) -> Found:
+        if os.path.isabs(path):
+            return self._files.find(path)
+        if dir_fd is None and self._reads_cwd and not is_writing and not self._files.is_used:
             raise Elsewhere
-        return self._files.parts(text, ROOT if dir_fd is None else self._opened(dir_fd).node)
+        return self._files.find(path, ROOT if dir_fd is None else self._node(dir_fd, None))
 
-    def _find(self, path: Any, dir_fd: int | None, is_writing: bool) -> tuple[int, str, int]:
-        return self._files.find(self._parts(path, dir_fd, is_writing), os.fspath(path))
-
-    def _existing(self, path: Any, dir_fd: int | None, is_writing: bool) -> tuple[int, str, int]:
+    def _existing(self, path: Any, dir_fd: int | None, is_writing: bool) -> Found:
         found = self._find(path, dir_fd, is_writing)
-        return found if found[2] else fail(errno.ENOENT, os.fspath(path))
+        if not found.node or (found.has_slash and not is_folder(found.node)):
+            fail(errno.ENOTDIR if found.node else errno.ENOENT, path)
+        return found
 
     def _node(self, path: Any, dir_fd: int | None, is_writing: bool = False) -> int:
-        return (
-            self._opened(path).node if isinstance(path, int) else self._existing(path, dir_fd, is_writing)[2]
-        )
+        if isinstance(path, int):
+            return self._opened(path, may_be_path=True).node
+        return self._existing(path, dir_fd, is_writing).node
+
+    def _create(self, found: Found, path: Any, mode: int, *, is_dir: bool) -> int:
+        files = self._files
+        if not files.links[found.folder]:  # it was removed
+            fail(errno.ENOENT, path)
+        files.name(node := files.new_node(is_dir=is_dir), None, found[:2])
+        files.set_attributes(node, mode=mode & ~self._umask)
+        return node
 
     def _status(self, node: int) -> os.stat_result:
         files = self._files
-        size, time_ns = len(files.data(node)), files.contents.times_ns.get(node, 0)
-        mode = stat.S_IFDIR | 0o755 if is_folder(node) else stat.S_IFREG | 0o644
+        size, written_ns = len(files.data(node)), files.contents.times_ns.get(node, 0)
+        chosen = files.attributes(node)
+        mode = chosen.mode | (stat.S_IFDIR if is_folder(node) else stat.S_IFREG)
+        times = [
+            written_ns if each is None else each for each in (chosen.accessed_ns, chosen.modified_ns, None)
+        ]
         more: dict[str, Any] = {"st_blksize": BUFFER_BYTES, "st_blocks": -(-size // SECTOR), "st_flags": 0}
-        for kind in "amc":
+        for kind, time_ns in zip("amc", times, strict=True):
             more |= {f"st_{kind}time": time_ns / 1e9, f"st_{kind}time_ns": time_ns}
         known = {name: value for name, value in more.items() if hasattr(os.stat_result, name)}
-        return os.stat_result((mode, node, 0, files.links[node], 0, 0, size, *[time_ns // 10**9] * 3), known)
+        return os.stat_result(
+            (mode, node, 0, files.links[node], 0, 0, size, *(ns // 10**9 for ns in times)), known
+        )
 
 
 class _Listed:

@@ -22,6 +22,8 @@ _SHM_UNLOCK, _SHM_EXCLUSIVE = 1, 8
 _OPEN_CREATE, _OPEN_JOURNALS = 0x4, 0x800 | 0x4000 | 0x80000
 _POWERSAFE_OVERWRITE = 0x1000
 _LONGEST_PATH = 512
+_VERSIONS_AT, _WAL_VERSIONS = 18, b"\2\2"
+"""In the header of a database (sqlite.org/fileformat2.html)."""
 _UNIX_EPOCH_MS = 210_866_760_000_000
 """In sqlite's count of days."""
 
@@ -88,7 +90,10 @@ def _x_delete(vfs: int, name: bytes, syncs_folder: int) -> int:
         files.sync(folder, by=BY)
     elif node in _synced[files] and last.endswith("-journal"):
         # This removal commits a transaction, and only synchronous=EXTRA syncs it. The harness warns instead.
-        files.report(FolderOperation.ASSUMED_SYNC, folder, by=BY)
+        # The change to WAL mode is such a transaction, too, and the last one.
+        database = _find(name.removesuffix(b"-journal"))[2]
+        is_wal = files.data(database).startswith(_WAL_VERSIONS, _VERSIONS_AT)
+        files.report(FolderOperation.ASSUMED_SYNC, folder, files.path_of(database), by=BY, is_wal=is_wal)
     _synced[files].discard(node)
     return _OK
 
@@ -217,7 +222,7 @@ def _x_shm_unmap(address: int, deletes: int) -> int:
 def _find(name: bytes) -> tuple[int, str, int]:
     files, path = _running(), os.fsdecode(name)
     try:
-        return files.find(files.parts(path), path)
+        return files.find(path)[:3]
     except Elsewhere:
         files.refuse(f"sqlite3, for {path!r}", "a file to write to")
 

@@ -1,0 +1,1 @@
+../skeleton_adapter/stand_in.py

@@ -1,0 +1,47 @@
+"""A leader for ever whose own thread makes blocking calls, as a Raft on an RPC framework does."""
+
+import threading
+import time
+
+from raftkit.contract.adapter import Adapter
+
+
+class Raft(Adapter):
+    kinds = ("copy", "copied")
+    reorder_seconds = 0.05
+
+    def open(self):
+        self.commands, self.copied, self.commit, self.is_killed = [], dict.fromkeys(self.others, 0), 0, False
+        for server in self.others if self.me == 0 else ():
+            threading.Thread(target=self.replicate, args=(server,)).start()
+
+    def replicate(self, server):
+        while not self.is_killed:
+            began = time.monotonic()
+            reply = self.call(server, "copy", {"commands": list(self.commands), "commit": self.commit}, 0.1)
+            assert time.monotonic() - began < 0.2
+            if reply is not None:
+                assert reply.keys() == {"count"}
+                self.copied[server] = reply["count"]
+                self.commit = max(self.copied.values())
+            time.sleep(0.1)
+
+    def tick(self):
+        for command in self.commands[self.applied : self.commit]:
+            self.apply(command)
+
+    def step(self, sender, kind, message):
+        assert kind == "copy", "the reply belongs to the caller"
+        self.commands, self.commit = message["commands"], message["commit"]
+        self.send(sender, "copied", {"count": len(self.commands)})
+
+    def propose(self, command):
+        self.commands.append(command)
+        return len(self.commands)
+
+    def state(self):
+        return 1, self.me == 0
+
+    def kill(self):
+        super().kill()
+        self.is_killed = True
