@@ -67,3 +67,14 @@ def test_a_view_that_is_kept_can_store_at_any_time(outputs_of):
 def test_only_a_lent_map_is_compared_whole(outputs_of, use, is_compared):
     code = MAP + use.format(at=1, byte=7, data=b"abc") + "\nprint(m.was_lent)"
     assert printed(outputs_of(code)) == [str(is_compared)]
+
+
+def test_a_file_can_be_used_while_the_collector_frees_a_map(outputs_of):
+    code = """
+class Owner:
+    def __del__(self): print(os.path.getsize('m'))
+f = open('m', 'w+b'); f.truncate(64)
+owner = Owner(); owner.me, owner.map = owner, mmap.mmap(f.fileno(), 0)
+del owner; __import__('gc').collect()
+"""
+    assert printed(outputs_of(code)) == ["64"]

@@ -67,8 +67,13 @@ class FileMap(LendingMap):  # type: ignore[misc]
         _REAL.__setitem__(self, slice(None), files.data(self._node)[offset : offset + len(self)])
         if access == mmap.ACCESS_COPY:
             return
-        me = weakref.proxy(self)
-        self._hooks = (lambda: me._report_unseen()), (lambda change: me._follow(change))
+        me = weakref.ref(
+            self
+        )  # the collector clears this before it closes the map, and may flush a file between
+        self._hooks = (
+            lambda: (found := me()) is None or found._report_unseen(),
+            lambda change: (found := me()) is None or found._follow(change),
+        )
         files.opens[self._node] += 1
         files.before_use.append(self._hooks[0])
         files.after_write.append(self._hooks[1])
