@@ -53,7 +53,7 @@ def fail(number: int, path: Any = None) -> NoReturn:
     raise OSError(number, os.strerror(number), *shown)
 
 
-class Found(NamedTuple):
+class PathEnd(NamedTuple):
     """Where a path ends. ``name`` may be ``.`` or ``..``, and ``node`` is 0 if the folder lacks the name."""
 
     folder: int
@@ -99,7 +99,7 @@ class FileSystem:
 
     # -- paths -----------------------------------------------------------------
 
-    def find(self, path: Any, start: int = ROOT) -> Found:
+    def find(self, path: Any, start: int = ROOT) -> PathEnd:
         """Follow a path name by name, as Linux does. A relative path begins at the folder ``start``."""
         text = os.fsdecode(path)
         if "\0" in text:
@@ -125,7 +125,7 @@ class FileSystem:
                 node = self.above(node) if step == ".." else self.names_in(node).get(step, 0)
         if outside is not None:
             raise Elsewhere
-        return Found(folder, name, node, text.endswith("/"))
+        return PathEnd(folder, name, node, text.endswith("/"))
 
     def above(self, folder: int) -> int:
         """Return the folder that has or had the name of a folder; 0 if there is none."""

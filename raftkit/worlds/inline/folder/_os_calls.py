@@ -19,7 +19,7 @@ from raftkit.worlds.inline.folder._descriptors import (
     file_object,
     flags_of,
 )
-from raftkit.worlds.inline.folder._file_system import Elsewhere, FileSystem, Found, fail
+from raftkit.worlds.inline.folder._file_system import Elsewhere, FileSystem, PathEnd, fail
 
 _TMPFILE = getattr(os, "O_TMPFILE", -1)
 _LATEST_NS = (1 << 63) - 1
@@ -354,14 +354,14 @@ class _OsCalls:
 
     # -- inside ------------------------------------------------------------------
 
-    def _find(self, path: Any, dir_fd: int | None, is_writing: bool) -> Found:
+    def _find(self, path: Any, dir_fd: int | None, is_writing: bool) -> PathEnd:
         if os.path.isabs(path):
             return self._files.find(path)
         if dir_fd is None and self._reads_cwd and not is_writing and not self._files.is_used:
             raise Elsewhere
         return self._files.find(path, ROOT if dir_fd is None else self._node(dir_fd, None))
 
-    def _existing(self, path: Any, dir_fd: int | None, is_writing: bool) -> Found:
+    def _existing(self, path: Any, dir_fd: int | None, is_writing: bool) -> PathEnd:
         found = self._find(path, dir_fd, is_writing)
         if not found.node or (found.has_slash and not is_folder(found.node)):
             fail(errno.ENOTDIR if found.node else errno.ENOENT, path)
@@ -372,7 +372,7 @@ class _OsCalls:
             return self._opened(path, may_be_path=True).node
         return self._existing(path, dir_fd, is_writing).node
 
-    def _create(self, found: Found, path: Any, mode: int, *, is_dir: bool) -> int:
+    def _create(self, found: PathEnd, path: Any, mode: int, *, is_dir: bool) -> int:
         files = self._files
         if not files.links[found.folder]:  # it was removed
             fail(errno.ENOENT, path)
