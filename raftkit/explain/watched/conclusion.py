@@ -38,8 +38,8 @@ def wrong_step(failure: Failure, history: History) -> Cause:
     known, also_seen = failure.explanation, [each.text for each in others[:MOST_OTHERS]]
     if shown and shown.basis is CodeBasis.CRASH and (to_do := next_to_do(history, shown)):
         # A half-written part breaks rules in many places. The crash is certain, and so is the open To do.
-        text = f"{to_do.text} (line {to_do.code.line})"
-        return Cause("", (), text, to_do.advice, code=shown.code(""), also_seen=also_seen)
+        advice = f"write the To do in {to_do.code.function} (line {to_do.code.line}): {to_do.advice}"
+        return Cause("", (), "", advice, code=shown.code(""), also_seen=also_seen)
     if finding and finding.delay_ns and known and known.cause == SHORT_TIMEOUT:  # the delays follow from it
         finding = None
     if finding is None and shown:

@@ -30,8 +30,18 @@ def written_up_to(part: str, beginning: str) -> str:
     ("test", "beginning", "basis", "advice"),
     [
         ("TestInitialElection2A", "store for whom", "unwritten", "store for whom"),
-        ("TestBasicAgree2B", "the new arguments.", "crash", "the new arguments"),
-        ("TestBasicAgree2B", "if the log has no entry", "crash", "if the log has no entry"),
+        (
+            "TestBasicAgree2B",
+            "the new arguments.",
+            "crash",
+            r"write the To do in _ask_for_votes .*: the new arg",
+        ),
+        (
+            "TestBasicAgree2B",
+            "if the log has no entry",
+            "crash",
+            r"write the To do in append_entries .*: if the log",
+        ),
     ],
 )
 def test_the_report_names_the_open_to_do(test, beginning, basis, advice, tmp_path):
@@ -39,4 +49,4 @@ def test_the_report_names_the_open_to_do(test, beginning, basis, advice, tmp_pat
     run_raftkit("test", test, "--impl", "raft.py", "--seed", "1", "--json", "report.json", cwd=tmp_path)
     failure = json.loads((tmp_path / "report.json").read_text())["tests"][0]["failure"]
     assert failure["code"]["basis"] == basis
-    assert failure["advice"].startswith(advice)
+    assert re.match(advice, failure["advice"])
