@@ -135,7 +135,9 @@ def _of_entries(history: History, call: PaperCall, state: State, log: Log) -> _W
 def _of_snapshot(history: History, call: PaperCall, log: Log) -> _Wrong | None:
     is_unknown = call.index not in history.snapshots and history.layout.counts_commands
     advice = "send the index and the term of the last entry that the snapshot contains"
-    if is_unknown or call.index > log.base:
+    # TinyKV's storage makes a new snapshot for each request, beyond the start of the log.
+    is_made_anew = any(life.first_id for life in history.lives)
+    if is_unknown or (call.index > log.base and not is_made_anew):
         why = (
             "no service has made a snapshot there" if is_unknown else f"its snapshot ends at index {log.base}"
         )
