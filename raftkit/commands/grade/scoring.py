@@ -187,7 +187,11 @@ class Grader:
         if test.test.lab:
             package = Path(prepared.implementation).parent.parent / test.test.lab
             repeat = repeat_gotest(
-                test.test.id, str(package), seed, limits, course_mode(mode, clock_of(folder))
+                test.test.id,
+                str(package),
+                seed,
+                limits,
+                course_mode(mode, clock_of(folder), calm=self._rubric.calm),
             )
         go = go_version_of(folder) if prepared.implementation.endswith(".go") else ""
         return f"env GOTOOLCHAIN={go} {repeat}" if go else repeat  # the student's Go may be another

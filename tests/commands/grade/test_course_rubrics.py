@@ -4,11 +4,14 @@ import pytest
 from small_course import COURSE, SERVICE, make_course, raft, write
 
 from raftkit.commands.grade.course_tests.graded_copy import lay_out
-from raftkit.commands.grade.execution.fingerprint import GradeError
+from raftkit.commands.grade.course_tests.runs import course_mode
+from raftkit.commands.grade.execution.fingerprint import GradeError, resume_fingerprint
+from raftkit.commands.grade.execution.run_conditions import run_conditions
 from raftkit.commands.grade.gradescope_autograder import make_autograder
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.submission import prepare, submission_at
 from raftkit.errors import ContractError, SuiteError
+from raftkit.model import USUAL_MODE
 
 pytest.importorskip("go", reason="no Go toolchain here")
 
@@ -203,3 +206,13 @@ def test_the_autograder_takes_no_handout_from_outside_the_rubrics_folder(tmp_pat
     write(tmp_path, {"rubrics/r.yaml": make_course(tmp_path).read_text().replace("handout", "../handout")})
     with pytest.raises(GradeError):
         make_autograder(tmp_path / "autograder", tmp_path / "rubrics/r.yaml")
+
+
+def test_a_rubric_can_ask_for_the_harder_timing(tmp_path):
+    """Runs with the other timing do not count after --resume."""
+    usual, hard = (
+        rubric_of(tmp_path, "{2A: 1}", f"tests_from: handout{more}") for more in ("", "\ncalm: false")
+    )
+    assert [course_mode(USUAL_MODE, calm=each.calm).calm for each in (usual, hard)] == [True, False]
+    terms = run_conditions(usual.limits, USUAL_MODE)
+    assert resume_fingerprint(usual, terms).tests != resume_fingerprint(hard, terms).tests

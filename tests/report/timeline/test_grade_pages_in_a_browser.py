@@ -66,13 +66,29 @@ def test_students_are_sorted_by_a_column(open_page, folder):
 
 @pytest.mark.parametrize("count", [3, 200])
 def test_a_laptop_shows_first_who_has_lost_points(open_page, tmp_path, count):
-    """However large the class is, the tests begin on the first screen, too."""
+    """However large the class is, the table does not scroll inside the page, and a link leads past it."""
     others = [msgspec.structs.replace(good(), key=f"s{number}") for number in range(count - 1)]
     write_class_page(book(*others, broken(tmp_path)), tmp_path)
     page = open_page(tmp_path / "index.html", ready=READY, viewport={"width": 1366, "height": 768})
     first = page.locator("#students ~ .scroll tbody th").first
     assert first.inner_text() == broken(tmp_path).student
-    assert first.bounding_box()["y"] < page.locator("#tests").bounding_box()["y"] < 768
+    assert first.bounding_box()["y"] < 768
+    assert page.locator("#students ~ .scroll").evaluate("box => box.scrollHeight == box.clientHeight")
+    way_to_tests = page.locator('a[href="#tests"]' if count > 20 else "#tests")
+    assert way_to_tests.bounding_box()["y"] < 768
+
+
+def test_a_report_begins_with_its_failures(open_page, tmp_path):
+    """Notes about files come last, and hidden files are not listed."""
+    files = {".gitignore": "a" * 64, "raft.py": "b" * 64}
+    write_student_page(
+        msgspec.structs.replace(broken(tmp_path), notes=("a note",), handed_in=files), "L", tmp_path
+    )
+    page = open_page(tmp_path / "students/ben/report.html", ready=READY)
+    text = page.text_content("main")
+    assert text.split()[:2] == ["What", "broke"]
+    assert text.index("Points") < text.index("a note") < text.index("b" * 64)
+    assert ".gitignore" not in page.content()
     assert page.locator("#tests").bounding_box()["y"] < page.locator("#distribution").bounding_box()["y"]
 
 

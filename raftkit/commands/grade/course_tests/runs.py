@@ -27,18 +27,27 @@ NEEDS_TRUST = (
 _choosing = threading.Lock()
 
 
-def course_mode(mode: RunMode, clock: Clock = Clock.VIRTUAL) -> RunMode:
+def course_mode(mode: RunMode, clock: Clock = Clock.VIRTUAL, *, calm: bool = True) -> RunMode:
     """Return how the course's tests run in a grading. Nothing but their own verdict counts."""
-    return replace(mode, apart=False, fail_on_remarks=False, clock=clock, calm=clock is Clock.VIRTUAL)
+    return replace(
+        mode, apart=False, fail_on_remarks=False, clock=clock, calm=calm and clock is Clock.VIRTUAL
+    )
 
 
 def run_course_test(
-    task: RunTask, digest: str, hidden: tuple[str, ...], should_stop: Callable[[], bool], *, is_traced: bool
+    task: RunTask,
+    digest: str,
+    hidden: tuple[str, ...],
+    should_stop: Callable[[], bool],
+    *,
+    is_traced: bool,
+    calm: bool = True,
 ) -> Result:
     """Make a run; ``task.implementation`` is the lab's folder in the graded copy with this digest.
 
     Args:
         is_traced: Whether a failure gets a trace and a cause. Neither quotes the source of the tests.
+        calm: Whether no goroutine is delayed.
 
     Raises:
         ContractError: The lab does not compile.
@@ -62,7 +71,7 @@ def run_course_test(
             return build.tracer(program).explain(result, Path(task.folder).absolute(), should_stop)
         return result
 
-    first = run(course_mode(task.mode))
+    first = run(course_mode(task.mode, calm=calm))
     is_slow = first.failure is not None and first.failure.kind == "CpuLimit"
     if is_traced or (first.verdict not in (Verdict.NOT_APPLICABLE, Verdict.BUSY) and not is_slow):
         return first

@@ -53,8 +53,8 @@ def trace_folder(folder: Path, test: GradedTest, seed: int) -> Path:
 class EvidenceKeeper:
     """Keeps the traces that explain the grades."""
 
-    def __init__(self, limits: Limits, mode: RunMode) -> None:
-        self._limits, self._mode = limits, mode
+    def __init__(self, limits: Limits, mode: RunMode, *, calm: bool) -> None:
+        self._limits, self._mode, self._calm = limits, mode, calm
 
     def keep(self, folder: Path, test: GradedTest, prepared: UnpackedSubmission, result: Result) -> None:
         """Leave the evidence of a failure, unless that of an earlier seed is there; a vacuous run counts as the last.
@@ -92,7 +92,7 @@ class EvidenceKeeper:
         if test.test.lab:
             package, mode = (
                 str(prepared.folder.with_name(GRADED) / test.test.lab),
-                course_mode(mode, result.clock),
+                course_mode(mode, result.clock, calm=self._calm),
             )
             run = recipe(implementation(package, package), "", result.seed, self._limits, mode)
             write_run_folder(

@@ -37,6 +37,7 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
         graded: For a test of the course, the digest of the graded copy. ``implementation`` is the lab's folder there.
         is_first_lab: Whether that is the rubric's first lab: if it does not compile, the submission is refused.
         hidden: Folders that such a test must not see.
+        calm: Whether it delays no goroutine.
     """
 
     student: str
@@ -46,6 +47,7 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
     graded: str = ""
     is_first_lab: bool = False
     hidden: tuple[str, ...] = ()
+    calm: bool = True
 
 
 GradingOutcome: TypeAlias = TaskOutcome[GradingTask]
@@ -147,7 +149,12 @@ class GradingWorker:
         try:
             if test.lab:
                 return run_course_test(
-                    task, task.graded, task.hidden, self._should_stop, is_traced=task.is_watched
+                    task,
+                    task.graded,
+                    task.hidden,
+                    self._should_stop,
+                    is_traced=task.is_watched,
+                    calm=task.calm,
                 )
             spec = spec_for(task.implementation, test)
             if test.has_clerks:  # the check of the submission has seen only its Raft

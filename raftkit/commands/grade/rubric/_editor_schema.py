@@ -46,6 +46,11 @@ _FIELD: dict[str, Schema] = {
     },
     "students_see": {"enum": [*Visibility], "description": "What a student sees of a test. Default: all."},
     "apart": {"type": "boolean", "description": "Whether each server has its own process. Default: true."},
+    "calm": {
+        "type": "boolean",
+        "description": "Whether the course's tests run as on a quiet machine. With false, goroutines are sometimes "
+        "late, and more bugs show. Default: true.",
+    },
     "deadline": {
         "type": "string",
         "pattern": r"^\d{4}-\d\d-\d\d[ T]\d\d:\d\d( [+-]\d\d:?\d\d)?$",

@@ -1,6 +1,6 @@
 """The page of one student: what passed, what broke and why, how to see it again, and what it earned."""
 
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 from typing import Any
 
 import msgspec
@@ -16,6 +16,7 @@ from raftkit.runs.past.history import TRACE_FILE
 
 STUDENT_PAGE = "report.html"
 TIMELINE = "timeline.html"
+MOST_FILES = 5
 
 
 def write_student_page(grade: StudentGrade, title: str, folder: Path) -> None:
@@ -41,8 +42,19 @@ def write_student_page(grade: StudentGrade, title: str, folder: Path) -> None:
         drawn=_draw(found, folder, page.with_name(TIMELINE)),
         timeline=TIMELINE,
         unchecked=UncheckedSummary(run.not_judged for test in seen.tests for run in test.runs).lines(),
+        handed_in=_main_files(seen),
         sure_points=sum(test.points or 0 for test in seen.tests),
     )
+
+
+def _main_files(grade: StudentGrade) -> list[tuple[str, str]]:
+    """The digests of a few submitted files: the graded one and those beside it first, and no hidden one."""
+    graded = PurePosixPath(grade.implementation)
+    shown = (each for each in grade.handed_in.items() if "/." not in f"/{each[0]}")
+    return sorted(
+        shown,
+        key=lambda each: (each[0] != grade.implementation, PurePosixPath(each[0]).parent != graded.parent),
+    )[:MOST_FILES]
 
 
 def _is_told_before(before: list[Problem], problem: Problem) -> bool:
