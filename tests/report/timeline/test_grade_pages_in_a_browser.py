@@ -76,6 +76,7 @@ def test_a_laptop_shows_first_who_has_lost_points(open_page, tmp_path, count):
     assert page.locator("#students ~ .scroll").evaluate("box => box.scrollHeight == box.clientHeight")
     way_to_tests = page.locator('a[href="#tests"]' if count > 20 else "#tests")
     assert way_to_tests.bounding_box()["y"] < 768
+    assert page.locator("#tests").bounding_box()["y"] < page.locator("#distribution").bounding_box()["y"]
 
 
 def test_a_report_begins_with_its_failures(open_page, tmp_path):
@@ -89,7 +90,6 @@ def test_a_report_begins_with_its_failures(open_page, tmp_path):
     assert text.split()[:2] == ["What", "broke"]
     assert text.index("Points") < text.index("a note") < text.index("b" * 64)
     assert ".gitignore" not in page.content()
-    assert page.locator("#tests").bounding_box()["y"] < page.locator("#distribution").bounding_box()["y"]
 
 
 def test_a_hostile_name_owns_nothing(open_page, folder):
