@@ -14,6 +14,7 @@ from raftkit.explain.go_source import UNSENT_FIELD, copied_timer, empty_ticker, 
 from raftkit.explain.go_words import result_in_go
 from raftkit.explain.history import RunHistory
 from raftkit.explain.server_names import with_clerks
+from raftkit.explain.silent_adapter import silent_adapter
 from raftkit.explain.slow_timers import slow_timers
 from raftkit.explain.story import cause_in_trace, follows_service
 from raftkit.model import BareCause, Explanation, Failure, Result, Verdict
@@ -36,6 +37,7 @@ def _wrong_step(run: FailedRun) -> Cause | None:
 FINDERS: tuple[Callable[[FailedRun], Cause | None], ...] = (
     cause_in_trace,
     lost_write,
+    silent_adapter,
     slow_timers,
     empty_ticker,
     copied_timer,

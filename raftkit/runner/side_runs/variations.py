@@ -4,6 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 
 from raftkit.cluster.folders import Folders
+from raftkit.contract import locate
 from raftkit.model import SECOND, Clock, Result, RunMode
 from raftkit.model.file_changes import CrashedFolder
 from raftkit.model.repair import Repair
@@ -13,6 +14,7 @@ from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.folder_archive import write_archive
 from raftkit.suite import Test
 from raftkit.trace import Event, RpcSent, Trace
+from raftkit.worlds.inline import FileUse
 
 LONGEST_NS = 60 * SECOND
 """How long the servers' first timeouts are waited for."""
@@ -35,6 +37,10 @@ class RunVariations:
     @property
     def clock_factor(self) -> int:
         return self.request.mode.clock_factor
+
+    @property
+    def is_adapter(self) -> bool:
+        return FileUse.of(locate(self.request.implementation).raft.path).is_adapter
 
     def with_repair(self, repair: Repair) -> Result:
         """Return the result with other contents of the servers' files."""

@@ -71,8 +71,8 @@ class FileMap(LendingMap):  # type: ignore[misc]
             self
         )  # the collector clears this before it closes the map, and may flush a file between
         self._hooks = (
-            lambda: (found := me()) is None or found._report_unseen(),
-            lambda change: (found := me()) is None or found._follow(change),
+            lambda: None if (found := me()) is None else found._report_unseen(),
+            lambda change: None if (found := me()) is None else found._follow(change),
         )
         files.opens[self._node] += 1
         files.before_use.append(self._hooks[0])
