@@ -33,7 +33,8 @@ def step(call):
     try:
         print(repr(call()))
     except OSError as error:
-        print(type(error).__name__, error.errno, error.filename, error.filename2)
+        has_paths = "utime" not in call.__code__.co_names  # its error has one only in newer Pythons
+        print(type(error).__name__, error.errno, has_paths and (error.filename, error.filename2))
     except ValueError as error:
         print(type(error).__name__)
 """

@@ -279,10 +279,7 @@ class _OsCalls:
     def utime(
         self, path: Any, times: Any = None, *, ns: Any = None, dir_fd: int | None = None, **_: Any
     ) -> None:
-        try:
-            node = self._node(path, dir_fd, True)
-        except OSError as error:
-            fail(error.errno or 0)  # Python's own names no path
+        node = self._node(path, dir_fd, True)
         chosen = ns or [int(each * 10**9) for each in times or ()] or [self._files.now_ns()] * 2
         accessed_ns, modified_ns = (max(-_LATEST_NS, min(each, _LATEST_NS)) for each in chosen)
         self._files.catch_up()
