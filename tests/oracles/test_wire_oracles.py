@@ -270,6 +270,18 @@ def committed_on_one_server():
     return History().append(0, 1, 1, (0, 0), [(1, "x")], success=False).append(0, 2, 1, (1, 1), commit=1)
 
 
+def committed_after_a_reply_to_a_snapshot(**reply):
+    """The acknowledgement of both entries is lost."""
+    history = History().append(0, 1, 1, (0, 0), [(1, "x"), (1, "y")], answered=False)
+    call = history.send(0, 1, "install_snapshot", term=1, last_included_index=1, last_included_term=1, data=b"")  # fmt: skip
+    history.answer(history.reply(history.deliver(call), term=1, **reply))
+    return history.append(0, 1, 1, (2, 1), commit=2)
+
+
+def a_reply_to_a_snapshot_tells_of_later_entries():
+    return committed_after_a_reply_to_a_snapshot(success=True, match_index=2)
+
+
 def committed_on_one_server_after_a_transfer():
     """A call that brings no entries, and whose reply tells of none, explains no commit."""
     history = History().append(0, 1, 1, (0, 0), [(1, "x")], success=False)
@@ -669,6 +681,7 @@ ILLEGAL = [
     ("commit_safety", an_entry_of_a_term_with_a_leader_committed_alone, "CommittedWithoutMajority", "the leader of term 2 commits index 1 without a majority"),
     ("leader_completeness", a_later_leader_has_an_older_entry_there, "LeaderCompletenessViolated", "the leader of term 3 lacks the committed entry at index 1"),
     ("commit_safety", committed_on_one_server, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
+    ("commit_safety", committed_after_a_reply_to_a_snapshot, "CommittedWithoutMajority", "the leader of term 1 commits index 2 without a majority"),
     ("commit_safety", committed_on_one_server_after_a_transfer, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", committed_on_one_server_after_a_late_transfer, "CommittedWithoutMajority", "the leader of term 1 commits index 1 without a majority"),
     ("commit_safety", committed_by_another_reign_that_never_told, "CommittedWithoutMajority", "the leader of term 2 commits index 1 without a majority"),
@@ -693,7 +706,7 @@ ILLEGAL = [
 LEGAL = [
     a_later_leader_leaves_out_what_stands_before_a_heartbeat, a_later_leader_has_the_same_command_of_an_older_term,
     accepts_what_follows_an_entry_that_it_has, accepts_nothing_and_says_so, accepts_behind_a_snapshot_of_another_name, accepts_behind_a_snapshot_with_other_fields, accepts_behind_a_snapshot_in_the_same_message,
-    heartbeats_are_not_accepted,
+    heartbeats_are_not_accepted, a_reply_to_a_snapshot_tells_of_later_entries,
     a_heartbeat_accepted_blindly_that_nobody_counts, committed_on_a_heartbeat_that_comes_after_the_disk,
     an_entry_that_its_leader_never_sent, one_leader_a_term, votes_once_a_term, entries_replaced_by_a_later_term, a_later_leader_has_it, committed_on_a_majority,
     a_late_vote_for_a_leader_that_was_noted_and_saved, an_old_term_committed_along_with_a_new_one, an_old_term_committed_when_every_server_has_it, a_snapshot_is_committed, all_saved, nothing_is_ever_saved_nor_restarted,
