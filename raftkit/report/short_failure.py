@@ -165,8 +165,9 @@ def cause_and_code(
         for line in _cut(f"{'':{margin}}{label:<9}", sanitize_line(text), _room(width), detail.prose)
     ]
     code = failure.code and around_marked(failure.code, detail.source)
+    advice = _cut(f"{'':{margin}}{'try':<9}", sanitize_line(failure.advice), _room(width), detail.prose)
     test = _cut(f"{'':{margin}}{'test':<9}", sanitize_line(_line_of_test(failure)), _room(width), 1)
-    return [*cause, *code_lines(code, implementation, f"{'':{margin}}{'code':<9}", width), *test]
+    return [*cause, *code_lines(code, implementation, f"{'':{margin}}{'code':<9}", width), *advice, *test]
 
 
 def _room(width: int | None) -> int:

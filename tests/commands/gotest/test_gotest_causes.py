@@ -117,7 +117,9 @@ def test_one_bug_is_one_defect(lab, monkeypatch):
 
 def test_of_many_seeds_one_is_explained_and_the_others_on_request(lab, monkeypatch):
     monkeypatch.setenv("BUG", "votes")
-    assert "election.go:" in gotest(lab, TEST, *ONCE, "-n", "3", "-o", "many").stdout
+    summary = gotest(lab, TEST, *ONCE, "-n", "3", "-o", "many").stdout
+    assert "election.go:" in summary
+    assert re.findall(r"(?m)^ {9}(\w+)  ", summary)[:4] == ["cause", "code", "try", "test"]
     first, second, third = (lab / "many" / f"{TEST}-{seed}" for seed in (1, 2, 3))
     assert [*lab.glob("many/*/trace.jsonl")] == [first / "trace.jsonl"]
     assert "election.go:" in said(lab, "why", second)[1]
