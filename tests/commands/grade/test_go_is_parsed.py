@@ -105,6 +105,13 @@ def test_only_graded_code_is_named_and_with_its_line(name, head, is_named, tmp_p
     assert laid_out(tmp_path, raft() | {name: text}).reaches == (f"unsafe in {name}:5",) * is_named
 
 
+@pytest.mark.parametrize("data", [{}, {"raft/testdata/answer.txt": "42"}])
+def test_code_that_can_read_files_is_named_if_the_tests_have_data(data, tmp_path):
+    text = 'package raft\n\nimport read "os"\n\nvar _, _ = read.ReadFile("test" + "data/answer.txt")\n'
+    reaches = laid_out(tmp_path, raft() | {"raft/more.go": text}, data).reaches
+    assert reaches == ("an import of os, which can read testdata, in raft/more.go:3",) * len(data)
+
+
 def test_gradescopes_results_name_that_code_for_the_staff(tmp_path, capsys):
     rubric = load_rubric(make_course(tmp_path, {"one": raft(imports='_ "unsafe"')}))
     results = tmp_path / "results.json"

@@ -106,7 +106,7 @@ class OwnCode:
         else:
             # It embeds no file: the tests lie beside it.
             self.files[name] = file.with_imports(self._in_handout).replace("go:embed", "go-embed").encode()
-            self.reaches += [(folder, each) for each in reaches_in(name, file)]
+            self._note_reaches(folder, name, file)
 
     def _take_additions(self, file: GoFile, teachers: str) -> None:
         def read(text: str) -> GoFile:
@@ -118,7 +118,11 @@ class OwnCode:
             self.files[f"{folder}/raftkit_added_{file.path.name}"] = added.beside.encode()
         if added.teachers:
             self.with_fields[name] = added.teachers.encode()
-        self.reaches += [(folder, each) for each in reaches_in(name, read(added.to_search))]
+        self._note_reaches(folder, name, read(added.to_search))
+
+    def _note_reaches(self, folder: str, name: str, file: GoFile) -> None:
+        has_data = any(f"/{TEST_DATA}/" in path for path in self.handout.files)
+        self.reaches += [(folder, each) for each in reaches_in(name, file, has_test_data=has_data)]
 
     def _in_handout(self, path: str) -> str:
         return (

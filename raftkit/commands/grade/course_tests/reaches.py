@@ -6,13 +6,19 @@ from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import TEST_DATA
 
 _OURS = "raftkit's additions to Go"
+_OPEN_FILES = frozenset(
+    {"os", "io/ioutil", "os/exec", "syscall", "text/template", "html/template", "net/http"}
+)
+"""Packages by which code can read a file. The import counts, since a path can be computed and a function renamed."""
 
 
-def reaches_in(name: str, file: GoFile) -> list[str]:
+def reaches_in(name: str, file: GoFile, *, has_test_data: bool) -> list[str]:
     """Name the means that a Go file has for that, each with its first line."""
     # The grading builds for virtual time, and for real time if that cannot judge a test.
-    found = sorted(_reaches(file), reverse=True) if file.is_built or file.is_built_in_virtual_time else []
-    first = {what: offset for offset, what in found}
+    if not (file.is_built or file.is_built_in_virtual_time):
+        return []
+    found = [*_reaches(file), *(_readers(file) if has_test_data else ())]
+    first = {what: offset for offset, what in sorted(found, reverse=True)}
     return [f"{what} in {name}:{file.line_at(first[what])}" for what in sorted(first, key=first.__getitem__)]
 
 
@@ -35,3 +41,9 @@ def _reaches(file: GoFile) -> Iterator[tuple[int, str]]:
             yield each.start, "a path into testdata"
         if "/mem" in each.value.partition("/proc/")[2]:
             yield each.start, "/proc/self/mem"
+
+
+def _readers(file: GoFile) -> Iterator[tuple[int, str]]:
+    for each in file.imports:
+        if each.value in _OPEN_FILES:
+            yield each.start, f"an import of {each.value}, which can read testdata,"
