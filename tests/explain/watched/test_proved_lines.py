@@ -285,3 +285,14 @@ def test_an_entry_with_a_wrong_term_causes_only_a_crash_that_reads_its_term(tmp_
     failure = blamed(tmp_path, "TestAgree", (appends, f"self.log.append([Entry(0, command)]); {crashes}"))
     assert failure.explanation.cause == cause
     assert any("term 0" in text for text in failure.explanation.also_seen) == (cause == "exception")
+
+
+def test_empty_heartbeats_beside_refused_entries_withhold_nothing(tmp_path):
+    beats = "self._send_entries(peer)\n                elif"
+    empty = "AppendEntriesArgs(self.current_term, self._me, 0, 0, [], 0)"
+    sends = f"threading.Thread(target=self._peers[peer].call, args=('append_entries', {empty})).start()"
+    head = "    def append_entries(self, args: AppendEntriesArgs) -> AppendEntriesReply:\n"
+    refuses = "        if args.entries:\n            time.sleep(0.05)\n            return AppendEntriesReply(args.term, False, 1)\n"
+    lab = edited(tmp_path, (beats, f"{sends}; {beats}"), (head, head + refuses))
+    texts = accusations(watch(lab, "TestAgree", tmp_path).history())
+    assert {text.partition(":")[0] for text in texts} & {"NOT_SENT", "ENTRIES_REFUSED"} == {"ENTRIES_REFUSED"}

@@ -182,14 +182,14 @@ def withheld(history: History) -> Iterator[Finding]:
     lagging: dict[tuple[Life, int, int, str], list[tuple[TraceMark, int, int]]] = {}
     for got, call in history.answers(APPEND, SNAPSHOT):
         place = places.get(call)
-        if place is None or not call.verdict(call.reply) or (log := place.state.log) is None:
+        if place is None or (log := place.state.log) is None:
             continue
         commit = number(call.request.args, "commit"), min(place.state.commit or 0, call.reach)
         for what, (sent, due) in {ENTRIES: (call.reach, log.last), COMMIT: commit}.items():
             requests = lagging.setdefault((got.life, call.term, call.target, what), [])
             if requests and sent is not None and sent > requests[0][1]:
-                requests.clear()
-            if sent is not None and sent < due:
+                requests.clear()  # also by a refused request: its heartbeats may rightly be empty
+            if sent is not None and sent < due and call.verdict(call.reply):
                 requests.append((place, sent, due))
     for (_, term, peer, what), requests in lagging.items():
         if requests and (delay := requests[-1][0].at_ns - requests[0][0].at_ns) > LATE_INDEX_NS:
