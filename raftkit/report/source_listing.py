@@ -85,7 +85,8 @@ def listing(code: Code) -> list[ListingRow]:
     is_one_file = all(line.file == code.file for line in code.lines)
     for (file, function), lines in groupby(code.lines[:MOST_LINES], lambda line: (line.file, line.function)):
         if rows or (file, function) != (code.file, code.function):
-            name = f"in {function}" if is_one_file else f"in {function} ({Path(file).name})"
+            name = f"in {function}" if function else "declared"  # constants stand outside of functions
+            name += "" if is_one_file else f" ({Path(file).name})"
             rows.append(ListingRow(text=shorten(sanitize_line(name), LONGEST_TEXT)))
         rows += _rows_of_function(code, list(lines))
     return rows
