@@ -14,7 +14,7 @@ from raftkit.report.folding import fit
 from raftkit.report.json_report import json_test
 from raftkit.report.log_view import cells
 from raftkit.report.short_failure import short_report
-from raftkit.report.source_listing import line_style, listing_lines
+from raftkit.report.source_listing import line_style, listing, listing_lines
 
 
 def line(
@@ -129,3 +129,11 @@ def test_json_has_the_place_and_the_lines() -> None:
     found = json_test(record(CODE))["failure"]["code"]
     assert (found["file"], found["line"], found["function"]) == ("raft.py", 212, "on_reply")
     assert found["lines"][1]["values"] == "4 → 7"
+
+
+def test_a_constant_outside_of_functions_has_a_heading_of_its_own():
+    lines = [
+        SourceLine(file="raft.go", line=n, function=name, text="x") for n, name in ((3, ""), (9, "tick"))
+    ]
+    rows = listing(Code(file="raft.go", line=9, function="tick", lines=tuple(lines)))
+    assert [row.text for row in rows] == ["declared", "x", "in tick", "x"]

@@ -3,7 +3,7 @@
 import pytest
 from watching import REFERENCE, accusations, edited, go_lab, marked, watch
 
-from raftkit.model import Code, CodeBasis, SourceLine
+from raftkit.model import CodeBasis
 from raftkit.report.source_listing import listing
 from raftkit.support.paths import impls_dir
 
@@ -296,11 +296,3 @@ def test_empty_heartbeats_beside_refused_entries_withhold_nothing(tmp_path):
     lab = edited(tmp_path, (beats, f"{sends}; {beats}"), (head, head + refuses))
     texts = accusations(watch(lab, "TestAgree", tmp_path).history())
     assert {text.partition(":")[0] for text in texts} & {"NOT_SENT", "ENTRIES_REFUSED"} == {"ENTRIES_REFUSED"}
-
-
-def test_a_constant_outside_of_functions_has_a_heading_of_its_own():
-    lines = [
-        SourceLine(file="raft.go", line=n, function=name, text="x") for n, name in ((3, ""), (9, "tick"))
-    ]
-    rows = listing(Code(file="raft.go", line=9, function="tick", lines=tuple(lines)))
-    assert [row.text for row in rows] == ["declared", "x", "in tick", "x"]
