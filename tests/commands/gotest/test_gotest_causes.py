@@ -109,6 +109,14 @@ def test_the_complaint_is_the_heading_of_a_cause_that_every_command_reads(lab, m
     assert "PASSES NOW" in said(lab, "replay", "--impl", ".")[1]
 
 
+@pytest.mark.skipif(not (shutil.which("gcc") or shutil.which("clang")), reason="no C compiler here")
+def test_a_run_with_the_race_detector_is_repeated_without_it(lab, monkeypatch):
+    monkeypatch.setenv("BUG", "keeps")
+    test = results(lab, TEST, *ONCE, "--race")[TEST]
+    assert test["warnings"] == []
+    assert line_at(lab, test["failure"]["code"]["file"], test["failure"]["code"]["line"]) == KEEPS
+
+
 def test_one_bug_is_one_defect(lab, monkeypatch):
     monkeypatch.setenv("BUG", "votes")
     text = gotest(lab, TEST, "TestBackup2B", *ONCE).stdout
