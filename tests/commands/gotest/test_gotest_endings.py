@@ -39,7 +39,7 @@ ENDINGS = {
     ),
     "LeavesWithZero2B": Ending("os.Exit(0)", "crashed", ("unexpected call to os.Exit(0)",)),
     "LeavesQuietly2B": Ending("syscall.Exit(0)", "crashed", ("ended during the test: exit status 0",)),
-    "LogsFatally2B": Ending('log.Fatal("it is over")', "crashed", ("exit status 1", "it is over")),
+    "LogsFatally2B": Ending('log.Fatal("it is over")', "failed", ("TestFailed", "it is over (test_test.go:")),
     "Waits2C": Ending(
         "var mu sync.Mutex; mu.Lock(); go func() { for { time.Sleep(time.Second) } }(); mu.Lock()",
         "timed_out",
