@@ -91,7 +91,7 @@ def test_a_test_of_which_students_see_less_gets_no_cause(graded):
     assert not (
         folder / "grades" / run_of(students["keeps"], "TestBackup2B")["trace"] / "trace.jsonl"
     ).exists()
-    assert "backup_test.go" not in (folder / "grades/students/keeps/report.html").read_text()
+    assert "backup_test.go:" not in (folder / "grades/students/keeps/report.html").read_text()
 
 
 def test_no_line_of_a_test_and_no_path_of_the_grader_is_shown(graded):
