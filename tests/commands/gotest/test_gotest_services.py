@@ -14,6 +14,7 @@ TESTS = """package kvraft
 
 import (
 	"fmt"
+	"os"
 	"testing"
 
 	"6.824/labrpc"
@@ -54,7 +55,13 @@ func TestAppend3A(t *testing.T) {
 	}
 }
 
+var unused *labrpc.Network
+
 func TestComplains3A(t *testing.T) {
+	// The network gets another address in each tapped run, as it may by chance.
+	for range os.Getenv("RAFTKIT_WATCHED") {
+		unused = new(labrpc.Network)
+	}
 	ck := group(labrpc.NewNetwork())
 	ck.Put("k", "v")
 	t.Fatalf("a complaint of %v", ck.Get("k"))
@@ -105,7 +112,7 @@ def test_right_answers_get_no_cause_but_the_last_calls(repeating):
 
 
 def test_a_raft_that_applies_in_the_wrong_order_is_blamed(tmp_path):
-    test = failures(
-        tmp_path, "raft/raft.go", "CommandIndex: index}", "CommandIndex: index + 1}", "TestComplains3A"
-    )
+    """The test hangs. On a slow machine, 120 s of that would be too long to be explained at once."""
+    bug = "raft/raft.go", "CommandIndex: index}", "CommandIndex: index + 1}"
+    test = failures(tmp_path, *bug, "TestComplains3A", "--test-limit", "5s")
     assert test["TestComplains3A"]["failure"]["blame"]["layer"] == "raft"

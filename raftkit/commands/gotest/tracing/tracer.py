@@ -98,7 +98,8 @@ class Tracer:
         if group and (has_service or len(run.layout.groups) > 1):
             members = [str(number) for number, each in run.layout.instances.items() if each.group == group]
             run, stack = repeat(f",{','.join(members)},")
-            written = run.write_group(file, group)
+            # A group's name has the address of its network, which may differ between two runs of one seed.
+            written = run.write_group(file, run.layout.instances[int(members[0])].group)
             events = list(read_trace(file))
         traced = replace(
             result,
