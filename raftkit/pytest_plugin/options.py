@@ -11,6 +11,7 @@ import tempfile
 from argparse import SUPPRESS
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
+from itertools import pairwise
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -100,7 +101,9 @@ def are_wanted(arguments: Sequence[str], folder: Path) -> bool:
     given = {argument.partition("=")[0] for argument in arguments}
     if any("raftkit.pytest_plugin" in text for text in (*arguments, os.environ.get("PYTEST_PLUGINS", ""))):
         return True
-    return not given.isdisjoint({*_OPTIONS, "-h", "--help"}) and names_suites(arguments, folder, below=True)
+    # The controller makes these folders. A worker must not take them for the places to collect from.
+    paths = [now for last, now in pairwise(["", *arguments]) if last not in ("--basetemp", "--trace-dir")]
+    return not given.isdisjoint({*_OPTIONS, "-h", "--help"}) and names_suites(paths, folder, below=True)
 
 
 def taken_names(parser: pytest.Parser) -> set[str]:

@@ -2,6 +2,7 @@
 
 import pytest
 
+from raftkit.pytest_plugin.options import are_wanted
 from raftkit.support.option_values import (
     DRAWN_SEED,
     draw_seed,
@@ -87,3 +88,12 @@ def test_drawn_seeds_differ_outside_these_tests(monkeypatch: pytest.MonkeyPatch)
     assert draw_seed() == draw_seed()
     monkeypatch.delenv(DRAWN_SEED)
     assert len({draw_seed() for _ in range(5)}) > 1
+
+
+@pytest.mark.parametrize("option", ["--basetemp", "--trace-dir"])
+def test_a_folder_that_the_controller_has_made_leaves_a_worker_its_options(tmp_path, monkeypatch, option):
+    monkeypatch.delenv("PYTEST_PLUGINS", raising=False)
+    (tmp_path / "made").mkdir()
+    (tmp_path / "mine.yaml").write_text("part: 2A\ntests: []\n")
+    assert are_wanted([option, "made", "--seed", "1"], tmp_path)
+    assert not are_wanted(["made", "--seed", "1"], tmp_path)
