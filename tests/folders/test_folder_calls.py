@@ -99,7 +99,8 @@ def test_each_operation_is_reported_with_the_line_that_wrote(outputs_of: Run) ->
 
 def test_sqlite_waits_for_a_lock_in_virtual_time(outputs_of: Run) -> None:
     outputs = outputs_of("""
-        one = sqlite3.connect("db"); one.execute("CREATE TABLE t (v)"); one.execute("INSERT INTO t VALUES (1)")
+        one = sqlite3.connect("db", check_same_thread=False)
+        one.execute("CREATE TABLE t (v)"); one.execute("INSERT INTO t VALUES (1)")
         threading.Timer(0.3, one.commit).start()
         print(sqlite3.connect("db").execute("DELETE FROM t").rowcount)
     """)
@@ -189,3 +190,29 @@ def test_python_can_exit_with_a_connection_of_a_crashed_server(outputs_of: Run, 
         world.close()
     """
     assert subprocess.run([sys.executable, "-c", dedent(code)], check=False).returncode == 0
+
+
+@pytest.mark.parametrize(
+    ("code", "fails"),
+    [
+        ("connect(); in_thread(use)", True),
+        ("connect(); in_thread(self.db.execute('SELECT 1').fetchall)", True),
+        ("in_thread(connect); in_thread(use)", True),
+        ("connect(check_same_thread=False); in_thread(use)", False),
+        ("in_thread(lambda: (connect(), use()))", False),
+        ("connect(); type(self).tick = use", False),
+        ("in_thread(connect); type(self).tick = use", False),
+        ("type(self).tick = lambda _: (connect(), in_thread(use))", False),
+    ],
+)
+def test_sqlite_checks_only_the_threads_of_the_implementation(
+    outputs_of: Run, code: str, fails: bool
+) -> None:
+    outputs = outputs_of(f"""
+        def connect(**options): self.db = sqlite3.connect('db', **options)
+        def use(*_): print(*self.db.execute('SELECT 1'))
+        def in_thread(work): thread = threading.Thread(target=work); thread.start(); thread.join()
+        {code}
+    """)
+    assert ["same thread" in each.summary for each in outputs if type(each) is ServerRaised] == [True] * fails
+    assert any(type(each) is LogLine and each.text == "(1,)" for each in outputs) != fails
