@@ -121,3 +121,20 @@ def test_what_is_printed_and_where_it_would_stop_is_not_lost_silently(tmp_path: 
     )
     assert result.printed_lines == 3
     assert result.warnings == ("breakpoint() was ignored: use `raftkit test -s` to stop there",)
+
+
+@pytest.mark.parametrize(
+    ("line", "advice"),
+    [
+        ("from raft.node import Node", "rename the file"),
+        ("from raft import node", "rename the file"),
+        ("from importlib.metadata import version; version('copied')", "install the library"),
+    ],
+)
+def test_a_library_beside_the_file_is_not_called_absent(tmp_path: Path, line: str, advice: str) -> None:
+    (tmp_path / "raft").mkdir()
+    (tmp_path / "raft" / "node.py").write_text("class Node: ...")
+    (tmp_path / "raft.py").write_text(line)
+    with pytest.raises(ContractError) as refused:
+        check_implementation(str(tmp_path / "raft.py"))
+    assert advice in refused.value.advice

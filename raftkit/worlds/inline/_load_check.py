@@ -162,6 +162,10 @@ def _how_to_import(location: Location, error: ImportError) -> str:
     if "relative import" in str(error):
         return "import modules in the same folder by their names, without a dot: from log import Log"
     name = (error.name or "").partition(".")[0] if type(error.name) is str else ""
+    if name == location.path.stem:
+        return f"here, {name} means this file. If you mean a package, rename the file, and give its new path to --impl"
+    if type(error).__name__ == "PackageNotFoundError":
+        return f"a copy has no metadata; install the library: {shlex.quote(sys.executable)} -m pip install ITS_FOLDER"
     if not isinstance(error, ModuleNotFoundError) or not name.isidentifier():
         return "import modules and packages in the same folder by their names"
     if (location.path.parent / f"{name}.py").is_symlink():

@@ -296,3 +296,9 @@ def test_empty_heartbeats_beside_refused_entries_withhold_nothing(tmp_path):
     lab = edited(tmp_path, (beats, f"{sends}; {beats}"), (head, head + refuses))
     texts = accusations(watch(lab, "TestAgree", tmp_path).history())
     assert {text.partition(":")[0] for text in texts} & {"NOT_SENT", "ENTRIES_REFUSED"} == {"ENTRIES_REFUSED"}
+
+
+def test_a_vote_that_is_cleared_before_the_reply_is_not_called_unset(tmp_path):
+    vote = "self.voted_for = args.candidate_id"
+    failure = blamed(tmp_path, "2A::TestManyElections2A", (vote, f"{vote}; self.voted_for = None"))
+    assert failure.explanation.cause == "vote_cleared"

@@ -111,15 +111,17 @@ def _forgotten(
     whom = "itself" if vote.candidate == place.server else f"S{vote.candidate}"
     did = f"{place.who} voted for {whom} in term {vote.term} {place.when}"
     start = place.request or place.life.last_write(Field.TERM, place.position) or place
-    later = (each for each in place.life.writes[Field.VOTE] if start.position < each.position <= until)
+    later = [each for each in place.life.writes[Field.VOTE] if start.position < each.position <= until]
+    was_set = any(each.new == vote.candidate and each.position < place.position for each in later)
     undone = next(
         (each for each in later if each.old == vote.candidate and (each.state.term or 0) >= vote.term), None
     )
     noted = {each.vote for each in place.life.states_in(vote.term, place.position)}
+    is_unnoted = noted and noted.isdisjoint({None, vote.candidate})  # also if one step sets and clears it
     if (
         undone
         and _term_meant(undone) == vote.term
-        and undone.position > place.position
+        and (undone.position > place.position or (is_unnoted and was_set))
         and (rival is None or undone.new != rival)
     ):
         text = f"{did}, and changed {name} {undone.when}, in the same term"
@@ -128,7 +130,7 @@ def _forgotten(
             text,
             Taken(undone, flaw=Flaw.EXACT),
         )
-    elif noted and noted.isdisjoint({None, vote.candidate}):
+    elif is_unnoted:
         step = Omitted(start, (Field.VOTE,), "cand|^me$|id$")
         yield Finding(
             Breach.VOTE_NOT_NOTED,
