@@ -184,16 +184,13 @@ class _Driver(Driver):
 
         def run() -> None:
             answer = self.peers[to].call(kind, request)
-            if not answer or "stamp" not in answer:
-                answers.put(None)
-                return
-            if self.reorder_seconds:  # a reply has its place among the messages of its sender, too
+            if self.reorder_seconds and answer and "stamp" in answer:
                 self._await_earlier(answer)
                 with self.lock:
-                    self._heard[to] = max(self._heard.get(to, ()), tuple(answer["stamp"]))
-            answers.put(
-                {key: value for key, value in answer.items() if key not in ("kind", "stamp", "sender")}
-            )
+                    result = self._result_of_call(to, answer)
+            else:
+                result = self._result_of_call(to, answer)
+            answers.put(result)
 
         threading.Thread(target=run, name=f"{kind} to S{to}").start()
         try:

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from raftkit.course.go.syntax import GoFile
 from raftkit.explain.history import RunHistory
-from raftkit.model import Failure, Result
+from raftkit.model import Code, Failure, Result
 from raftkit.model.file_changes import CrashedFolder, MadeChange
 from raftkit.model.repair import Repair
 
@@ -35,7 +35,11 @@ class Variations(Protocol):
     @property
     def clock_factor(self) -> int: ...
     @property
-    def is_adapter(self) -> bool: ...
+    def adapter(self) -> str:
+        """The file of the Raft, if it is a Python adapter."""
+
+    def adapter_error(self) -> tuple[str, Code] | None:
+        """Return the text and the line of the first error that leaves the adapter."""
 
     def with_repair(self, repair: Repair) -> Result:
         """Return the result with other contents of the servers' files."""

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from raftkit.course.forks import fork_of
 from raftkit.course.go.syntax import GoFile
+from raftkit.explain.adapter_faults import raising_adapter, silent_adapter
 from raftkit.explain.cause import Cause
 from raftkit.explain.failed_run import FailedRun, Variations
 from raftkit.explain.files.search import lost_write
@@ -14,7 +15,6 @@ from raftkit.explain.go_source import UNSENT_FIELD, copied_timer, empty_ticker, 
 from raftkit.explain.go_words import result_in_go
 from raftkit.explain.history import RunHistory
 from raftkit.explain.server_names import with_clerks
-from raftkit.explain.silent_adapter import silent_adapter
 from raftkit.explain.slow_timers import slow_timers
 from raftkit.explain.story import cause_in_trace, follows_service
 from raftkit.model import BareCause, Explanation, Failure, Result, Verdict
@@ -37,8 +37,9 @@ def _wrong_step(run: FailedRun) -> Cause | None:
 FINDERS: tuple[Callable[[FailedRun], Cause | None], ...] = (
     cause_in_trace,
     lost_write,
-    silent_adapter,
+    raising_adapter,
     slow_timers,
+    silent_adapter,
     empty_ticker,
     copied_timer,
     unsent_field,

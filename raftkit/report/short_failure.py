@@ -31,7 +31,7 @@ PLAIN_WIDTH = 100
 NARROWEST = 40
 LABEL_WIDTH = 7
 NO_CAUSE = "no cause found"
-ASSUMES = "meanings of fields that raftkit has learned; `raftkit why` lists them"
+ASSUMES = "that raftkit guessed right what your fields mean; see `raftkit why`"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -210,6 +210,8 @@ def _general(failure: Failure) -> str:
 def _summary(failure: Failure) -> str:
     """What broke; of an exception only its message, as the line below says who raised it, and where."""
     exception, explanation = failure.findings.exception, failure.explanation
+    if explanation and explanation.cause == "adapter_raised":
+        return "the adapter raised an error" + (" before this failure" if explanation.is_final else "")
     if exception and exception.message and explanation and explanation.broken_by:
         return exception.message
     return short_headline(failure.summary)

@@ -4,8 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 
 from raftkit.cluster.folders import Folders
-from raftkit.contract import locate
-from raftkit.model import SECOND, Clock, Result, RunMode
+from raftkit.model import SECOND, Clock, Code, Result, RunMode
 from raftkit.model.file_changes import CrashedFolder
 from raftkit.model.repair import Repair
 from raftkit.runner.assemble import assemble_side_run, run_unjudged
@@ -14,7 +13,7 @@ from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.folder_archive import write_archive
 from raftkit.suite import Test
 from raftkit.trace import Event, RpcSent, Trace
-from raftkit.worlds.inline import FileUse
+from raftkit.worlds.inline import FileUse, first_error
 
 LONGEST_NS = 60 * SECOND
 """How long the servers' first timeouts are waited for."""
@@ -39,8 +38,16 @@ class RunVariations:
         return self.request.mode.clock_factor
 
     @property
-    def is_adapter(self) -> bool:
-        return FileUse.of(locate(self.request.implementation).raft.path).is_adapter
+    def adapter(self) -> str:
+        """The file of the Raft, if it is a Python adapter."""
+        path = self.request.location.raft.path
+        return str(path) if FileUse.of(path).is_adapter else ""
+
+    def adapter_error(self) -> tuple[str, Code] | None:
+        """Repeat the run, unless it is in another process, and return the first error that leaves the adapter."""
+        if (mode := self.request.mode).isolate or mode.apart or mode.clock is Clock.REAL:
+            return None
+        return first_error(self.adapter, lambda: self.with_clock_factor(self.clock_factor))
 
     def with_repair(self, repair: Repair) -> Result:
         """Return the result with other contents of the servers' files."""
