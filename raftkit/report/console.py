@@ -8,7 +8,7 @@ from raftkit.course.names import shown_part
 from raftkit.model import MISSING_PARTS, SECOND, Result, Verdict, comes_last
 from raftkit.report.defects import defect_key, find_defects
 from raftkit.report.failure_layout import failure_text
-from raftkit.report.lab_output import ending, heading
+from raftkit.report.lab_output import LEGEND, ending, heading
 from raftkit.report.last_screen import closing_lines
 from raftkit.report.remarks import RemarksTold
 from raftkit.report.reported_result import ReportedResult
@@ -218,6 +218,8 @@ class Console:
     ) -> None:
         """Print the table or the defects, the next step, and the verdict. That stays the last line: scripts read it."""
         self._screen.close()
+        if not self.is_quiet and any(result.servers for result in results):
+            self._screen.line(LEGEND, "dim")
         last = last_line(
             verdict, results, self._implementation, seeds, wall_seconds, cpu_seconds, self._missing
         )

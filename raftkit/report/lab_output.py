@@ -4,14 +4,13 @@
 
     Test (2C): Figure 8 ...
       ... Passed --  31.2  5  580  130675  32
-
-The numbers: lab seconds, servers, RPCs, bytes, commits.
 """
 
 from raftkit.course.names import shown_part
 from raftkit.model import Result, Verdict
 from raftkit.support.text import sanitize_line
 
+LEGEND = "numbers above: seconds, servers, RPCs, bytes, commands committed (0 if unknown)"
 WORDS = {
     Verdict.PASSED: "Passed",
     Verdict.FAILED: "FAILED",

@@ -159,7 +159,7 @@ class UncheckedSummary:
             whole.language = blind.language
         runs = f", in {self._blind_runs:,} of {self._runs:,} runs" if self._runs > 1 else ""
         return [
-            f"{pluralize(len(whole.oracles), 'check')} could not judge everything{runs}",
+            f"{pluralize(len(whole.oracles), 'check')} skipped messages that raftkit cannot read{runs}",
             *(f"  seen    {sanitize_line(seen)}" for seen in self._seen()),
             *(f"  wanted  {wanted}" for wanted in whole.wanted),
             *(f"  try     {advice}" for advice in (whole.advice, whole.enum_advice) if advice),

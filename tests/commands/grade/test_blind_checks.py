@@ -33,7 +33,7 @@ def test_checks_that_could_not_judge_are_shown_everywhere(tmp_path: Path) -> Non
     assert f"1 student with {HEADING}" in (out / "index.html").read_text()
     assert ("    ada: commit_safety", "") in last_lines(book, "out", 1)
     ada, bob = reports(book, out)
-    assert "1 check could not judge everything" in ada
+    assert "1 check skipped messages that raftkit cannot read" in ada
     assert "&lt;b&gt;Reply(Err)" in ada
     assert "could not judge" not in bob
 
