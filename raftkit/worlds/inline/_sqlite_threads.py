@@ -37,8 +37,8 @@ def make_sqlite3(space: ModuleSpace) -> ModuleType:
     def connect(*args: Any, **options: Any) -> Any:
         if len(args) > 4 or "factory" in options or not options.get("check_same_thread", True):
             return sqlite3.connect(*args, **options)
-        made, task = sqlite3.connect(*args, **options | {"factory": connection_class}), space.kernel.current
-        if task and (own_thread() is not None or task.name in ("constructor", "event loop")):
+        made: Any = sqlite3.connect(*args, **dict[str, Any](options, factory=connection_class))
+        if (task := space.kernel.current) and (own_thread() or task.name in ("constructor", "event loop")):
             made._thread = task.id
         return made
 
