@@ -97,6 +97,11 @@ KINDS = {
         rules.UP_TO_DATE, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.INDEX | _T.NAMES_STEP
     ),
     "TermWentBack": FailureKind(rules.GROWING_TERM, _T.SAFETY | _T.IN_MESSAGES | _T.AT_EVENT | _T.NAMES_STEP),
+    "ReplyTermIgnored": FailureKind(rules.TERMS, _T.AT_EVENT | _T.NAMES_STEP),
+    "ReplyTermTooLow": FailureKind(rules.TERMS, _T.AT_EVENT | _T.NAMES_STEP),
+    "OldTermAccepted": FailureKind(rules.TERMS, _T.AT_EVENT | _T.NAMES_STEP),
+    "CandidateWentOn": FailureKind(rules.ELECTION, _T.AT_EVENT | _T.NAMES_STEP),
+    "LeaderChangedLog": FailureKind(rules.LOG_MATCHING, _T.AT_EVENT | _T.NAMES_STEP),
     "EarlyElection": FailureKind(rules.ELECTION, _T.AT_EVENT | _T.NAMES_STEP),
     # Progress
     "AgreementFailed": FailureKind(rules.REPLICATION, _T.BY_STEP | _T.INDEX | _T.PROGRESS),

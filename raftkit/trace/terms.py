@@ -60,7 +60,12 @@ def _by_request(event: RpcSent) -> TermEvidence | None:
             None if ballot is None else TermEvidence(event.source, ballot.term, event, "became a candidate")
         )
     term = None if kind is None else number(event.args, "term")
-    return None if term is None else TermEvidence(event.source, term, event, "sent {message} as leader", True)
+    return None if term is None else as_leader(event, term)
+
+
+def as_leader(event: RpcSent, term: int) -> TermEvidence:
+    """What an AppendEntries or an InstallSnapshot of a term shows."""
+    return TermEvidence(event.source, term, event, "sent {message} as leader", True)
 
 
 def _by_reply(event: RpcReplied, asked_term: int) -> TermEvidence | None:
