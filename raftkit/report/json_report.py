@@ -8,12 +8,15 @@ from typing import Any
 
 import msgspec
 
+from raftkit import __version__
 from raftkit.model import Clock, Result
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.totals import RunVerdict, totals
 from raftkit.support.files import encode_json
 
 SCHEMA_VERSION = 1
+VERSIONS = {"schema_version": SCHEMA_VERSION, "raftkit": __version__}
+"""The first fields of a report: its format, and the release that wrote it."""
 
 
 def json_report(
@@ -32,7 +35,7 @@ def json_report(
     """
     whole = totals("all", results)
     head = {
-        "schema_version": SCHEMA_VERSION,
+        **VERSIONS,
         "implementation": implementation,
         "seed": seeds[0],
         "seeds": list(seeds),

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from raftkit import __version__
 from raftkit.model import SECOND, Failure, Result, Verdict
 from raftkit.report.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
@@ -46,6 +47,7 @@ def test_a_report_has_everything_a_gradebook_needs() -> None:
         "verdict": "failed",
         "lab_seconds": 2.0,
     }
+    assert made["raftkit"] == __version__
     passed, failed = made["tests"]
     assert set(passed) >= {
         *("id", "part", "title", "verdict", "reason", "seed", "lab_seconds", "wall_seconds", "cpu_seconds"),

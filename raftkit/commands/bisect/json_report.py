@@ -7,14 +7,14 @@ import msgspec
 from raftkit.commands.bisect.compare import Compared, SeededTest, TestComparison
 from raftkit.commands.bisect.run import Bisect
 from raftkit.commands.stress.json_report import rate
-from raftkit.report.json_report import SCHEMA_VERSION
+from raftkit.report.json_report import VERSIONS
 
 
 def bisect_report(bisect: Bisect) -> dict[str, Any]:
     """Return the report of a comparison."""
     found = bisect.compared()
     return {
-        "schema_version": SCHEMA_VERSION,
+        **VERSIONS,
         "old": bisect.labels[0],
         "new": bisect.labels[1],
         "seeds": str(bisect.progress.spec.seeds),

@@ -33,6 +33,8 @@ from raftkit.support.text import format_duration, pluralize, sanitize_line
 SEED = 1
 """The seed of the few random choices that remain."""
 JOURNALS = Path(".raftkit") / "explore"
+JOURNAL_FORMAT = "0.1.0"
+"""Part of a journal's name: the release that introduced the format, so that later releases find the journal."""
 NO_JOURNAL = Path(os.devnull)
 SOUND = "reference"
 WIDTH = 108
@@ -114,9 +116,7 @@ def _sound(request: RunRequest) -> RunRequest | None:
 
 def _journal(digest: str, options: ExploreOptions, stack: ExitStack) -> Path:
     """Return the journal for this code and these bounds; a new one unless the search is resumed."""
-    from raftkit import __version__
-
-    name = hashlib.sha256(f"{__version__} {digest} {options.bounds!r}".encode()).hexdigest()[:16]
+    name = hashlib.sha256(f"{JOURNAL_FORMAT} {digest} {options.bounds!r}".encode()).hexdigest()[:16]
     journal = JOURNALS / f"{name}.jsonl"
     if options.resume:
         if not journal.is_file():

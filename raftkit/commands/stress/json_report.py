@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from raftkit.report.json_report import SCHEMA_VERSION
+from raftkit.report.json_report import VERSIONS
 from raftkit.runs.batch.counts import RunCount
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.statistics import CONFIDENCE, Interval
@@ -12,7 +12,7 @@ from raftkit.runs.batch.summary import group_report
 def stress_report(progress: RunProgress) -> dict[str, Any]:
     """Return the report of a stress run."""
     return {
-        "schema_version": SCHEMA_VERSION,
+        **VERSIONS,
         "implementation": progress.spec.versions[0].named,
         "seeds": str(progress.spec.seeds),
         "verdict": progress.verdict.value,

@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from raftkit.report.json_report import SCHEMA_VERSION
+from raftkit.report.json_report import VERSIONS
 from raftkit.report.totals import RunVerdict
 from raftkit.runner.recipe import use_recorded_go
 from raftkit.runs.batch.defects import BatchDefects
@@ -152,7 +152,7 @@ class RunProgress:
         """Write ``run.json``, by which ``raftkit runs`` and ``raftkit logs`` know it."""
         count = self.tally.all
         report: dict[str, Any] = {
-            "schema_version": SCHEMA_VERSION,
+            **VERSIONS,
             "implementation": self.spec.versions[0].named,
             "seeds": str(self.spec.seeds),
             "verdict": verdict.value,

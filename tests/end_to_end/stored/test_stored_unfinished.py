@@ -13,6 +13,7 @@ from typing import Any
 
 from typer.main import get_command
 
+from raftkit import __version__
 from raftkit.cli import app
 from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.spec import load_spec
@@ -50,6 +51,7 @@ def test_a_stress_run_goes_on(lab: Path, raftkit: Command) -> None:
     del expected["hunt/TestRain-1/trace.jsonl"]  # it had passed, and left nothing
     assert digests(lab / "hunt") == expected
     report = json.loads((lab / "hunt.json").read_text())
+    assert report["raftkit"] == json.loads((lab / "hunt/run.json").read_text())["raftkit"] == __version__
     assert [(test["test"], test["runs"], test["failed"]) for test in report["tests"]] == [
         ("TestCalm", 4, 4),
         ("TestRain", 4, 0),
