@@ -10,7 +10,7 @@ from raftkit.commands.grade.output import write_student
 from raftkit.commands.grade.output.summary import last_lines
 
 NOT_UNDERSTOOD = {("ada", seed): "is not understood" for seed in range(10_000)}
-HEADING = "checks that could not judge everything"
+HEADING = "checks skipped messages that raftkit cannot read"
 
 
 def reports(book: Gradebook, out: Path) -> list[str]:
@@ -30,19 +30,19 @@ def test_checks_that_could_not_judge_are_shown_everywhere(tmp_path: Path) -> Non
     ]
     saved = json.loads((out / "grades.json").read_text())["students"][0]
     assert saved["tests"][0]["runs"][0]["not_judged"][0]["oracles"] == ["commit_safety"]
-    assert f"1 student with {HEADING}" in (out / "index.html").read_text()
+    assert f"1 student for whom {HEADING}" in (out / "index.html").read_text()
     assert ("    ada: commit_safety", "") in last_lines(book, "out", 1)
     ada, bob = reports(book, out)
     assert "1 check skipped messages that raftkit cannot read" in ada
     assert "&lt;b&gt;Reply(Err)" in ada
-    assert "could not judge" not in bob
+    assert HEADING not in bob
 
 
 def test_a_report_says_nothing_about_hidden_runs(tmp_path: Path) -> None:
     """The class page still does."""
     hand_in_texts(tmp_path, {"ada": "a"}, RUBRIC + "students_see: points\n")
     book = graded(tmp_path, FakePool(NOT_UNDERSTOOD))
-    assert "could not judge" not in reports(book, tmp_path / "out")[0]
+    assert HEADING not in reports(book, tmp_path / "out")[0]
     assert "commit_safety" in (tmp_path / "out/index.html").read_text()
 
 

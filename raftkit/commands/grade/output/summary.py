@@ -127,7 +127,10 @@ def _doubtful(book: Gradebook) -> Iterator[Line]:
 def _blind(book: Gradebook) -> Iterator[Line]:
     blind = [grade for grade in book.students if grade.blind_checks]
     if blind:
-        yield f"{pluralize(len(blind), 'student')} with checks that could not judge everything:", "yellow"
+        yield (
+            f"{pluralize(len(blind), 'student')} for whom checks skipped messages that raftkit cannot read:",
+            "yellow",
+        )
         for grade in blind:
             yield f"    {_name(grade)}: {sanitize_line(', '.join(grade.blind_checks))}", ""
 
