@@ -15,7 +15,7 @@ help:
 	@echo "make test-slow  the other tests, which are marked slow"
 	@echo "make test-all   both: all tests, as CI runs them"
 	@echo "make check   style, types and architecture"
-	@echo "make bench   the CPU time of whole commands; writes the tables of docs/bench.md"
+	@echo "make bench   the CPU time of whole commands; writes the tables of docs/bench.md and the README's times"
 	@echo "make bench-go  only the table for Go labs"
 	@echo "make isolation  check that isolation changes no trace"
 	@echo "make repeats    how many runs of a Go lab are the same twice: make repeats SEEDS=1..100 IMPL=impls/go/2022"

@@ -1,4 +1,4 @@
-"""Measure whole raftkit commands, as users run them, and write the tables of docs/bench.md.
+"""Measure whole raftkit commands, as users run them, and write the tables of docs/bench.md and the README's times.
 
     make bench                       all tables
     python bench/bench.py go growth  some of them
@@ -210,6 +210,12 @@ TABLES: dict[str, tuple[str, Callable[[Path], Table]]] = {
     "growth": ("Growth", growth),
 }
 """By name: the heading of a table's section on the page, and what measures the table."""
+README_FIGURES = {
+    "python-labs": rf"^\| `raftkit {LAB}`, ordinary \|.* ([\d.]+) \|$",
+    "go-labs": rf"^\| `raftkit {LAB}` \|.* ([\d.]+) \|$",
+    "grading": r"\*\*(\d+) minutes\*\*",
+}
+"""By the section that the README links to: the figure on the page."""
 
 
 def with_table(page: str, heading: str, rows: list[list[str]]) -> str:
@@ -223,15 +229,26 @@ def with_table(page: str, heading: str, rows: list[list[str]]) -> str:
     return page[: found.start(1)] + table + page[found.end(1) :]
 
 
+def with_figures(readme: str, page: str) -> str:
+    """Copy figures from the page into the README's links to it."""
+    for section, pattern in README_FIGURES.items():
+        link = re.search(rf"\[[a-z ]*([\d.]+) [^]]*\]\(docs/bench.md#{section}\)", readme)
+        figure = re.search(pattern, page, re.MULTILINE)
+        if link is None or figure is None:
+            raise SystemExit(f"the README or the page has no figure for the section {section}")
+        readme = readme[: link.start(1)] + figure[1] + readme[link.end(1) :]
+    return readme
+
+
 def main() -> None:
-    """Measure the tables, print their rows, and write them into the page."""
+    """Measure the tables, print their rows, and write them into the page and the README."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("tables", nargs="*", help=f"{', '.join(TABLES)}; default: all")
     names = parser.parse_args().tables or list(TABLES)
     if unknown := [name for name in names if name not in TABLES]:
         parser.error(f"no such table: {', '.join(unknown)}")
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)  # otherwise each start compiles raftkit
-    page = ROOT / "docs/bench.md"
+    page, readme = ROOT / "docs/bench.md", ROOT / "README.md"
     for heading, measure in (TABLES[name] for name in names):
         rows = []
         with tempfile.TemporaryDirectory() as scratch:
@@ -239,6 +256,7 @@ def main() -> None:
                 print(" | ".join(row), flush=True)
                 rows.append(row)
         page.write_text(with_table(page.read_text(), heading, rows))
+        readme.write_text(with_figures(readme.read_text(), page.read_text()))
 
 
 if __name__ == "__main__":

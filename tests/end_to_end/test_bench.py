@@ -52,6 +52,17 @@ def test_each_table_has_its_place_on_the_page(monkeypatch):
         bench.with_table(page, "Method", [["a"]])
 
 
+def test_the_readme_has_the_figures_of_the_page(monkeypatch):
+    monkeypatch.syspath_prepend(ROOT / "bench")
+    bench = importlib.import_module("bench")
+    readme, page = (ROOT / "README.md").read_text(), (ROOT / "docs/bench.md").read_text()
+    assert bench.with_figures(readme, page) == readme
+    page = bench.with_table(page, "Go labs", [["command"], [f"`raftkit {bench.LAB}`", "28", "123.4"]])
+    assert "[123.4 s in Go]" in bench.with_figures(readme, page)
+    with pytest.raises(SystemExit, match="no figure for the section python-labs"):
+        bench.with_figures("", page)
+
+
 @pytest.mark.slow
 def test_the_ordinary_raft_passes_and_is_measured(tmp_path):
     code = "import sys, bench; print(*bench.Lab(sys.argv[1], bench.ORDINARY).test_row('test TestPersist12C'))"
