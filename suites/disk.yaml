@@ -136,3 +136,37 @@ tests:
           - start: {server: leader, command: random_string(400)}
           - sleep: 500ms
           - {use: ask_the_victim, with: {leader: leader}}
+
+  TestEachOperationDisk:
+    title: a crash before each kind of operation, with each sort of loss
+    source: Raft §5.1, §5.3, §7
+    draw:
+      snapshot_every: [never, 4, 10]
+    servers: 3
+    snapshot_every: $snapshot_every
+    cost: 3
+    must_bite: any
+    must_happen: [leader_elected, restarted_with_state]
+    not_judged_by: [rpc_flood]
+    steps:
+      # A server that no message has reached has promised nothing, so it can have its first start many times.
+      - partition: {shape: isolate, around: 2}
+      - crash_at_each_operation: 5s
+        steps: [wipe: 2, restart: 2, sleep: 50ms]
+      - heal
+      # The old leader later cuts its log, or gets a snapshot.
+      - crash_at_each_operation: 70s
+        steps:
+          - for_each: [2, 9]
+            as: rounds
+            steps:
+              - {use: commands, with: {rounds: 3}}
+              - partition: {shape: isolate, around: current_leader}
+              - {use: commands, with: {rounds: 1}}
+              - sleep: 1200ms
+              - {use: commands, with: {rounds: rounds}}
+              - heal: partition
+              - sleep: 300ms
+          - restart: all
+          - sleep: 1200ms
+      - use: blackout

@@ -732,3 +732,47 @@ tests:
           - call: {kind: append, key: 0..1, bytes: 200}
       - heal
       - check_service: {every_server: true}
+
+  TestAimedKV:
+    title: calls while faults begin at rare events
+    source: Raft §7, §8
+    draw:
+      max_raft_state: [1000, 1000, 1000, 3000]
+      links:
+        cut off: {partition: {shape: isolate, around: target, for: 50ms..400ms}, at: rare_event, pause: 0ms..2s}
+        hears nothing: {partition: {shape: isolate, around: target, lost: received, for: 50ms..400ms}, at: rare_event, pause: 0ms..2s}
+      machines:
+        restart: {down: {servers: target, for: 1ms..20ms}, at: rare_event, pause: 0ms..1s}
+        follower restarts: {down: {servers: target, for: 1ms..300ms}, at: rare_follower_event}
+        pause: {freeze: {servers: target, for: 200ms..1200ms}, at: rare_event, pause: 0ms..1s}
+        stall: {stall: {servers: target, for: 200ms..1200ms}, at: rare_event, pause: 0ms..1s}
+    servers: 3
+    clerks: 6
+    max_raft_state: $max_raft_state
+    cost: 15
+    must_bite: any
+    must_happen: [write_acknowledged]
+    not_judged_by: [rpc_flood]
+    background:
+      - {delay: {reply: true, by: 10ms..60ms}}            # so that a fault finds writes under way
+      - {drop: {rpc: clerk, reply: true, from: target, for: 1ms..30ms}, at: rare_event, pause: 0ms..600ms}
+      - {delay: {around: target, by: 1ms..900ms, for: 2ms}, at: rare_event, pause: 0ms..600ms}
+      - $links
+      - $machines
+    steps:
+      - start_clerks: {keys: 2, pause: 10ms..100ms}
+      # Half of the clerks stay with the old leader. The others make its successor commit, and take snapshots.
+      - repeat: 6
+        steps:
+          - sleep: 300ms..700ms
+          - let: {old: current_leader}
+          - if: old != none
+            steps:
+              - partition: {shape: isolate, around: old, for: 1100ms..1500ms}
+              - {for_each: [0, 1, 2], as: me, steps: [{limit_clerk: {clerk: me, to: [old + 1, old + 2]}}]}
+              - sleep: 1500ms
+              - {for_each: [0, 1, 2], as: me, steps: [{limit_clerk: {clerk: me, to: all}}]}
+      - heal
+      - restart: crashed
+      - connect: disconnected
+      - check_service: {every_server: true}

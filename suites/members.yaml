@@ -570,3 +570,44 @@ tests:
       - use: calm
       - {if_offered: reads, steps: [check_reads]}
       - $ending
+
+  TestAimedMembers:
+    title: random changes while faults begin at rare events
+    source: thesis §4, §5.1
+    draw:
+      servers: [4, 5]
+      snapshot_every: [never, 2, 3, 10]
+      links:
+        cut off: {partition: {shape: isolate, around: target, for: 200ms..900ms}, at: rare_event, pause: 0ms..600ms}
+        in minority: {partition: {shape: minority, around: target, for: 500ms..1200ms}, at: rare_event, pause: 0ms..600ms}
+      machines:
+        restart: {down: {servers: target, for: 1ms..20ms}, at: rare_event, pause: 0ms..500ms}
+        follower restarts: {down: {servers: target, for: 1ms..20ms}, at: rare_follower_event}
+        all restart: {down: {servers: all, for: 1ms..20ms}, at: rare_event, pause: 1s..2s}
+        stall and restart:
+          - {stall: {servers: target, for: 200ms..1500ms}, at: rare_event}
+          - {down: {servers: target, for: 1ms..300ms}, at: rare_event, pause: 0ms..1s}
+    servers: $servers
+    voters: [0, 1, 2]
+    snapshot_every: $snapshot_every
+    cost: 3
+    must_bite: any
+    must_happen: [leader_elected, members_changed]
+    not_judged_by: [rpc_flood]
+    background:
+      - {delay: {around: target, by: 1ms..900ms, for: 2ms}, at: rare_event, pause: 0ms..600ms}
+      - {duplicate: {around: target, after: 1ms..900ms, for: 2ms}, at: rare_event, pause: 0ms..200ms}
+      - $links
+      - $machines
+    steps:
+      - repeat: 120
+        steps:
+          - if: now < 15s
+            steps:
+              - {chance: 40%, steps: [ask_random_change]}
+              - start: {server: each_alive, command: random, times: 0..2}
+              - sleep: 20ms..200ms
+      - heal
+      - restart: crashed
+      - connect: disconnected
+      - use: calm

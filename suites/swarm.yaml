@@ -122,3 +122,87 @@ tests:
       - $outage
       - use: end_faults
       - check_liveness: 10s
+
+  # In the next two tests, only the first fault comes at random. It causes the rare events for which the others wait.
+  TestAimedElections:
+    title: faults at the rare events of elections and repairs
+    source: Raft §5
+    draw:
+      servers: [3, 3, 4, 5]
+      links:
+        cut off: {partition: {shape: isolate, around: target, for: 200ms..900ms}, at: rare_event, pause: 0ms..1s}
+        in minority: {partition: {shape: minority, around: target, for: 500ms..1s}, at: rare_event, pause: 0ms..1s}
+        unheard: {partition: {shape: isolate, around: target, lost: sent, for: 100ms..900ms}, at: rare_event, pause: 0ms..1s}
+        none: []
+      machines:
+        restart: {down: {servers: target, for: 1ms..20ms}, at: rare_event, pause: 0ms..700ms}
+        all restart: {down: {servers: all, for: 1ms..20ms}, at: rare_event, pause: 1s..2s}
+        pause:                                            # afterwards, timers and messages are due at the same moment
+          - {freeze: {servers: target, for: 400ms..1s}, at: rare_event}
+          - {freeze: {servers: all, for: 800ms}, pause: 100ms..600ms}
+        none: []
+      # The leader stays, so what it counts for this follower adds up. No snapshot hides how it treats AppendEntries.
+      follower:
+        none: []
+        unheard: [{partition: {shape: isolate, around: leader + 1, lost: sent}}, {use: outage, with: {length: 20s, backlog: 1}}]
+        down: [{down: leader + 1}, {use: outage, with: {length: 20s, backlog: 1}}]
+        can only answer:
+          - partition: {shape: isolate, around: leader + 1}
+          - sleep: 3s
+          - drop: {from: leader + 1, reply: false}
+          - heal: partition
+          - sleep: 5s
+          - agree: {command: random, servers: all, retry: true}
+    servers: $servers
+    cost: 2
+    must_bite: any
+    must_happen: [leader_elected]
+    not_judged_by: [rpc_flood]
+    background:
+      - {partition: {shape: isolate, around: current_leader, for: 600ms..900ms}, pause: 500ms..1500ms}
+      - {delay: {around: target, by: 1ms..1200ms, for: 2ms}, at: rare_event, pause: 0ms..600ms}
+      - {duplicate: {around: target, after: 1ms..1200ms, for: 2ms}, at: rare_event, pause: 0ms..200ms}
+      - $links
+      - $machines
+    steps:
+      - {use: commands, with: {rounds: 80, most: 1}}
+      - use: end_faults
+      - check_liveness: 10s
+      - check_one_leader: {save: leader}
+      - $follower
+      - use: end_faults
+      - check_liveness: 10s
+
+  # The faults are shorter than most election timeouts: without a leader, there are no snapshots.
+  TestAimedSnapshots:
+    title: faults at the rare events of snapshots
+    source: Raft §7
+    draw:
+      snapshot_every: [2, 2, 4, 5, 5, 7]
+      messages:
+        late requests: {delay: {to: target, by: 50ms..250ms, for: 200ms..600ms}, at: rare_follower_event}
+        lost replies: {drop: {from: target, for: 100ms..300ms}, at: rare_follower_event}
+      # A restart shows what is wrong on the disk, and hides what is wrong in memory.
+      machines:
+        restart: {down: {servers: target, for: 1ms..20ms}, at: rare_follower_event}
+        pause: {freeze: {servers: target, for: 50ms..300ms}, at: rare_follower_event, pause: 0ms..200ms}
+        stall: {stall: {servers: target, for: 100ms..700ms}, at: rare_follower_event}
+        stall and restart:
+          - {stall: {servers: target, for: 100ms..500ms}, at: rare_follower_event}
+          - {down: {servers: target, for: 1ms..20ms}, at: rare_follower_event}
+    servers: 3
+    snapshot_every: $snapshot_every
+    cost: 2
+    must_bite: any
+    must_happen: [leader_elected, snapshot_taken]
+    not_judged_by: [rpc_flood]
+    background:
+      - {delay: {to: 0..n - 1, by: 1ms..200ms, for: 100ms..300ms}}
+      - {partition: {shape: isolate, around: target, for: 20ms..250ms}, at: rare_follower_event, pause: 0ms..1s}
+      - {duplicate: {around: target, after: 1ms..400ms, for: 2ms}, at: rare_follower_event, pause: 0ms..200ms}
+      - $messages
+      - $machines
+    steps:
+      - {use: commands, with: {rounds: 50, most: 6}}
+      - use: end_faults
+      - {repeat: 5, steps: [{check_liveness: 10s}]}

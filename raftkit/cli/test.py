@@ -37,6 +37,7 @@ from raftkit.cli.options import (
 )
 from raftkit.course.name_filter import NO_LAB_DEMANDS
 from raftkit.model import (
+    AIMED_TEST,
     KV,
     KV_STORM,
     SCHEDULE,
@@ -211,7 +212,7 @@ def run_tests(
 
         return debug_session(names, impl, chosen, limits, mode)
     if no_storm and is_whole_service:
-        no_storms = f"not {KV_STORM} and not {SWARM_TEST}"
+        no_storms = f"not {KV_STORM} and not {SWARM_TEST} and not {AIMED_TEST}"
         keyword = f"({keyword}) and {no_storms}" if keyword else no_storms
     wanted, fits = keyword, read_filter(keyword, go_run)
     if profile is Profile.LIBRARY:

@@ -12,6 +12,7 @@ class CrashPoint(StrEnum):
     UNREADABLE = "unreadable"  # it was told that its snapshot cannot be read
     SAVED = "saved"  # the disk has them; whatever follows in that thread has not been heard of
     SNAPSHOT_SAVED = "snapshot saved"  # the same, if the disk has a new snapshot
+    SENDING = "sending"  # it calls another machine; the request has not left
     REPLYING = "replying"  # a handler has returned; its reply has not left
     APPLYING = "applying"  # it hands an entry or a snapshot to its service, which has not taken it
 
@@ -25,17 +26,20 @@ class CrashPointWatchers:
 
     Attributes:
         watchers: Empty in most runs.
+        output: The message of the world that has led to the latest point.
     """
 
     def __init__(self) -> None:
         self.watchers: list[Watcher] = []
+        self.output: object = None
 
     def watch(self, watcher: Watcher) -> Callable[[], None]:
         """Call ``watcher`` at each crash point, until the returned function is called."""
         self.watchers.append(watcher)
         return lambda: self.watchers.remove(watcher)
 
-    def reached(self, server: int, point: CrashPoint) -> None:
+    def reached(self, server: int, point: CrashPoint, output: object = None) -> None:
         """A server has come to a point."""
+        self.output = output
         for watcher in list(self.watchers):
             watcher(server, point)

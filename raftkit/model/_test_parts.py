@@ -6,8 +6,8 @@ STORM = "storm"
 """The part whose tests are short storms: it comes after the lab's parts, and has a total limit of its own."""
 SWARM = "swarm"
 """The part whose storms have dimensions that the seed draws. The names of such storms in other parts begin with
-``SWARM_TEST``."""
-SWARM_TEST = "TestSwarm"
+``SWARM_TEST``, or with ``AIMED_TEST`` if their faults wait for rare events."""
+SWARM_TEST, AIMED_TEST = "TestSwarm", "TestAimed"
 KV = "kv"
 """The part whose tests are for a key/value service."""
 KV_STORM = "StormKV"
@@ -22,7 +22,11 @@ DISK = "disk"
 
 def comes_last(part: str, test: str) -> bool:
     """Whether a default run makes a test wait until those of the lab have passed."""
-    return part in (SWARM, CHAOS, READS, MEMBERS, DISK) or is_storm(part, test) or test.startswith(SWARM_TEST)
+    return (
+        part in (SWARM, CHAOS, READS, MEMBERS, DISK)
+        or is_storm(part, test)
+        or test.startswith((SWARM_TEST, AIMED_TEST))
+    )
 
 
 def is_storm(part: str, test: str) -> bool:

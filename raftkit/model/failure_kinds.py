@@ -166,6 +166,7 @@ KINDS = {
     # Snapshots
     "SnapshotMismatch": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
     "SnapshotWentBack": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
+    "OlderSnapshotSaved": FailureKind(rules.SNAPSHOT),
     "SnapshotCorrupt": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
     "SnapshotDiffers": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
     "SnapshotSavedInOwnForm": _EXCEPTION,

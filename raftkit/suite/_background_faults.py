@@ -5,10 +5,10 @@ from random import Random
 
 from raftkit.cluster.faults import Fault
 from raftkit.suite._context import Context
-from raftkit.suite._field_types import ExpressionSpec, Reader
+from raftkit.suite._field_types import ExpressionSpec, Reader, WordSpec
 from raftkit.suite._step import STEPS, read_step
 from raftkit.suite._yaml_nodes import Mapping, Scalar, Sequence, YamlNode, describe
-from raftkit.suite.expressions import DURATION, Expression, Scope
+from raftkit.suite.expressions import DURATION, Expression, Scope, ServerNumber, ValueKind
 from raftkit.suite.steps import FaultStep
 
 PAUSE = ExpressionSpec(
@@ -16,6 +16,14 @@ PAUSE = ExpressionSpec(
     want=DURATION,
     default="0s",
 )
+FOLLOWER_EVENT = "rare_follower_event"
+AT = WordSpec(
+    doc="With `rare_event`, the fault waits after each pause for an event of a kind that is rare in this run. It "
+    "begins just before or just after that event. `target` is the server that has the event. With "
+    "`rare_follower_event`, it is a follower. The next pause begins after a commit, or after 1.5 s.",
+    words=("rare_event", FOLLOWER_EVENT),
+)
+TARGET = "target"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -25,14 +33,23 @@ class BackgroundFault:
     Attributes:
         fault: Which. One that lasts for a while comes again and again, any other once, and stays.
         pause: How long it is quiet before it comes.
+        at: The event for which it then waits; empty for none.
     """
 
     fault: FaultStep
     pause: Expression
+    at: str = ""
 
     def check(self, scope: Scope) -> None:
         """Check fault and pause."""
         self.pause.check(scope)
+        if self.at:
+            if self.fault.for_ is None:
+                raise self.fault.place.error(
+                    "a fault with `at` needs `for`",
+                    advice="{down: {servers: target, for: 1s}, at: rare_event}",
+                )
+            scope.define(TARGET, ValueKind.SERVER, self.fault.place)
         self.fault.check(scope)
         self.fault.check_background()
 
@@ -40,14 +57,15 @@ class BackgroundFault:
         """Say what comes, and when."""
         if self.fault.for_ is None:
             return f"{self.fault.words(n)}, {self.pause.words(n)} after the beginning"
-        return f"{self.fault.words(n)}, again and again, pauses of {self.pause.words(n)}"
+        when = f"at {self.at.replace('_', ' ')}s" if self.at else "again and again"
+        return f"{self.fault.words(n)}, {when}, pauses of {self.pause.words(n)}"
 
     def begin(self, context: Context, name: str) -> None:
         """Let it come from now on, with a random stream of its own, until all faults are healed."""
         own, place = context.task_of_its_own(), self.fault.place
 
-        def make(random: Random) -> tuple[Fault, int | None] | None:
-            own.rng = random
+        def make(random: Random, target: int = 0) -> tuple[Fault, int | None] | None:
+            own.rng, own.variables[TARGET] = random, ServerNumber(target)
             with own.fault_of_background(place):
                 fault = self.fault.make(own)
                 return None if fault is None else (fault, self.fault.lasts_ns(own))
@@ -57,7 +75,12 @@ class BackgroundFault:
             with own.fault_of_background(place):
                 return own.duration(self.pause)
 
-        context.nemesis.plague(make, pause_ns=pause_ns, line=place.line, name=name)
+        if self.at:
+            context.nemesis.aim(
+                make, pause_ns=pause_ns, line=place.line, name=name, only_followers=self.at == FOLLOWER_EVENT
+            )
+        else:
+            context.nemesis.plague(make, pause_ns=pause_ns, line=place.line, name=name)
 
 
 def read_plagues(node: YamlNode, reader: Reader) -> tuple[BackgroundFault, ...]:
@@ -72,12 +95,14 @@ def read_plagues(node: YamlNode, reader: Reader) -> tuple[BackgroundFault, ...]:
 
 def _read(node: YamlNode, reader: Reader) -> BackgroundFault:
     pause: YamlNode = Scalar(PAUSE.default or "", False, node.place)
-    if isinstance(node, Mapping) and "pause" in node.entries:
-        pause = node.entries["pause"][1]
-        others = {name: entry for name, entry in node.entries.items() if name != "pause"}
+    at = ""
+    if isinstance(node, Mapping):
+        others = dict(node.entries)
+        pause = others.pop("pause")[1] if "pause" in others else pause
+        at = AT.read(others.pop("at")[1], reader) if "at" in others else at
         node = Mapping(others, node.place)
     fault = read_step(node, reader)
     if not isinstance(fault, FaultStep):
         names = ", ".join(name for name, cls in STEPS.items() if issubclass(cls, FaultStep))
         raise fault.place.error(f"`{fault.name}` is not a fault", advice=f"the faults are: {names}")
-    return BackgroundFault(fault=fault, pause=PAUSE.read(pause, reader))
+    return BackgroundFault(fault=fault, pause=PAUSE.read(pause, reader), at=at)

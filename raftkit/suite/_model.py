@@ -21,7 +21,16 @@ ROUGH_PARTS = ("2B", "2C", "2D")
 """Parts in whose tests messages may be late, or come twice."""
 COUNTING_STEPS = frozenset({"check_rpcs", "check_bytes"})
 PERSISTER_STEPS = frozenset(
-    {"crash", "down", "disk_error", "unreadable_snapshot", "replace_disk", "check_saved_state"}
+    {
+        "crash",
+        "crash_at_each_operation",
+        "wipe",
+        "down",
+        "disk_error",
+        "unreadable_snapshot",
+        "replace_disk",
+        "check_saved_state",
+    }
 )
 Share: TypeAlias = Literal["each", "any"]
 Judgement: TypeAlias = Literal["all", "safety"]

@@ -10,7 +10,7 @@ from typing import Any, get_args
 from raftkit.model import NEEDS, SCHEDULE, TIMEOUT_LENGTHS
 from raftkit.oracles import FACTS, ORACLES, describe_oracle, explain_fact
 from raftkit.suite import steps as _steps  # registers every step
-from raftkit.suite._background_faults import PAUSE
+from raftkit.suite._background_faults import AT, PAUSE
 from raftkit.suite._draw import MAX_VALUES
 from raftkit.suite._field_types import MAX_TEXT, Schema
 from raftkit.suite._fields import object_schema, specs
@@ -220,7 +220,7 @@ def _test() -> Schema:
             "background": _described(
                 {"type": "array", "minItems": 1, "items": {"$ref": "#/$defs/fault"}},
                 "Faults that happen while the steps run, until the step `heal`. Faults with `for:` happen "
-                "again and again.",
+                f"again and again, each after its `pause`. The field `at` aims them. {AT.doc}",
             ),
             "must_bite": _described(
                 {"enum": list(get_args(Share))},
@@ -285,7 +285,10 @@ def _fault(cls: type[Step]) -> Schema:
     """A fault under ``background:`` is its step, with a pause beside it."""
     schema = _step(cls)
     pause = _described(PAUSE.schema(), f"{PAUSE.doc} Default: {PAUSE.default}.")
-    return {**schema, "properties": {**schema["properties"], "pause": pause}}
+    return {
+        **schema,
+        "properties": {**schema["properties"], "pause": pause, "at": _described(AT.schema(), AT.doc)},
+    }
 
 
 def _value(cls: type[Step], fields: Schema) -> Schema:

@@ -5,6 +5,7 @@ A *fault* is a small frozen thing: what it is, in words, and how it begins and e
 and nothing of suites and verdicts.
 """
 
+from raftkit.cluster.faults._each_operation import CrashAtEachOperation
 from raftkit.cluster.faults._fault import Fault, OnEffect
 from raftkit.cluster.faults._injector import FaultInjector
 from raftkit.cluster.faults._network_faults import RPCS, CutLinks, Delay, Drop, Duplicate, MessageFilter
@@ -32,6 +33,7 @@ __all__ = [
     "RPCS",
     "SHAPES",
     "WHENS",
+    "CrashAtEachOperation",
     "CrashAtPoint",
     "CrashServers",
     "CutLinks",

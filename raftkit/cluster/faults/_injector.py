@@ -1,11 +1,13 @@
 """The fault injector: numbers faults, begins and ends them, and writes that into the trace."""
 
+from collections import Counter
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from random import Random
 
 from raftkit.cluster import Cluster
 from raftkit.cluster.faults._fault import End, Fault
+from raftkit.cluster.faults._rare_events import Kind, RareEvents
 from raftkit.cluster.network import Link
 from raftkit.model import MS
 from raftkit.simulator import random_stream
@@ -38,6 +40,7 @@ class FaultInjector:
         self._coming: dict[str, int] = {}  # schedules in the background: their line in the suite
         self._count = 0
         self._is_healed = False
+        self._rare_events: RareEvents | None = None
 
     def begin(self, fault: Fault, *, line: int, lasts_ns: int | None = None) -> int:
         """Let a fault take hold, for a while or until it is ended; return its number."""
@@ -71,6 +74,9 @@ class FaultInjector:
     def heal(self, kind: str | None = None) -> None:
         """End every fault of a kind; without one all, and what plagues in the background stops for good."""
         self._is_healed = self._is_healed or kind is None
+        if self._is_healed and self._rare_events is not None:
+            self._rare_events.close()
+            self._rare_events = None
         for number, opened in list(self._open.items()):
             if kind in (None, opened.fault.kind):
                 self.end(number)
@@ -128,6 +134,44 @@ class FaultInjector:
                 del self._coming[name]
                 return
             self._end_after(number, max(lasts_ns, SHORTEST_NS))
+
+    def aim(
+        self,
+        make: Callable[[Random, int], tuple[Fault, int | None] | None],
+        *,
+        pause_ns: Callable[[Random], int],
+        line: int,
+        name: str,
+        only_followers: bool,
+    ) -> None:
+        """Like :meth:`plague`, but after each pause the fault waits for a rare event. ``make`` gets its server."""
+        cluster, random = self._cluster, random_stream(f"{self._seed}/nemesis/{name}")
+        events = self._rare_events = self._rare_events or RareEvents(
+            cluster, random_stream(f"{self._seed}/aim")
+        )
+        faults: list[tuple[Fault, int | None] | None] = []
+        begun: list[tuple[int, int]] = []
+
+        def strike(server: int, moment: str) -> None:
+            if (made := faults[server]) and not self._is_healed:
+                fault = replace(made[0], text=f"{made[0].text}, {moment}")
+                begun.append((self.begin(fault, line=line), max(made[1] or 0, SHORTEST_NS)))
+
+        def run() -> None:
+            chosen = Counter[Kind]()
+            while True:
+                cluster.sleep(pause_ns(random))
+                if self._is_healed:
+                    return
+                # In advance: `make` may query servers, and nothing can wait at a crash point.
+                faults[:] = [make(random, server) for server in range(cluster.n)]
+                events.wait(strike, chosen, only_followers=only_followers)
+                if begun:
+                    self._end_after(*begun.pop())
+                    events.wait_for_commit()
+
+        self._coming[name] = line
+        cluster.spawn(run, name=f"nemesis {name}")
 
     def _end_after(self, number: int, lasts_ns: int) -> None:
         self._cluster.sleep(lasts_ns)

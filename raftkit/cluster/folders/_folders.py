@@ -5,7 +5,7 @@ from collections import deque
 from msgspec.structs import replace
 
 from raftkit.cluster._server_state import ServerRecord
-from raftkit.cluster.folders._power_loss import losses
+from raftkit.cluster.folders._power_loss import Lost, losses
 from raftkit.cluster.folders._saved import KEPT_CHANGES, SavedFolder
 from raftkit.model import DiskModel
 from raftkit.model.file_changes import COPY, CrashedFolder, FolderMoment, MadeChange
@@ -27,6 +27,7 @@ class Folders:
         buffered: For each line whose bytes were in a buffer during a message: the latest such server and moment.
         failed_writes: The latest writes that have failed, each with its server.
         has_size_limit: Whether the test has limited the size of the saved state.
+        next_losses: By server, what a fault has chosen for its next restart. Otherwise the seed chooses.
     """
 
     def __init__(
@@ -37,6 +38,7 @@ class Folders:
         self.failed_writes: deque[tuple[int, MadeChange]] = deque(maxlen=REMEMBERED_CRASHES)
         self.buffered: dict[tuple[str, int], tuple[int, MadeChange]] = {}
         self.has_size_limit = False
+        self.next_losses: dict[int, Lost] = {}
         self._seed, self._trace, self._servers = seed, trace, servers
         self._operations: set[FolderOperation] = set()
         self._in_wal_mode: dict[str, bool] = {}  # by database that has had a rollback journal
@@ -74,16 +76,21 @@ class Folders:
         if sum(each.end for each in (*folder.cut_off, change)) <= 4 * MOST_BYTES:  # it bounds their memory
             folder.cut_off.append(change)
 
+    def possible_losses(self, server: int) -> tuple[Lost, ...]:
+        """The losses that can differ if a server crashes now. A random one has many outcomes, so it comes thrice."""
+        folder = self._servers[server].folder
+        return (*Lost, Lost.SOME, Lost.SOME) if folder and folder.pending else (Lost.BYTES,)
+
     def at_restart(self, server: int, now_ns: int) -> FolderImage | None:
         """Return the folder with which a crashed server starts; None if it has never used one."""
-        machine = self._servers[server]
+        machine, lost = self._servers[server], self.next_losses.pop(server, None)
         if (folder := machine.folder) is None:
             return None
         files, random = folder.saved(), random_stream(f"{self._seed}/disk/{server}/{machine.incarnation}")
         # No code can tell which of the bytes that it reads are durable after a failed sync, and sqlite does not try.
         may_stay = not any(each.sync_has_failed or each.change.by == "sqlite" for each in folder.pending)
-        has_power = random.random() < PROCESS_ONLY and may_stay
-        left = {} if has_power else losses(folder.pending, self.model, random)
+        has_power = (lost is Lost.NOTHING if lost else random.random() < PROCESS_ONLY) and may_stay
+        left = {} if has_power else losses(folder.pending, self.model, random, lost)
         cut_off = [
             MadeChange(each, files.line + n, machine.crashed_ns) for n, each in enumerate(folder.cut_off, 1)
         ]

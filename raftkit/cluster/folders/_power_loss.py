@@ -24,6 +24,7 @@ the changes of names in one folder in their order, which POSIX does not promise.
 """
 
 from collections.abc import Sequence
+from enum import Enum, auto
 from itertools import pairwise
 from random import Random
 
@@ -38,16 +39,31 @@ CHANCES = (0.0, 0.5, 0.5, 0.8)
 """The chance of each change to survive, drawn for each loss. 0 finds a missing sync, the others a wrong order."""
 
 
-def losses(pending: Sequence[MadeChange], model: DiskModel, random: Random) -> dict[int, list[FileChange]]:
+class Lost(Enum):
+    """Which of the changes that were not synced a crash loses, where a fault chooses that."""
+
+    BYTES = auto()  # names and truncations survive: a file that was renamed without a sync is empty
+    ALL = auto()
+    NOTHING = auto()
+    SOME = auto()
+
+
+_CHANCES_OF = {Lost.BYTES: (0.0,), Lost.ALL: (0.0,), Lost.NOTHING: (1.0,), Lost.SOME: (0.3,), None: CHANCES}
+
+
+def losses(
+    pending: Sequence[MadeChange], model: DiskModel, random: Random, lost: Lost | None = None
+) -> dict[int, list[FileChange]]:
     """Return what is left of each change that does not survive whole, by its line."""
-    loss = _Loss(model, random)
+    loss = _Loss(model, random, lost)
     left = {each.line: loss.pieces(each.change) for each in pending}
     return {each.line: left[each.line] for each in pending if left[each.line] != [each.change]}
 
 
 class _Loss:
-    def __init__(self, model: DiskModel, random: Random) -> None:
-        self._model, self._random, self._chance = model, random, random.choice(CHANCES)
+    def __init__(self, model: DiskModel, random: Random, lost: Lost | None) -> None:
+        self._model, self._random, self._chance = model, random, random.choice(_CHANCES_OF[lost])
+        self._keeps_metadata = lost is Lost.BYTES
         self._stopped_names: set[tuple[str, int]] = set()
         self._ends: dict[int, int] = {}  # by file whose size stays behind: from where on no byte survives
         self._stale: set[tuple[int, int]] = set()  # the sectors that lack a write, and so all later ones
@@ -55,7 +71,7 @@ class _Loss:
     def pieces(self, change: FileChange) -> list[FileChange]:
         if change.names:
             orders = name_orders(change, self._model)
-            if self._stopped_names.isdisjoint(orders) and self._survives():
+            if self._stopped_names.isdisjoint(orders) and (self._keeps_metadata or self._survives()):
                 return [change]
             self._stopped_names |= orders
             return []
@@ -70,7 +86,7 @@ class _Loss:
             return []
         if change.data:
             return self._of_append(change)
-        if self._survives():
+        if self._keeps_metadata or self._survives():
             return [change]
         self._ends[change.node] = 0
         return []

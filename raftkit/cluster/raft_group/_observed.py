@@ -70,6 +70,9 @@ class _ObservedService:
                 Started(self._cluster.now_ns, self._server, command, message.index, message.term, True)
             )
 
+    def on_snapshot_shrunk(self, old: bytes, new: bytes) -> None:
+        """Do nothing: only the user's service can read its snapshots."""
+
     def resume(self) -> None:
         """Do nothing: the world ends a stall of this service."""
 

@@ -119,6 +119,17 @@ class TesterService:
         if self._task.waits_for is _READING:
             self._cluster.kernel.wake(self._task)
 
+    def on_snapshot_shrunk(self, old: bytes, new: bytes) -> None:
+        """Remark on a saved snapshot that goes back. It does harm only if the server restarts before the next one."""
+        if (before := _contents(old)) and (after := _contents(new)) and after[0] < before[0]:
+            self._remark(
+                "OlderSnapshotSaved",
+                "a server replaces its saved snapshot with an older one",
+                expected="a server keeps the snapshot with the higher index (Raft §7, Figure 13)",
+                observed=f"server {self._server} saved one up to index {after[0]} over one up to index {before[0]}",
+                advice="compare the indexes of the two snapshots, and save, without releasing the lock in between",
+            )
+
     def restore(self) -> None:
         """Start from the snapshot that the server has saved, if there is one."""
         self._notify_of_log()
@@ -224,13 +235,16 @@ class TesterService:
         self._logs.remember(self._server, self._log)
         self._notify_of_log()
 
-    def _remark(self, kind: str, summary: str, *, advice: str, expected: str = "") -> None:
+    def _remark(
+        self, kind: str, summary: str, *, advice: str, expected: str = "", observed: str = ""
+    ) -> None:
         self._on_remark(
             Remark(
                 kind=kind,
                 summary=summary,
                 expected=expected or f"index {self.last_applied + 1} comes next (Raft §5.3)",
-                observed="the tester of this lab's edition allows this; from 2022 on, it is an error",
+                observed=observed
+                or "the tester of this lab's edition allows this; from 2022 on, it is an error",
                 advice=advice,
                 at_ns=self._cluster.now_ns,
                 servers=(self._server,),

@@ -15,6 +15,7 @@ from raftkit.suite.steps import message_faults
 from raftkit.suite.steps import server_faults
 from raftkit.suite.steps import variables
 from raftkit.suite.steps import repeats
+from raftkit.suite.steps import each_operation
 from raftkit.suite.steps import control_flow
 from raftkit.suite.steps import tasks
 from raftkit.suite.steps import clients
@@ -29,6 +30,7 @@ __all__ = [
     "clients",
     "commands",
     "control_flow",
+    "each_operation",
     "link_faults",
     "members",
     "message_faults",

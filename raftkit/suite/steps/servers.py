@@ -143,6 +143,22 @@ class Crash(FaultStep):
         return f"crash the first of {self.servers.words(n)} to come{time} to this point: {self.when.replace('_', ' ')}"
 
 
+@step("wipe", main="servers")
+@dataclass(frozen=True, kw_only=True)
+class Wipe(Step):
+    """Crash servers, and delete all that they have saved, so that `restart` repeats their first start. Raft allows
+    that only for a server that no message has reached. For other servers, use `replace_disk`."""
+
+    servers: Expression = value(SERVERS, "Which servers. A server that is down keeps its data.")
+
+    def run(self, context: Context) -> None:
+        for server in context.servers(self.servers):
+            context.cluster.crash(server, wipes=True)
+
+    def words(self, n: int | None) -> str:
+        return f"crash {self.servers.words(n)} with the loss of all saved data"
+
+
 @step("restart", main="servers")
 @dataclass(frozen=True, kw_only=True)
 class Restart(Step):

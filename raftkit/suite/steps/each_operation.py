@@ -1,0 +1,51 @@
+"""The step that cuts a workload at every kind of save."""
+
+# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
+
+from dataclasses import dataclass
+
+from raftkit.cluster.faults import CrashAtEachOperation
+from raftkit.suite._context import Context
+from raftkit.suite._fields import value
+from raftkit.suite._step import Block, Step, check_steps, step
+from raftkit.suite.expressions import DURATION, Expression, Scope
+from raftkit.suite.steps._counts import steps_field
+
+
+@step("crash_at_each_operation", main="within", beside=True)
+@dataclass(frozen=True, kw_only=True)
+class EachOperation(Step):
+    """Repeat steps until a round has no new kind of save. A server crashes before each new kind, and restarts at once.
+    For files, the kind is the operation with its lines of code, and the operation before it. If changes are not
+    synced there, `--disk power` and `posix` make several crashes: they lose the bytes, all, none, and a random part."""
+
+    within: Expression = value(
+        DURATION, "No round begins after this time. A warning then says that kinds may be left."
+    )
+    steps: tuple[Step, ...] = steps_field("The workload. It must allow for a crash of any server.")
+
+    def check(self, scope: Scope) -> None:
+        self.within.check(scope)
+        body = scope.branch()
+        body.in_attempts = False  # the next attempt would begin with the fault still on
+        check_steps(self.steps, body)
+        scope.merge(body)
+
+    def run(self, context: Context) -> None:
+        fault = CrashAtEachOperation(text="a crash before each kind of save")
+        number = context.nemesis.begin(fault, line=self.place.line)
+        until_ns = context.cluster.now_ns + context.duration(self.within)
+        before = -1
+        while fault.crashes.total() > before:
+            if before >= 0 and context.cluster.now_ns >= until_ns:
+                context.cluster.warn("the time for crashes has ended: some kinds of save may have had none")
+                break
+            before = fault.crashes.total()
+            context.run(self.steps)
+        context.nemesis.end(number)
+
+    def words(self, n: int | None) -> str:
+        return f"repeat with a crash before each kind of save, for about {self.within.words(n)} at most"
+
+    def blocks(self) -> tuple[Block, ...]:
+        return (Block(self.steps),)
