@@ -141,9 +141,8 @@ tests:
           - {freeze: {servers: target, for: 400ms..1s}, at: rare_event}
           - {freeze: {servers: all, for: 800ms}, pause: 100ms..600ms}
         none: []
-      # The leader stays, so what it counts for this follower adds up. No snapshot hides how it treats AppendEntries.
+      # Afterwards, one follower has a long outage. What the leader counts for it adds up, or its term gets ahead.
       follower:
-        none: []
         unheard: [{partition: {shape: isolate, around: leader + 1, lost: sent}}, {use: outage, with: {length: 20s, backlog: 1}}]
         down: [{down: leader + 1}, {use: outage, with: {length: 20s, backlog: 1}}]
         can only answer:
@@ -153,6 +152,13 @@ tests:
           - heal: partition
           - sleep: 5s
           - agree: {command: random, servers: all, retry: true}
+        can only answer candidates:
+          - partition: {shape: isolate, around: leader + 1}
+          - sleep: 4s
+          - drop: {from: leader + 1, reply: false}
+          - disconnect: leader
+          - heal: partition
+          - sleep: 2s
     servers: $servers
     cost: 2
     must_bite: any
@@ -205,4 +211,8 @@ tests:
     steps:
       - {use: commands, with: {rounds: 50, most: 6}}
       - use: end_faults
-      - {repeat: 5, steps: [{check_liveness: 10s}]}
+      - check_liveness: 10s
+      # Slow elections may have left no time for a snapshot.
+      - {repeat: $snapshot_every, steps: [{agree: {command: random, servers: all, retry: true}}]}
+      - restart: all
+      - check_liveness: 10s

@@ -2,14 +2,12 @@
 
 DEFAULT_STORMS = (
     "storm::TestLateMessagesStorm",
-    "storm::TestLateRepliesStorm",
     "storm::TestSnapshotCrashStorm",
     "storm::TestMinorityStorm",
     "storm::TestOldSnapshotStorm",
-    "storm::TestSlowServiceStorm",
     "swarm",
 )
-"""The other two tests of ``storm`` are left out: they convict no further mutant of the zoo."""
+"""The other tests of ``storm`` are left out: with three seeds, they convict no further mutant of the zoo."""
 
 DEFAULT_SCENARIOS = (
     "chaos/terms::TestOldRepliesChaos",

@@ -20,6 +20,7 @@ import pytest
 from raftkit.model import (
     LARGEST_CLOCK_FACTOR,
     SCHEDULE,
+    STORM,
     Clock,
     DiskModel,
     Limits,
@@ -43,6 +44,8 @@ from raftkit.support.paths import impls_dir, new_run_folder
 _Number = TypeVar("_Number", int, float)
 STORM_SEEDS = 4
 """With how many seeds storms run after the lab's tests, where no more are named."""
+RAFT_STORM_SEEDS = 2
+"""The same for the part ``storm`` in a default run, where the aimed storms find more for their time."""
 FIRST_PASSED, FIRST_FAILED = "first-passed", "first-failed"
 """What the controller tells workers whose storms wait: all tests before them have passed, or one has not."""
 _PLAN = pytest.StashKey["SharedDecisions"]()
@@ -299,9 +302,10 @@ def waits(part: str, test: str, config: pytest.Config) -> bool:
     return comes_last(part, test) and settings(config).storms_last
 
 
-def storm_seeds(seeds: list[int]) -> list[int]:
+def storm_seeds(seeds: list[int], part: str = "") -> list[int]:
     """The seeds of storms that come last, in a run that has these."""
-    return seeds if len(seeds) >= STORM_SEEDS else [(seeds[0] + n) % SEED_BOUND for n in range(STORM_SEEDS)]
+    count = RAFT_STORM_SEEDS if part == STORM else STORM_SEEDS
+    return seeds if len(seeds) >= count else [(seeds[0] + n) % SEED_BOUND for n in range(count)]
 
 
 def has_plan(config: pytest.Config) -> bool:

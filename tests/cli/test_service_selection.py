@@ -43,15 +43,15 @@ def options_of(files: str, arguments: str, monkeypatch: pytest.MonkeyPatch) -> s
 @pytest.mark.parametrize(
     ("files", "arguments", "named", "first", "last", "storms_last"),
     [
-        ("kv.py", "", "kv.py", "TestBasic3A", "SwarmKV8", True),
+        ("kv.py", "", "kv.py", "TestBasic3A", "AimedKV4", True),
         ("kv.py", "--no-storm", "kv.py", "TestBasic3A", "3B", False),
         ("kv.py", "3B", "kv.py", "TestSnapshotRPC3B", "3B", False),
         ("kv.py", "2A", "reference", "TestInitialElection2A", "2A", False),
-        ("kv.py raft.py", "kv", "kv.py", "TestBasic3A", "SwarmKV8", True),
+        ("kv.py raft.py", "kv", "kv.py", "TestBasic3A", "AimedKV4", True),
         ("kv.py raft.py", "3A", "raft.py", "TestInitialElection2A", "2A", False),
         ("kv.py raft.py", "4a", "kv.py", "TestBasic3A", "3A", False),
         ("kv.py raft.py", "2A --impl kv.py", "raft.py", "TestInitialElection2A", "2A", False),
-        ("raft.py", "kv", "raft.py", "TestBasic3A", "SwarmKV8", True),
+        ("raft.py", "kv", "raft.py", "TestBasic3A", "AimedKV4", True),
     ],
 )
 def test_the_tests_choose_the_half(

@@ -15,13 +15,17 @@ pytestmark = pytest.mark.slow
 
 LAB = 28
 """Tests of 2A-2D."""
-STORMS = 6
-SWARM = [f"TestSwarm{number}" for number in range(1, 9)]
-SEEDS = 4
+STORMS = 4
+SWARM = [
+    f"Test{name}{n + 1}"
+    for name, count in (("Swarm", 8), ("AimedElections", 4), ("AimedSnapshots", 6))
+    for n in range(count)
+]
+SEEDS = 2
 SCENARIOS = sorted(name.partition("::")[2] for name in DEFAULT_SCENARIOS)
 AS_THEIR_PART = (
-    "part = {'part': request.test.rstrip('12345678')[-5:].lower(), 'title': request.test} "
-    "if request.test.rstrip('12345678').endswith(('Storm', 'Swarm', 'Chaos')) else {}"
+    "part = {'part': 'swarm' if request.test[-1].isdigit() else request.test[-5:].lower(), 'title': request.test} "
+    "if request.test.endswith(('Storm', 'Chaos', *'12345678')) else {}"
 )
 PASS = (AS_THEIR_PART, "return part")
 ONE_FAILS = (AS_THEIR_PART, "return part | ({'verdict': Verdict.FAILED} if request.test == %r else {})")
@@ -36,7 +40,7 @@ def ran(folder: Path) -> dict[str, list[int]]:
 
 
 @pytest.mark.parametrize("jobs", ["1", "2"])
-def test_storms_follow_with_four_seeds(lab, raftkit, jobs: str) -> None:
+def test_storms_follow_with_two_seeds(lab, raftkit, jobs: str) -> None:
     """However many run at a time, and each is named once."""
     folder = lab(*PASS)
     limit = f"{3 * LAB}s"  # the lab's tests use it up, and storms have one of their own
@@ -44,7 +48,7 @@ def test_storms_follow_with_four_seeds(lab, raftkit, jobs: str) -> None:
     assert (done.returncode, done.stderr) == (0, "")
     seeds = ran(folder)
     storms = {test: found for test, found in seeds.items() if "Storm" in test}
-    assert list(storms.values()) == [[7, 8, 9, 10]] * STORMS
+    assert list(storms.values()) == [[7, 8]] * STORMS
     assert [found for test, found in seeds.items() if "Storm" not in test] == [[7]] * (
         LAB + len(SWARM + SCENARIOS)
     )
@@ -77,7 +81,7 @@ def test_a_storm_that_fails_fails_the_run(lab, raftkit) -> None:
     folder = lab(ONE_FAILS[0], ONE_FAILS[1] % "TestMinorityStorm")
     done = raftkit("test", "--seed", "7", "-j", "1", "--json", "r.json")
     assert done.returncode == 1
-    assert len(ran(folder)["TestSnapshotCrashStorm"]) == 4
+    assert len(ran(folder)["TestSnapshotCrashStorm"]) == SEEDS
     assert "raftkit test TestMinorityStorm --impl raft.py --seed 7" in done.stdout
 
 
