@@ -35,13 +35,16 @@ class CrashAtEachOperation(Fault):
     def begin(self, cluster: Cluster, random: Random, bite: OnEffect) -> End:
         """Watch all saves."""
         last: dict[int, Kind] = {}
+        restarts: list[ClusterTask] = []
 
         def come_back(server: int, was_connected: bool) -> None:
             cluster.sleep(DOWN_NS)
             restart_and_connect(cluster, [(server, was_connected)])
 
         def watch(server: int, point: CrashPoint) -> None:
-            if point is not CrashPoint.SAVING:
+            if point is not CrashPoint.SAVING or not (
+                cluster.is_alive(server) or cluster.is_starting(server)
+            ):
                 return
             save, losses = kind_of_save(cluster, server), cluster.folders.possible_losses(server)
             place = last.pop(server, None), save
@@ -59,6 +62,5 @@ class CrashAtEachOperation(Fault):
             for restart in restarts:
                 restart.join()
 
-        restarts: list[ClusterTask] = []
         remove = cluster.points.watch(watch)
         return end

@@ -1,8 +1,8 @@
 """Counts the kinds of event in a run, and tells faults when a server has a rare one.
 
 A bug often needs a fault within the microseconds between two saves, or just after a step down. A fault at a random time
-nearly always falls among heartbeats. So the chance to choose an event falls with the count of its kind, and each kind
-is chosen about equally often. No list says which kinds are rare: a snapshot is rare in one run, and common in the next.
+nearly always falls among heartbeats. So the chance to choose an event falls with the count of its kind.
+No list says which kinds are rare: a snapshot is rare in one run, and common in the next.
 
 The kind of an *input* is what the server gets. The kind of an *output* is what the server does, with its last input.
 That of a save also has the save before it, so the first save after a snapshot is a kind of its own.
@@ -48,8 +48,9 @@ LAGS_NS = (0, 30_000, 300_000, 3 * MS)
 MOST_IN_A_ROW = 3
 """The second save of one handler is a kind of its own: the first may have left half of an update."""
 RECOVERY_NS = 1_500 * MS
+"""About two election timeouts. A test without commands has no commit to wait for."""
 LOOK_NS = 20 * MS
-_LOCAL_INPUTS = {
+_LOCAL_INPUTS: dict[type, str] = {
     ServerCreated: "starts",
     SnapshotTaken: "gets a snapshot from its service",
     SnapshotApplied: "installs a snapshot",
@@ -110,8 +111,10 @@ class RareEvents:
         assert kernel.current is not None
         self._waiting.append(_Waiting(kernel.current, strike, chosen, only_followers))
         if after := kernel.park("a rare event"):
+            server, text = after
+            text = text if self._cluster.is_alive(server) else "crashes"  # another fault has come first
             kernel.sleep(self._random.choice(LAGS_NS))
-            strike(*after)
+            strike(server, f"just after S{server} {text}")
 
     def wait_for_commit(self) -> None:
         """Return after the next commit, or after a while.
@@ -151,7 +154,7 @@ class RareEvents:
             waiting.strike(server, f"just before S{server} {kind[0]}")
             cluster.kernel.wake(waiting.task)
         else:
-            cluster.kernel.wake(waiting.task, (server, f"just after S{server} {kind[0]}"))
+            cluster.kernel.wake(waiting.task, (server, kind[0]))
 
     def _on_point(self, server: int, point: CrashPoint) -> None:
         output = self._cluster.points.output
@@ -220,9 +223,10 @@ def kind_of_save(cluster: Cluster, server: int) -> Kind:
     output = cluster.points.output
     if type(output) is FolderChanged:
         change = output.change
-        # A counter or a random part in a name, as in 0007.log, must not make each file a kind. sqlite has no lines.
-        file = change.path.endswith(("-wal", "-journal"))
-        return f"does a file operation ({change.operation})", (change.site, file)
+        # Not the file's name: a counter, as in 0007.log, would make each file a kind. But in sqlite, one line
+        # writes both the database and its journal.
+        is_journal = change.path.endswith(("-wal", "-journal"))
+        return f"does a file operation ({change.operation})", (change.site, is_journal)
     assert type(output) is SaveDone
     state, snapshot = cluster.disk(server)
     if output.snapshot not in (None, snapshot):

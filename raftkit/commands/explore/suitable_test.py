@@ -21,6 +21,7 @@ UNSUITABLE_STEPS = {
     "network": _NETWORK,
     **dict.fromkeys(("partition", "cut", "drop", "delay", "duplicate", "down", "freeze"), _FAULTS),
     **dict.fromkeys(("disk_error", "unreadable_snapshot", "stall", "clock", "heal"), _FAULTS),
+    **dict.fromkeys(("crash_at_each_operation", "wipe"), _FAULTS),
     "check_liveness": "its step `check_liveness` needs a cluster without faults",
 }
 """Steps that a test must not have, and why."""

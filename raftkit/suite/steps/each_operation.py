@@ -22,7 +22,9 @@ class EachOperation(Step):
     within: Expression = value(
         DURATION, "No round begins after this time. A warning then says that kinds may be left."
     )
-    steps: tuple[Step, ...] = steps_field("The workload. It must allow for a crash of any server.")
+    steps: tuple[Step, ...] = steps_field(
+        "The workload. It must allow for a crash of any server. A `heal` of all faults ends the crashes."
+    )
 
     def check(self, scope: Scope) -> None:
         self.within.check(scope)

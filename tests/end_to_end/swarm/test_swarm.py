@@ -44,8 +44,8 @@ def run(implementation, test, seed=1, trace="", mode=USUAL_MODE):
     )
 
 
-def storms(part):
-    return [test for test in find_tests([part], suites_dir=suites_dir()) if test.drawn]
+def storms(part, name="TestSwarm"):
+    return [test for test in find_tests([part], suites_dir=suites_dir()) if test.id.startswith(name)]
 
 
 def run_own(tmp_path, implementation, body, mode=USUAL_MODE):
@@ -104,6 +104,41 @@ def test_a_failure_shows_what_was_drawn_and_shrinks(tmp_path):
     (small,) = load_suite(tmp_path / "small.yaml").tests
     assert not small.drawn
     assert len(small.background) < len(test.background)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.parametrize(
+    ("bug", "part", "name", "kinds"),
+    [
+        ("ignores_terms_of_followers.py", "swarm", "TestAimedElections", {"AgreementFailed"}),
+        ("never_frees_a_lost_request.py", "swarm", "TestAimedElections", {"NotCaughtUp"}),
+        (
+            "ends_its_snapshot_late.py",
+            "swarm",
+            "TestAimedSnapshots",
+            {"AppliedOutOfOrder", "SnapshotMismatch"},
+        ),
+        ("kv/repeats_an_overtaken_write.py", "kv", "TestAimed", {"NotLinearizable"}),
+    ],
+)
+def test_an_aimed_storm_convicts_the_bug(bug, part, name, kinds, seed):
+    results = (run(PLANTED / bug, test, seed) for test in storms(part, name))
+    assert next(result for result in results if result.verdict.is_failure).failure.kind in kinds
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("design", "part"), [("reference", "swarm"), ("complete", "members")])
+def test_a_correct_design_passes_the_aimed_storms_without_a_remark(design, part):
+    results = [run(impls_dir() / design, test) for test in storms(part, "TestAimed")]
+    assert {(each.verdict, each.remarks) for each in results} == {(Verdict.PASSED, ())}
+
+
+def test_an_older_snapshot_on_the_disk_gets_a_remark():
+    results = (
+        run(impls_dir() / "mutants/saves_a_late_snapshot.py", test) for test in storms("swarm", "TestAimedSn")
+    )
+    assert next(each.remarks[0].kind for each in results if each.remarks) == "OlderSnapshotSaved"
 
 
 AGREE = "{agree: {command: random, servers: all, retry: true}}"
