@@ -56,7 +56,7 @@ class _Library:
         file, separator, test = name.partition("::")
         if separator:
             suite = self.suite_named(file) or self.load(Path(file))
-            return [self.pick(test, suite.tests, name)]
+            return self.pick(test, suite.tests)
         if ending := service_part(name):
             return [test for test in self.part(KV).tests if test.id.endswith(ending)]
         if named := self.suite_named(name):
@@ -75,7 +75,7 @@ class _Library:
         tests = lab if _is_among(name, lab, _NAMES[:-1]) else self.all_tests(self.folder)
         if not _is_among(name, tests, _NAMES[:-1]):  # a user's own test goes before another edition's name
             tests = self.tests_here(name) or tests
-        return [self.pick(name, tests, name)]
+        return self.pick(name, tests)
 
     def tests_here(self, name: str) -> list[Test]:
         """Read the suites in the current folder that mention a test: other YAML files are no business of ours."""
@@ -114,16 +114,19 @@ class _Library:
             self.read[name] = load_suite(name)
         return self.read[name]
 
-    def pick(self, wanted: str, tests: Sequence[Test], name: str) -> Test:
-        """Find the one test that is meant; its exact name goes before a short one."""
+    def pick(self, wanted: str, tests: Sequence[Test]) -> list[Test]:
+        """Find the one test that is meant, or all that its ``draw`` makes; an exact name goes before a short one."""
         for spell in _NAMES:
             matches = [test for test in tests if wanted.lower() in spell(test)]
             if len(matches) == 1:
-                return matches[0]
+                return matches
             if matches:
                 is_same = len({test.id for test in matches}) < len(matches)
                 ids = " or ".join(f"{test.suite}::{test.id}" if is_same else test.id for test in matches)
                 raise SuiteError(f"`{wanted}` means more than one test", file="", advice=f"write {ids}")
+        numbered = re.compile(rf"(test)?{re.escape(wanted)}\d+", re.IGNORECASE)
+        if drawn := [test for test in tests if test.drawn and numbered.fullmatch(test.id)]:
+            return drawn
         raise SuiteError(f"there is no test or suite `{wanted}`", file="", advice=self.advise(wanted, tests))
 
     def advise(self, wanted: str, tests: Sequence[Test]) -> str:

@@ -7,7 +7,7 @@ import pytest
 
 from raftkit.commands.shrink.suite_tree import isolate_test, the_test
 from raftkit.errors import SuiteError
-from raftkit.suite import describe_test, load_drawn, load_suite
+from raftkit.suite import describe_test, find_tests, load_drawn, load_suite, suites_dir
 
 SUITE = """
 part: mine
@@ -108,6 +108,13 @@ def test_a_damaged_suite_loads_or_is_refused():
         except SuiteError:
             ends["refused"] += 1
     assert ends.keys() == {True, "refused"}
+
+
+@pytest.mark.parametrize(("name", "numbers"), [("TestSwarm", "12345678"), ("swarm::TestSwarm2", "2")])
+def test_the_name_without_a_number_means_all_drawn_tests(name, numbers):
+    assert [test.id for test in find_tests([name], suites_dir=suites_dir())] == [
+        f"TestSwarm{n}" for n in numbers
+    ]
 
 
 def one_test(fields):
