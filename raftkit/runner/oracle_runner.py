@@ -36,6 +36,9 @@ from raftkit.trace import Event, RanOn, RpcDelayed, Trace, Warned
 from raftkit.trace.messages import SERVICE_PREFIX
 from raftkit.worlds import AfterKillState
 
+UNTRACED_REMARKS = frozenset({"OlderSnapshotSaved"})
+"""Remarks of services that are newer than the current schedule, whose recorded runs must keep their traces."""
+
 
 class OracleRunner:
     """Gives the events of one Raft group to its own record and oracles, and reports their findings.
@@ -182,7 +185,7 @@ class OracleRunner:
                 term=remark.term,
                 evidence=remark.evidence,
             )
-        if self._warns_at_once and is_traced:
+        if self._warns_at_once and is_traced and remark.kind not in UNTRACED_REMARKS:
             self._trace.emit(Warned(remark.at_ns, remark.summary))
 
     @property

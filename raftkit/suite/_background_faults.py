@@ -1,6 +1,6 @@
 """Faults under ``background:``: they come and go beside a test's steps, until these heal them."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from random import Random
 
 from raftkit.cluster.faults import Fault
@@ -68,7 +68,10 @@ class BackgroundFault:
             own.rng, own.variables[TARGET] = random, ServerNumber(target)
             with own.fault_of_background(place):
                 fault = self.fault.make(own)
-                return None if fault is None else (fault, self.fault.lasts_ns(own))
+                if fault is None:
+                    return None
+                text = fault.text.replace(f"`{TARGET}`", f"S{target}")
+                return replace(fault, text=text), self.fault.lasts_ns(own)
 
         def pause_ns(random: Random) -> int:
             own.rng = random

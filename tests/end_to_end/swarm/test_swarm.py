@@ -22,6 +22,7 @@ from raftkit.trace import (
     ServerCrashed,
     ServerCreated,
     SnapshotTaken,
+    Warned,
     read_trace,
 )
 
@@ -134,11 +135,11 @@ def test_a_correct_design_passes_the_aimed_storms_without_a_remark(design, part)
     assert {(each.verdict, each.remarks) for each in results} == {(Verdict.PASSED, ())}
 
 
-def test_an_older_snapshot_on_the_disk_gets_a_remark():
-    results = (
-        run(impls_dir() / "mutants/saves_a_late_snapshot.py", test) for test in storms("swarm", "TestAimedSn")
-    )
+def test_an_older_snapshot_on_the_disk_gets_a_remark_that_changes_no_trace(tmp_path):
+    bug, trace = impls_dir() / "mutants/saves_a_late_snapshot.py", tmp_path / "trace.jsonl"
+    results = (run(bug, test, trace=trace) for test in storms("swarm", "TestAimedSnapshots"))
     assert next(each.remarks[0].kind for each in results if each.remarks) == "OlderSnapshotSaved"
+    assert not of(read_trace(trace), Warned)
 
 
 AGREE = "{agree: {command: random, servers: all, retry: true}}"
