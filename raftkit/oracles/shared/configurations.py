@@ -204,7 +204,12 @@ class Configurations(TakesByKind):
         found = [self.members[changes[0]]]
         # A single voter commits an entry while it appends it, so perhaps just before a change comes into force.
         is_at_once = self.in_force is InForce.APPLIED or index == changes[0].log_index
-        if is_at_once and self.members[before].is_majority([reign.leader]):
+        # A later leader may not have applied the change that the entry's leader had. It may lag by one change,
+        # so only if its log had no further one.
+        _, own = self._ballots.get((reign.leader, term), (None, 0))
+        may_lag = reign.terms[index] < term and self._passed(own) < changes[0].log_index
+        may_lag = may_lag and all(each.term == term for each in changes[1:])
+        if may_lag or (is_at_once and self.members[before].is_majority([reign.leader])):
             found.append(self.members[before])
 
         # Each later configuration comes into force only after a commit: its own, or that of the one before it.
