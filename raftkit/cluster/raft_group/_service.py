@@ -33,6 +33,9 @@ CONSTRUCTOR_POLL_NS = 1 * MS
 RESUME_POLL_NS = 10 * MS
 RESUME_POLLS = 100
 """How long a service waits for another server to apply the entries that its own server skips after a restart."""
+ADAPTER_IMAGE = b"\x00service"
+"""Marks the saved state of a Go adapter (``imageStart`` in service.go). Its library's snapshot is one of the service
+and the commands since, so a newer one may contain an older one of the service."""
 _encode = msgspec.msgpack.Encoder().encode
 _decode = msgspec.msgpack.Decoder().decode
 _decode_snapshot = msgspec.msgpack.Decoder(tuple[int, list[Any]]).decode
@@ -121,6 +124,8 @@ class TesterService:
 
     def on_snapshot_shrunk(self, old: bytes, new: bytes) -> None:
         """Remark on a saved snapshot that goes back. It does harm only if the server restarts before the next one."""
+        if ADAPTER_IMAGE in self._cluster.disk(self._server)[0]:
+            return
         if (before := _contents(old)) and (after := _contents(new)) and after[0] < before[0]:
             self._remark(
                 "OlderSnapshotSaved",
