@@ -2,6 +2,7 @@
 
 import json
 from dataclasses import replace
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -19,6 +20,7 @@ from raftkit.trace import (
     ChangeAsked,
     FaultBegan,
     FaultEnded,
+    Persisted,
     ServerCrashed,
     ServerCreated,
     SnapshotTaken,
@@ -148,6 +150,23 @@ def test_an_older_snapshot_on_the_disk_gets_a_remark_that_changes_no_trace(tmp_p
 
 
 AGREE = "{agree: {command: random, servers: all, retry: true}}"
+
+
+@pytest.mark.slow
+def test_an_older_snapshot_inside_a_go_adapters_newer_one_gets_no_remark(tmp_path):
+    """The leader's service is late with its snapshot, so the library compacts more than that."""
+    start = "{start: {server: leader, command: random, times: %d}}, sleep: 150ms"
+    steps = (
+        f"check_one_leader: {{save: leader}}, stall: leader, {start % 8}, disconnect: leader + 2, {start % 1}"
+    )
+    steps += ", heal, sleep: 10ms, connect: all, sleep: 1s"
+    body = f"servers: 3, snapshot_every: 10, steps: [{{repeat: 6, steps: [{steps}]}}]"
+    result, events = run_own(tmp_path, impls_dir() / "skeleton_adapter_go", body)
+    saves = sorted(
+        (each for each in of(events, Persisted) if each.snapshot_bytes), key=lambda each: each.server
+    )
+    assert any(a.server == b.server and b.snapshot_bytes < a.snapshot_bytes for a, b in pairwise(saves))
+    assert (result.verdict, result.remarks) == (Verdict.PASSED, ())
 
 
 def test_a_stalled_service_takes_nothing_until_the_fault_ends(tmp_path):
