@@ -106,7 +106,8 @@ def test_a_failure_is_repeated_byte_for_byte(lab: Path, raftkit: Command, name: 
     folder = folder_of(lab, name)
     told = raftkit("replay", str(folder))
     assert "\nREPEATED  the same trace: " in told
-    assert "note: " not in told
+    changed = "note: swarm.yaml has changed since the failure: raftkit uses the saved copy"
+    assert [line for line in told.splitlines() if "note: " in line] == [changed] * (name == STORM)
     assert (folder / "replay.jsonl").read_bytes() == (folder / "trace.jsonl").read_bytes()
 
 
