@@ -221,6 +221,9 @@ def test_the_time_and_the_disk_space_of_a_build_are_limited(
             seconds = value
         elif arguments[0] == "build":
             monkeypatch.setattr(_isolated_build, limit, value)
+            # Go writes an index of each package whose files are two seconds old, as the patched ones may be
+            # by now. If that write is the first to meet the limit, Go only says "is not in std".
+            more = (*more, {"GODEBUG": "asyncpreemptoff=1,goindex=0"})
         return _isolated_build.run_go_isolated(toolchain, arguments, root, folder, seconds, *more)
 
     monkeypatch.setattr(_build, "run_go_isolated", limited)
