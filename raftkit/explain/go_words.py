@@ -75,6 +75,7 @@ def _explanation_in_go(explanation: Explanation, fork: CourseFork) -> Explanatio
         broken_by=go_text(explanation.broken_by, fork),
         moments=tuple(replace(moment, text=go_text(moment.text, fork)) for moment in explanation.moments),
         look=go_text(explanation.look, fork),
+        also_seen=tuple(go_text(text, fork) for text in explanation.also_seen),
     )
 
 

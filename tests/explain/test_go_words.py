@@ -9,7 +9,7 @@ import pytest
 
 import raftkit
 from raftkit.explain.go_words import go_text, result_in_go
-from raftkit.model import Failure, Remark, Result, Verdict
+from raftkit.model import Explanation, Failure, Remark, Result, Verdict
 
 ROOT = Path(raftkit.__file__).parent
 ONLY_PYTHON = {
@@ -84,3 +84,11 @@ def test_what_the_lab_printed_stays_as_it_is() -> None:
     )
     assert result.failure == panic
     assert result.remarks[0].advice == "save currentTerm"
+
+
+def test_what_was_also_seen_has_the_names_of_go() -> None:
+    """A Go lab has no ``get_state``."""
+    told = Explanation(source="", rule="", also_seen=("S0 said in get_state() that it leads",))
+    failure = Failure(kind="NoLeader", summary="", explanation=told)
+    result = Result(id="X", part="2A", title="", verdict=Verdict.FAILED, seed=1, failure=failure)
+    assert result_in_go(result).failure.explanation.also_seen == ("S0 said in GetState() that it leads",)
