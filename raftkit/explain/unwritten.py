@@ -289,7 +289,8 @@ REQUIREMENTS = (
         task="Figure 2, All Servers: give each committed entry to the service, in order",
         words="applies nothing yet",
         functions=("appl", "^(make|init)$"),  # `applier`; or the constructor, which gets the channel
-        statement=r"command_?valid|command_?index|applymsg[({]|\.apply\(",
+        # An applier that only passes messages on, as in `applyCh <- message`, is written, too.
+        statement=r"command_?valid|command_?index|applymsg[({]|\.apply\(|apply_?ch(\.put\(| *<-)",
     ),
     Requirement(
         name="no_save",

@@ -140,3 +140,10 @@ def test_a_function_that_only_answers_a_question_is_not_due(tmp_path):
     ]
     failure = watch(emptied(tmp_path, "_send_heartbeat", "pass", *edits), "TestAgree", tmp_path).blamed()
     assert failure.code.function == "_send_heartbeat"
+
+
+def test_an_applier_that_passes_messages_on_and_gets_none_is_not_called_unwritten(tmp_path):
+    """As in the skeletons, before the leader handles replies."""
+    path = emptied(tmp_path, "_run_applier", "for message in (): self._apply_ch.put(message)")
+    code = watch(path, "TestAgree", tmp_path).blamed().code
+    assert (code.function, code.basis) != ("_run_applier", CodeBasis.UNWRITTEN)
