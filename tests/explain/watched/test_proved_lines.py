@@ -302,3 +302,17 @@ def test_a_vote_that_is_cleared_before_the_reply_is_not_called_unset(tmp_path):
     vote = "self.voted_for = args.candidate_id"
     failure = blamed(tmp_path, "2A::TestManyElections2A", (vote, f"{vote}; self.voted_for = None"))
     assert failure.explanation.cause == "vote_cleared"
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("if newCommit > self.commitIndex:", "if newCommit < self.commitIndex:"),
+        ("newCommit = min(args.LeaderCommit,", "newCommit = min(args.LeaderCommit - 1,"),
+    ],
+    ids=["test", "number"],
+)
+def test_a_number_is_marked_only_if_it_would_not_have_raised_the_commit_index(old, new, tmp_path):
+    source = (impls_dir().parent / "bench/ordinary_raft.py").read_text()
+    (tmp_path / "raft.py").write_text(source.replace(old, new))
+    assert marked(watch(tmp_path / "raft.py", "TestAgree", tmp_path).blamed()).startswith(new)

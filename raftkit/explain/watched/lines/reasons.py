@@ -7,6 +7,7 @@ removes the wrong step, too: of 17 planted bugs, it singled out a condition in s
 from collections.abc import Collection, Iterator, Sequence
 
 from raftkit.explain.watched.lines.flow import CALLERS, Flow, ValueUse, variables_of
+from raftkit.explain.watched.program import mentions
 from raftkit.explain.watched.records import SiteKind
 
 
@@ -82,11 +83,19 @@ def _decided(flow: Flow, use: ValueUse, passed: Sequence[int], depth: int) -> li
     """The way into the operand that was evaluated last: after it, ``and`` and ``or`` knew their result.
 
     If the statements that a test has kept from running would have used a number that it compares, as in
-    ``if n > commit: commit = n``, then that number is wrong, and the test is not.
+    ``if n > commit: commit = n``, then that number is wrong, and the test is not. But a number that would have
+    raised the commit index or a match index was good enough, so there the test has decided.
     """
     used = {name for number in passed for name in flow.program.sites[number].reads}
     values = [each for each in use.statement.values if each[0] != "return"]
+    kept = {part.name for number in passed for part in flow.program.sites[number].assigns}
+    rising = [name for name in kept if mentions("commit|match", [name])]
+    held = [
+        value for text, value in values[-2:] if type(value) is int and any(f".{n}" in text for n in rising)
+    ]
     for text, value in values[-2:]:
+        if held and type(value) is int and value > max(held):
+            continue
         number = flow.source(use, text) if text in used and type(value) is int else None
         if number and number.site.kind is not SiteKind.CONDITION:
             return [number]
