@@ -69,6 +69,28 @@ def test_a_sound_raft_passes(test: str, run: Run) -> None:
 
 @needs_go
 @pytest.mark.slow
+def test_a_vote_with_the_voters_earlier_term_is_no_refusal(run: Run, tmp_path: Path) -> None:
+    """This Raft is sound: its votes name their election in Index."""
+    vote = "pb.Message{MsgType: pb.MessageType_MsgRequestVoteResponse, To: m.From"
+    checkout = changed(
+        tmp_path,
+        "raft/raft.go",
+        ("\tif m.Term > r.Term {", "\tbefore := r.Term\n\tif m.Term > r.Term {"),
+        ("r.handleRequestVote(m)", "r.handleRequestVote(m, before)"),
+        ("handleRequestVote(m pb.Message)", "handleRequestVote(m pb.Message, before uint64)"),
+        (f"r.send({vote}}})", f"r.msgs = append(r.msgs, {vote}, From: r.id, Term: before, Index: r.Term}})"),
+        (
+            "case m.Term < r.Term:",
+            "case m.Term < r.Term && m.MsgType != pb.MessageType_MsgRequestVoteResponse:",
+        ),
+        ("&& !m.Reject:", "&& !m.Reject && m.Index == r.Term:"),
+    )
+    result = run(checkout, "TestReElection2A")
+    assert result.verdict is Verdict.PASSED, result.reason
+
+
+@needs_go
+@pytest.mark.slow
 def test_a_failure_in_the_checkout_names_the_students_line(tmp_path: Path) -> None:
     """The vote is shown as the code counts its servers: 0 is nobody."""
     forgets = "\tif r.Vote != m.From {\n\t\tr.Vote = 0\n\t}\n"
