@@ -112,6 +112,13 @@ def test_code_that_can_read_files_is_named_if_the_tests_have_data(data, tmp_path
     assert reaches == ("an import of os, which can read testdata, in raft/more.go:3",) * len(data)
 
 
+def test_a_built_in_name_that_is_hidden_from_the_tests_is_named(tmp_path):
+    honest = "func min(a, b int) int { len := a; return len }\nfunc (rf *Raft) append() {}\n"
+    text = f"package raft\n{honest}func len([]int) int {{ return 42 }}\n"
+    reaches = laid_out(tmp_path, raft() | {"raft/more.go": text}).reaches
+    assert reaches == ("a declaration that hides Go's len in raft/more.go:4",)
+
+
 def test_gradescopes_results_name_that_code_for_the_staff(tmp_path, capsys):
     rubric = load_rubric(make_course(tmp_path, {"one": raft(imports='_ "unsafe"')}))
     results = tmp_path / "results.json"

@@ -10,6 +10,11 @@ _OPEN_FILES = frozenset(
     {"os", "io/ioutil", "os/exec", "syscall", "text/template", "html/template", "net/http"}
 )
 """Packages by which code can read a file. The import counts, since a path can be computed and a function renamed."""
+_BUILT_IN = (
+    "append cap close copy delete len make new panic recover true false nil iota bool byte rune string error "
+    "int int8 int16 int32 int64 uint uint8 uint16 uint32 uint64 float32 float64"
+)
+"""A package's own ``len`` is its tests', too. Honest labs declare ``min``, ``max``, ``any`` and a few more."""
 
 
 def reaches_in(name: str, file: GoFile, *, has_test_data: bool) -> list[str]:
@@ -34,6 +39,8 @@ def _reaches(file: GoFile) -> Iterator[tuple[int, str]]:
     yield from (
         (each.start, _OURS) for each in file.names if "Raftkit" in each.name or "raftkit_" in each.name
     )
+    hiding = (each for each in file.declarations if each.name in _BUILT_IN.split())
+    yield from ((each.name_at, f"a declaration that hides Go's {each.name}") for each in hiding)
     for each in file.strings:
         if "raftkit_" in each.value:
             yield each.start, _OURS
