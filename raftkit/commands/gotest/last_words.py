@@ -11,16 +11,25 @@ FEWEST_LETTERS = 8
 
 
 def testers_last_words(lines: str, folder: Path, reader: GoReader) -> tuple[str, str] | None:
-    """Return the last of some lines from the words of a tester's ``log.Fatal`` on, and that call's place.
+    """Return the first line of a tester's ``log.Fatal`` with which some lines end, and that call's place.
 
     The place has no line if several calls have these words.
     """
-    last = lines.rpartition("\n")[2]
     for file in reader.files(source_files(folder)):
         fatal = (each for each in file.strings if each.name.startswith("log.Fatal"))
-        said = ((each.value.partition("%")[0].partition("\n")[0], each.start) for each in fatal)
-        calls = [(words, start) for words, start in said if len(words) >= FEWEST_LETTERS and words in last]
+        calls = [(said, each.start) for each in fatal if (said := _printed(each.value, lines))]
         if calls and (file.path.name.endswith("_test.go") or is_for_tests(file)):
-            words, start = calls[0]
-            return last[last.index(words) :], file.path.name + f":{file.line_at(start)}" * (len(calls) == 1)
+            said, start = calls[0]
+            return said, file.path.name + f":{file.line_at(start)}" * (len(calls) == 1)
     return None
+
+
+def _printed(template: str, lines: str) -> str:
+    """kvraft's "get wrong value" has four lines, or fewer if a value is empty."""
+    first, *further = template.rstrip("\n").split("\n")
+    words = first.partition("%")[0]
+    if len(words) >= FEWEST_LETTERS:
+        for line in lines.split("\n")[-1 - len(further) :]:
+            if words in line:
+                return line[line.index(words) :] + " …" * bool(further)
+    return ""

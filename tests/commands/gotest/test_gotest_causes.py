@@ -30,6 +30,7 @@ CHANGES = [
         f'if fatal {{\n\t\tlog.Fatalf("apply error: "+format, values...)\n}}; {BREACH}',
     ),
     ("service_test.go", '"fmt"', '"fmt"; "log"'),
+    ("elections_test.go", "if term < 1 {", 'if term < 1 || bug == "complains" {'),
 ]
 BUGS = """package raft
 
@@ -144,6 +145,14 @@ def test_a_missed_agreement_says_what_stood_still(lab, monkeypatch):
     told = f"{failure['explanation']['broken_by']} {failure['observed']}"
     assert re.search(r"All servers were connected since .* S\d led term 1", told), told
     assert "no, thanks" in {each.text for each in read_trace(test["trace_file"]) if type(each) is Logged}
+
+
+def test_an_unknown_complaint_is_no_step_of_a_suite(lab, monkeypatch):
+    monkeypatch.setenv("BUG", "complains")
+    (test,) = results(lab, "TestInitialElection2A", *ONCE).values()
+    told = test["failure"]["explanation"]
+    assert told["source"] == "the lab's test"
+    assert "suite" not in str(told)
 
 
 def test_the_labs_own_log_fatal_is_a_crash(lab, monkeypatch):

@@ -129,6 +129,15 @@ def test_only_a_testers_fatal_words_are_its_complaint(tmp_path):
     assert last_words("apply error: y\n12:00:00 cannot decode", tmp_path, reader()) is None
 
 
+def test_a_testers_fatal_words_may_have_several_lines(tmp_path):
+    (tmp_path / "a_test.go").write_text(
+        'package kv\nfunc f() {\n\tlog.Fatalf("bad value of %v:\\n%v\\nis not\\n%v\\n", k, a, b)\n}\n'
+    )
+    said, found = "t=6s bad value of k:\na\nis not", ("bad value of k: …", "a_test.go:3")
+    ends = ("", "\nb", "\nb\nthe lab gives up")
+    assert [last_words(said + end, tmp_path, reader()) for end in ends] == [found, found, None]
+
+
 def test_a_standstill_says_who_was_reachable_who_led_and_who_refused():
     links = [BEGAN, *(Connected(0, server) for server in range(3)), Disconnected(SECOND, 2)]
     end = TestEnded(5 * SECOND, "failed", "")

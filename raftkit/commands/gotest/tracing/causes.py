@@ -4,7 +4,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
 
-from raftkit.commands.gotest.tracing.complaints import OF_APPLIES, OF_SNAPSHOTS, UNKNOWN, kind_meant
+from raftkit.commands.gotest.tracing.complaints import (
+    OF_APPLIES,
+    OF_SNAPSHOTS,
+    UNKNOWN,
+    kind_meant,
+    without_suite,
+)
 from raftkit.commands.gotest.tracing.judging import Objection
 from raftkit.commands.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.course.go.syntax import GoFile
@@ -61,7 +67,7 @@ def explained_in_raft(
     failure = replace(
         failure,
         explanation=replace(
-            found.explanation, broken_by=text, cause=cause, bare_cause=None, also_seen=others
+            without_suite(found.explanation), broken_by=text, cause=cause, bare_cause=None, also_seen=others
         ),
         observed="" if observed == text else observed,
         advice=found.advice or failure.advice,

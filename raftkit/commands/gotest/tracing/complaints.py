@@ -1,8 +1,9 @@
 """What the complaint of a lab's tester means, by the words that all editions share."""
 
 import re
+from dataclasses import replace
 
-from raftkit.model import Failure
+from raftkit.model import Explanation, Failure, paper_rules
 
 _CHECKS = {
     "reach agreement": "AgreementFailed",
@@ -20,6 +21,15 @@ _CHECKS = {
 OF_SNAPSHOTS = ("SnapshotMismatch", "SnapshotCorrupt")
 OF_APPLIES = ("AppliedOutOfOrder", "StateMachineSafetyViolated")
 UNKNOWN = "CheckFailed"
+OWN_CHECK = Explanation(
+    source="the lab's test", rule="Besides the rules of Raft, a test can have its own rules.", moments=()
+)
+
+
+def without_suite(told: Explanation) -> Explanation:
+    """The explainer takes an unknown complaint for a suite's ``check`` step, which a Go test does not have."""
+    is_of_suite = told.rule == paper_rules.SUITE_CHECK.text
+    return replace(told, source=OWN_CHECK.source, rule=OWN_CHECK.rule, look="") if is_of_suite else told
 
 
 def kind_meant(failure: Failure) -> str:

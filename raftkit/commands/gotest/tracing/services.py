@@ -5,7 +5,7 @@ from dataclasses import replace
 from typing import Any
 
 from raftkit.commands.gotest.tracing.causes import CRASHES
-from raftkit.commands.gotest.tracing.complaints import service_kind_meant
+from raftkit.commands.gotest.tracing.complaints import OWN_CHECK, service_kind_meant
 from raftkit.commands.gotest.tracing.layout import title_of
 from raftkit.commands.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.explain.failure import from_trace
@@ -33,7 +33,6 @@ from raftkit.model import (
     Layer,
     Result,
     Verdict,
-    paper_rules,
     seconds,
 )
 from raftkit.model.evidence import Evidence
@@ -188,5 +187,4 @@ def _last_calls(history: RunHistory) -> Explanation | None:
         *(ExplanationStep(text=f"before it: {each.summary().text}") for each in before),
         *last.story(),
     )
-    rule = paper_rules.SUITE_CHECK
-    return Explanation(source=rule.source, rule=rule.text, moments=moments)
+    return replace(OWN_CHECK, moments=moments)
