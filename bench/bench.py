@@ -248,6 +248,8 @@ def main() -> None:
     if unknown := [name for name in names if name not in TABLES]:
         parser.error(f"no such table: {', '.join(unknown)}")
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)  # otherwise each start compiles raftkit
+    # A shell's background job ignores SIGINT, and so would the --watch that SIGINT must end.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     page, readme = ROOT / "docs/bench.md", ROOT / "README.md"
     for heading, measure in (TABLES[name] for name in names):
         rows = []
