@@ -11,8 +11,8 @@ TWO = [(1, "x"), (1, "y")]
 
 
 def acknowledged():
-    """Server 1 has acknowledged two entries of term 1."""
-    return History().append(0, 1, 1, (0, 0), TWO)
+    """Server 1 has acknowledged a heartbeat, and two entries of term 1."""
+    return History().append(0, 1, 1).append(0, 1, 1, (0, 0), TWO)
 
 
 def a_snapshot_takes_the_tail_with_it():
@@ -21,7 +21,7 @@ def a_snapshot_takes_the_tail_with_it():
 
 
 def an_old_message_cuts_it_off():
-    history = History()
+    history = History().append(0, 1, 1)
     old = history.send_append(0, 1, 1, (0, 0), TWO[:1])
     history.append(0, 1, 1, (0, 0), TWO)
     history.save(1).answer(history.reply(history.deliver(old), term=1, success=True))
@@ -81,8 +81,18 @@ def it_lacks_what_it_never_had():
     return acknowledged().append(0, 1, 1, (3, 1), success=False)
 
 
+def its_leader_names_a_wrong_term_for_the_entry():
+    return acknowledged().append(0, 1, 1, (2, -1), success=False)
+
+
+def no_matching_heartbeat_was_accepted():
+    return (
+        History().append(0, 1, 1, (5, 1)).append(0, 1, 1, (0, 0), TWO).append(0, 1, 1, (2, 1), success=False)
+    )
+
+
 def only_a_heartbeat_was_accepted():
-    return History().append(0, 1, 1, (5, 1)).append(0, 1, 1, (5, 1), success=False)
+    return History().append(0, 1, 1).append(0, 1, 1, (5, 1)).append(0, 1, 1, (5, 1), success=False)
 
 
 def another_leader_has_cut_it_off():
@@ -193,7 +203,8 @@ def it_has_stood_itself():
 
 LEGAL = [
     a_candidate_has_taken_it_to_another_term, it_has_stood_itself,
-    it_lacks_what_it_never_had, only_a_heartbeat_was_accepted, another_leader_has_cut_it_off,
+    it_lacks_what_it_never_had, its_leader_names_a_wrong_term_for_the_entry,
+    no_matching_heartbeat_was_accepted, only_a_heartbeat_was_accepted, another_leader_has_cut_it_off,
     its_leader_ignores_what_it_says_of_heartbeats, a_message_that_tells_what_is_committed_is_handled_first,
     an_old_message_is_refused_as_such, what_lies_before_a_commit_is_refused, what_a_snapshot_covers_is_refused,
     a_snapshot_that_covers_it_overtakes_the_message, the_service_has_not_taken_the_snapshot_yet, it_has_gone_on_to_another_term,
