@@ -63,6 +63,7 @@ class Call:
         is_ballot: Whether it asks for a real vote, and not for a PreVote.
         handlings: One for the request, and one for each duplicate of it.
         end: The answer or the failure that the caller got.
+        has_flag: False if its replies have a number that may not mean yes or no.
     """
 
     request: RpcSent
@@ -73,6 +74,7 @@ class Call:
     is_ballot: bool = False
     handlings: list["Handling"] = field(default_factory=list)
     end: RpcAnswered | RpcFailed | None = None
+    has_flag: bool = True
 
     @property
     def source(self) -> int:
@@ -122,6 +124,10 @@ class Call:
         """Return a field of the request."""
         return number(self.request.args, name)
 
+    def flag(self, reply: Any) -> bool | None:
+        """Return whether a reply grants the vote, or reports a success; None if that cannot be read."""
+        return flag(reply, "granted" if self.is_vote else "success") if self.has_flag else None
+
     def carries(self, index: int) -> bool | None:
         """Whether the request brings the entry at an index; None if that cannot be read."""
         if self.is_vote or (self.kind is None and messages.is_pre_vote(self.request)):
@@ -168,7 +174,7 @@ class PaperCall(Call):
         """Return whether a reply says yes; None if it cannot be read."""
         if self.is_snapshot:
             return None if (term := number(reply, "term")) is None else term <= self.term
-        return flag(reply, "granted" if self.is_vote else "success")
+        return self.flag(reply)
 
     def acknowledged(self, reply: Any) -> int:
         """Return the last index that a successful reply answers for.
@@ -234,6 +240,7 @@ class RunHistory:
         self._handlings: dict[int, Handling] = {}
         self._highest: dict[int, TermEvidence] = {}
         self._has_commands = any(type(event) is Started and event.accepted for event in events)
+        self._votes_are_flags = _votes_are_flags(events)
         for event in events:
             if 0 < self.size <= getattr(event, "source", 0):
                 continue
@@ -244,8 +251,9 @@ class RunHistory:
 
     def _pair(self, event: Event) -> None:
         if type(event) is RpcSent:
-            self._calls[event.call] = _read(event, self._has_commands)
-            self.calls.append(self._calls[event.call])
+            sent = self._calls[event.call] = _read(event, self._has_commands)
+            sent.has_flag = self._votes_are_flags or not sent.is_vote
+            self.calls.append(sent)
         elif (call := self.call_of(event)) is None:
             return
         elif isinstance(event, RpcAnswered | RpcFailed):
@@ -256,7 +264,7 @@ class RunHistory:
             running = (each for each in call.handlings if each.reply is None and each.is_copy == event.copy)
             handling = next(running, None) or self._begin(call, call.request, event.copy)
             handling.reply, handling.term = event, number(event.reply, "term")
-            handling.accepted = flag(event.reply, "granted" if call.is_vote else "success")
+            handling.accepted = call.flag(event.reply)
             self._handlings[id(event)] = handling
             self.replies.append(handling)
 
@@ -400,6 +408,14 @@ class RunHistory:
                     commands[index].append(entry[key])
         known = [event for event in self.all(Applied)[:3] if event.index in commands]
         return bool(known) and not any(event.command in commands[event.index] for event in known)
+
+
+def _votes_are_flags(events: Sequence[Event]) -> bool:
+    """A number in VoteGranted may name the server that has the vote. Its 0 is then a yes for server 0."""
+    replies = ((each.source, number(each.reply, "granted")) for each in events if type(each) is RpcReplied)
+    votes = {(candidate, value) for candidate, value in replies if value is not None}
+    one_means_yes = any(value == 1 != candidate for candidate, value in votes)
+    return all(one_means_yes and value in (0, 1) for _, value in votes)
 
 
 def _read(request: RpcSent, has_commands: bool) -> Call:

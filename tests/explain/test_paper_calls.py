@@ -1,6 +1,7 @@
 """What watched rules read in a request, beyond what finders read."""
 
 import pytest
+from stories import Story
 
 from raftkit.explain.history import PaperCall, RunHistory
 from raftkit.trace import RpcSent
@@ -27,3 +28,14 @@ def test_only_the_last_piece_of_a_snapshot_is_judged(is_done):
 def test_a_match_index_below_the_request_is_what_the_follower_acknowledges(reply, index):
     call = read("AppendEntries", Term=3, PrevLogIndex=5, PrevLogTerm=2, Entries=[], LeaderCommit=0)
     assert call.acknowledged({"Term": 3, "Success": True, **reply}) == index
+
+
+@pytest.mark.parametrize(
+    ("votes", "accepted"),
+    [((0, 1, 1), [False, True, True]), ((0, 1), [None, None]), ((0, -1, 1), [None, None, None])],
+)
+def test_a_number_is_a_yes_or_no_only_if_it_names_no_server(votes, accepted):
+    story = Story(servers=4)
+    for candidate, vote in enumerate(votes):
+        story.vote(candidate, 3, candidate + 1, granted=vote)
+    assert [call.accepted for call in RunHistory(story.events).calls] == accepted

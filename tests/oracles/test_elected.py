@@ -19,6 +19,10 @@ def a_refusal_is_counted():
     return History().vote(0, 1, 1).leads(0, 1).vote(2, 1, 2, granted=False).append(2, 1, 2)
 
 
+def a_zero_is_counted_where_one_means_yes():
+    return History().vote(2, 0, 1, granted=1).leads(2, 1).vote(0, 2, 2, granted=0).leads(0, 2)
+
+
 def one_vote_is_counted_twice():
     return History(servers=5).vote(0, 1, 1).vote(0, 1, 1).start(0, "x", 1, 1)
 
@@ -34,6 +38,7 @@ def a_vote_is_lost_and_counted():
 
 
 ILLEGAL = {
+    a_zero_is_counted_where_one_means_yes: "server 0 leads term 2 without the votes of a majority",
     a_vote_of_the_term_before_is_counted: "server 0 leads term 5 without the votes of a majority",
     a_refusal_is_counted: "server 2 leads term 2 without the votes of a majority",
     one_vote_is_counted_twice: "server 0 leads term 1 without the votes of a majority",
@@ -44,6 +49,10 @@ ILLEGAL = {
 
 def a_majority_votes():
     return History(servers=5).vote(0, 1, 1).vote(0, 2, 1, granted=False).vote(0, 3, 1).leads(0, 1)
+
+
+def a_reply_names_the_server_that_has_the_vote():
+    return History().vote(1, 2, 1, granted=1).leads(1, 1).vote(0, 2, 2, granted=0).leads(0, 2)
 
 
 def it_asks_itself_too():
@@ -77,7 +86,8 @@ def a_pre_vote_goes_before():
 
 
 LEGAL = [
-    a_majority_votes, it_asks_itself_too, it_is_alone, it_leads_before_any_vote_could_be_read,
+    a_majority_votes, a_reply_names_the_server_that_has_the_vote,
+    it_asks_itself_too, it_is_alone, it_leads_before_any_vote_could_be_read,
     a_vote_has_no_name_that_we_know, votes_come_by_a_message_of_their_own, a_pre_vote_goes_before,
 ]  # fmt: skip
 
