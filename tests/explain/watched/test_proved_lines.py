@@ -3,6 +3,7 @@
 import pytest
 from watching import REFERENCE, accusations, edited, go_lab, marked, watch
 
+from raftkit.explain.watched.rules import applying
 from raftkit.model import CodeBasis
 from raftkit.report.source_listing import listing
 from raftkit.support.paths import impls_dir
@@ -316,3 +317,24 @@ def test_a_number_is_marked_only_if_it_would_not_have_raised_the_commit_index(ol
     source = (impls_dir().parent / "bench/ordinary_raft.py").read_text()
     (tmp_path / "raft.py").write_text(source.replace(old, new))
     assert marked(watch(tmp_path / "raft.py", "TestAgree", tmp_path).blamed()).startswith(new)
+
+
+@pytest.mark.parametrize(
+    ("ahead", "is_accused"), [("n", False), ("0", True)], ids=["committed", "uncommitted"]
+)
+def test_a_leader_may_apply_just_before_it_sets_its_commit_index(ahead, is_accused, tmp_path):
+    source = (impls_dir().parent / "bench/ordinary_raft.py").read_text()
+    first = f"""while self.lastApplied < {ahead}:
+                    self.lastApplied += 1
+                    e = self.log[self.lastApplied - base]
+                    self.applyCh.put(ApplyMsg(command_valid=True, command=e.Command, command_index=e.Index))
+                self.commitIndex = n\n"""
+    source = source.replace("self.commitIndex = n\n", first)
+    if is_accused:
+        source = source.replace(
+            "self.lastApplied < self.commitIndex", "self.lastApplied < self.log[-1].Index"
+        )
+        source = source.replace("self.applyCond.wait()", "self.applyCond.wait(0.01)")
+    (tmp_path / "raft.py").write_text(source)
+    findings = applying.order(watch(tmp_path / "raft.py", "TestOldLeader", tmp_path).history())
+    assert any("but its commitIndex" in each.text for each in findings) == is_accused

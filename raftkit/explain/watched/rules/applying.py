@@ -1,5 +1,6 @@
 """The service gets every committed entry once and in order, or a snapshot in its place (Figure 2, all servers)."""
 
+from bisect import bisect_right
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import pairwise
@@ -19,12 +20,13 @@ def _given(life: Life) -> Iterator[tuple[TraceMark, Applied | SnapshotApplied]]:
 
 def order(history: History) -> Iterator[Finding]:
     """An entry is applied if it is committed and follows the last one; a snapshot, if it is not behind that."""
+    commits_later = any(_commits_later(*each) for life in history.lives for each in _given(life))
     for life in history.lives:
         reached = history.restored(life)
         jump = life.born if reached else None
         for place, event in _given(life):
             if isinstance(event, Applied):
-                yield from _entry(history, place, event, reached, jump)
+                yield from _entry(history, place, event, reached, jump, commits_later=commits_later)
             elif event.index < reached:
                 text = (
                     f"{place.who} gave its service a snapshot up to index {event.index} {place.when}, after "
@@ -36,6 +38,19 @@ def order(history: History) -> Iterator[Finding]:
                     _accepting(history, place, event.index),
                 )
             reached, jump = event.index, place if isinstance(event, SnapshotApplied) else None
+
+
+def _commits_later(place: TraceMark, event: Applied | SnapshotApplied) -> bool:
+    """Whether a thread applies an entry, and then raises the commit index over it without any new message.
+
+    Such a Raft keeps the new index in a local variable meanwhile, so its field does not tell what it may apply.
+    """
+    life, writes = place.life, place.life.writes[Field.COMMIT]
+    at = bisect_right(writes, place.position, key=lambda each: each.position)
+    if type(event) is not Applied or at == len(writes) or (write := writes[at]).thread != place.thread:
+        return False
+    is_raised = (place.state.commit or 0) < event.index <= (write.state.commit or 0)
+    return is_raised and life.last_received(write) is life.last_received(place)
 
 
 def _accepting(history: History, place: TraceMark, index: int) -> Taken:
@@ -52,7 +67,13 @@ def _accepting(history: History, place: TraceMark, index: int) -> Taken:
 
 
 def _entry(
-    history: History, place: TraceMark, event: Applied, reached: int, jump: TraceMark | None
+    history: History,
+    place: TraceMark,
+    event: Applied,
+    reached: int,
+    jump: TraceMark | None,
+    *,
+    commits_later: bool,
 ) -> Iterator[Finding]:
     """``jump`` is where the service has got a snapshot, if that is the last that it got."""
     state, did = place.state, f"{place.who} applied index {event.index} {place.when}"
@@ -80,6 +101,7 @@ def _entry(
         log
         and state.commit is not None
         and event.index > state.commit
+        and not commits_later
         and not history.is_committed(event.index, place.position)
     ):
         text = f"{did}, but its {history.name(Field.COMMIT)} is {state.commit}"
