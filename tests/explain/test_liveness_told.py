@@ -3,7 +3,11 @@
 import re
 
 import pytest
+from stories import replicated
 from telling import BROKEN, MUTANTS, ROOT, in_order, told
+
+from raftkit.explain.history import RunHistory
+from raftkit.explain.moments._servers import who_lacks_what
 
 SUITE = BROKEN / "2L.yaml"
 PARTITIONS = ROOT / "suites" / "chaos" / "partitions.yaml"
@@ -22,6 +26,13 @@ def test_a_server_that_does_not_catch_up(tmp_path):
     )
     assert seen.moment(" until the end: ").text.startswith("S2 → S0 ")
     assert seen.result.failure.explanation.cause == "entry_not_sent"
+
+
+def test_what_a_server_applied_before_its_restart_is_not_denied():
+    story = replicated()
+    assert who_lacks_what(RunHistory(story.events))[0].text == "no server has applied anything"
+    story.apply(0, 1, 11).restart(0)
+    assert who_lacks_what(RunHistory(story.events))[0].text.endswith("since it started")
 
 
 def test_commands_that_nobody_commits(tmp_path):

@@ -52,6 +52,8 @@ def who_lacks_what(history: RunHistory) -> list[ExplanationStep]:
     most = max(index for index, _ in reached.values())
     behind = {server: place for server, place in sorted(reached.items()) if place[0] < most}
     if not most:
+        if any(type(event) is Applied for event in history.events):
+            return [ExplanationStep(text="no running server has applied anything since it started")]
         return [ExplanationStep(text="no server has applied anything")]
     if not behind:
         last = max((event for _, event in reached.values()), key=history.line)
