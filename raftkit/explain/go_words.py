@@ -12,7 +12,6 @@ from raftkit.model import Explanation, Failure, Remark, Result
 _PHRASES = {
     "no apply_ch.put": "no send on applyCh",
     "call() returns None": "Call returns false",
-    "None": "-1",  # the only None that is left is the vote of a server that has not voted
 }
 _METHODS = re.compile(r"\b(start|snapshot|kill|call|get_state|read_index|change_members|get_members)\(\)")
 _NAMES = re.compile(

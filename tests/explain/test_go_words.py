@@ -62,7 +62,6 @@ def test_no_sentence_keeps_a_word_of_python() -> None:
 @pytest.mark.parametrize(
     ("python", "go"),
     [
-        pytest.param("voted_for was None", "votedFor was -1", id="nobody"),
         pytest.param("a thread waits for start()", "a goroutine waits for Start()", id="thread-and-method"),
         pytest.param("save the log and current_term", "save the log and currentTerm", id="field"),
         pytest.param(

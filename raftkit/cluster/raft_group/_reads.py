@@ -135,7 +135,7 @@ def _never_ends(read: ReadCall, within_ns: int) -> RunFailed:
     return RunFailed.of(
         "ReadNeverEnds",
         f"read_index() of server {read.server} does not return",
-        expected=f"at a server with a majority, every read returns an index or None within {seconds(within_ns)}",
+        expected=f"at a server with a majority, every read is allowed or refused within {seconds(within_ns)}",
         observed=f"the call at t={seconds(read.began_ns)} has not returned",
         servers=[read.server],
     )

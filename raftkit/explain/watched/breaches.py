@@ -50,17 +50,17 @@ class Breach(Enum):
     WIN_IGNORED = DELAY, paper.ELECTION, (), "won, and did not become leader", (
         "become the leader as soon as more than half of all servers have voted for this one, itself included")
     SECOND_VOTE = SAFETY, paper.ONE_VOTE, _VOTE, "voted twice in one term", (
-        "grant a vote only if voted_for is None or this candidate")
+        "grant a vote only if voted_for is unset or this candidate")
     VOTE_CLEARED = SAFETY, paper.ONE_VOTE, _TERM, "forgot its vote within a term", (
-        "change voted_for only when current_term grows, or while it is None")
+        "change voted_for only when current_term grows, or while it is unset")
     VOTE_NOT_NOTED = SAFETY, paper.ONE_VOTE, _VOTE, "did not note its vote", (
         "set voted_for with each vote, also with that of a candidate for itself")
     VOTE_NOT_CLEARED = DELAY, paper.ONE_VOTE, _VOTE, "kept its vote in a new term", (
-        "set voted_for to None wherever a higher term is adopted")
+        "clear voted_for wherever a higher term is adopted")
     VOTE_FOR_OLD_LOG = LOGS, paper.UP_TO_DATE, ("last_log_index", "last_log_term"), "voted for an outdated log", (
         "compare the terms of the last entries first, and their indexes only if the terms are equal")
     VOTE_REFUSED = DELAY, paper.UP_TO_DATE, (), "refused a vote without reason", (
-        "grant the vote if voted_for is None or this candidate, and its log is at least as up to date")
+        "grant the vote if voted_for is unset or this candidate, and its log is at least as up to date")
     SILENCE = DELAY, paper.ELECTION, (), "stopped sending to a server", (
         "send to every server several times a second, also when there is nothing new")
     EARLY_ELECTION = WASTE, paper.ELECTION, (), "began an election too early", (
