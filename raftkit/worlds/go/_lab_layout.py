@@ -51,12 +51,14 @@ def read_shape(location: Location, files: list[GoFile], module: str) -> LabLayou
         "Persister" in each.type for each in given
     )
     needed = found[::2] if lacks_persister else found
-    if (
-        len(given) > 4
-        or location.module == found[0]
-        or not all(path.startswith(f"{module}/") for path in needed)
-    ):
+    if len(given) > 4 or location.module == found[0] or not all(needed):
         raise _not_the_labs(make.file.path, signature(*make), fork)
+    if foreign := [path for path in needed if not path.startswith(f"{module}/")]:
+        raise ContractError(
+            f"{fork.make} takes a type from {foreign[0]}, which is not in a folder below the module {module}",
+            where=str(make.file.path),
+            advice=f"import the lab's own copy of that package, by a path that begins with {module}/",
+        )
     return LabLayout(*found)
 
 

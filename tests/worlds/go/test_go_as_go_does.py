@@ -150,6 +150,12 @@ def test_a_fifth_parameter_of_make_is_named(lab: Path) -> None:
     assert "group int" in said
 
 
+def test_a_labrpc_of_another_module_is_named(lab: Path) -> None:
+    change(lab / "src/raft/raft.go", '"6.824/labrpc"', '"lab1/labrpc"')
+    code, said = run(lab)
+    assert (code, "Make takes a type from lab1/labrpc" in said) == (4, True), said
+
+
 def test_the_only_field_beside_an_entrys_term_is_its_command(lab: Path) -> None:
     """So the check that a follower saves its entries can read them."""
     for file in (lab / "src/raft").glob("*.go"):
