@@ -2,7 +2,8 @@
 
 The package is built with its own ``_test.go`` files, harness and network; only the processes and sockets of the 2026
 tester are replaced (``one_process.py``). In virtual time, Go's own library gets its clock and its random numbers from
-outside, as in the world of a Go lab. The verdict is that of Go's ``testing``: no oracle runs, and there is no trace.
+outside, as in the world of a Go lab. The verdict is that of Go's ``testing``. A failure gets its trace and its cause
+from a second run (``tracing/``).
 """
 
 from raftkit.commands.gotest.build import Package, build_tests, daemons_of

@@ -1,5 +1,6 @@
 """Tells the tester's ``log.Fatal`` from the lab's. The course's tester ends that way if a wrong command is applied."""
 
+import re
 from pathlib import Path
 
 from raftkit.course.go.course_files import is_for_tests
@@ -8,6 +9,8 @@ from raftkit.course.go.text import source_files
 
 FEWEST_LETTERS = 8
 """Of the words before the first value. Fewer might be in any line."""
+_LEADING_VALUES = re.compile(r"^(\W{0,3}%\w)+\W*")
+"""Some testers begin with the number of the server: ``%d apply error: %v``."""
 
 
 def testers_last_words(lines: str, folder: Path, reader: GoReader) -> tuple[str, str] | None:
@@ -27,7 +30,7 @@ def testers_last_words(lines: str, folder: Path, reader: GoReader) -> tuple[str,
 def _printed(template: str, lines: str) -> str:
     """kvraft's "get wrong value" has four lines, or fewer if a value is empty."""
     first, *further = template.rstrip("\n").split("\n")
-    words = first.partition("%")[0]
+    words = _LEADING_VALUES.sub("", first).partition("%")[0]
     if len(words) >= FEWEST_LETTERS:
         for line in lines.split("\n")[-1 - len(further) :]:
             if words in line:

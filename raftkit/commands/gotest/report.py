@@ -21,7 +21,7 @@ from raftkit.runs.batch.summary import group_report, left_lines, summary_lines
 from raftkit.runs.batch.task import StressTask
 from raftkit.runs.past.text import saved_files
 from raftkit.support.files import AtomicFile
-from raftkit.support.text import sanitize_lines
+from raftkit.support.text import sanitize_line, sanitize_lines
 from raftkit.worlds.go.race_report import KIND
 
 WRITE_SECONDS = 1.0
@@ -96,6 +96,7 @@ class ManySeedsView:
         self._progress = progress
         self._view = open_view()
         self.show, self.close = self._view.show, self._view.close
+        self._warned: set[str] = set()
 
     @property
     def is_broken(self) -> bool:
@@ -106,9 +107,13 @@ class ManySeedsView:
         """Do nothing: the table has only the runs that have ended."""
 
     def add(self, entry: GoEntry, printed: str) -> None:
-        """Print a test's output; the table counts its result."""
+        """Print a test's output and its new warnings; the table counts its result."""
         if printed:
             _print_output(self._view, printed)
+        for warning in entry.result.warnings:
+            if warning not in self._warned:
+                self._warned.add(warning)
+                self._view.line(f"warning: {sanitize_line(warning)}", "yellow")
 
     def summary(self, next_step: str) -> None:
         """Print the table, the groups of failures and the verdict."""

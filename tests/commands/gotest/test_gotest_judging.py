@@ -138,6 +138,15 @@ def test_a_testers_fatal_words_may_have_several_lines(tmp_path):
     assert [last_words(said + end, tmp_path, reader()) for end in ends] == [found, found, None]
 
 
+@pytest.mark.parametrize("first", ["%d", "[%v]", "%d/%d:"])
+def test_a_testers_fatal_words_may_follow_a_value(first, tmp_path):
+    (tmp_path / "a_test.go").write_text(
+        f'package raft\nfunc f() {{ log.Fatalf("{first} apply error: %v") }}\n'
+    )
+    assert last_words("t=1s 3 apply error: y", tmp_path, reader()) == ("apply error: y", "a_test.go:2")
+    assert last_words("t=1s 3 gives up", tmp_path, reader()) is None
+
+
 def test_a_standstill_says_who_was_reachable_who_led_and_who_refused():
     links = [BEGAN, *(Connected(0, server) for server in range(3)), Disconnected(SECOND, 2)]
     end = TestEnded(5 * SECOND, "failed", "")
