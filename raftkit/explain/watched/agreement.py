@@ -100,5 +100,18 @@ def log_agrees(sample: FieldSample, log: Log | None, snapshots: Collection[int],
     return (log.last == last) * (1 if log.base <= 0 or log.base in snapshots else AGREEMENT)
 
 
+def holds_entries(sample: FieldSample, path: str) -> bool | None:
+    """A log is not empty when its server sends or accepts entries. A leader's queue of new commands mostly is."""
+    call = sample.call
+    if (
+        call
+        and call.kind is APPEND
+        and call.reach > call.index
+        and (_sent(sample) or _is_success(sample.event, call))
+    ):
+        return bool(sample.values.get(path))
+    return None
+
+
 def _is_success(event: Event, call: PaperCall) -> bool:
     return type(event) is RpcReplied and bool(call.verdict(event.reply))

@@ -4,6 +4,7 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from statistics import fmean
 from typing import Any
 
@@ -14,6 +15,7 @@ from raftkit.explain.watched.agreement import (
     FieldSample,
     applied_agrees,
     commit_agrees,
+    holds_entries,
     log_agrees,
     match_agrees,
     next_agrees,
@@ -199,6 +201,7 @@ class FieldReading:
             for path, had in self._shapes.items()
             if Entries in had
             and (is_started or re.search(r"(logs?|entries)(\[\d\])?$", normalize_name(path)))
+            and self._share(partial(holds_entries, path=path)) >= AGREEMENT
             for has_dummy in [self._has_dummy(path)]
             for source in [*self._candidates(Field.BASE, int), path, ""]
             for shift in ((0, 1, -1) if has_dummy else (1, 0, 2))

@@ -167,6 +167,20 @@ def test_a_second_run_that_differs_is_not_used(lab, monkeypatch):
     assert (test["verdict"], test["trace_file"], test["failure"]["explanation"]) == ("failed", "", None)
     assert "printed something else" in test["warnings"][0]
     assert "printed something else" in said(lab, "timeline")[1]
+    assert gotest(lab, TEST, *ONCE, "-n", "2").stdout.count("printed something else") == 1
+
+
+def test_a_start_that_leaves_the_entry_to_a_goroutine_is_not_blamed(lab, tmp_path, monkeypatch):
+    monkeypatch.setenv("BUG", "keeps")
+    file = shutil.copytree(lab / "src", tmp_path / "src") / "raft/raft.go"
+    append = "rf.log.append(Entry{Term: rf.currentTerm, Command: command})"
+    later = f"go func() {{ rf.mu.Lock(); {append}; rf.persist(); rf.mu.Unlock() }}()"
+    first = f"if rf.log.last() == 0 {{ {later}; return 1, rf.currentTerm, true }}"
+    assert append in file.read_text()
+    file.write_text(file.read_text().replace(append, f"{first}; {append}"))
+    failure = results(tmp_path, TEST, *ONCE)[TEST]["failure"]
+    assert line_at(tmp_path, failure["code"]["file"], failure["code"]["line"]) == KEEPS
+    assert "has put it at" not in str(failure["explanation"])
 
 
 def test_a_pass_is_traced_only_on_request_and_other_names_cause_no_objection(tmp_path):

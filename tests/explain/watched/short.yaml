@@ -30,6 +30,12 @@ tests:
       - check_one_leader
       - {use: commands, with: {count: 3, among: n}}
 
+  TestOneCommand:
+    servers: 3
+    steps:
+      - check_one_leader
+      - {use: commands, with: {count: 1, among: n}}
+
   TestRestart:
     servers: 3
     steps:

@@ -100,6 +100,19 @@ class Raft(Plain):
     def append_entries(self, args: AppendEntriesArgs) -> Packed:
         return Packed(msgspec.msgpack.encode(super().append_entries(args)))
 """
+QUEUE = """
+class Raft(Plain):
+    def __init__(self, *args, **kwargs):
+        self.queue = []
+        super().__init__(*args, **kwargs)
+
+    def start(self, command):
+        if self.role != LEADER:
+            return -1, self.current_term, False
+        self.queue.append(Entry(self.current_term, command))
+        threading.Timer(0.001, lambda: Plain.start(self, self.queue.pop().command)).start()
+        return self.log.last_index + 1, self.current_term, True
+"""
 
 
 def with_class(source: str) -> Edit:
@@ -307,3 +320,9 @@ def test_without_role_and_votes_a_server_that_takes_commands_leads(tmp_path: Pat
     assert Field.ROLE not in history.layout.paths
     assert any(place.event.accepted for place in taken)
     assert all(history.leads(place) == place.event.accepted for place in taken)
+
+
+def test_a_queue_of_new_commands_is_not_the_log(tmp_path: Path) -> None:
+    """Only the queue has the command when ``start`` returns."""
+    history = history_of(tmp_path, "TestOneCommand", ("class Raft:", "class Plain:"), (END, END + QUEUE))
+    assert history.layout.paths[Field.LOG] == "log.entries"

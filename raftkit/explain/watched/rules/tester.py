@@ -51,7 +51,9 @@ def answers(history: History) -> Iterator[Finding]:
 
 
 def _misplaced(place: TraceMark, index: int, said: str) -> Iterator[Finding]:
-    write = place.life.last_write(Field.LOG, place.position)
+    # A lab's tester calls Make and Start from one goroutine, and Start may leave the entry to another one.
+    born = place.life.born.position if place.life.born else 0
+    write = place.life.last_write(Field.LOG, place.position, lambda each: each.position > born)
     if write and write.thread == place.thread and (log := write.state.log):
         if log.last != index:
             yield Finding(
