@@ -3,7 +3,7 @@
 Written by somebody who begins with rule 2, where it becomes interesting.
 """
 # breaks: safety | Raft §5.1, Figure 2: AppendEntries, rule 1
-# caught: lab 1 TestPersist22C | oracles 1 TestPersist22C | storm 3 TestLateRepliesStorm | chaos 1 TestOldLeaderChaos
+# caught: lab 1 TestPersist22C | oracles 1 TestPersist22C | storm 9 TestLateMessagesStorm | chaos 1 TestOldLeaderChaos
 
 from reference import AppendEntriesArgs, AppendEntriesReply
 from reference import Raft as Reference
