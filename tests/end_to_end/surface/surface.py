@@ -1,6 +1,6 @@
 """What raftkit offers to its users, read from its own objects, as a tree of words.
 
-``python tests/end_to_end/surface/surface.py`` prints the surface of the raftkit that this Python imports, as ``v4.yaml`` has it.
+``python tests/end_to_end/surface/surface.py`` prints the surface of the raftkit that this Python imports, as ``v5.yaml`` has it.
 """
 
 import json
