@@ -13,7 +13,7 @@ from raftkit_command import run_raftkit
 from raftkit.cli.commands import run
 from raftkit.suite import suites_dir
 
-collect_ignore = ["v1", "v2", "v3", "v4"]  # their suites are data
+collect_ignore = ["v1", "v2", "v3", "v4", "v5"]  # their suites are data
 
 Command = Callable[..., str]
 

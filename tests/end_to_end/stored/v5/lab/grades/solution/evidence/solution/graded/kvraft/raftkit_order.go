@@ -1,0 +1,3 @@
+package kvraft
+
+import _ "testing"
