@@ -85,8 +85,8 @@ class OneSeedView:
             [HOW_TO_READ_ON] if not has_trace and any(group.kept for group in progress.tally.groups) else []
         )
         steps += [next_step] if progress.verdict is RunVerdict.PASSED and progress.tally.all.passed else []
-        seeds = progress.spec.seeds_text
-        self._console.summary(progress.verdict, self._results, seeds, progress.seconds, "\n".join(steps))
+        seeds, cpu = progress.spec.seeds_text, progress.session_cpu_seconds
+        self._console.summary(progress.verdict, self._results, seeds, progress.seconds, "\n".join(steps), cpu)
 
 
 class ManySeedsView:

@@ -19,6 +19,7 @@ from raftkit.runs.batch.source_changes import changed_files
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest, StressError, load_spec
 from raftkit.runs.past.history import RUN_FILE
 from raftkit.support.files import AtomicFile
+from raftkit.support.processes.stats import command_cpu_seconds
 
 MOST_LISTED = 100
 """Failures that ``run.json`` lists, for the commands that look at a run."""
@@ -49,6 +50,7 @@ class RunProgress:
         """Whether the folder stays when the command ends."""
         self._reader = JournalReader(folder / JOURNAL_FILE, Entry)
         self._listed: list[Entry] = []
+        self._earlier_cpu_seconds = 0.0
         self._tests = {test.name: test for test in spec.tests}
 
     @property
@@ -60,6 +62,15 @@ class RunProgress:
     def seconds(self) -> float:
         """The time since this session began."""
         return time.monotonic() - self.began
+
+    @property
+    def session_cpu_seconds(self) -> float:
+        """The processor time of this command, with its start and its builds; that of its runs if Dask made them."""
+        return max(command_cpu_seconds(), self._runs_cpu_seconds - self._earlier_cpu_seconds)
+
+    @property
+    def _runs_cpu_seconds(self) -> float:
+        return sum(tally.all.cpu_seconds for tally in (*self.tallies, self.neighbours))
 
     @property
     def done(self) -> int:
@@ -100,6 +111,7 @@ class RunProgress:
     def resume(self) -> None:
         """Count the runs of earlier sessions."""
         self.before = self.read(to_the_end=True)
+        self._earlier_cpu_seconds = self._runs_cpu_seconds
         self.news.clear()
         for tally in self.tallies:
             tally.recent_failures.clear()

@@ -161,7 +161,7 @@ def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iter
     yield from left_lines(progress)
     if progress.is_kept:
         yield f"results are in {relative_path(str(progress.folder))}", ""
-    cpu = sum(tally.all.cpu_seconds for tally in (*progress.tallies, progress.neighbours))
+    cpu = progress.session_cpu_seconds
     runs, wall = pluralize(progress.done, "run"), format_duration(progress.seconds)
     yield (
         f"{word}  {runs}  {names}  {progress.spec.seeds_text}  {wall} real, {format_duration(cpu)} CPU",

@@ -2,11 +2,13 @@
 
 import io
 import json
+from contextlib import closing
 
 import pytest
 from msgspec import structs
 from stress_fakes import asked, entry
 
+from raftkit.commands.gotest.report import OneSeedView
 from raftkit.commands.stress.json_report import stress_report
 from raftkit.model import NotJudged, Verdict
 from raftkit.report.folding import fit
@@ -60,6 +62,26 @@ def test_what_oracles_could_not_see_is_told_at_the_end(progress):
         "runs": 2,
     }
     assert "  seen    methods called tell" in told
+
+
+@pytest.mark.parametrize(
+    ("of_each_run", "shown"), [(1.0, "5 s"), (4.0, "8 s")], ids=["runs on this machine", "runs on Dask"]
+)
+def test_the_last_line_has_the_processor_time_of_the_whole_command(progress, monkeypatch, of_each_run, shown):
+    """Like the real time beside it, it leaves out the sessions before a resume."""
+    monkeypatch.setattr("raftkit.runs.batch.progress.command_cpu_seconds", lambda: 5.0)
+    with closing(Journal(progress.folder / JOURNAL_FILE)) as journal:
+        journal.append(structs.replace(entry(100), cpu_seconds=60.0))
+    progress.resume()
+    put(progress, *(structs.replace(entry(seed), cpu_seconds=of_each_run) for seed in (101, 102)))
+    *_, (last, _) = summary_lines(progress)
+    assert last.endswith(f" real, {shown} CPU")
+
+
+def test_one_seed_of_gotest_shows_the_processor_time_of_the_whole_command(progress, monkeypatch, capsys):
+    monkeypatch.setattr("raftkit.runs.batch.progress.command_cpu_seconds", lambda: 5.0)
+    OneSeedView(progress, is_verbose=False).summary("")
+    assert capsys.readouterr().out.endswith(" real, 5.0 s CPU\n")
 
 
 def test_a_run_that_is_in_the_journal_twice_counts_once(progress):
