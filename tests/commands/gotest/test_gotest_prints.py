@@ -32,7 +32,18 @@ AT_THE_START = """
 func init() { fmt.Print("TestImagined\\nno line break") }
 
 func TestFailsInSubtest(t *testing.T) { t.Run("a", func(*testing.T) {}); t.Run("b", (*testing.T).Fail) }
+
+func skip(t *testing.T) { t.Parallel(); t.Skip() }
+
+func TestSkipsAllSubtests(t *testing.T) { t.Run("a", skip); t.Run("b", func(t *testing.T) { t.Run("c", skip) }) }
+
+func TestSkipsOneSubtest(t *testing.T) { t.Run("a", skip); t.Run("b", func(t *testing.T) { t.Parallel() }) }
 """
+WITH_SUBTESTS = {
+    "TestFailsInSubtest": ("failed", "TestFailed"),
+    "TestSkipsAllSubtests": ("vacuous", "Skipped"),
+    "TestSkipsOneSubtest": ("passed", None),
+}
 
 
 @pytest.fixture(scope="module")
@@ -55,7 +66,7 @@ def test_each_ending_has_its_verdict_whatever_was_printed(lab: Path) -> None:
     """The first test is listed although a line is unfinished, and no test is made up."""
     expected = {f"Test{ending}After{name}": end[1:] for name in PRINTS for ending, end in ENDS.items()}
     found = results(lab, "-j", "1", "--total-limit", "2000s", "--fail-on-remarks")
-    assert ends(found) == {"TestFailsInSubtest": ("failed", "TestFailed"), **expected}
+    assert ends(found) == WITH_SUBTESTS | expected
 
 
 def test_the_same_holds_in_real_time(lab: Path) -> None:

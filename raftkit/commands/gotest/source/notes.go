@@ -7,6 +7,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 )
 
@@ -58,13 +59,25 @@ func (eg *InternalExample) raftkitNoteEnd(passed *bool) {
 	}
 }
 
+// raftkitSubtests is a field of each test. Go says that a test has passed even if all its subtests were skipped.
+type raftkitSubtests struct{ someSkipped, someRan atomic.Bool }
+
+func (s *raftkitSubtests) allSkipped() bool { return s.someSkipped.Load() && !s.someRan.Load() }
+
+// raftkitNoteEnd is called for a test after all its subtests, also the parallel ones.
 func (t *common) raftkitNoteEnd() {
 	switch {
-	case t.level != 1: // a subtest
+	case t.level == 0: // the parent of all tests
+	case t.level > 1 && (t.Skipped() || t.raftkitSubtests.allSkipped()):
+		t.parent.raftkitSubtests.someSkipped.Store(true)
+	case t.level > 1:
+		t.parent.raftkitSubtests.someRan.Store(true)
 	case t.Failed():
 		raftkitNote("end", "FAIL")
 	case t.Skipped():
 		raftkitNote("end", "SKIP")
+	case t.raftkitSubtests.allSkipped():
+		raftkitNote("end", "SKIP SUBTESTS")
 	default:
 		raftkitNote("end", "PASS "+t.name)
 	}
