@@ -1,6 +1,7 @@
 """What is known of each student's runs: read from the journal, written to it as each run ends."""
 
 import contextlib
+import os
 from collections import Counter
 from collections.abc import Collection, Iterator
 from enum import StrEnum
@@ -79,9 +80,12 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
 
     def change(self, now: RunConditions) -> str:
         """Say why this may end otherwise under today's terms; empty when it may not."""
-        if self.terms is None or (self.schedule, self.checks) != (SCHEDULE, CHECKS):
-            return "by an older raftkit" if self.test else ""
         kind = self.broke.kind if self.broke else ""
+        # raftkit's checks do not judge the course's tests. But a lab that did not build may build now.
+        is_verdict_of_course = is_course_test(self.test) and kind != "ContractBroken" and not self.unjudged
+        has_older_checks = self.checks != CHECKS and not is_verdict_of_course
+        if self.terms is None or self.schedule != SCHEDULE or has_older_checks:
+            return "by an older raftkit" if self.test else ""
         return self.terms.change(now, self.verdict, kind, self.lab_ns, self.cpu_seconds)
 
     @property
@@ -92,6 +96,11 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
 def key_of(test: PlannedTest) -> str:
     """Return a test's unique name in the journal."""
     return f"{test.lab or test.suite}::{test.id}"
+
+
+def is_course_test(key: str) -> bool:
+    """Whether such a name is that of a test of the course. A suite has an absolute path there, and a lab has not."""
+    return bool(key) and not os.path.isabs(key)
 
 
 class GradingJournal:
