@@ -34,6 +34,7 @@ STARVED = "Starved"
 """The kind of an end that only the host can bring about."""
 OTHER_SEED = "the situation of the test never happened with one of the rubric's seeds, so another seed was used instead"
 SCHEMA_VERSION = 1
+MOST_NOT_USED = 10
 
 
 class Visibility(StrEnum):
@@ -168,6 +169,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         found: The first line of what that refusal has found; None if an older version refused it.
         unreadable: Why the host could not even look at it; empty when it could. No point is lost.
         notes: What the grader should know: files that were left out.
+        not_used: Its files that the course's tests have left out, or replaced by their own; without its tests.
         digest: SHA-256 over the names and contents of what was run.
         id: The number by which the course's system knows the student; empty where the delivery tells none.
         login: As above.
@@ -191,6 +193,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     found: str | None = None
     unreadable: str = ""
     notes: tuple[str, ...] = ()
+    not_used: tuple[str, ...] = ()
     digest: str = ""
     id: str = ""
     login: str = ""
@@ -213,6 +216,16 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         """Why nothing of it could be run, in one line, with what was found; empty when it was run."""
         found = found_in_refusal(self.refused) if self.found is None else self.found
         return "".join(self.refused.splitlines()[:1]) + (f" ({shorten(found, 60)})" if found else "")
+
+    @property
+    def not_used_note(self) -> str:
+        """A sentence for a submission that does not compile: it may need a file that the grading has dropped."""
+        files = ", ".join(self.not_used[:MOST_NOT_USED])
+        if len(self.not_used) > MOST_NOT_USED:
+            files += f" and {len(self.not_used) - MOST_NOT_USED} more"
+        return (
+            files and f"These submitted files were not used, because the tester is the course's own: {files}"
+        )
 
     @property
     def inconclusive(self) -> int:

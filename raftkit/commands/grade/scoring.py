@@ -141,6 +141,7 @@ class Grader:
             found=found and own_paths(found, prepared.folder),
             unreadable=prepared.unreadable,
             notes=prepared.notes,
+            not_used=prepared.not_used,
             digest=prepared.digest,
             handed_in=prepared.handed_in,
             ran_without_isolation=any(every) and not prepared.mode(self._mode).isolate,

@@ -91,6 +91,7 @@ def test_the_teachers_files_replace_the_submissions_and_the_solution_stays_out(t
         "labrpc/labrpc.go",
         "check/more.go, raft/my_test.go",
     ]
+    assert copy.not_used == ("check/more.go", "labrpc/labrpc.go")
 
 
 def test_an_unchanged_lab_gets_no_note_and_no_warning(tmp_path):

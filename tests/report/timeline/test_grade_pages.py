@@ -105,6 +105,33 @@ def test_the_same_kind_of_failure_is_unfolded_once(tmp_path):
     assert second.startswith(" TestFigure82C 1 run The same as above, at another place")
 
 
+def test_another_complaint_of_the_same_kind_is_not_folded(tmp_path):
+    """All complaints of the course's tests have one kind."""
+    complaints = {"TestTerm3A": "a new server is in term 1", "TestStart3B": "a follower took a command"}
+    tests = [
+        graded(
+            name, "3A", 0.0, 15.0, (failed(1, FailureSignature(kind="TestFailed", place=name, summary=text)),)
+        )
+        for name, text in complaints.items()
+    ]
+    text = page_of(student("Gus", "gus", *tests), tmp_path).text
+    assert all(complaint in text for complaint in complaints.values())
+    assert "The same as above" not in text
+
+
+@pytest.mark.parametrize("files", [(), ("tester1/say.go",)])
+def test_a_lab_that_does_not_compile_is_told_which_of_its_files_were_not_used(files, tmp_path):
+    grade = msgspec.structs.replace(refused(), not_used=files)
+    write_class_page(book(grade), tmp_path)
+    texts = (
+        page_of(grade, tmp_path).text,
+        read(tmp_path / "index.html").text,
+        gradescope_results(grade)["output"],
+    )
+    for text in texts:
+        assert ("were not used" in text, "tester1/say.go" in text) == (bool(files), bool(files))
+
+
 def test_points_add_up_before_the_eyes_of_the_student(tmp_path):
     """Each test, each part, all of it."""
     text = page_of(broken(tmp_path), tmp_path).text

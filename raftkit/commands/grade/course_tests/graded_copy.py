@@ -28,12 +28,14 @@ class GradedCopy:
 
     Attributes:
         notes: What was replaced or left out, for the student's report.
+        not_used: The files among those that are no tests. If a lab does not compile, it may need one of them.
         reaches: The submission's graded code that could reach into the tester, with its lines.
     """
 
     root: Path
     digest: str
     notes: tuple[str, ...]
+    not_used: tuple[str, ...]
     reaches: tuple[str, ...]
 
 
@@ -72,7 +74,8 @@ def lay_out(
     ]
     graded = _graded_folders(target, handout.module, labs, own.reader, isolate) if own.reaches else set()
     reaches = (each for folder, each in own.reaches if folder in graded or folder.startswith("vendor/"))
-    return GradedCopy(target, digest_of(files), tuple(filter(None, notes)), tuple(reaches))
+    not_used = (name for name in (*own.left_out, *own.replaced) if not name.endswith("_test.go"))
+    return GradedCopy(target, digest_of(files), tuple(filter(None, notes)), tuple(not_used), tuple(reaches))
 
 
 def reach_warning(student: str, copy: GradedCopy) -> str:

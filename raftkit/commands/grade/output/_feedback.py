@@ -37,7 +37,8 @@ def failure(test: TestGrade, run: RunGrade) -> str:
 
 def refusal(grade: StudentGrade) -> str:
     """Why nothing of a submission was run."""
-    return sanitize_lines(grade.refused)[:LONGEST]
+    lines = sanitize_lines(grade.refused)[:LONGEST], sanitize_line(grade.not_used_note)
+    return "\n".join(filter(None, lines))
 
 
 def decision(grade: StudentGrade) -> str:

@@ -13,6 +13,7 @@ from raftkit.errors import RaftkitError
 from raftkit.report.timeline import write_report
 from raftkit.report.totals import UncheckedSummary
 from raftkit.runs.past.history import TRACE_FILE
+from raftkit.support.text import without_numbers
 
 STUDENT_PAGE = "report.html"
 TIMELINE = "timeline.html"
@@ -58,9 +59,14 @@ def _main_files(grade: StudentGrade) -> list[tuple[str, str]]:
 
 
 def _is_told_before(before: list[Problem], problem: Problem) -> bool:
-    """Whether another problem of its kind stands above it: then it is folded, unless it has a line of its own."""
+    """Whether the same complaint stands above it: then it is folded, unless it has a line of its own."""
     has_line = problem.told.run.failure is not None and problem.told.run.failure.code is not None
-    return not has_line and any(other.told.broke.kind == problem.told.broke.kind for other in before)
+    return not has_line and _complaint(problem) in map(_complaint, before)
+
+
+def _complaint(problem: Problem) -> tuple[str, str]:
+    """The kind alone says too little: every complaint of the course's tests is a ``TestFailed``."""
+    return problem.told.broke.kind, without_numbers(problem.told.broke.summary)
 
 
 def _draw(found: list[Problem], folder: Path, out: Path) -> Problem | None:
