@@ -8,6 +8,7 @@ from pathlib import Path
 
 from raftkit.course.editions import folders_of
 from raftkit.course.go.reader import GoReader
+from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import source_files
 from raftkit.worlds.go import Replacements
 
@@ -42,16 +43,26 @@ def put_in_one_process(
     seen.put(sockrpc / "raftkit.go", sockets)
 
     for daemon in daemons:
-        # A package main cannot be imported. The line directive keeps the file's own name in stacks.
-        read = reader.file(daemon)
-        program = read.edited(
-            [(*read.clause[:2], f"package daemon; import {exec_path}")] if read.clause else []
+        seen.put(
+            root / "raftkit_daemons" / daemon.stem / "main.go", _as_package(reader.file(daemon), exec_path)
         )
-        registration = f'func init() {{ exec.Programs["{daemon.stem}"] = main }}'
-        text = f"//line {daemon}:1\n{program}\n{registration}\n"
-        seen.put(root / "raftkit_daemons" / daemon.stem / "main.go", text)
     imports = "".join(f'import _ "{module}/raftkit_daemons/{daemon.stem}"\n' for daemon in daemons)
     clauses = (file.clause for file in reader.test_files(package))
     name = next((clause.value.removesuffix("_test") for clause in clauses if clause), package.name)
     # Only an external test package may import a program that imports the package under test.
     seen.put(package / "raftkit_daemons_test.go", f"package {name}_test\n\n{imports}")
+
+
+def _as_package(daemon: GoFile, exec_path: str) -> str:
+    """Return a server's program as a package that registers its ``main``: a package main cannot be imported.
+
+    The course builds the program by the name of its file, and Go then ignores constraints such as
+    ``//go:build ignore``. So the comments before the package clause are left out. The line directive keeps the file's
+    own name in stacks.
+    """
+    edits = []
+    if (clause := daemon.clause) is not None:
+        renamed = f"package daemon; import raftkit_exec {exec_path}"
+        edits = [daemon.blanked((0, clause.start)), (clause.start, clause.end, renamed)]
+    registration = f'func init() {{ raftkit_exec.Programs["{daemon.path.stem}"] = main }}'
+    return f"//line {daemon.path}:1\n{daemon.edited(edits)}\n{registration}\n"

@@ -1,5 +1,6 @@
 """Tests of the newest edition start their servers as processes."""
 
+import shutil
 from pathlib import Path
 
 from packages import gotest, make_package, needs_go, results
@@ -48,8 +49,13 @@ def test_servers_are_built_anew_and_run_in_real_time(tmp_path: Path) -> None:
 
 @needs_go
 def test_in_virtual_time_servers_share_a_process_and_a_seed_repeats_a_run(tmp_path: Path) -> None:
-    """A kill stops a server's goroutines, timers and handlers; a panic shows the lab's line."""
-    lab = str(Path(__file__).with_name("process_lab"))
+    """A kill stops a server's goroutines, timers and handlers; a panic shows the lab's line.
+
+    The course builds a server by the name of its file, so a constraint in that file has no effect.
+    """
+    lab = str(shutil.copytree(Path(__file__).with_name("process_lab"), tmp_path / "lab"))
+    program = Path(lab, "src/main/raft1d.go")
+    program.write_text(f"//go:build ignore\n// +build ignore\n\n{program.read_text()}")
     done = gotest(tmp_path, "TestKill3A", "--impl", lab, "--seed", "1")
     assert done.returncode == 0, done.stdout + done.stderr
     assert "the servers share one process" in done.stdout
