@@ -4,9 +4,11 @@ import os
 from pathlib import Path
 
 from raftkit.commands.gotest.build import Package
-from raftkit.contract import Location, go_labs, go_module, locate
+from raftkit.contract import Location, go_labs, go_module, has_make, locate
 from raftkit.course.editions import LABS, folders_of, shared_name
-from raftkit.course.go.text import files_of_tests, source_files
+from raftkit.course.go.course_files import with_imported
+from raftkit.course.go.reader import WITHOUT_GO
+from raftkit.course.go.text import built_files, files_of_tests, source_files
 from raftkit.errors import ContractError
 
 MAPREDUCE = ("mr", "mrapps", "mapreduce")
@@ -57,20 +59,42 @@ def is_service(package: Package) -> bool:
 
 
 def raft_beside(package: Package) -> Location | None:
-    """Return the Raft that is in a package, or else in its module."""
-    folders = (package.folder, *(package.root / name for name in folders_of("raft")), package.root)
+    """Return the Raft that is in a package, or else the one that it imports, or else one in its module.
+
+    A student who has moved to a newer edition has both ``raft/`` and ``raft1/``.
+    """
+    usual = (package.root / name for name in folders_of("raft"))
+    folders = (package.folder, *_imported_rafts(package), *usual, package.root)
     file = next((file for folder in folders if folder.is_dir() for file in go_labs(folder)), None)
     return Location(file, (package.root,), _in_module_of(package, file.parent).path) if file else None
 
 
+def _imported_rafts(package: Package) -> list[Path]:
+    """Return the Rafts that a package's own code imports, directly or not, and then those of its tests."""
+    used = (
+        file
+        for paths in (built_files(package.folder), files_of_tests(package.folder))
+        for file in with_imported(paths, package.root, package.module, WITHOUT_GO)
+    )
+    folders = dict.fromkeys(file.path.parent for file in used if "type Raft" in file.declared)
+    return list(filter(has_make, folders))
+
+
 def labs_beside(package: Package) -> dict[str, Package]:
-    """Return the other labs with tests in a package's module, by their names."""
-    folders = (package.root / folder for folder in folders_of(*LABS))
-    return {
-        shared_name(folder.name): _in_module_of(package, folder)
-        for folder in folders
-        if folder != package.folder and files_of_tests(folder)
-    }
+    """Return the other labs with tests in a package's module, by their names.
+
+    Of two editions of a lab, the one on the package's own Raft counts, or else the newer one.
+    """
+    labs: dict[str, Package] = {}
+    for folder in (package.root / name for name in folders_of(*LABS)):
+        if folder != package.folder and files_of_tests(folder):
+            name, lab = shared_name(folder.name), _in_module_of(package, folder)
+            older_fits_better = name in labs and raft_beside(labs[name]) == raft_beside(
+                package
+            ) != raft_beside(lab)
+            if not older_fits_better:
+                labs[name] = lab
+    return labs
 
 
 def _service_at(path: Path) -> Package | None:

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from raftkit.commands.gotest import Package, find_package, select_tests
-from raftkit.commands.gotest.labs import labs_beside, names_a_lab
+from raftkit.commands.gotest.labs import labs_beside, names_a_lab, raft_beside
 from raftkit.course.go.reader import WITHOUT_GO
 from raftkit.errors import ContractError, SuiteError
 
@@ -114,3 +114,17 @@ def test_a_name_of_another_lab_is_refused_with_the_command_for_it(
     package = find(make_course(tmp_path, course), ".", lab)
     with pytest.raises(SuiteError, match=f"raftkit gotest {other} {name}"):
         select_tests(WITHOUT_GO.tests(package.folder), [name], package)
+
+
+@pytest.mark.parametrize(("service", "raft"), [("kvraft", "raft"), ("kvraft1", "raft1")])
+def test_of_two_editions_the_imported_raft_counts(service: str, raft: str, tmp_path: Path) -> None:
+    source = make_course(tmp_path, OLD | NEW) / "src"
+    imports = {"kvraft": "raft", "kvraft1": "kvraft1/rsm", "kvraft1/rsm": "raft1"}
+    for name, imported in imports.items():
+        (source / name / "code.go").write_text(f'package x\nimport "6.5840/{imported}"\n')
+    for name in ("raft", "raft1"):
+        (source / name / "make.go").write_text("package raft\nfunc Make() {}\n")
+    below = raft_beside(find(source, service))
+    assert below is not None
+    assert below.path.parent == find(source, service, "raft").folder == source / raft
+    assert find(source, raft, "kvraft").folder == source / service
