@@ -11,20 +11,46 @@ from raftkit.course.names import (
     choose_service_naming,
     naming_in,
 )
-from raftkit.errors import RaftkitError
+from raftkit.errors import RaftkitError, SuiteError
 from raftkit.model import KV
 
+_LATER_PART = re.compile(r"(?<![\w./-])(?P<test>\w*)(?P<lab>[34])[A-D](?![\w./-])", re.IGNORECASE)
+"""``3A`` or ``TestBasicAgree3B``, but not in a path. MIT's 3A is elections, and TinyKV's is the change of members."""
 
-def answer_as_asked(implementation: str | None, *asked: str | None) -> None:
-    """Choose the naming for a command that runs tests.
+
+def answer_as_asked(implementation: str | None, *asked: str | None, runs_tests: bool = True) -> None:
+    """Choose the naming for a command that runs or lists tests.
 
     Args:
         implementation: As the user named it; None for the one in the current folder.
         asked: The arguments that name tests.
+
+    Raises:
+        SuiteError: The command is to run a part whose name means something else in the implementation's course.
     """
     words = " ".join(filter(None, asked))
-    choose_naming(naming_in(words) or _naming_of(implementation))
+    naming = naming_in(words)
+    if (later_parts := list(_LATER_PART.finditer(words))) and _is_tinykv(implementation):
+        if runs_tests and (lab := next((each["lab"] for each in later_parts if not each["test"]), "")):
+            raise SuiteError(
+                f"raftkit does not test TinyKV's project {lab}: it has tests only for the Raft of project 2",
+                file="",
+                advice="name 2A, 2B or 2C for TinyKV's part 2A, or 2D for its part 2C; see `raftkit docs go#tinykv`",
+            )
+        naming = OWN_NAMING  # a line "3B PASS" would be taken for TinyKV's 3B
+    choose_naming(naming or _naming_of(implementation))
     _choose_for_service(implementation, words)
+
+
+def _is_tinykv(implementation: str | None) -> bool:
+    from raftkit.contract import default_implementation, locate
+    from raftkit.course.tinykv import is_tinykv
+    from raftkit.support.paths import impls_dir
+
+    with suppress(RaftkitError, OSError):  # the command itself says what is wrong with the implementation
+        location = locate(implementation or default_implementation(), impls=impls_dir())
+        return location.language.is_package and is_tinykv(location.path.parent)
+    return False
 
 
 def or_default(names: list[str], implementation: str | None) -> list[str]:

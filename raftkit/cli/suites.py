@@ -58,7 +58,7 @@ def list_suites(
     from raftkit.suite import find_tests, load_suite, suites_dir
     from raftkit.support.text import pluralize
 
-    answer_as_asked(None, *names or ())
+    answer_as_asked(None, *names or (), runs_tests=False)
     named = names or [str(path) for path in sorted(suites_dir().rglob("*.yaml"))]
     for path, tests in groupby(find_tests(named, suites_dir=suites_dir()), lambda test: test.suite):
         suite = load_suite(path)
@@ -105,6 +105,6 @@ def show(
     """Show the steps of a test in words."""
     from raftkit.suite import describe_test, find_tests, suites_dir
 
-    answer_as_asked(None, name)
+    answer_as_asked(None, name, runs_tests=False)
     for test in find_tests([name], suites_dir=suites_dir()):
         print_text(rename_tests(describe_test(test)))

@@ -9,8 +9,10 @@ import pytest
 from go_runs import Run
 from variants import needs_go
 
+from raftkit.cli.naming import answer_as_asked
 from raftkit.contract import default_implementation, edition_of, locate
-from raftkit.errors import ContractError
+from raftkit.course.names import shown_part
+from raftkit.errors import ContractError, SuiteError
 from raftkit.model import Clock, Verdict
 from raftkit.runner.left_out import tests_for as kept_for
 from raftkit.suite import find_tests, suites_dir
@@ -40,6 +42,18 @@ def test_only_a_written_part_is_tested(has_snapshots: bool, tmp_path: Path) -> N
     assert ("TestSnapshotBasic2D" in names) is has_snapshots
     assert {"TestRejoin2B", "TestPersist12C"} <= names
     assert names.isdisjoint({"TestCount2B", "TestBackup2B"})
+
+
+@pytest.mark.parametrize("part", ["3A", "3b", "4A"])
+def test_a_later_project_is_not_answered_with_mits_tests(part: str) -> None:
+    with pytest.raises(SuiteError, match=f"does not test TinyKV's project {part[0]}"):
+        answer_as_asked(str(CHECKOUT), "2A", part)
+
+
+@pytest.mark.parametrize("name", ["2B", "TestBasicAgree3B", "TestBasicAgree2B mine/3A.yaml"])
+def test_a_test_is_never_reported_as_part_of_project_3(name: str) -> None:
+    answer_as_asked(str(CHECKOUT), name)
+    assert shown_part("2B") == "2B"
 
 
 @needs_go
