@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from raftkit.course.forks import fork_of
 from raftkit.course.go.marks import Marks
 from raftkit.course.go.reader import WITHOUT_GO, GoReader
 from raftkit.course.tinykv import HINT, is_tinykv, is_unwritten
@@ -38,6 +39,7 @@ class Edition:
         total_seconds: Its limit for all tests of a lab, where that is not Go's; by a folder that only this lab has.
         has_snapshots: Whether the service calls ``Snapshot``, as in part 2D.
         has_lab_demands: Whether it limits the traffic, and the time to repair a log.
+        allows_loops_after_kill: Whether its handout says that ``Kill`` need not do anything, as MIT's did until 2018.
         hint: A line for the user, if the course's names for parts mean something else in raftkit.
         missing: The parts that the implementation itself declares to be missing. ``has_persister`` and
             ``has_snapshots`` take them into account.
@@ -54,6 +56,7 @@ class Edition:
     has_persister: bool = True
     has_snapshots: bool = True
     has_lab_demands: bool = True
+    allows_loops_after_kill: bool = field(default=False, compare=False)
     hint: str = ""
     missing: frozenset[str] = frozenset()
 
@@ -85,11 +88,12 @@ class Edition:
 
 # Each row says what has changed since the row before.
 # fmt: off
-_2016 = Edition(year=2016, part_names=_parts(None),
+_2016 = Edition(year=2016, part_names=_parts(None), allows_loops_after_kill=True,
                 folders=_folders("raft", "kvraft", "shardmaster", "shardkv", "mapreduce", "labrpc", "main"))
 _2017 = replace(_2016, year=2017, fits=lambda lab: bool(lab.part_names.get("2A")), part_names=_parts(2))
 _2018 = replace(_2017, year=2018, fits=lambda lab: not lab.has_old_message)
-_2020 = replace(_2018, year=2020, fits=lambda lab: _2018.fits(lab) and lab.has(") bytesTotal(", '"../labrpc"'))
+_2020 = replace(_2018, year=2020, fits=lambda lab: _2018.fits(lab) and lab.has(") bytesTotal(", '"../labrpc"'),
+                allows_loops_after_kill=False)
 _2021 = replace(_2020, year=2021, fits=lambda lab: _2018.fits(lab) and lab.has_snapshots,
                 folders=_folders("raft", "kvraft", "shardctrler", "shardkv", "mr", "mrapps", "labrpc", "labgob",
                                  "models", "porcupine", "main"))
@@ -125,6 +129,7 @@ def edition_of_lab(package: Path, reader: GoReader = WITHOUT_GO) -> Edition:
         part_names={**row.part_names, **lab.part_names},
         has_persister=lab.has_persister,
         has_snapshots=lab.has_snapshots and lab.has_persister,
+        allows_loops_after_kill=row.allows_loops_after_kill or fork_of(package).allows_loops_after_kill,
     )
 
 

@@ -8,7 +8,8 @@ from go_reading import parsed, reader
 
 from raftkit.contract import go_labs
 from raftkit.course.go import constraints, text
-from raftkit.course.go.course_files import is_course_file, set_persister_aside, with_imported
+from raftkit.course.go.course_files import is_course_file, with_imported
+from raftkit.course.go.persister import set_persister_aside
 from raftkit.course.go.reader import WITHOUT_GO
 
 

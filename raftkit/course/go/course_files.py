@@ -17,7 +17,6 @@ TESTER_PACKAGES = ("labrpc", "labgob", "tester", "kvtest")
 """The course's packages that a lab's own code may import."""
 _OF_SERVICE = {"type KVServer", "type Clerk", "type RSM", "StartKVServer", "MakeClerk"}
 _BROKEN = re.compile(r"^(?:\./)?(\S[^:\n]*\.go):\d+:\d+: (.*)$", re.MULTILINE)  # raft/a.go:3:9: undefined: x
-_OF_PERSISTER = ("Persister", "MakePersister")
 
 
 def is_harness(file: GoFile) -> bool:
@@ -61,6 +60,11 @@ def with_imported(
                 files += reader.files(package_files(folder))
 
 
+def broken_files(said: str, root: Path) -> set[Path]:
+    """Return the files in which the compiler has found errors."""
+    return {root / place for place, _ in _BROKEN.findall(said)}
+
+
 def harness_in(said: str, files: list[GoFile], root: Path, module: str) -> dict[Path, str]:
     """Find files that compile only beside the course's harness: those to leave out, each with the compiler's words.
 
@@ -78,17 +82,3 @@ def harness_in(said: str, files: list[GoFile], root: Path, module: str) -> dict[
         if why and uses and not _has_part_of_raft(file):
             found[file.path] = why
     return found
-
-
-def set_persister_aside(file: GoFile) -> str:
-    """Return a file's text with another name for its type Persister, and all else left to use ours. No line moves.
-
-    The file cannot be hidden: students have put methods of ``Raft`` into it.
-    """
-    parts = (each for each in file.declarations if each.name.partition(".")[0] in _OF_PERSISTER)
-    used = (
-        name for part in parts for name in file.names_in(part.start, part.end) if name.name in _OF_PERSISTER
-    )
-    return file.edited(
-        (each.start, each.end, f"raftkit{each.name.removesuffix('Persister')}Aside") for each in used
-    )

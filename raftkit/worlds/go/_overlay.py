@@ -9,12 +9,14 @@ import msgspec
 
 from raftkit.contract import Location, go_parts
 from raftkit.course.forks import fork_of
-from raftkit.course.go.course_files import is_harness, set_persister_aside
+from raftkit.course.go.course_files import is_harness
+from raftkit.course.go.persister import parts_of_persister, set_persister_aside
 from raftkit.course.go.reader import GoReader
-from raftkit.course.go.syntax import find
-from raftkit.course.go.text import package_files
+from raftkit.course.go.syntax import GoFile, find
+from raftkit.course.go.text import outlines, package_files
 from raftkit.course.tinykv import is_tinykv
 from raftkit.model import Clock, OptionalParts
+from raftkit.worlds.go._additions import NeededAdditions
 from raftkit.worlds.go._lab_layout import LabLayout, read_shape
 from raftkit.worlds.go._patched_stdlib import SOURCE, patch_real_time, patch_virtual_time
 from raftkit.worlds.go._replacements import Replacements
@@ -32,18 +34,22 @@ _WITH_NAMES = re.compile(r"^.*// only with names of ends$", re.MULTILINE)
 
 
 def write_overlay(
-    location: Location, clock: Clock, survey: Survey, left_out: Collection[Path] = ()
+    location: Location,
+    clock: Clock,
+    survey: Survey,
+    left_out: Collection[Path] = (),
+    additions: NeededAdditions | None = None,
 ) -> tuple[Replacements, Path]:
     """Write what the build sees into the survey's folder; return the replacements and the go.mod.
 
-    Files that are ``left_out`` are not seen, nor are those of a harness that is known.
+    Files that are ``left_out`` are not seen, nor are those of a harness that is known, except for ``additions``.
 
     Raises:
         ContractError: The toolchain is one that we do not know how to change, or the lab's shape is none.
     """
     root, package = location.roots[0], location.path.parent
     module = module_of(location)
-    toolchain = survey.toolchain
+    toolchain, additions = survey.toolchain, additions or NeededAdditions()
     seen, mod = survey.overlay(survey.folder)
     seen.ignored.update(survey.ignored)
     if clock is Clock.REAL:
@@ -58,26 +64,46 @@ def write_overlay(
     shape = read_shape(location, files, module)
     _put_driver(seen, root, shape, location, module)
     network = root / shape.peers.removeprefix(f"{module}/")
-    put_package(seen, reader, network, "labrpc.go")
+    put_package(seen, reader, network, "labrpc.go", kept=additions.files)
     for file in files:
         if file.path in left_out or is_harness(file):
             seen.hide(file.path)
-        if shape.persister == location.module and "type Persister" in file.declared:
-            seen.put(file.path, set_persister_aside(file))
     if shape.persister == location.module:
+        _make_room_for_persister(seen, reader.package(package), additions)
         seen.put(package / "raftkit_persister.go", our_source("lab/persister.go", "raft"))
     elif shape.persister:
         tester = root / shape.persister.removeprefix(f"{module}/")
-        put_package(seen, reader, tester, "persister.go", "annotations.go")
+        _make_room_for_persister(
+            seen, reader.files(path for path in package_files(tester) if path in additions.files), additions
+        )
+        put_package(seen, reader, tester, "persister.go", "annotations.go", kept=additions.files)
         if shape.peers == shape.persister == shape.messages:  # no lab: an adapter for a library
             put_package(
-                seen, reader, tester, "adapter.go", "memory.go", "messages.go", "parts.go", "service.go"
+                seen,
+                reader,
+                tester,
+                "adapter.go",
+                "memory.go",
+                "messages.go",
+                "parts.go",
+                "service.go",
+                kept=additions.files,
             )
     # With a method String, %v prints an end differently. So ours has one only if the lab's own has.
     if not find(survey.reader.package(network), "ClientEnd.String"):
-        for path in (network / "labrpc.go", root / DRIVER / "server.go"):
+        for path in (_free_path(network / "labrpc.go", additions.files), root / DRIVER / "server.go"):
             seen.put(path, _WITH_NAMES.sub("", seen.read(path)))
     return seen, mod
+
+
+def _make_room_for_persister(seen: Replacements, files: list[GoFile], additions: NeededAdditions) -> None:
+    """A method in another file than the type is the student's for certain, unless our Persister has one of its name."""
+    (ours,) = outlines({Path(): our_source("lab/persister.go", "raft")})
+    elsewhere = (file for file in files if "type Persister" not in file.declared)
+    added = additions.methods | {part.name for file in elsewhere for part in parts_of_persister(file)}
+    struct = find(files, "type Persister")
+    for file in filter(parts_of_persister, files):
+        seen.put(file.path, set_persister_aside(file, added - ours.declared.keys(), struct))
 
 
 def _put_driver(seen: Replacements, root: Path, shape: LabLayout, location: Location, module: str) -> None:
@@ -102,12 +128,19 @@ def import_paths(shape: LabLayout, package: str) -> dict[str, str]:
     return {"LABRPC": shape.peers, "MESSAGES": shape.messages, "PERSISTER": shape.persister, "RAFT": package}
 
 
-def put_package(seen: Replacements, reader: GoReader, folder: Path, *ours: str) -> None:
-    """Let there be nothing in a package but files of ours."""
+def put_package(
+    seen: Replacements, reader: GoReader, folder: Path, *ours: str, kept: Collection[Path] = ()
+) -> None:
+    """Let there be nothing in a package but files of ours, and those that are ``kept``."""
     for file in package_files(folder):
-        seen.hide(file)
+        if file not in kept:
+            seen.hide(file)
     for each in ours:
-        seen.put(folder / each, our_source(f"lab/{each}", reader.package_name(folder)))
+        seen.put(_free_path(folder / each, kept), our_source(f"lab/{each}", reader.package_name(folder)))
+
+
+def _free_path(path: Path, kept: Collection[Path]) -> Path:
+    return path.with_name(f"raftkit_{path.name}") if path in kept else path
 
 
 def our_source(file: str, package: str, paths: Mapping[str, str] | None = None) -> str:

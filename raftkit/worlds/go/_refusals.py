@@ -7,22 +7,20 @@ from raftkit.contract import GO_ADAPTER, all_mismatches, go_module
 from raftkit.course.forks import fork_of
 from raftkit.course.go.command import go_command
 from raftkit.course.go.reader import GoReader
-from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError, Refusal
+from raftkit.worlds.go._additions import missed_declarations, missed_in
 from raftkit.worlds.go._lab_layout import OWN_TESTS
 from raftkit.worlds.go._overlay import DRIVER
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._survey import Survey
-from raftkit.worlds.go._unusable import unusable_for_commands, unusable_methods
+from raftkit.worlds.go._unusable import unusable_for_commands, unusable_methods, unusable_results
 
 MOST_NAMED = 3
 _AS_IN_THE_LAB = "write {Make}, {Start}, {GetState} and {ApplyMsg} exactly as in the lab's raft.go"
 _AS_IN_THE_SERVICE = "write StartKVServer, MakeClerk and the clerk's methods exactly as in the lab's files"
 # `# 6.824/raft [6.824/raft.test]`, or a place in raftkit's driver, which the user cannot open.
 _NOT_SHOWN = re.compile(rf"^# \S+(?: \[\S+\])?$\n?|^{DRIVER}/\w+\.go:\d+:\d+: ", re.MULTILINE)
-# `type *Persister has no field or method SaveState`, `undefined: labrpc.Network`, `undefined: randstring`.
-_MISSED = re.compile(r"(\w+) has no field or method (\w+)|undefined: (?:\w+\.)?(\w+)")
 _NOT_HERE = re.compile(r"(?:providing|provides) package ([^\s:;]+)|package (\S+) is not in std")
 """``cannot find module providing package a.org/b``; Go takes a path without a dot for its own."""
 _MISCALLED = re.compile(
@@ -37,16 +35,8 @@ def lacks_module(said: str) -> bool:
 
 def missed_names(said: str, seen: Replacements, survey: Survey) -> dict[str, Path]:
     """Return the names that the compiler has complained about and that the build took away, each with its file."""
-    missed = {name or f"{kind}.{member}" for kind, member, name in _MISSED.findall(said)}
-    missed |= {f"Persister.{name}" for name in _MISCALLED.findall(said)}
-    paths = seen.replaced(survey.root) if missed else []
-    pairs = zip(survey.reader.files(paths), survey.reader_of(seen).files(paths), strict=True)
-    return {name: own.path for own, ours in pairs for name in sorted(missed & (_names(own) - _names(ours)))}
-
-
-def _names(file: GoFile) -> set[str]:
-    fields = {f"{each.name}.{field.name}" for each in file.declarations for field in each.fields}
-    return fields | {each.name for each in file.declarations}
+    missed = missed_in(said) | {f"Persister.{name}" for name in _MISCALLED.findall(said)}
+    return {name: file.path for name, file in missed_declarations(missed, seen, survey)}
 
 
 def needs_own_tester(package: Path, said: str, missed: dict[str, Path]) -> ContractError:
@@ -70,6 +60,7 @@ def with_mismatches(reader: GoReader, package: Path, *errors: ContractError) -> 
         ContractError(each.found, where=str(package), wanted=each.wanted)
         for each in (
             unusable_for_commands(reader, package),
+            unusable_results(reader, package),
             *unusable_methods(reader, package, compiler_said=said),
         )
         if each is not None

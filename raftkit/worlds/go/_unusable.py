@@ -50,6 +50,23 @@ def unusable_for_commands(reader: GoReader, package: Path) -> Unusable | None:
     return _missing(fields, ("CommandValid", "Command", "CommandIndex"))
 
 
+def unusable_results(reader: GoReader, package: Path) -> Unusable | None:
+    """Find a ``Start`` or ``GetState`` with another number of results. The compiler would blame our driver."""
+    fork, files = fork_of(package), reader.package(package)
+    wanted = {
+        fork.start: ("command interface{}", "index int, term int, isLeader bool"),
+        fork.get_state: ("", "me int, " * fork.state_has_number + "term int, isLeader bool"),
+    }
+    for name, (parameters, results) in wanted.items():
+        method = find(files, f"Raft.{name}")
+        if method is not None and len(method.results) != results.count(",") + 1:
+            found = ", ".join(f"{each.name} {each.type}".strip() for each in method.results)
+            return Unusable(
+                f"raftkit cannot use a {name} that returns ({found})", f"{name}({parameters}) ({results})"
+            )
+    return None
+
+
 def unusable_for_snapshots(reader: GoReader, package: Path) -> Unusable | None:
     """Find what keeps raftkit's service from taking or installing snapshots."""
     return (

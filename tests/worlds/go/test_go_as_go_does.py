@@ -121,12 +121,12 @@ def test_a_service_may_need_a_file_that_imports_testing(newer_lab: Path) -> None
 # -- A lab that differs from the course
 
 
-def test_a_method_that_was_added_to_the_persister_is_named(lab: Path) -> None:
+def test_a_field_that_was_added_to_the_persister_is_named(lab: Path) -> None:
     change(lab / "src/raft/persistence.go", "persister.SaveRaftState(", "persister.SaveState(")
     assert "raft/ does not compile" in run(lab)[1]
-    write(
-        lab / "src/raft", {"persister.go": "func (p *Persister) SaveState(b []byte) { p.SaveRaftState(b) }\n"}
-    )
+    change(lab / "src/raft/persister.go", "type Persister struct {", "type Persister struct {\n\tsaves int")
+    method = "func (p *Persister) SaveState(b []byte) { p.saves++; p.SaveRaftState(b) }\n"
+    write(lab / "src/raft", {"persister.go": method})
     code, said = run(lab)
     assert (code, "does not compile" in said, "`raftkit gotest` runs" in said) == (4, False, True)
     assert "raft/ needs Persister.SaveState of its own raft/persister.go, which raftkit replaces" in said

@@ -3,6 +3,7 @@
 import json
 import re
 import shutil
+from dataclasses import replace
 
 import pytest
 from raftkit_command import run_raftkit
@@ -14,6 +15,7 @@ from raftkit.contract import edition_of, go_rpc_names, locate
 from raftkit.course.forks import FORKS, MIT, CourseFork, fork_of
 from raftkit.errors import ContractError
 from raftkit.explain.go_words import go_text
+from raftkit.model import Verdict
 
 CMU = FORKS["CMU 15-440"]
 OWN = CourseFork(
@@ -39,7 +41,7 @@ def append(file, text):
         opened.write(text)
 
 
-def make_fork(root, fork, *, has_module=False):
+def make_fork(root, fork, *, has_module=False, has_helpers=True):
     """Return its package raft."""
     for name in ("raft", "labgob", "labrpc"):
         shutil.copytree(LAB / "src" / name, root / fork.names.get(name, name))
@@ -49,7 +51,7 @@ def make_fork(root, fork, *, has_module=False):
             text = text.replace(old, new)
         file.write_text(re.sub(r"\w+", lambda word: fork.names.get(word[0], word[0]), text))
     append(root / fork.network / "end.go", '\nfunc (e *ClientEnd) String() string { return "peer" }\n')
-    append(root / "raft/raft.go", HELPERS * (fork != MIT) + COMMENT * (fork == OWN))
+    append(root / "raft/raft.go", HELPERS * (has_helpers and fork != MIT) + COMMENT * (fork == OWN))
     if has_module:
         (root / "go.mod").write_text("module example.org/school\n\ngo 1.22\n")
     return root / "raft"
@@ -64,6 +66,59 @@ def test_a_fork_is_found_with_its_names(fork, place, has_module, tmp_path):
     found = locate(str(tmp_path))
     assert (found.module, fork_of(package), go_rpc_names(found.path)) == ("example.org/school/raft", fork, {})
     assert edition_of(found) == edition_of(locate(str(LAB)))
+
+
+@pytest.mark.parametrize(
+    "names",
+    [
+        {"state_has_number": True, "network": "rpc"},  # CMU's lab of 2018
+        {"state_has_number": True},
+        {"make": "NewPeer"},
+        {"start": "PutCommand", "kill": "Stop"},
+        {"message": "ApplyCommand"},
+        {
+            "make": "NewPeer",
+            "start": "PutCommand",
+            "kill": "Stop",
+            "message": "ApplyCommand",
+            "network": "rpc",
+        },
+    ],
+)
+def test_each_name_and_shape_is_recognised_by_itself(names, tmp_path):
+    fork = replace(MIT, **names)
+    found = fork_of(make_fork(tmp_path, fork, has_helpers=False))
+    assert (found.names, found.state_has_number) == (fork.names, fork.state_has_number)
+
+
+def test_a_method_stop_alone_is_not_taken_for_kill(tmp_path):
+    """The lab of 2026 has no Kill."""
+    assert fork_of(make_fork(tmp_path, replace(MIT, kill="Stop"), has_helpers=False)) == MIT
+
+
+@needs_go
+def test_a_state_whose_term_comes_first_is_refused_and_not_misread(tmp_path, child):
+    file = make_fork(tmp_path, replace(MIT, state_has_number=True), has_helpers=False) / "raft.go"
+    file.write_text(
+        file.read_text().replace("rf.me, rf.currentTerm, rf.role", "rf.currentTerm, rf.me, rf.role")
+    )
+    with pytest.raises(ContractError, match=r"cannot use a GetState that returns \(int, int, bool\)"):
+        child.check(str(tmp_path))
+
+
+@needs_go
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("fork", "is_warned"),
+    [(replace(MIT, state_has_number=True), True), (replace(CMU, state_has_number=False), False)],
+)
+def test_a_mixed_fork_runs_and_loops_after_kill_count_as_its_handout_says(fork, is_warned, tmp_path, run):
+    file = make_fork(tmp_path, fork, has_helpers=False) / "raft.go"
+    loop = "go func() { for { time.Sleep(time.Second) } }(); rf.changed = "
+    file.write_text(file.read_text().replace("rf.changed = ", loop))
+    result = run(tmp_path, "TestInitialElection2A")
+    assert result.verdict is Verdict.PASSED
+    assert any("still runs after" in warning for warning in result.warnings) is is_warned
 
 
 def test_a_lab_of_mits_may_use_a_forks_names_for_other_things(tmp_path):

@@ -61,6 +61,13 @@ func (ps *Persister) SaveSnapshot(snapshot []byte) {
 	ps.saved(ps.raftstate, snapshot, true)
 }
 
+// raftkitSave ends each method that a student has added, and that writes the fields itself.
+func (ps *Persister) raftkitSave(withSnapshot bool) {
+	defer RaftkitHide()()
+	ps.saving()
+	ps.saved(ps.raftstate, ps.snapshot, withSnapshot)
+}
+
 // Save replaces both, in the words of newer editions.
 func (ps *Persister) Save(state []byte, snapshot []byte) { ps.SaveStateAndSnapshot(state, snapshot) }
 

@@ -1,0 +1,67 @@
+"""Makes room for raftkit's Persister in the package that declares the lab's. No line moves.
+
+The file with the lab's type cannot simply be hidden: students have put helpers and methods of ``Raft`` into it. So that
+type gets another name, and keeps its methods. Methods that a student has added can go over to raftkit's type instead.
+"""
+
+from collections.abc import Collection, Iterator
+
+from raftkit.course.go.syntax import Edit, GoDeclaration, GoFile
+
+_OF_PERSISTER = ("Persister", "MakePersister")
+
+
+def parts_of_persister(file: GoFile) -> list[GoDeclaration]:
+    """Return what a file declares of the type, its methods and ``MakePersister``."""
+    return [each for each in file.declarations if each.name.partition(".")[0] in _OF_PERSISTER]
+
+
+def set_persister_aside(
+    file: GoFile, added: Collection[str] = (), struct: GoDeclaration | None = None
+) -> str:
+    """Return a file's text with another name for its type Persister, and all else left to use raftkit's.
+
+    Args:
+        added: The methods that go over to raftkit's type, as in ``Persister.SaveState``.
+        struct: The lab's type, which may be in another file.
+    """
+    edits: list[Edit] = []
+    for part in parts_of_persister(file):
+        if part.name in added:
+            edits += _with_course_fields(file, part, struct)
+            continue
+        used = (name for name in file.names_in(part.start, part.end) if name.name in _OF_PERSISTER)
+        edits += [
+            (each.start, each.end, f"raftkit{each.name.removesuffix('Persister')}Aside") for each in used
+        ]
+        if part.kind == "struct" and added:  # the methods that it keeps may call those that it loses
+            edits.append((part.body, part.body, " *Persister; "))
+    return file.edited(edits)
+
+
+def _with_course_fields(file: GoFile, method: GoDeclaration, struct: GoDeclaration | None) -> Iterator[Edit]:
+    """Let a method use the fields of raftkit's type. If it writes the state or the snapshot itself, that is a save."""
+    receiver = "".join(each.name for each in method.receiver)
+    course_names, written = _course_names(struct), set[str]()
+    for used in file.names_in(method.body, method.end):
+        of, field, *_ = [*used.name.split("."), ""]
+        if of == receiver and field in course_names and file.text.startswith(f"{of}.{field}", used.start):
+            yield used.start, used.start + len(f"{of}.{field}"), f"{of}.{course_names[field]}"
+            if used.role in ("set", "change") or used.passed_to == "copy":
+                written.add(course_names[field])
+    if written - {"mu"}:
+        with_snapshot = "true" if "snapshot" in written else "false"
+        yield method.body, method.body, f" defer {receiver}.raftkitSave({with_snapshot}); "
+
+
+def _course_names(struct: GoDeclaration | None) -> dict[str, str]:
+    """Return the course's name for each field of which it is clear what it is: ``raftstate`` for ``state []byte``."""
+    fields = struct.fields if struct else ()
+    data = [field.name for field in fields if field.type == "[]byte"]
+    candidates = {
+        "mu": [field.name for field in fields if field.type == "sync.Mutex"],
+        "raftstate": [name for name in data if "snap" not in name.lower()],
+        "snapshot": [name for name in data if "snap" in name.lower()],
+    }
+    renamed = {names[0]: course_name for course_name, names in candidates.items() if len(names) == 1}
+    return {name: name for name in candidates} | renamed
