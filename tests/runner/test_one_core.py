@@ -15,7 +15,7 @@ from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import suites_dir
 from raftkit.support.processes import one_core
-from raftkit.support.processes.one_core import join_core, leave_core, sharing_a_core
+from raftkit.support.processes.one_core import join_core, leave_core, on_all_cores, sharing_a_core
 
 ALL = os.sched_getaffinity(0) if sys.platform == "linux" else set()
 pytestmark = pytest.mark.skipif(len(ALL) < 2, reason="there is no choice of cores")
@@ -52,6 +52,9 @@ def test_a_core_is_reserved_and_shared_until_the_outermost_block_ends(server: in
                 reserve(core, stack)
             with subprocess.Popen(["cat"], stdin=subprocess.PIPE, preexec_fn=leave_core) as build:
                 assert os.sched_getaffinity(build.pid) == ALL
+            with on_all_cores(), subprocess.Popen(["cat"], stdin=subprocess.PIPE) as world:
+                assert os.sched_getaffinity(world.pid) == ALL
+            assert os.sched_getaffinity(0) == {core}
         assert os.sched_getaffinity(0) == ALL
         reserve(core, stack)
 

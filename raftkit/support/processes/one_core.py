@@ -51,6 +51,19 @@ def leave_core() -> None:
             os.sched_setaffinity(0, _allowed)
 
 
+@contextmanager
+def on_all_cores() -> Iterator[None]:
+    """Leave the one core while the block runs, so that a process that it starts inherits all."""
+    taken = os.sched_getaffinity(0) if _allowed else None
+    leave_core()
+    try:
+        yield
+    finally:
+        if taken is not None:
+            with suppress(OSError):
+                os.sched_setaffinity(0, taken)
+
+
 def _take_core(undo: ExitStack) -> bool:
     """Prefer the core that Linux has chosen: it also sees the runners of other containers, whose locks we do not."""
     allowed, here = os.sched_getaffinity(0), last_core(os.getpid())

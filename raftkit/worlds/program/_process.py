@@ -156,4 +156,5 @@ def last_words(log: int) -> str:
 
 
 def _die_with_us() -> None:
+    """Some programs close all descriptors that they inherit, also the pipe by which a group ends with us."""
     die_with_parent(signal.SIGKILL)
