@@ -9,12 +9,15 @@ from raftkit.explain.go_words import result_in_go
 from raftkit.model import MISSING_PARTS, NOT_OFFERED, Result, Verdict
 from raftkit.runner import progress
 from raftkit.runner.go_lab import go_package
+from raftkit.runner.lookups import once_for_each_lab
 from raftkit.runner.request import RunRequest
 from raftkit.trace import read_trace
 
 if TYPE_CHECKING:
     from raftkit.explain.failed_run import Variations
     from raftkit.explain.watched.records import Recording
+
+_fork_of = once_for_each_lab(fork_of)
 
 
 def explained(
@@ -27,7 +30,7 @@ def explained(
     failure, package = result.failure, go_package(request.location, request.mode)
     if failure is None or result.verdict is Verdict.ERROR or failure.kind in (*MISSING_PARTS, NOT_OFFERED):
         return (
-            result_in_go(result, fork_of(package[0].path.parent)) if package else result
+            result_in_go(result, _fork_of(package[0].path.parent)) if package else result
         )  # no rule was broken
     # A run that passes has no need of these.
     from raftkit.explain.failure import explain
