@@ -11,7 +11,7 @@ import msgspec
 import raftkit
 from raftkit.contract import Location, go_module, locate
 from raftkit.errors import ContractError, NoSuchRun
-from raftkit.model import Limits, RunMode
+from raftkit.model import Limits, RunMode, with_stored_schedule
 from raftkit.support.paths import RESULT_FILE
 
 SUITE_COPY = "suite.yaml"
@@ -153,7 +153,8 @@ def load_failure(folder: Path) -> SavedFailure:
     """
     file = folder / RESULT_FILE
     try:
-        return msgspec.json.decode(file.read_bytes(), type=SavedFailure)
+        stored = msgspec.json.decode(file.read_bytes(), type=dict)
+        return msgspec.convert(stored | {"recipe": with_stored_schedule(stored.get("recipe"))}, SavedFailure)
     except OSError as error:
         raise NoSuchRun(
             f"{file} cannot be read: {error.strerror}", advice="`raftkit runs` lists the runs that are here"

@@ -6,6 +6,7 @@ from typing import Literal, TypeAlias
 
 from raftkit.cluster import TimeoutOrder
 from raftkit.cluster.raft_group import SNAPSHOT_EVERY
+from raftkit.model import FIRST_SCHEDULE
 from raftkit.suite._background_faults import BackgroundFault
 from raftkit.suite._fields import expressions_of
 from raftkit.suite._step import Step
@@ -15,8 +16,6 @@ from raftkit.suite.steps.servers import Restart
 NetworkKind: TypeAlias = Literal["reliable", "unreliable", "steady"]
 ServiceKind: TypeAlias = Literal["plain", "snapshotting", "staggered", "slow"]
 HandlerPace: TypeAlias = Literal["usual", "slow"]
-FIRST_SCHEDULE = 1
-"""What a seed was turned into before schedules had numbers."""
 ROUGH_PARTS = ("2B", "2C", "2D")
 """Parts in whose tests messages may be late, or come twice."""
 COUNTING_STEPS = frozenset({"check_rpcs", "check_bytes"})

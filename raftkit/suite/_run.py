@@ -5,7 +5,7 @@ from typing import cast
 
 from raftkit.cluster.clerks import Clerks
 from raftkit.contract import Edition
-from raftkit.model import Remark
+from raftkit.model import FIRST_SCHEDULE, Remark
 from raftkit.suite._cluster_interface import (
     ClusterProtocol,
     FaultInjectorProtocol,
@@ -13,7 +13,7 @@ from raftkit.suite._cluster_interface import (
     WorkloadProtocol,
 )
 from raftkit.suite._context import Context, StepMark, SuiteRun
-from raftkit.suite._model import FIRST_SCHEDULE, Test
+from raftkit.suite._model import Test
 from raftkit.suite.steps import clients, tasks
 
 

@@ -85,7 +85,7 @@ def test_a_committed_entry_that_a_restart_forgot(tmp_path, seed):
 
 
 def test_a_committed_entry_that_a_vote_gave_away(tmp_path):
-    """A voter elects a longer log of an earlier term."""
+    """A voter prefers a longer log of an earlier term. The run ends at that vote."""
     seen = told(tmp_path, MUTANTS / "compares_lengths_alone.py", "TestRejoin2B")
 
     assert re.search(
@@ -96,9 +96,8 @@ def test_a_committed_entry_that_a_vote_gave_away(tmp_path):
     story = in_order(
         seen,
         "applied 103 at index 2",
-        "became a candidate in term 4",
-        "granted the vote",
-        "acted as leader of term 4",
+        "RequestVote, term 4, last entry: index 5 of term 1",
+        "answered RequestVote: term 4, granted",
     )
     assert story[-1].line in seen.past
 
@@ -213,6 +212,6 @@ def test_a_snapshot_that_goes_back_in_time(tmp_path):
     in_order(
         seen,
         "service made a snapshot up to index 9",
-        "at index 12",
+        "at index 11",
         "gave its service a snapshot up to index 9",
     )

@@ -7,7 +7,7 @@ import pytest
 from history import History
 
 from raftkit.contract import PAPER_FIELDS, PAPER_METHODS
-from raftkit.model import Limits, NotJudged, Result, Verdict
+from raftkit.model import Limits, NotJudged, Result, RunMode, Verdict
 from raftkit.oracles import OF_MEMBERS, ORACLES, MessageView, UnreadableMessages
 from raftkit.report.totals import MOST_TOLD, UncheckedSummary
 from raftkit.runner import RunRequest
@@ -46,6 +46,7 @@ def source(*, votes_twice: bool = False, says_what_it_means: bool = False) -> st
 
 
 def run(folder: Path, text: str, test: str = "TestManyElections2A") -> Result:
+    """Run under schedule 1, which learns nothing: later ones find out by themselves what these names mean."""
     (folder / "raft.py").write_text(text)
     return run_test(
         RunRequest(
@@ -54,6 +55,7 @@ def run(folder: Path, text: str, test: str = "TestManyElections2A") -> Result:
             implementation=str(folder / "raft.py"),
             seed=1,
             limits=Limits(),
+            mode=RunMode(schedule=1),
         )
     )
 

@@ -345,25 +345,25 @@ def test_a_keyboard_interrupt_that_no_key_has_made_is_a_crash(run, monkeypatch):
 
 
 FLOOD = implementation(
-    init="def flood(peer):\n    while True: self.peers[peer].call('ping', 1)\n"
-    "for peer in range(3):\n    threading.Thread(target=flood, args=(peer,)).start()"
+    init="def flood(peer):\n    time.sleep(0.1)\n    while True: self.peers[peer].call('ping', 1)\n"
+    "for peer in [1, 2] * 3 if self.me == 0 else []:\n    threading.Thread(target=flood, args=(peer,)).start()"
 )
-"""Threads that call again at once."""
+"""Threads that call again at once. They first wait for their peers: a call to a server that is down takes seconds."""
 
 
 def test_rpcs_without_pause_are_a_flood(run):
-    result = run("- sleep: 3s\n", FLOOD)
+    result = run("- sleep: 1s\n", FLOOD)
     assert result.verdict is Verdict.FAILED
     assert "sends RPCs without pause" in result.reason
 
 
 def test_an_oracle_that_a_test_names_does_not_judge_it(run):
-    assert run("- sleep: 3s\n", FLOOD, not_judged_by="rpc_flood").verdict is Verdict.PASSED
-    assert run("- sleep: 3s\n", FLOOD, not_judged_by="one_vote").verdict is Verdict.FAILED
+    assert run("- sleep: 1s\n", FLOOD, not_judged_by="rpc_flood").verdict is Verdict.PASSED
+    assert run("- sleep: 1s\n", FLOOD, not_judged_by="one_vote").verdict is Verdict.FAILED
 
 
 def test_the_lab_alone_has_no_oracles(run):
-    assert run("- sleep: 3s\n", FLOOD, oracles=OracleSet.LAB).verdict is Verdict.PASSED
+    assert run("- sleep: 1s\n", FLOOD, oracles=OracleSet.LAB).verdict is Verdict.PASSED
 
 
 def test_logs_and_prints_are_events_of_their_server(run, tmp_path):

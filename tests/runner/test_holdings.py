@@ -1,5 +1,6 @@
 """Log entries that a server can still reach although a snapshot covers them, wherever the servers live."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -32,7 +33,8 @@ def test_a_chain_of_old_logs(tmp_path: Path, mode: RunMode) -> None:
     assert result.failure.where is not None
     assert result.failure.explanation is not None
     assert result.failure.explanation.source == "the lab's page (2D), Raft §7"
-    assert "'s service made a snapshot up to index " in result.failure.explanation.moments[-1].text
+    last_snapshot = result.failure.explanation.moments[-1].text
+    assert re.match(r"S\d('s service made| gave its service) a snapshot up to index ", last_snapshot)
 
 
 def test_a_list_of_the_module(tmp_path: Path) -> None:

@@ -15,7 +15,7 @@ from raftkit.contract import locate, title_of
 from raftkit.contract.languages import Ability
 from raftkit.errors import ContractError, RaftkitError
 from raftkit.explain.server_names import short_headline
-from raftkit.model import Limits, Result, RunMode
+from raftkit.model import FIRST_SCHEDULE, Limits, Result, RunMode
 from raftkit.model.exit_codes import Exit
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.reported_result import A_WHILE, ReportedResult, next_line, repeat_command
@@ -69,8 +69,9 @@ def run_explore(options: ExploreOptions) -> int:
             "For a Go lab or another language, use raftkit chaos."
         )
     check_writable("--output", options.output)
+    mode = RunMode(schedule=FIRST_SCHEDULE)  # the search chooses every fault, so no seed may add delays
     request = RunRequest(
-        suite="", test="", implementation=location.spec, seed=SEED, limits=Limits(), mode=RunMode()
+        suite="", test="", implementation=location.spec, seed=SEED, limits=Limits(), mode=mode
     )
     screen = open_screen()
     with interrupt_on_signals(), ExitStack() as stack:

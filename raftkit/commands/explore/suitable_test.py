@@ -5,7 +5,7 @@ from pathlib import Path
 from raftkit.commands.explore.bounds import KINDS, MOST_SERVERS, PART, PARTS, TestSteps
 from raftkit.commands.shrink.suite_tree import STEP_LISTS, Tree, isolate_test, the_test
 from raftkit.errors import RaftkitError
-from raftkit.model import RunMode
+from raftkit.model import FIRST_SCHEDULE
 from raftkit.runs.batch.subjects import only_for_rafts
 from raftkit.suite import Test, find_tests, suites_dir
 
@@ -78,7 +78,7 @@ def _unsuitable(test: Test) -> str:
 
 
 def _suite_of(test: Test) -> dict[str, Tree]:
-    suite = isolate_test(Path(test.suite), test.id, RunMode().schedule)
+    suite = isolate_test(Path(test.suite), test.id, FIRST_SCHEDULE)
     body: Tree = {name: value for name, value in the_test(suite).items() if name not in _EXPECTATIONS}
     shared = {"shared": _without_checks(suite["shared"])} if "shared" in suite else {}
     return {"part": PART, **shared, "tests": {test.id: _without_checks(body)}}

@@ -13,7 +13,7 @@ import msgspec
 
 from raftkit.contract import service_title, title_of
 from raftkit.errors import RaftkitError
-from raftkit.model import Clock, Limits, RunMode
+from raftkit.model import Clock, Limits, RunMode, with_stored_schedule
 from raftkit.runner.recipe import Implementation
 from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.chaos import ChaosOptions
@@ -117,8 +117,9 @@ def load_spec(folder: Path) -> BatchSpec:
         StressError: That is no stress run's folder, or it is damaged.
     """
     try:
-        return msgspec.json.decode((folder / ASKED_FILE).read_bytes(), type=BatchSpec)
+        stored = msgspec.json.decode((folder / ASKED_FILE).read_bytes())
+        return msgspec.convert(with_stored_schedule(stored), BatchSpec)
     except OSError:
         raise StressError(f"{folder} is not the folder of a stress run") from None
-    except (msgspec.DecodeError, UnicodeDecodeError) as error:
+    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise StressError(f"{folder / ASKED_FILE} is damaged: {error}") from None

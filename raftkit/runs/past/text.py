@@ -11,7 +11,7 @@ import msgspec
 
 from raftkit.errors import NoSuchRun
 from raftkit.explain.server_names import blamed_headline
-from raftkit.model import Blame, Failure, Result, Verdict
+from raftkit.model import Blame, Failure, Result, Verdict, with_stored_schedule
 from raftkit.report.decided import load_decided
 from raftkit.report.failure_layout import LABEL_WIDTH, decided_lines, failure_text, relative_path
 from raftkit.report.last_screen import shrunk
@@ -222,7 +222,7 @@ def _record(run: SavedRun, test: TestReport) -> ReportedResult:
 
 def _recipe(test: TestReport) -> Recipe | None:
     try:
-        return msgspec.convert(test.recipe, Recipe)
+        return msgspec.convert(with_stored_schedule(test.recipe), Recipe)
     except msgspec.ValidationError:
         return None
 

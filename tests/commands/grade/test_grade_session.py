@@ -99,7 +99,7 @@ def test_what_was_decided_is_no_longer_asked(folder: Path, capsys: pytest.Captur
     assert look(folder) == 0
     told = capsys.readouterr().out
     assert "your decisions give more points than the rubric has: 1006\n" in told
-    assert "does not say how many days" not in told
+    assert "the number of days is unknown" not in told
     assert "cannot be run" not in told
     assert "Six, S 1006                 points set by hand\n" in told
 

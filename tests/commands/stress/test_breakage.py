@@ -117,7 +117,7 @@ def test_deadlocks_come_together_by_where_each_thread_stands_whichever_comes_fir
     [
         pytest.param(
             "tests/end_to_end/broken/raises_in_a_thread.py",
-            "TestPersist12C",
+            "TestReElection2A",
             "AttributeError",
             "raises_in_a_thread.py",
             id="crash",

@@ -103,8 +103,10 @@ def test_perfetto_accepts_the_document(raftkit, trace: Path, options: list[str])
         assert sent.startswith(("→ S", "answers S")), sent
         assert arrived.startswith(("from S", "✓ S")), arrived
 
-    events = [json.loads(line)["event"] for line in lines_of(trace)]
+    fields = [json.loads(line) for line in lines_of(trace)]
+    events = [each["event"] for each in fields]
     if not options:
         arrivals = events.count("rpc_delivered") + events.count("rpc_answered")
-        departures = events.count("rpc_sent") + events.count("rpc_replied")
+        ignored_replies = sum(each["event"] == "rpc_replied" and "copy" in each for each in fields)
+        departures = sum(map(events.count, ("rpc_sent", "rpc_duplicated", "rpc_replied"))) - ignored_replies
         assert (len(imported.arrows), imported.loose) == (arrivals, departures - arrivals)

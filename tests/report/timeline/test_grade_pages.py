@@ -79,7 +79,7 @@ def test_a_failure_is_told_once_for_all_tests_that_it_broke(tmp_path):
     ):
         assert label in page.text
     assert "repeat raftkit test TestPersist12C --impl raft.py --seed 1" in page.text
-    assert "What led to the failure t=0.659277s S0 accepted 11 at index 1" in page.text
+    assert re.search(r"What led to the failure t=0\.\d{6}s S\d accepted 11 at index 1", page.text)
     assert page.links == ["timeline.html"]
     timeline = (tmp_path / "students/ben/timeline.html").read_text()
     assert "TestPersist12C failed – raftkit timeline" in timeline

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.model import USUAL_MODE, Limits, Result, RunMode, Verdict
+from raftkit.model import Limits, Result, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
 from raftkit.suite import Test, find_tests, suites_dir
@@ -13,8 +13,6 @@ pytestmark = pytest.mark.slow
 
 IMPLS = Path(__file__).parents[3] / "impls"
 POLLING = Path(__file__).with_name("polls_its_timers.py")
-PROMPT = RunMode()
-"""Computing takes no time."""
 SCENARIOS = {test.id: test for test in find_tests(["chaos"], suites_dir=suites_dir())}
 
 SLOW = """
@@ -58,7 +56,7 @@ CONVICTED = [
 """Who is wrong, where that shows with the first seed, and as what."""
 
 
-def run(test: Test, implementation: str, seed: int = 1, mode: RunMode = PROMPT) -> Result:
+def run(test: Test, implementation: str, seed: int = 1) -> Result:
     """One run, of an implementation by its path below ``impls``."""
     return run_test(
         RunRequest(
@@ -67,7 +65,6 @@ def run(test: Test, implementation: str, seed: int = 1, mode: RunMode = PROMPT) 
             implementation=str(IMPLS / implementation),
             seed=seed,
             limits=Limits(),
-            mode=mode,
         )
     )
 
@@ -95,7 +92,7 @@ def test_other_timeouts_than_the_references_pass(tmp_path: Path, test, heartbeat
     """The paper's own are the first."""
     settings = f"HEARTBEAT_SECONDS, ELECTION_TIMEOUT_SECONDS = {heartbeat}, {timeouts}\n"
     (tmp_path / "raft.py").write_text((IMPLS / "reference/raft.py").read_text() + settings)
-    result = run(SCENARIOS[test], str(tmp_path), mode=USUAL_MODE)
+    result = run(SCENARIOS[test], str(tmp_path))
     assert result.verdict is Verdict.PASSED, result.reason
     assert not any("lost heartbeat" in remark.summary for remark in result.remarks)
 
@@ -114,7 +111,7 @@ def test_a_raft_that_polls_passes_with_slow_heartbeats(tmp_path: Path, heartbeat
     settings = f"HEARTBEAT_SECONDS, ELECTION_TIMEOUT_SECONDS = {heartbeat}, {timeouts}\n"
     (tmp_path / "raft.py").write_text(POLLING.read_text() + settings)
     for seed in (1, 2, 3, 4):
-        result = run(SCENARIOS[test], str(tmp_path), seed, USUAL_MODE)
+        result = run(SCENARIOS[test], str(tmp_path), seed)
         assert result.verdict is Verdict.PASSED, f"seed {seed}: {result.reason}"
 
 
@@ -125,7 +122,7 @@ def test_a_leader_may_step_down_after_the_papers_shortest_timeout(tmp_path: Path
     (tmp_path / "reference.py").write_text((IMPLS / "reference/raft.py").read_text() + settings)
     (tmp_path / "raft.py").write_text((IMPLS / "sound/stands_only_if_it_can_win.py").read_text())
     for seed in (1, 4):
-        result = run(SCENARIOS[test], str(tmp_path), seed, USUAL_MODE)
+        result = run(SCENARIOS[test], str(tmp_path), seed)
         assert result.verdict is Verdict.PASSED, f"seed {seed}: {result.reason}"
 
 
@@ -145,7 +142,7 @@ def test_a_leaders_own_entry_excuses_a_commit(tmp_path: Path, implementation, ve
 
 def test_a_timeout_shorter_than_two_heartbeats_is_a_remark() -> None:
     """The lab's own tests accept it."""
-    result = run(SCENARIOS["TestLostHeartbeatChaos"], "mutants/has_no_patience.py", mode=USUAL_MODE)
+    result = run(SCENARIOS["TestLostHeartbeatChaos"], "mutants/has_no_patience.py")
     assert result.verdict is Verdict.PASSED, result.reason
     assert any("lost heartbeat" in remark.summary for remark in result.remarks)
 
@@ -177,6 +174,6 @@ def test_who_is_wrong_there_is_convicted(mutant: str, test: str, kind: str) -> N
 def test_a_vote_that_is_given_under_another_lock_is_given_twice() -> None:
     """Only where code takes time, and then in one seed of two."""
     mutant = "mutants/looks_first_and_votes_later.py"
-    result = run(SCENARIOS["TestTwoCandidatesAtOnceChaos"], mutant, 2, USUAL_MODE)
+    result = run(SCENARIOS["TestTwoCandidatesAtOnceChaos"], mutant, 2)
     assert result.failure is not None
     assert result.failure.kind == "VotedTwice"

@@ -76,7 +76,7 @@ def test_snapshots_are_understood(tmp_path: Path, name: str) -> None:
 
 def test_the_first_schedule_learns_nothing(tmp_path: Path) -> None:
     """What was recorded under it has the names that it had."""
-    result = run(write(tmp_path, SHAPES["tuples"]), "TestPersist12C", RunMode())
+    result = run(write(tmp_path, SHAPES["tuples"]), "TestPersist12C", RunMode(schedule=1))
     assert result.not_judged
 
 

@@ -43,10 +43,10 @@ def lab(tmp_path: Path) -> Path:
 def test_a_field_is_learned_or_told(lab: Path, run: Run) -> None:
     """Under schedule 1 nothing is learned: there the author's own word is needed."""
     assert "without saving its log" in run(lab, "TestPersist12C", mode=USUAL_MODE).reason
-    assert run(lab, "TestPersist12C", mode=RunMode()).not_judged[0].missing == ("term",)
+    assert run(lab, "TestPersist12C", mode=RunMode(schedule=1)).not_judged[0].missing == ("term",)
     with (lab / "src/raft/raft.go").open("a") as file:
         file.write("\n//raftkit:names Epoch=Term\n")
-    assert "without saving its log" in run(lab, "TestPersist12C", mode=RunMode()).reason
+    assert "without saving its log" in run(lab, "TestPersist12C", mode=RunMode(schedule=1)).reason
 
 
 def test_a_name_that_is_none_of_the_papers_is_refused(tmp_path: Path) -> None:
