@@ -32,10 +32,6 @@ UNREADABLE = {
     },
     "numbers_commands_alone": {"leader_completeness"},
     "packs_its_commands": {"leader_completeness"},
-    "replies_with_tuples": {
-        "commit_safety", "consistency_check", "elected", "one_vote", "promises_kept", "saved_first", "saved_term",
-        "terms_never_go_back", "up_to_date",
-    },
 }  # fmt: skip
 """Who cannot judge which of them, or not in full; of the others everybody judges everything."""
 

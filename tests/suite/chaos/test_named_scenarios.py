@@ -39,7 +39,7 @@ tests:
 
 CONVICTED = [
     ("commits_old_terms_by_counting", "TestFigure8Chaos", "CommittedOldTerm"),
-    ("takes_a_compacted_log_for_an_empty_one", "TestEmptyLogChaos", "CheckFailed"),
+    ("takes_a_compacted_log_for_an_empty_one", "TestEmptyLogChaos", "VotedForOutdatedLog"),
     ("rounds_the_majority_down", "TestFourServersChaos", "ElectedWithoutMajority"),
     ("saves_in_two_steps", "TestCrashBetweenTwoSavesChaos", "AppliedOutOfOrder"),
     ("truncates_always", "TestOvertakenEntriesChaos", "AcknowledgedEntryLost"),
