@@ -22,6 +22,7 @@ from raftkit.trace import (
     OperationReturned,
     RpcAnswered,
     RpcDelivered,
+    RpcReplied,
     RpcSent,
     ServerCreated,
     SnapshotApplied,
@@ -69,7 +70,17 @@ class RunState:
     def note(self, event: Event) -> None:
         """Take in an event, after the facts have seen it."""
         self.leaders.add(self.leader)
-        match event:
+        match event:  # most events are those of RPCs, and each case costs time
+            case RpcDelivered():
+                self._heard.setdefault(event.target, {event.target}).add(event.source)
+            case RpcAnswered():
+                self._heard.setdefault(event.source, {event.source}).add(event.target)
+            case RpcSent():
+                shown = None if self._has_heard_a_majority(event.source) else term_evidence(event)
+                if shown is not None and shown.is_promise:
+                    self._self_made.add((shown.server, shown.term))
+            case RpcReplied():
+                pass
             case StateRead() if event.leader and event.term >= self.leader_term:
                 self.leader, self.leader_term = event.server, event.term
             case Started() if event.accepted:
@@ -98,14 +109,6 @@ class RunState:
                 self.open_calls += 1 if type(event) is OperationCalled else -1
             case Connected():
                 self.connected.add(event.server)
-            case RpcDelivered():
-                self._heard.setdefault(event.target, {event.target}).add(event.source)
-            case RpcAnswered():
-                self._heard.setdefault(event.source, {event.source}).add(event.target)
-            case RpcSent() if not self._has_heard_a_majority(event.source):
-                shown = term_evidence(event)
-                if shown is not None and shown.is_promise:
-                    self._self_made.add((shown.server, shown.term))
 
     def reach(self, server: int, *, without: Collection[tuple[int, int]] = ()) -> set[int]:
         """With whom a server can exchange messages, itself included: both ways of a link must be open."""

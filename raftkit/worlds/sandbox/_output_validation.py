@@ -19,6 +19,7 @@ from raftkit.worlds.messages import (
     ApplySeen,
     CreateServer,
     Declared,
+    DeliverReply,
     DeliverRequest,
     FailReads,
     FailSave,
@@ -39,6 +40,7 @@ from raftkit.worlds.messages import (
     SnapshotSeen,
     SourceLoaded,
     StartSeen,
+    TakeApply,
     ToHarness,
     ToWorld,
     ZeroSleeps,
@@ -122,6 +124,8 @@ class OutputValidator:
     def sent(self, message: ToWorld) -> None:
         """Remember a message to the world."""
         kind = type(message)
+        if kind is DeliverReply or kind is TakeApply:  # a third of all messages, and nothing answers them
+            return
         if kind is DeliverRequest:
             self._delivered[message.call] = message.target, self._incarnations[message.target]  # type: ignore[union-attr]
         elif isinstance(message, FailSave):
@@ -295,7 +299,7 @@ class OutputValidator:
             raise InvalidOutput(
                 f"{name} of server {server} in incarnation {incarnation}, which does not exist"
             )
-        if (role := self._roles[server]) not in _SENDERS.get(type(output), (role,)):
+        if type(output) in _SENDERS and (role := self._roles[server]) not in _SENDERS[type(output)]:
             raise InvalidOutput(f"{type(output).__name__} of machine {server}, which has the role {role}")
 
     def _size(self, size: int) -> None:

@@ -89,10 +89,12 @@ class WatchedProcess(ABC):
             self._moved()
 
     def _write(self, data: bytes | bytearray) -> None:
-        rest = memoryview(data)
+        rest: bytes | bytearray | memoryview = data
         while rest:
             try:
-                rest = rest[os.write(self._requests, rest) :]
+                if (written := os.write(self._requests, rest)) == len(rest):
+                    return
+                rest = memoryview(rest)[written:]
             except BlockingIOError:
                 waiting = select.poll()
                 waiting.register(self._requests, select.POLLOUT)
