@@ -16,7 +16,7 @@ from raftkit.support.paths import is_stdlib_file
 
 _HARMLESS = {"importlib", "os", "sys", *UNUSABLE_MODULES}
 _NAMES = "|".join(sorted({*FAKE_MODULES, "concurrent", "queue", "sched"} - _HARMLESS)).replace(".", r"\.")
-_TOUCHES = re.compile(rf"^\s*(?:import|from)\s+(?:[\w.]+\s*,\s*)*(?:{_NAMES})\b".encode(), re.MULTILINE)
+_TOUCHES = re.compile(rf"^[ \t]*(?:import|from)\s+(?:[\w.]+\s*,\s*)*(?:{_NAMES})\b".encode(), re.MULTILINE)
 
 
 _CLIENTS = frozenset({"requests", "urllib3"})

@@ -7,7 +7,7 @@ from raftkit.contract import locate
 from raftkit.errors import ContractError
 from raftkit.runner.recipe import Implementation
 
-_IMPORT = re.compile(r"^\s*(?:from\s+([\w.]+)\s+import\b(.*)|import\s+(.*))$", re.MULTILINE)
+_IMPORT = re.compile(r"^[ \t]*(?:from\s+([\w.]+)\s+import\b(.*)|import\s+(.*))$", re.MULTILINE)
 """``from raft.log import Entry``, or ``import log``. Not parsed: a file that has a syntax error still imports."""
 
 

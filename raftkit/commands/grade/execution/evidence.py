@@ -147,7 +147,7 @@ def own_paths(text: str, folder: Path) -> str:
     """
     place = re.escape("/".join(folder.parts[-3:-1])) + f"/(?:{re.escape(folder.name)}|{GRADED})"
     text = text.replace(f"{folder}/", "").replace(shlex.quote(sys.executable), "python")
-    return re.sub(rf"[^\s'\"]*{place}/", "", text)
+    return re.sub(rf"(?<![^\s'\"])[^\s'\"]*{place}/", "", text)
 
 
 def own_failure(failure: Failure, folder: Path, spec: str) -> Failure:

@@ -33,7 +33,7 @@ def other_versions(folder: Path, files: Sequence[str], chosen: str) -> tuple[lis
         if path.parent == place.parent
         and path.suffix == ".py"
         and path != place
-        and not re.search(rf"(?m)^\s*(from|import)\b.*\b{re.escape(path.stem)}\b".encode(), text)
+        and not re.search(rf"(?m)^[ \t]*(from|import)\b.*\b{re.escape(path.stem)}\b".encode(), text)
         and defines_raft(folder / path)
         and (folder / path).read_bytes() != text
     ]
