@@ -3,6 +3,7 @@
 RaftkitError
 ├── SuiteError       a suite is not well formed: file, line, column
 ├── ContractError    an implementation is out of shape: what is there, what is wanted
+├── MachineFault     a full disk, a lack of memory: says nothing about the implementation
 ├── RunFailed        a test ran, and something broke: carries a verdict and a Failure
 ├── NotRepeatable    two runs of one seed differ
 └── KernelBug        ours: says what can no longer be trusted
@@ -11,7 +12,7 @@ RaftkitError
 from collections.abc import Iterable
 from enum import StrEnum
 
-from raftkit.model import Failure, Verdict
+from raftkit.model import MACHINE_FAULT, Failure, Verdict
 from raftkit.model.evidence import Evidence
 
 
@@ -97,6 +98,28 @@ class ContractError(RaftkitError):
             if value:
                 lines.append(f"  {label:<10} " + value.replace("\n", "\n" + " " * 13))
         return "\n".join(lines)
+
+
+class MachineFault(RaftkitError):
+    """The machine has stopped raftkit's work, so there is no verdict. It never counts against an implementation."""
+
+    def __init__(self, message: str, *, advice: str = "") -> None:
+        self.message = message
+        self.advice = advice
+        super().__init__(message)
+
+    def __str__(self) -> str:
+        return f"{self.message}\n  try: {self.advice}" if self.advice else self.message
+
+    @property
+    def failure(self) -> Failure:
+        """The failure of a run that it has ended."""
+        return Failure(
+            kind=MACHINE_FAULT,
+            summary=self.message,
+            observed="this is a fault of the machine, and says nothing about the implementation",
+            advice=self.advice,
+        )
 
 
 class RunFailed(RaftkitError):

@@ -5,6 +5,7 @@ import os
 import platform
 import shlex
 import shutil
+import subprocess
 import sys
 import sysconfig
 import tempfile
@@ -18,6 +19,8 @@ from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import print_text
 
 OLDEST_PYTHON = (3, 11)
+BUILD_BYTES = 256 << 20
+"""An isolated build of a Go lab needs about half of this while it runs."""
 CONTAINER_COMMAND = """\
 # If a Go lab does not run, use Linux. Run this in your clone of raftkit,
 # with your lab's folder in the place of ~/6.5840:
@@ -171,6 +174,46 @@ def _runs_folder() -> list[DoctorLine]:
     return [DoctorLine("traces", FindingStatus.OK, "the traces of failures are saved in .raftkit/runs/")]
 
 
+def _work_folders() -> list[DoctorLine]:
+    """Try the folders in which commands build and run programs."""
+    from raftkit.worlds.go import cache
+
+    return [
+        _work_folder("temporary files", lambda: Path(tempfile.gettempdir()), "TMPDIR"),
+        _work_folder("built programs", cache, "XDG_CACHE_HOME"),
+    ]
+
+
+def _work_folder(what: str, find: Callable[[], Path], variable: str) -> DoctorLine:
+    """Write a small program into a folder, and run it. ``variable`` chooses another folder."""
+    from raftkit.errors import MachineFault
+    from raftkit.support.machine_faults import FREE_SPACE, fault_of, require_programs
+
+    try:
+        require_programs(folder := find(), variable)
+        with tempfile.TemporaryDirectory(dir=folder) as place:
+            (program := Path(place, "program")).write_text("#!/bin/sh\n")
+            program.chmod(0o700)
+            subprocess.run([program], check=True)
+    except (MachineFault, OSError, subprocess.CalledProcessError) as error:
+        fault = fault_of(error) or MachineFault(str(error), advice=f"set {variable} to another folder")
+        return DoctorLine(what, FindingStatus.BROKEN, fault.message, fault.advice)
+    free = shutil.disk_usage(folder).free
+    if free < BUILD_BYTES:
+        found = f"{folder} has {free >> 20} MiB left, and building a Go lab may need {BUILD_BYTES >> 20} MiB"
+        return DoctorLine(what, FindingStatus.MISSING, found, FREE_SPACE)
+    return DoctorLine(what, FindingStatus.OK, f"{folder}, with {free / 2**30:.1f} GiB left")
+
+
+def _memory() -> list[DoctorLine]:
+    """Whether a test can have the memory that its limit allows."""
+    from raftkit.model import Limits
+    from raftkit.runner.machine_check import lack_of_memory
+
+    fault = lack_of_memory(Limits())
+    return [DoctorLine("memory", FindingStatus.MISSING, fault.message, fault.advice)] if fault else []
+
+
 def _limits() -> list[DoctorLine]:
     """Whether the operating system says what a process uses, as Linux does in /proc."""
     from raftkit.support.processes.stats import sample_of
@@ -207,7 +250,7 @@ def _dask() -> list[DoctorLine]:
 
 def _go() -> list[DoctorLine]:
     """What Go labs need."""
-    from raftkit.errors import ContractError
+    from raftkit.errors import ContractError, MachineFault
     from raftkit.worlds.go import check_toolchain, find_toolchain
 
     try:
@@ -215,6 +258,8 @@ def _go() -> list[DoctorLine]:
         check_toolchain(toolchain)
     except ContractError as error:
         return [DoctorLine("Go labs", FindingStatus.MISSING, error.message, error.advice or error.wanted)]
+    except MachineFault as fault:
+        return [DoctorLine("Go labs", FindingStatus.BROKEN, fault.message, fault.advice)]
     found = [DoctorLine("Go labs", FindingStatus.OK, f"{toolchain.version} ({toolchain.go})")]
     if shutil.which("go") is None:
         where = "not on PATH; raftkit does not need that, but your shell does"
@@ -249,7 +294,9 @@ LOOKS: tuple[Callable[[], list[DoctorLine]], ...] = (
     _yaml,
     _data,
     _machine,
+    _memory,
     _runs_folder,
+    _work_folders,
     _limits,
     _isolation,
     _dask,

@@ -1,7 +1,6 @@
 """``raftkit test``: run tests against an implementation."""
 
 import sys
-from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -253,10 +252,13 @@ def _watch(options: "Options") -> int:
 
 def _say_when_decided(folder: Path, jobs: int | None) -> None:
     """Only for a person at a terminal, who has seen the test fail: a script should not wait for it."""
-    from raftkit.report.terminal import is_terminal, open_screen
+    from raftkit.report.terminal import is_terminal, open_screen, print_error
+    from raftkit.runs.after_verdict import after_verdict
 
     if is_terminal(sys.stdout):
-        with suppress(KeyboardInterrupt):  # it ends the search, and leaves the exit code as it is
+        with after_verdict(
+            "the search for the deciding moment", lambda text: print_error(f"warning: {text}")
+        ):
             from raftkit.commands.when_decided.session import show_if_cheap
 
             show_if_cheap(folder, open_screen(), jobs)

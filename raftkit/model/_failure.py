@@ -6,6 +6,7 @@ from raftkit.model._explanation import Blame, Code, Explanation
 from raftkit.model._time import seconds
 from raftkit.model.evidence import NO_EVIDENCE, Evidence
 
+MACHINE_FAULT = "MachineFault"
 TOTAL_LIMIT = "TotalLimit"
 """The kind of failure for tests that together took more virtual time than ``--total-limit`` allows."""
 

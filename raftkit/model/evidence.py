@@ -82,7 +82,7 @@ class Evidence:
         missing_commands: Commands that a suite misses in the log, listed as the failure shows them.
         unreturned_call: The first call of the tester that has not returned.
         lacks_snapshots: Whether the implementation, or its adapter, has no method that takes a snapshot.
-        was_killed: Whether the process was ended by SIGKILL.
+        was_killed: Whether the process was ended by SIGKILL, or by another signal that asks for its end.
         changes: The last configuration in a server's log; then the one before it, or the one that it uses instead.
         is_change_replaced: Whether the one that it uses instead is not in its log any more.
         operations: The numbers of the clerks' calls that it is about; the first is impossible, or has not returned.

@@ -251,6 +251,7 @@ KINDS = {
     "SuiteError": _EXCEPTION,
     "HarnessFault": _EXCEPTION,
     "HarnessLimit": _EXCEPTION,
+    "MachineFault": _EXCEPTION,
     "Starved": _EXCEPTION,
 }
 """Every kind that raftkit names itself. Any other kind is the name of an exception."""

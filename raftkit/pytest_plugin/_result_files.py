@@ -10,10 +10,12 @@ from pathlib import Path
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.recipe import Recipe
+from raftkit.runs.after_verdict import DRAWING, failed_work
+from raftkit.runs.batch.run_folder import write_timeline
 from raftkit.runs.past.failure_folder import write_failure_folder
-from raftkit.runs.past.history import TRACE_FILE
 from raftkit.runs.past.store import RunWriter
 from raftkit.support.files import AtomicFile
+from raftkit.support.machine_faults import fault_of
 from raftkit.support.paths import RESULT_FILE
 
 LONG_BYTES = 1 << 18
@@ -39,7 +41,11 @@ class ResultFiles:
         self.has_all = True
         """Whether the user's file has got what was last known."""
         if self._asked_for is not None:
-            self._asked_for.check()
+            try:
+                self._asked_for.check()
+            except OSError as error:
+                if not fault_of(error):  # a full disk is no wrong option: the first write reports it
+                    raise
             self._files.append(self._asked_for)
         try:
             self._folder.open()
@@ -69,16 +75,16 @@ class ResultFiles:
         self._next_write = began + WRITING_SHARE * cost if len(data) > LONG_BYTES else 0.0
 
     def leave(self, record: ReportedResult, recipe: Recipe) -> None:
-        """Put what repeats a test that did not pass, and its picture, beside its trace."""
+        """Put what repeats a test that did not pass beside its trace."""
         folder = self._folder.path / record.folder
+        self._try(folder / RESULT_FILE, partial(write_failure_folder, folder, record, recipe))
 
-        def write() -> None:
-            from raftkit.report.timeline import draw_beside  # only failures are drawn
-
-            write_failure_folder(folder, record, recipe)
-            draw_beside(folder / TRACE_FILE, folder / RESULT_FILE)
-
-        self._try(folder / RESULT_FILE, write)
+    def draw(self, record: ReportedResult) -> None:
+        """Put the picture of a failure into its folder. Ctrl-C must end the whole run, so it passes through."""
+        try:
+            write_timeline(self._folder.path / record.folder)
+        except Exception as error:
+            self.warnings.append(failed_work(DRAWING, error))
 
     def shown(self, path: str) -> str:
         """Return a path in the run's folder as it is shown to people."""

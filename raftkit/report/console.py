@@ -144,6 +144,8 @@ class Console:
         self._storms_last = storms_last
         self._in_full = in_full
         self._failures: list[ReportedResult] = []
+        self._unexplained: dict[tuple[str, int], int] = {}
+        """The places of the failures that are explained later, by test and seed."""
         self._keys: set[tuple[str, ...]] = set()
         self._headed = ""
         self._seed_shown: int | None = None
@@ -164,16 +166,21 @@ class Console:
         """Print a line that the implementation logged."""
         self._screen.line(log_line(at_ns, author, topic, text, fields), topic_style(topic))
 
-    def result(self, record: ReportedResult, *, in_full: bool = False) -> None:
+    def result(
+        self, record: ReportedResult, *, in_full: bool = False, is_explained_later: bool = False
+    ) -> None:
         """Print how a test went. Failures are explained at the end; behind the first of a defect they only count.
 
-        ``in_full`` means for this result what it means for the whole console.
+        ``in_full`` means for this result what it means for the whole console. A failure that
+        ``is_explained_later`` gets its report from :meth:`explained`.
         """
         result = record.result
         for warning in result.warnings:
             self.warn(warning)
         has_failed = not (result.verdict.is_fine or result.verdict is Verdict.NOT_RUN)
         is_new = has_failed and self._add_failure(record)
+        if is_explained_later:
+            self._unexplained[result.id, result.seed] = len(self._failures) - 1
         is_known = has_failed and not is_new and self._headed != result.id
         if is_known or (self.is_quiet and result.verdict.is_fine):
             return
@@ -187,11 +194,27 @@ class Console:
         self._screen.line(ending(result), _STYLES.get(result.verdict, "bold red"))
         if result.verdict is Verdict.NOT_APPLICABLE and result.failure is not None:
             self._screen.line(f"    {sanitize_line(result.failure.summary)}")
-        elif is_new and (in_full or self._in_full):
-            width = self._screen.width
-            text = failure_text(record, width and width - len(INDENT))
-            for line in text.split("\n"):
-                self._screen.line(f"{INDENT}{line}".rstrip(), line_style(line))
+        elif is_new and (in_full or self._in_full) and not is_explained_later:
+            self._print_in_full(record)
+
+    def explained(self, record: ReportedResult, *, in_full: bool = False) -> None:
+        """Take the final form of a result, if it was to be explained later."""
+        place = self._unexplained.pop((record.result.id, record.result.seed), None)
+        if place is None:
+            return
+        self._failures[place] = record
+        for warning in record.result.warnings:
+            self.warn(warning)
+        is_new = defect_key(record) not in map(defect_key, self._failures[:place])
+        if is_new and (in_full or self._in_full):
+            self._screen.line(heading(record.result.part, record.result.title))
+            self._print_in_full(record)
+
+    def _print_in_full(self, record: ReportedResult) -> None:
+        width = self._screen.width
+        text = failure_text(record, width and width - len(INDENT))
+        for line in text.split("\n"):
+            self._screen.line(f"{INDENT}{line}".rstrip(), line_style(line))
 
     def _add_failure(self, record: ReportedResult) -> bool:
         """Return whether it is the first of its defect."""

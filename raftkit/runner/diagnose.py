@@ -38,6 +38,7 @@ from raftkit.runner.idle_threads import with_idle_threads
 from raftkit.runner.oracle_runner import OracleRunner
 from raftkit.runner.request import ADDRESS_FACTOR, RunRequest
 from raftkit.suite import StepMark, Test
+from raftkit.support.machine_faults import fault_of
 from raftkit.support.option_values import size_text
 from raftkit.worlds import StuckThread
 
@@ -83,7 +84,8 @@ class Diagnosis:
         if isinstance(error, MemoryError) and not self._request.has_own_process:
             return Verdict.FAILED, out_of_memory(self._request.limits.memory_bytes, self.where())
         if not isinstance(error, KeyboardInterrupt):
-            return Verdict.ERROR, internal_error(error)
+            fault = fault_of(error)
+            return Verdict.ERROR, fault.failure if fault else internal_error(error)
         if signal.getsignal(signal.SIGINT) is not signal.SIG_IGN:
             raise error
         return Verdict.CRASHED, interrupted(error)  # Ctrl-C is ignored, so the implementation raised it

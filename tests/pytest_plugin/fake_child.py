@@ -11,7 +11,7 @@ from raftkit.model import SECOND, Result, Verdict
 from raftkit.runner.child.main import load_harness, main
 
 
-def run_case(request, *, on_log):
+def run_case(request, *, on_log, on_failure):
     # Like a server, it gets builtins of its own: by these, the child tells its time from the harness's.
     module = runpy.run_path(request.implementation, {"__builtins__": dict(vars(builtins))})
     if "behave" not in module:

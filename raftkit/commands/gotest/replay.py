@@ -11,11 +11,11 @@ from pathlib import Path
 import msgspec
 
 from raftkit.commands.gotest.build import Package
-from raftkit.commands.gotest.explaining import can_be_traced
 from raftkit.commands.gotest.go_test_output import without_dump
 from raftkit.commands.gotest.labs import find_package, names_a_lab
 from raftkit.commands.gotest.select import list_tests, select_tests
 from raftkit.commands.gotest.session import build_program, planned_test
+from raftkit.commands.gotest.traceable import can_be_traced
 from raftkit.commands.gotest.tracing.tracer import Tracer
 from raftkit.commands.gotest.worker import NOT_KEPT, GoTestWorker
 from raftkit.errors import NoSuchRun

@@ -44,7 +44,7 @@ class OneSeedView:
             quiet=False,
             in_full=is_verbose,
         )
-        self._results: list[Result] = []
+        self._entries: dict[str, GoEntry] = {}
         self._line = ProgressLine(len(spec.tests))
         self._screen.live(self._line.text)
 
@@ -62,12 +62,21 @@ class OneSeedView:
         """Print a result."""
         self._line.start(entry.test)  # one of an earlier session has not begun in this one
         self._line.finish(entry.test, passed=entry.verdict.is_fine)
-        self._results.append(entry.result)
+        self._entries[entry.test] = entry
         _print_output(self._screen, printed)
+        record = self._record(entry)
+        # Without a trace, the test's output is all that there is.
+        self._console.result(record, in_full=not record.trace, is_explained_later=entry.lacks_cause)
+
+    def replace(self, entry: GoEntry) -> None:
+        """Take the explained result of a failure."""
+        self._entries[entry.test] = entry
+
+    def _record(self, entry: GoEntry) -> ReportedResult:
         record = _record(self._progress, entry)
         if (failure := record.result.failure) and failure.kind == KIND:  # Go's long text is for `raftkit why`
             record = replace(record, result=replace(record.result, failure=replace(failure, details="")))
-        self._console.result(record, in_full=not record.trace)  # then the test's output is all that there is
+        return record
 
     def show(self, progress: RunProgress) -> None:
         """Do nothing: the screen redraws its live line itself."""
@@ -78,15 +87,17 @@ class OneSeedView:
 
     def summary(self, next_step: str) -> None:
         """Print the failures by cause, the table and the verdict."""
-        progress = self._progress
+        progress, results = self._progress, [entry.result for entry in self._entries.values()]
+        for record in map(self._record, self._entries.values()):
+            self._console.explained(record, in_full=not record.trace)
         steps = [text for text, _ in left_lines(progress)]
-        has_trace = any(result.trace_file for result in self._results)
+        has_trace = any(result.trace_file for result in results)
         steps += (
             [HOW_TO_READ_ON] if not has_trace and any(group.kept for group in progress.tally.groups) else []
         )
         steps += [next_step] if progress.verdict is RunVerdict.PASSED and progress.tally.all.passed else []
         seeds, cpu = progress.spec.seeds_text, progress.session_cpu_seconds
-        self._console.summary(progress.verdict, self._results, seeds, progress.seconds, "\n".join(steps), cpu)
+        self._console.summary(progress.verdict, results, seeds, progress.seconds, "\n".join(steps), cpu)
 
 
 class ManySeedsView:
@@ -110,6 +121,10 @@ class ManySeedsView:
         """Print a test's output and its new warnings; the table counts its result."""
         if printed:
             _print_output(self._view, printed)
+        self.replace(entry)
+
+    def replace(self, entry: GoEntry) -> None:
+        """Print the new warnings of a result. The summary reads its cause from its folder."""
         for warning in entry.result.warnings:
             if warning not in self._warned:
                 self._warned.add(warning)
@@ -137,6 +152,8 @@ class JsonFile:
         if time.monotonic() - self._written > WRITE_SECONDS and not self._file.is_special:
             with suppress(OSError):  # the last write reports it
                 self.write(RunVerdict.INCOMPLETE)
+
+    replace = add
 
     def write(self, verdict: RunVerdict) -> None:
         """Write the file, whole.

@@ -7,20 +7,23 @@ from pathlib import Path
 
 import msgspec
 
+from raftkit.commands.gotest.traceable import can_be_traced
 from raftkit.commands.gotest.worker import GoOutcome
 from raftkit.model import TOTAL_LIMIT, Result, Verdict
-from raftkit.runner.child.client import RunCancelled, never_cancel
+from raftkit.runner.child.client import never_cancel
 from raftkit.runner.recipe import recipe
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, Journal, JournalReader
 from raftkit.runs.batch.pool import Pool
 from raftkit.runs.batch.result_order import ResultOrder
-from raftkit.runs.batch.run_folder import repeat_run, write_run_folder, write_timeline
+from raftkit.runs.batch.run_folder import repeat_run, write_run_folder
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.task import StressTask, TaskOutcome
 from raftkit.runs.past.history import TRACE_FILE
 
 Outcome = TaskOutcome[StressTask]
+CAUSES_FILE = "causes.jsonl"
+"""Has the journal's line of each explained failure once more, with its cause."""
 
 
 class GoEntry(Entry, frozen=True, kw_only=True, omit_defaults=True):
@@ -28,10 +31,32 @@ class GoEntry(Entry, frozen=True, kw_only=True, omit_defaults=True):
 
     result: Result
 
+    @property
+    def lacks_cause(self) -> bool:
+        """Whether it is a failure that a second run can still explain."""
+        return self.result.failure is not None and self.result.failure.is_watch_deferred
+
 
 def read_journal(folder: Path) -> Iterator[GoEntry]:
-    """Yield the runs of earlier sessions."""
-    return JournalReader(folder / JOURNAL_FILE, GoEntry).new(to_the_end=True)
+    """Yield the runs of earlier sessions that need not be made again, with the causes that were found for them."""
+    causes = JournalReader(folder / CAUSES_FILE, GoEntry).new(to_the_end=True)
+    explained = {(entry.test, entry.seed): entry for entry in causes}
+    for entry in JournalReader(folder / JOURNAL_FILE, GoEntry).new(to_the_end=True):
+        if entry.is_final:
+            yield explained.get((entry.test, entry.seed), entry)
+
+
+def store_cause(folder: Path, spec: BatchSpec, entry: GoEntry, result: Result) -> GoEntry:
+    """Store the explained result of a run that is in the journal of this folder; return its new entry.
+
+    Raises:
+        OSError: It cannot be written.
+    """
+    explained = msgspec.structs.replace(entry, result=result)
+    _write_folder(folder / entry.folder, spec, result)
+    with contextlib.closing(Journal(folder / CAUSES_FILE)) as causes:
+        causes.append(explained)
+    return explained
 
 
 class OrderedPool:
@@ -61,18 +86,25 @@ class OrderedPool:
     def outcomes(
         self, tasks: Iterable[StressTask], should_stop: Callable[[], bool] = never_cancel
     ) -> Generator[Outcome]:
-        """Yield the outcomes. If runs are cancelled, those that have ended behind them come last."""
-        with (
-            contextlib.suppress(RunCancelled),
-            contextlib.closing(self._pool.outcomes(tasks, should_stop)) as ended,
-        ):
-            for outcome in ended:
-                assert outcome.result is not None
-                self._waiting[outcome.result.seed, self._places[outcome.result.id]] = outcome
-                for result in self._add(outcome.result):
-                    if settled := self._waiting.pop((result.seed, self._places[result.id]), None):
-                        yield msgspec.structs.replace(settled, result=result)
-        yield from (self._waiting.pop(key) for key in sorted(self._waiting))
+        """Yield the outcomes. If runs are cancelled or break off, those that have ended behind them come last."""
+        try:
+            with contextlib.closing(self._pool.outcomes(tasks, should_stop)) as ended:
+                for outcome in ended:
+                    yield from self._settled_by(outcome)
+        except Exception:
+            yield from self._unsettled()
+            raise
+        yield from self._unsettled()
+
+    def _settled_by(self, outcome: Outcome) -> Iterator[Outcome]:
+        assert outcome.result is not None
+        self._waiting[outcome.result.seed, self._places[outcome.result.id]] = outcome
+        for result in self._add(outcome.result):
+            if settled := self._waiting.pop((result.seed, self._places[result.id]), None):
+                yield msgspec.structs.replace(settled, result=result)
+
+    def _unsettled(self) -> Iterator[Outcome]:
+        return (self._waiting.pop(key) for key in sorted(self._waiting))
 
     def _add(self, result: Result) -> list[Result]:
         """Return the results that one more result settles."""
@@ -105,7 +137,7 @@ class GoResultWriter:
         Raises:
             OSError: The journal cannot be written.
         """
-        task, result, version = outcome.task, outcome.result, self._spec.versions[0]
+        task, result = outcome.task, outcome.result
         assert isinstance(outcome, GoOutcome)
         assert task.test is not None
         assert result is not None
@@ -113,12 +145,11 @@ class GoResultWriter:
         if result.failure is not None and result.failure.kind == TOTAL_LIMIT:
             crossed = FailureSignature.of(result.failure, result.lab_ns)
             broke = None if result.verdict is Verdict.NOT_RUN else crossed
+        if result.failure is not None and can_be_traced(result):
+            result = replace(result, failure=replace(result.failure, is_watch_deferred=True))
         if broke is not None or folder.is_dir():
             with contextlib.suppress(OSError):  # on a full disk, the journal reports the error
-                run = recipe(version, "", task.seed, task.limits, task.mode)
-                write_run_folder(folder, _stored(result, folder), run, repeat_result(self._spec, result))
-            if result.trace_file:
-                write_timeline(folder)
+                _write_folder(folder, self._spec, result)
         entry = GoEntry(
             test=task.test.name,
             seed=task.seed,
@@ -134,6 +165,11 @@ class GoResultWriter:
         self._journal.append(entry)
         self._on_written(entry, outcome.printed)
         return entry
+
+
+def _write_folder(folder: Path, spec: BatchSpec, result: Result) -> None:
+    run = recipe(spec.versions[0], "", result.seed, spec.limits, spec.mode)
+    write_run_folder(folder, _stored(result, folder), run, repeat_result(spec, result))
 
 
 def _stored(result: Result, folder: Path) -> Result:

@@ -14,8 +14,12 @@ from raftkit.commands.gotest.notes import Note
 from raftkit.commands.gotest.process import GoTestProgram
 from raftkit.course.go.reader import WITHOUT_GO
 from raftkit.course.names import name_among
-from raftkit.errors import ContractError, SuiteError
+from raftkit.errors import ContractError, MachineFault, SuiteError
 from raftkit.model import SECOND, Limits
+from raftkit.runner.machine_check import refused_memory
+from raftkit.support.machine_faults import FREE_MEMORY
+from raftkit.support.processes.abnormal_exit import killed
+from raftkit.support.text import describe_exit_code
 
 LISTING = Limits(test_ns=30 * SECOND, cpu_seconds=30.0)
 LISTED_BYTES = 1 << 21
@@ -32,10 +36,16 @@ def list_tests(program: GoTestProgram) -> list[str]:
 
     Raises:
         ContractError: It does not come to the point of telling.
+        MachineFault: The machine has stopped it.
     """
     with TemporaryDirectory(dir=program.path.parent, ignore_cleanup_errors=True) as folder:
         told = replace(program, limits=LISTING).run([_ALL], "list", Path(folder))
         text = readable_output(told.output, LISTED_BYTES)
+    if killed(told.code) and not told.strike:
+        cause = f"the program that lists the tests was killed: {describe_exit_code(told.code)}"
+        raise MachineFault(cause, advice=FREE_MEMORY)
+    if told.code and (fault := refused_memory(text, program.limits)):
+        raise fault
     if told.code or told.strike:
         raise ContractError(
             "`go test -list` does not list the package's tests",

@@ -17,7 +17,7 @@ from raftkit.commands.gotest.one_process import sockets_of
 from raftkit.commands.gotest.options import GoTestOptions, first_lines, next_step
 from raftkit.commands.gotest.process import GoTestProgram
 from raftkit.commands.gotest.report import JsonFile, ManySeedsView, OneSeedView
-from raftkit.commands.gotest.results import GoEntry, GoResultWriter, OrderedPool, read_journal
+from raftkit.commands.gotest.results import GoEntry, GoResultWriter, OrderedPool, read_journal, store_cause
 from raftkit.commands.gotest.select import list_tests, part_of, select_tests
 from raftkit.commands.gotest.worker import GoTestWorker
 from raftkit.contract import BUILT
@@ -26,11 +26,13 @@ from raftkit.model import Clock, Result
 from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import open_screen, print_error
 from raftkit.runner.recipe import Recipe, implementation
+from raftkit.runs.after_verdict import SEARCH_FOR_CAUSES, after_verdict
 from raftkit.runs.batch.cores_and_signals import cores, interrupt_on_signals
 from raftkit.runs.batch.loop import StopCondition, StressLoop
 from raftkit.runs.batch.planner import CHUNK_CPU_SECONDS
 from raftkit.runs.batch.pool import LocalPool
 from raftkit.runs.batch.progress import RunProgress, resume_run
+from raftkit.runs.batch.run_folder import write_timeline
 from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.batch.session import UnwritableFolder, begin, find_stress_run, lock_run, run_folder, say
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest, load_spec
@@ -178,18 +180,17 @@ def _run(options: GoTestOptions, package: Package, program: GoTestProgram, progr
         OneSeedView(progress, is_verbose=options.verbose) if spec.seeds.size == 1 else ManySeedsView(progress)
     )
     json = JsonFile(options.json, progress) if options.json else None
+    explainer = Explainer(package, program, spec, progress.folder)
 
     def report(entry: GoEntry, printed: str = "") -> Result:
         view.add(entry, printed)
+        explainer.add(entry)
         options.on_result(entry.result)
         if json is not None:
             json.add(entry)
         return entry.result
 
-    explain = Explainer(package, program, spec).explain
-    worker = partial(
-        GoTestWorker, package, program, is_verbose=options.verbose, on_begin=view.begin, explain=explain
-    )
+    worker = partial(GoTestWorker, package, program, is_verbose=options.verbose, on_begin=view.begin)
     # A test in real time may take minutes, so those under way are not waited for.
     threads = LocalPool[TaskWorker[StressTask]](jobs, worker, is_cancelled=lambda: progress.is_stopping)
     earlier = (entry for entry in read_journal(progress.folder) if spec.seeds.index_of(entry.seed) >= 0)
@@ -201,6 +202,8 @@ def _run(options: GoTestOptions, package: Package, program: GoTestProgram, progr
             loop.run(progress.planner.chunks(lambda _: CHUNK_CPU_SECONDS))  # one run in each: seed after seed
     except KeyboardInterrupt:
         progress.interrupt()
+    if explainer.chosen and not (progress.was_interrupted or view.is_broken):
+        _explain(explainer, progress, jobs, [view] if json is None else [view, json])
     try:
         if json is not None:
             json.write(progress.verdict)
@@ -209,3 +212,21 @@ def _run(options: GoTestOptions, package: Package, program: GoTestProgram, progr
     progress.write_run(progress.verdict)
     view.summary(next_step(options, package, spec))
     return Exit.INTERRUPTED if view.is_broken else loop.exit_code(progress.verdict)
+
+
+def _explain(
+    explainer: Explainer,
+    progress: RunProgress,
+    jobs: int,
+    reports: list[OneSeedView | ManySeedsView | JsonFile],
+) -> None:
+    """Add causes and timelines to the stored failures, and to their reports."""
+    progress.write_run(progress.verdict)
+    with after_verdict(SEARCH_FOR_CAUSES, progress.warn):
+        with closing(open_screen()) as screen, closing(explainer.explained(jobs)) as explained:
+            screen.live(lambda: "running the failed tests again, to find their causes")
+            for entry, result in explained:
+                entry = store_cause(progress.folder, progress.spec, entry, result)
+                for report in reports:
+                    report.replace(entry)
+                write_timeline(progress.folder / entry.folder)

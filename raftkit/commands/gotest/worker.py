@@ -13,16 +13,20 @@ from raftkit.commands.gotest.go_test_output import read_output, readable_output
 from raftkit.commands.gotest.process import GoTestProgram
 from raftkit.commands.gotest.verdict import Ending, judge, remarks_on
 from raftkit.model import Failure, Result, Verdict
+from raftkit.runner.machine_check import as_error, checked_run
 from raftkit.runs.batch.failure_signature import FailureSignature
+from raftkit.runs.batch.run_folder import remove_run_folder
 from raftkit.runs.batch.task import StressTask, TaskOutcome
 from raftkit.runs.past.history import OUTPUT_FILE
+from raftkit.support.machine_faults import full_disk
 
 SAVED_BYTES = 1 << 26
 """Of a longer output, a folder keeps the two ends."""
 SHOWN_BYTES = 1 << 21
 MOST_HISTORIES = 10
 NOT_KEPT = " (not kept with --isolate)"
-_ISOLATED_PAGE = re.compile(r"/\S{0,1000}/run-\w+/src/package/[\w.-]+\.html")
+_ISOLATED_PAGE = re.compile(r"(?<!\S)([^\s/]*)/\S*/run-\w+/src/package/[\w.-]+\.html")
+"""A word that ends with the path of such a page. Sought from each slash, a long word would take quadratic time."""
 
 
 class GoOutcome(TaskOutcome[StressTask], frozen=True, kw_only=True):
@@ -44,7 +48,6 @@ class GoTestWorker:
     Attributes:
         is_verbose: Whether outcomes have what their tests printed.
         on_begin: Called with each task as it begins.
-        explain: Called with each result that has a folder, and its signature; it may add a trace and a cause.
     """
 
     package: Package
@@ -52,7 +55,6 @@ class GoTestWorker:
     should_stop: Callable[[], bool]
     is_verbose: bool = False
     on_begin: Callable[[StressTask], None] = lambda task: None
-    explain: Callable[[Result, FailureSignature | None, Path, Callable[[], bool]], Result] | None = None
 
     def close(self) -> None:
         """Do nothing: no process outlives its run."""
@@ -61,6 +63,22 @@ class GoTestWorker:
         """Make one run. Its folder is made if it failed, if all are kept, or if the tester has drawn a history."""
         assert task.test is not None
         self.on_begin(task)
+        outcomes: list[GoOutcome] = []
+
+        def run() -> Result:
+            outcomes.append(self._run(task))
+            assert outcomes[-1].result is not None
+            return outcomes[-1].result
+
+        result, outcome = checked_run(run, task.limits), outcomes[-1]
+        if result.verdict.is_failure and (fault := full_disk(self.program.path.parent)):
+            result = as_error(result, fault)  # testers write files, too
+        if result.failure is not None and result.verdict is Verdict.ERROR:
+            return GoOutcome(task=task, result=result, broke=FailureSignature.of(result.failure))
+        return outcome
+
+    def _run(self, task: StressTask) -> GoOutcome:
+        assert task.test is not None
         test = task.test.id
         with TemporaryDirectory(
             prefix="run-", dir=self.program.path.parent, ignore_cleanup_errors=True
@@ -84,6 +102,7 @@ class GoTestWorker:
                 failure = Failure(kind=remark.kind, summary=remark.summary, observed=remark.observed)
                 ending, remarks = Ending(Verdict.FAILED, failure), ()
             verdict = ending.verdict if ending else Verdict.PASSED
+            remove_run_folder(task.folder)  # of an earlier try
             if task.keeps_trace(verdict) or histories:
                 _save(Path(task.folder), readable_output(ended.output, SAVED_BYTES), histories)
             printed = (
@@ -108,8 +127,6 @@ class GoTestWorker:
             commits=output.numbers.commits,
         )
         broke = ending.signature(ended.lab_ns) if ending else None
-        if self.explain and Path(task.folder, OUTPUT_FILE).is_file():
-            result = self.explain(result, broke, Path(task.folder), self.should_stop)
         return GoOutcome(task=task, result=result, broke=broke, printed=printed)
 
 
@@ -127,12 +144,12 @@ def _renamed(text: str, histories: dict[Path, str]) -> str:
     """The tester prints where it has written a history, but that path is gone after the run."""
     for page, name in histories.items():
         text = text.replace(str(page), name)
-    return _ISOLATED_PAGE.sub(f"history.html{NOT_KEPT}", text) if "/src/package/" in text else text
+    return _ISOLATED_PAGE.sub(rf"\1history.html{NOT_KEPT}", text) if "/src/package/" in text else text
 
 
 def _save(folder: Path, output: str, histories: dict[Path, str]) -> None:
     with contextlib.suppress(OSError):  # on a full disk, the journal reports the error
-        folder.mkdir(exist_ok=True)
+        folder.mkdir(parents=True, exist_ok=True)
         (folder / OUTPUT_FILE).write_text(_renamed(output, histories), "utf-8")
         for page, name in histories.items():
             shutil.copyfile(page, folder / name)

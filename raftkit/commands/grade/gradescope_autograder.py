@@ -19,7 +19,6 @@ import raftkit
 from raftkit.commands.grade.course_tests.graded_copy import write_files
 from raftkit.commands.grade.course_tests.handout import Handout
 from raftkit.commands.grade.execution.fingerprint import GradeError
-from raftkit.commands.grade.execution.machine_health import container_memory_bytes
 from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask, GradingWorker
 from raftkit.commands.grade.gradebook import StudentGrade, Visibility
 from raftkit.commands.grade.grading import Grading
@@ -31,6 +30,7 @@ from raftkit.report.terminal import print_error
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.suite import suites_dir
 from raftkit.support.files import AtomicFile
+from raftkit.support.machine_faults import container_memory_bytes
 
 KEY = "submission"
 OWN_BYTES = 256 << 20

@@ -24,6 +24,7 @@ from raftkit.report.terminal import open_screen, print_error, print_text
 from raftkit.report.totals import RunVerdict
 from raftkit.runner.recipe import Implementation
 from raftkit.runner.subject import name_for
+from raftkit.runs.after_verdict import DRAWING, after_verdict
 from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
 from raftkit.runs.batch.counts import Line
 from raftkit.runs.batch.defects import GROUPS_IN_SUMMARY
@@ -255,7 +256,8 @@ def finish(progress: RunProgress, loop: StressLoop, json: Path | None) -> int:
     progress.write_run(progress.verdict)
     harder = next_step(progress.spec, progress.done) if progress.verdict is RunVerdict.PASSED else ""
     say(summary_lines(progress, open_screen().width, harder))
-    draw_pictures(progress)
+    with after_verdict(DRAWING, lambda text: print_error(f"warning: {text}")):
+        draw_pictures(progress)
     return loop.exit_code(progress.verdict)
 
 

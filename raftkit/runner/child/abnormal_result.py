@@ -3,11 +3,14 @@
 import time
 from dataclasses import dataclass, replace
 
+from raftkit.errors import MachineFault
 from raftkit.model import Failure, FailureLocation, Result, Verdict
+from raftkit.model.evidence import Evidence
 from raftkit.runner.child.last_events import LastEvents
 from raftkit.runner.child.process import Process
 from raftkit.runner.child.watchdog import LimitHit, harness_limits
 from raftkit.runner.request import RunRequest
+from raftkit.support.machine_faults import FREE_MEMORY
 from raftkit.support.option_values import size_text
 from raftkit.support.processes.abnormal_exit import advice_for_death, killed, limit_failure
 from raftkit.support.processes.crash_output import titled_sections
@@ -45,6 +48,11 @@ class AbnormalResult:
         how = "the process was killed" if code < 0 else "the process ended during the test"
         reason = f"{how}: {describe_exit_code(code)}"
         if self.request.mode.isolate:  # nothing of the implementation's ran in it
+            if killed(code):
+                fault = MachineFault(
+                    f"raftkit's own process was killed: {describe_exit_code(code)}", advice=FREE_MEMORY
+                )
+                return self.stopped(fault, process, evidence=killed(code))
             return self._ours(f"raftkit's own process has ended: {reason}", self._details(process), process)
         failure = Failure(
             kind="ProcessDied",
@@ -100,6 +108,11 @@ class AbnormalResult:
         """Raftkit's own code raised in the child."""
         process.end()
         return self._ours("raftkit itself failed while it ran this test", text, process)
+
+    def stopped(self, fault: MachineFault, process: Process, evidence: Evidence | None = None) -> Result:
+        """The machine has stopped the child's work."""
+        process.end()
+        return self._result(Verdict.ERROR, fault.message, replace(fault.failure, evidence=evidence), process)
 
     def never_started(self, text: str) -> Result:
         """No child could be started, twice."""

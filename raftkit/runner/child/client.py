@@ -12,7 +12,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from raftkit.errors import ContractError
+from raftkit.errors import ContractError, MachineFault
 from raftkit.model import Result, Verdict
 from raftkit.runner.child import abnormal_result
 from raftkit.runner.child.messages import (
@@ -25,7 +25,9 @@ from raftkit.runner.child.messages import (
     Heartbeat,
     InternalError,
     InvalidBytes,
+    Judged,
     LogForwarded,
+    MachineFailed,
     Ready,
     RunCommand,
     ToChild,
@@ -34,6 +36,7 @@ from raftkit.runner.child.messages import (
 from raftkit.runner.child.process import GOODBYE_SECONDS, Process, can_copy
 from raftkit.runner.child.watchdog import CHECK_LIMITS, LimitHit, Watchdog, harness_limits
 from raftkit.runner.first_blame import with_first_blame
+from raftkit.runner.machine_check import checked_run, may_be_the_machines, was_killed
 from raftkit.runner.request import LogEvent, RunRequest
 from raftkit.runner.watch_limits import (
     WATCH_FACTOR,
@@ -52,6 +55,9 @@ START_SECONDS = 60.0
 """How long a child may take to import everything: far above what the slowest machine needs."""
 USUAL_HASHES = "0"
 """PYTHONHASHSEED, which fixes the order of sets of strings."""
+
+OnFrame = Callable[[LogForwarded | Judged], None]
+"""Gets what a child sends before its answer."""
 
 _ahead: list[Process] = []
 
@@ -77,6 +83,14 @@ class RunCancelled(Exception):
 def never_cancel() -> bool:
     """Go on until the end."""
     return False
+
+
+def without_cause(result: Result, why: str) -> Result:
+    """Return a failed result whose explanation has broken off. A watched run explains it again."""
+    assert result.failure is not None
+    warning = f"the search for the cause of {result.id} did not finish: {why}"
+    failure = replace(result.failure, is_watch_deferred=True)
+    return replace(result, failure=failure, warnings=(*result.warnings, warning))
 
 
 class RunnerClient:
@@ -130,6 +144,8 @@ class RunnerClient:
         about = abnormal_result.RunInfo(part="", title="", servers=0)
         request = RunRequest(suite="", test="", implementation=implementation, seed=0, limits=CHECK_LIMITS)
         answer = self._ask(CheckCommand(implementation, isolate), request, about, None)
+        if isinstance(answer, Result) and was_killed(answer):  # as in `checked_run`
+            answer = self._ask(CheckCommand(implementation, isolate), request, about, None)
         if isinstance(answer, CheckPassed):
             return answer.implementation
         if answer.verdict is Verdict.ERROR:
@@ -142,15 +158,45 @@ class RunnerClient:
         request: RunRequest,
         about: abnormal_result.RunInfo,
         on_log: Callable[[LogEvent], None] | None = None,
+        on_failure: Callable[[Result], None] | None = None,
     ) -> Result:
         """Run one test and return how it ended, whatever happens to the child.
+
+        The child reports a failure before it explains it, and ``on_failure`` gets it then. If the explanation breaks
+        off or is cancelled, that failure is returned without a cause.
 
         Raises:
             ContractError: The implementation cannot be plugged in.
             RunCancelled: ``should_stop`` said so.
         """
-        answer = self._ask(RunCommand(request), request, about, on_log)
+        return checked_run(lambda: self._run(request, about, on_log, on_failure), request.limits)
+
+    def _run(
+        self,
+        request: RunRequest,
+        about: abnormal_result.RunInfo,
+        on_log: Callable[[LogEvent], None] | None,
+        on_failure: Callable[[Result], None] | None,
+    ) -> Result:
+        judged: list[Result] = []
+
+        def on_frame(frame: LogForwarded | Judged) -> None:
+            if isinstance(frame, Judged):
+                judged.append(frame.result)
+                if on_failure is not None and not may_be_the_machines(frame.result):
+                    on_failure(frame.result)
+            elif on_log is not None:
+                on_log(frame.event)
+
+        try:
+            answer = self._ask(RunCommand(request), request, about, on_frame)
+        except (RunCancelled, ContractError) as error:
+            if not judged:
+                raise
+            return without_cause(judged[0], str(error) or "it was interrupted")
         assert isinstance(answer, Result), answer
+        if judged and not answer.trace_digest:
+            return without_cause(judged[0], answer.reason)
         if answer.trace_digest:  # the child has added all this
             return answer
         from raftkit.runner.find_test import with_drawn  # slow to import
@@ -200,7 +246,7 @@ class RunnerClient:
         frame: ToChild,
         request: RunRequest,
         about: abnormal_result.RunInfo,
-        on_log: Callable[[LogEvent], None] | None,
+        on_frame: OnFrame | None,
     ) -> Any:
         ending = abnormal_result.AbnormalResult(request, about)
         self._is_idle = False
@@ -211,7 +257,7 @@ class RunnerClient:
                 trouble = self._wait_until_started(frame)
             if trouble:
                 return self._bury(ending.never_started(trouble))
-            return self._wait_for_answer(ending, on_log, counts_harness=isinstance(frame, WatchCommand))
+            return self._wait_for_answer(ending, on_frame, counts_harness=isinstance(frame, WatchCommand))
         except BaseException:
             self.close()
             raise
@@ -239,7 +285,7 @@ class RunnerClient:
     def _wait_for_answer(
         self,
         ending: abnormal_result.AbnormalResult,
-        on_log: Callable[[LogEvent], None] | None,
+        on_frame: OnFrame | None,
         *,
         counts_harness: bool,
     ) -> Any:
@@ -261,14 +307,16 @@ class RunnerClient:
                     raise ContractError(
                         message, where=where, found=found, wanted=wanted, advice=advice, refusal=refusal
                     )
+                case MachineFailed(message, advice):
+                    return self._bury(ending.stopped(MachineFault(message, advice=advice), process))
                 case InternalError(text):
                     return self._bury(ending.broken(text, process))
                 case InvalidBytes(text):
                     return self._bury(ending.noise(text, process))
                 case Heartbeat(cpu_seconds, memory_bytes) if not counts_harness:
                     dog.harness = ProcessSample(cpu_seconds, resident_bytes=memory_bytes)
-                case LogForwarded(event) if on_log is not None:
-                    on_log(event)
+                case LogForwarded() | Judged() if on_frame is not None:
+                    on_frame(frame)
             now, sample = time.monotonic(), process.sample()
             if frame is not None:  # a beat, or a sign of life as good as one
                 dog.beat(now, sample)

@@ -87,6 +87,19 @@ class CheckRefused(msgspec.Struct, frozen=True, tag="refused"):
     refusal: Refusal = Refusal.OTHER
 
 
+class Judged(msgspec.Struct, frozen=True, tag="judged"):
+    """The test has failed, and is explained now. Whatever happens to the child from here on, this result stands."""
+
+    result: Result
+
+
+class MachineFailed(msgspec.Struct, frozen=True, tag="machine"):
+    """The machine has stopped the work: a MachineFault, field by field."""
+
+    message: str
+    advice: str
+
+
 class Done(msgspec.Struct, frozen=True, tag="done"):
     """The test ended."""
 
@@ -100,7 +113,16 @@ class InternalError(msgspec.Struct, frozen=True, tag="broken"):
 
 
 FromChild = (
-    Ready | CommandReceived | Heartbeat | LogForwarded | CheckPassed | CheckRefused | Done | InternalError
+    Ready
+    | CommandReceived
+    | Heartbeat
+    | LogForwarded
+    | CheckPassed
+    | CheckRefused
+    | Judged
+    | MachineFailed
+    | Done
+    | InternalError
 )
 
 

@@ -51,6 +51,11 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         return self.lab_ns / SECOND
 
     @property
+    def is_final(self) -> bool:
+        """Whether a later session keeps it. An error of the machine or of raftkit is made again."""
+        return self.verdict is not Verdict.ERROR
+
+    @property
     def has_failed(self) -> bool:
         """Whether the implementation broke something."""
         return self.verdict.is_failure and self.verdict is not Verdict.NOT_RUN

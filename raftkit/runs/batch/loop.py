@@ -7,6 +7,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Protocol
 
+from raftkit.errors import MachineFault
+from raftkit.model import MACHINE_FAULT
 from raftkit.model.exit_codes import Exit
 from raftkit.report.totals import EXITS, RunVerdict
 from raftkit.runner.child.client import RunCancelled
@@ -20,6 +22,7 @@ from raftkit.runs.batch.run_folder import case_folder, remove_run_folder
 from raftkit.runs.batch.source_changes import changed_files
 from raftkit.runs.batch.spec import BatchSpec, StressError
 from raftkit.runs.batch.task import StressTask, TaskFiles, TaskOutcome
+from raftkit.support.machine_faults import fault_of
 
 SHOW_SECONDS = 0.25
 WRITE_SECONDS = 5.0
@@ -110,9 +113,9 @@ class StressLoop:
                 self._record(self._tasks(chunks))
             except RunCancelled:
                 pass
-            except (OSError, ClusterError) as error:
-                self.trouble = str(error)
-                self._progress.troubles.append(f"error: {error}")
+            except (OSError, ClusterError, MachineFault) as error:
+                self.trouble = str(fault_of(error) or error)
+                self._progress.troubles.append(f"error: {self.trouble}")
             self._write()
             self._view.show(self._progress)
 
@@ -168,6 +171,8 @@ class StressLoop:
                 progress.add(entry)
                 if self._first_result_at is None:
                     self._first_result_at = progress.seconds
+                if entry.broke is not None and entry.broke.kind == MACHINE_FAULT:
+                    self.trouble = entry.broke.summary  # further runs would end in the same way
 
     def _poll(self) -> bool:
         """Update the view when that is due, and return whether the pool must begin no further run.
@@ -187,7 +192,7 @@ class StressLoop:
         until, first = self._until, self._first_result_at
         has_failed = until.failure and any(tally.all.failed for tally in progress.tallies)
         is_late = until.seconds is not None and until.seconds <= (0.0 if first is None else now - first)
-        progress.is_stopping = has_failed or is_late or bool(self.changed)
+        progress.is_stopping = has_failed or is_late or bool(self.changed or self.trouble)
         return progress.is_stopping
 
     def _write(self) -> None:

@@ -6,7 +6,7 @@ Both give each task to a worker that the command supplies, so the results are th
 
 import queue
 import threading
-from collections.abc import Callable, Generator, Iterable
+from collections.abc import Callable, Generator, Iterable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 from contextlib import ExitStack
 from itertools import islice
@@ -105,6 +105,7 @@ class LocalPool(Generic[W]):
         self._make_worker = make_worker
         self._is_cancelled = is_cancelled
         self._is_closed = False
+        self._is_giving_up = False
         self._local = threading.local()
         self._workers: list[W] = []
         self._futures: set[Future[Any]] = set()
@@ -118,7 +119,7 @@ class LocalPool(Generic[W]):
 
     def should_stop(self) -> bool:
         """Return whether the workers must give up."""
-        return self._is_closed or self._is_cancelled()
+        return self._is_closed or self._is_giving_up or self._is_cancelled()
 
     @property
     def worker(self) -> W:
@@ -143,8 +144,26 @@ class LocalPool(Generic[W]):
         should_stop: Callable[[], bool] = never_cancel,
     ) -> Generator[T]:
         """Yield ``work(worker, item)`` for each item, by the rules of :meth:`Pool.outcomes`."""
-        waiting, ended = iter(items), queue.SimpleQueue[Future[T]]()
         under_way: set[Future[T]] = set()
+        try:
+            yield from self._each(iter(items), work, should_stop, under_way)
+        except (Exception, KeyboardInterrupt):
+            # Whatever ends the work must not take a verdict with it that another thread has found meanwhile.
+            self._is_giving_up = True
+            begun = [future for future in under_way if not future.cancel()]
+            wait(begun)
+            self._is_giving_up = False
+            yield from (future.result() for future in begun if future.exception() is None)
+            raise
+
+    def _each(
+        self,
+        waiting: Iterator[Item],
+        work: Callable[[W, Item], T],
+        should_stop: Callable[[], bool],
+        under_way: set[Future[T]],
+    ) -> Generator[T]:
+        ended = queue.SimpleQueue[Future[T]]()
         while True:
             if should_stop():
                 waiting = iter(())

@@ -39,6 +39,7 @@ class RunProgress:
         self.was_interrupted = False
         self.troubles: list[str] = []
         """What has ended the run early or lost its results, in lines for people. Such a run has not passed."""
+        self.warnings: list[str] = []
         self.is_stopping = False
         """Whether no further run begins."""
         self.before = 0
@@ -102,15 +103,15 @@ class RunProgress:
         """Note that the user wants the stress run to end."""
         self.was_interrupted = True
 
+    def warn(self, text: str) -> None:
+        """Note something for the summary that does not bear on the verdict."""
+        self.warnings.append(f"warning: {text}")
+
     # --- counting runs ---
 
-    def read(self, *, to_the_end: bool = False) -> int:
-        """Count the journal's lines that were not read before; return how many were new runs."""
-        return sum(map(self.add, self._reader.new(to_the_end=to_the_end)))
-
     def resume(self) -> None:
-        """Count the runs of earlier sessions."""
-        self.before = self.read(to_the_end=True)
+        """Count the runs of earlier sessions, except those that are made again."""
+        self.before = sum(self.add(entry) for entry in self._reader.new(to_the_end=True) if entry.is_final)
         self._earlier_cpu_seconds = self._runs_cpu_seconds
         self.news.clear()
         for tally in self.tallies:

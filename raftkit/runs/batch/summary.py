@@ -172,7 +172,9 @@ def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iter
 def left_lines(progress: RunProgress) -> Iterator[Line]:
     """Yield what went wrong, and how to go on, if a run is not complete."""
     yield from ((sanitize_lines(text), "bold yellow") for text in progress.troubles)
+    yield from ((text, "yellow") for text in progress.warnings)
     left = 0 if progress.planner.size is None else progress.planner.size - progress.done
+    left += progress.tally.all.errors
     if left and len(progress.spec.versions) == 1 and progress.is_kept:
         yield (
             f"{pluralize(left, 'run')} left; to continue: {resume_command(progress.folder, progress.spec)}",

@@ -11,6 +11,9 @@ from raftkit.support.option_values import size_text
 from raftkit.support.processes.crash_output import CrashOutput
 from raftkit.support.text import describe_exit_code
 
+OUTSIDE_SIGNALS = (signal.SIGKILL, signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
+"""What a process gets from a user, a job scheduler, or a kernel that is out of memory. No crash sends these."""
+
 
 def broke_protocol(what: str, words: CrashOutput) -> RunFailed:
     """Something came over the pipe that no world says."""
@@ -50,8 +53,8 @@ def died(status: int | None, words: CrashOutput) -> RunFailed:
 
 
 def killed(code: int) -> Evidence | None:
-    """Return the evidence that SIGKILL ended a process, if its exit code says so."""
-    return Evidence(was_killed=True) if code == -signal.SIGKILL else None
+    """Return the evidence that a process was killed, if its exit code says so."""
+    return Evidence(was_killed=True) if -code in OUTSIDE_SIGNALS else None
 
 
 def advice_for_death(code: int) -> str:

@@ -9,7 +9,7 @@ from raftkit.worlds.go._build import build, build_watched, compile_library, run_
 from raftkit.worlds.go._cache import build_notes
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
-from raftkit.worlds.go._go_command import build_progress, run_go
+from raftkit.worlds.go._go_command import build_progress, cache, run_go
 from raftkit.worlds.go._isolated_build import refuse_outside_files
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES, IsolatedGoProcess
 from raftkit.worlds.go._modules import modules_at_hand, requirements
@@ -54,6 +54,7 @@ __all__ = [
     "build_progress",
     "build_watched",
     "built_edition",
+    "cache",
     "check_toolchain",
     "compile_library",
     "find_toolchain",

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import IO
 
@@ -135,7 +135,8 @@ def _is_own(frame: re.Match[str], root: Path) -> bool:
 def died(code: int, dump: CrashDump, limits: Limits) -> RunFailed:
     """The process ended in the middle of the test."""
     if "out of memory" in dump.what or "cannot allocate memory" in dump.what:
-        return struck("memory", limits, limits.memory_bytes, dump.words)
+        error = struck("memory", limits, limits.memory_bytes, dump.words)
+        return RunFailed(replace(error.failure, observed=dump.what), error.verdict)
     if dump.what.startswith("panic: "):
         kind, summary = "Panic", f"{dump.whose} panicked: {dump.what.removeprefix('panic: ')}"
     elif dump.what:

@@ -14,9 +14,11 @@ from pathlib import Path
 from shutil import which
 from typing import IO, Any
 
-from raftkit.errors import ContractError
+from raftkit.errors import ContractError, MachineFault
+from raftkit.support.machine_faults import require_programs
 from raftkit.support.processes.group import lift_address_limit
 from raftkit.support.processes.one_core import leave_core
+from raftkit.worlds.go._machine_check import check_machine
 from raftkit.worlds.go._toolchain import FIXED_SETTINGS, without_goroot
 from raftkit.worlds.sandbox import die_with_parent, startup_progress
 
@@ -40,19 +42,21 @@ def build_progress() -> int:
 
 
 def cache() -> Path:
-    """The folder of what has been built; made when it is not there."""
+    """The folder of what has been built; made when it is not there.
+
+    Raises:
+        MachineFault: It cannot be made, or no program may run from it.
+    """
     base = os.environ.get("XDG_CACHE_HOME") or os.path.join(os.path.expanduser("~"), ".cache")
     folder = Path(base) / "raftkit" / "go"
     try:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as error:
-        raise ContractError(
-            "raftkit cannot make its folder for built programs",
-            where=str(folder),
-            found=error.strerror or str(error),
-            wanted="a cache folder in which raftkit can write",
+        raise MachineFault(
+            f"raftkit cannot make its folder for built programs, {folder}: {error.strerror}",
             advice="set XDG_CACHE_HOME to another folder",
         ) from None
+    require_programs(folder, "XDG_CACHE_HOME")
     return folder.resolve()  # the sandbox follows no links
 
 
@@ -79,12 +83,12 @@ def run_go(command: list[str], folder: Path) -> tuple[int, str]:
 
     Raises:
         ContractError: The command has ``-race``, and this machine cannot build the race detector.
+        MachineFault: The machine has made it fail.
     """
     race = "-race" in command
-    with tempfile.TemporaryFile() as words:
+    with tempfile.TemporaryFile(dir=cache()) as words:
         code = _run(command, folder, _with_c(command[0]) if race else {}, words, words)
-        words.seek(0)
-        said = words.read(LONGEST_WORDS * 4).decode("utf-8", "replace").strip()[:LONGEST_WORDS]
+        said = _checked_words(code, words)
     if race and code and _NO_RACE_DETECTOR.search(said):
         raise ContractError(
             "this machine cannot build programs with Go's race detector",
@@ -99,15 +103,21 @@ def run_go(command: list[str], folder: Path) -> tuple[int, str]:
 
 def ask_go(command: list[str], folder: Path, settings: dict[str, str]) -> str:
     """Run a command of Go's that answers a question; return what it printed, without its complaints."""
-    with tempfile.TemporaryFile() as answer:
-        _run(command, folder, settings, answer, subprocess.DEVNULL)
+    with tempfile.TemporaryFile(dir=cache()) as answer, tempfile.TemporaryFile(dir=cache()) as words:
+        _checked_words(_run(command, folder, settings, answer, words), words)
         answer.seek(0)
         return os.fsdecode(answer.read())
 
 
-def _run(
-    command: list[str], folder: Path, settings: dict[str, str], out: IO[bytes], err: IO[bytes] | int
-) -> int:
+def _checked_words(code: int, words: IO[bytes]) -> str:
+    """Return what a command has said, unless the machine has made it fail."""
+    words.seek(0)
+    said = words.read(LONGEST_WORDS * 4).decode("utf-8", "replace").strip()[:LONGEST_WORDS]
+    check_machine(code, said, cache())
+    return said
+
+
+def _run(command: list[str], folder: Path, settings: dict[str, str], out: IO[bytes], err: IO[bytes]) -> int:
     # Go believes PWD if that leads to the same folder. Through a symbolic link, no path of the overlay would match.
     environment = _environment() | {"PWD": str(folder)} | settings
     start = partial(subprocess.Popen, cwd=folder, env=environment, preexec_fn=_born, start_new_session=True)
@@ -131,7 +141,10 @@ def _wait(running: subprocess.Popen[Any]) -> int:
         if running.poll() is None:
             os.killpg(running.pid, signal.SIGKILL)
             running.wait()
-    return 1
+    raise MachineFault(
+        f"the build did not end within {BUILD_SECONDS / 60:g} minutes",
+        advice="run it again when the machine has less to do",
+    )
 
 
 def _environment() -> dict[str, str]:

@@ -12,6 +12,7 @@ import shutil
 import signal
 import subprocess
 import tempfile
+import time
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from functools import partial
@@ -23,10 +24,19 @@ from raftkit.course.go.text import LARGEST_BYTES
 from raftkit.errors import ContractError
 from raftkit.support.paths import impls_dir
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES
+from raftkit.worlds.go._machine_check import check_machine
 from raftkit.worlds.go._modules import RequiredModule
 from raftkit.worlds.go._toolchain import FIXED_SETTINGS, Toolchain
-from raftkit.worlds.sandbox import Command, SpawnRequest, die_with_parent, run_command
+from raftkit.worlds.sandbox import (
+    FOLDER_FILES,
+    Command,
+    SpawnRequest,
+    die_with_parent,
+    folder_use,
+    run_command,
+)
 
+STEP_CORES = 2
 STEP_CPU_SECONDS = 120
 STEP_BYTES = 1 << 30
 """What one process of a build may use. A lab needs a few seconds and about a tenth of this memory."""
@@ -100,7 +110,7 @@ def run_go_isolated(
         "TMPDIR": str(folder),
         "PWD": str(root),
         "HOME": "",  # then Go keeps no telemetry
-        "GOMAXPROCS": "2",  # also the number of compilers at a time, and so the memory of all
+        "GOMAXPROCS": str(STEP_CORES),  # also the number of compilers at a time, and so the memory of all
         "GODEBUG": "asyncpreemptoff=1",  # the compilers may send no signals
     }
     # Debian's GOROOT consists of links.
@@ -121,7 +131,23 @@ def run_go_isolated(
         tools=[*tools, *(str(path) for path in reads if path.is_dir())],
         command=Command(list(arguments), settings | (more or {}), str(folder), FILE_BYTES, is_build=True),
     )
-    return run_command(order, given=b"", seconds=seconds, folder_bytes=FOLDER_BYTES)
+    return _run_step(order, b"", seconds, folder)
+
+
+def _run_step(order: SpawnRequest, given: bytes, seconds: float, folder: Path) -> tuple[int, str, str]:
+    """Run a step of a build in the sandbox; return its exit code, stderr and stdout.
+
+    Raises:
+        MachineFault: The machine has made it fail.
+    """
+    began = time.monotonic()
+    code, said, printed = run_command(order, given=given, seconds=seconds, folder_bytes=FOLDER_BYTES)
+    if code:
+        spent, (files, size) = time.monotonic() - began, folder_use(str(folder))
+        may_be_late = spent >= seconds or spent * STEP_CORES >= order.cpu_seconds
+        is_too_large = files > FOLDER_FILES or size > FOLDER_BYTES
+        check_machine(code, said, folder, is_isolated=True, may_be_over_limit=may_be_late or is_too_large)
+    return code, said, printed
 
 
 def run_helper(
@@ -141,7 +167,10 @@ def run_helper(
     """
     seed = bytes(32)  # in virtual time a program begins by reading its seed
     if not isolate:
-        return _run_here([str(program), *arguments], seed, settings, folder, seconds)
+        code, said = _run_here([str(program), *arguments], seed, settings, folder, seconds)
+        if is_ours:
+            check_machine(code, said, folder)
+        return code, said
     order = SpawnRequest(
         path=str(program.resolve()),
         roots=[],
@@ -155,6 +184,8 @@ def run_helper(
         tools=[],
         command=Command(list(arguments), settings, str(folder), is_build=is_ours),
     )
+    if is_ours:
+        return _run_step(order, seed, seconds, folder)[:2]
     return run_command(order, given=seed, seconds=seconds, folder_bytes=FOLDER_BYTES)[:2]
 
 

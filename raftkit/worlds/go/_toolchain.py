@@ -5,6 +5,7 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -15,6 +16,7 @@ from pathlib import Path
 from raftkit.course.go.command import packaged_go
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError
+from raftkit.worlds.go._machine_check import check_machine
 
 ASK_SECONDS = 60.0
 """``go env`` takes milliseconds, unless a network drive has to wake up."""
@@ -215,6 +217,7 @@ def _ask(go: str, settings: tuple[str | None, ...]) -> Toolchain:
         cwd="/",
     )
     lines = asked.stdout.strip().splitlines()  # a path may have spaces, as in ~/Library/Application Support
+    check_machine(asked.returncode, asked.stderr, Path(tempfile.gettempdir()))
     if asked.returncode or len(lines) < 2:
         raise ContractError(
             f"{go} does not work",

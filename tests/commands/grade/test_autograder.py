@@ -235,9 +235,7 @@ def test_a_suite_from_elsewhere_is_refused(tmp_path, course, capsys):
 def test_memory_fits_the_container(tmp_path, monkeypatch, limit, expected):
     """Past its own limit a container ends everything, and nobody reads a result."""
     (tmp_path / "memory.max").write_text(limit)
-    monkeypatch.setattr(
-        "raftkit.commands.grade.execution.machine_health.CONTAINER_LIMITS", (str(tmp_path / "memory.max"),)
-    )
+    monkeypatch.setattr("raftkit.support.machine_faults.CONTAINER_LIMITS", (str(tmp_path / "memory.max"),))
     (tmp_path / "rubric.yaml").write_text("title: t\nseeds: 1\nlimits: {memory: 1GiB}\nparts: {2A: 10}\n")
     rubric = load_rubric(tmp_path / "rubric.yaml")
     assert fitted(rubric).limits.memory_bytes == expected

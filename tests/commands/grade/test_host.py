@@ -57,9 +57,6 @@ def test_what_follows_from_the_seed_is_the_submissions_own(result: Result) -> No
         pytest.param(ended(Verdict.ERROR, "HarnessFault"), id="our-own-fault"),
         pytest.param(ended(Verdict.BUSY, "Hung"), id="guard-on-real-time"),
         pytest.param(ended(Verdict.TIMED_OUT, "CpuLimit", wall=900.0, cpu=120.0), id="squeezed"),
-        pytest.param(
-            ended(Verdict.CRASHED, "ProcessDied", "was killed: SIGKILL (Killed)", code=-9), id="killed"
-        ),
     ],
 )
 def test_what_a_host_can_have_done_is_doubted(result: Result) -> None:

@@ -15,7 +15,7 @@ from raftkit.report.folding import fit
 from raftkit.report.totals import RunVerdict
 from raftkit.runs.batch.failure_groups import Tally
 from raftkit.runs.batch.failure_signature import FailureSignature
-from raftkit.runs.batch.journal import JOURNAL_FILE, Journal
+from raftkit.runs.batch.journal import JOURNAL_FILE, Entry, Journal, JournalReader
 from raftkit.runs.batch.live_view import PlainView, rows
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.run_folder import repeat_run
@@ -36,7 +36,7 @@ def put(progress, *entries):
     for one in entries:
         journal.append(one)
     journal.close()
-    return progress.read()
+    return sum(map(progress.add, JournalReader(progress.folder / JOURNAL_FILE, Entry).new()))
 
 
 def test_vacuous_runs_and_errors_are_no_failures_and_no_passes():

@@ -150,7 +150,7 @@ def _book(folder: Path) -> RunProgress:
                 journal.append(run if verdict is failed else replace(run, broke=None))
     journal.close()
     book = RunProgress(folder, asked, jobs=1)
-    book.read(to_the_end=True)
+    book.resume()
     return book
 
 

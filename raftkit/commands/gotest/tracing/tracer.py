@@ -21,7 +21,7 @@ from raftkit.commands.gotest.tracing.tapped_run import Setting, TappedRun, Writt
 from raftkit.contract import Location, has_make
 from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import read_text
-from raftkit.errors import ContractError, RaftkitError
+from raftkit.errors import ContractError, MachineFault, RaftkitError
 from raftkit.explain.watched.records import Recording
 from raftkit.model import Failure, FailureLocation, Result, RunMode
 from raftkit.runner.child.client import RunCancelled
@@ -36,8 +36,11 @@ from raftkit.worlds.messages import SourceLoaded
 
 COMPARED_BYTES = 1 << 26
 LONGEST_STATEMENT = 100
-_VARYING = re.compile(r"0x[0-9a-f]{6,}|\S*\.html\b(?: \(not kept with --isolate\))?")
-"""Addresses, and the paths of the tester's pages, differ in two runs of one program."""
+_VARYING = re.compile(r"(?<!\S)\S*\.html\b(?: \(not kept with --isolate\))?|0x[0-9a-f]{6,}")
+"""Addresses, and the paths of the tester's pages, differ in two runs of one program.
+
+A path is sought only from the beginning of a word: from each of its characters, a long word would take quadratic time.
+"""
 
 
 class NoTrace(RaftkitError):
@@ -75,14 +78,16 @@ class Tracer:
             return self._explain(result, output, folder / TRACE_FILE, should_stop)
         except NoTrace as error:
             why = str(error)
-        except RunCancelled:
+        except (RunCancelled, KeyboardInterrupt):
+            _remove_trace(folder)  # else `raftkit why` would take the failure for explained
             raise
+        except MachineFault as fault:
+            why = fault.message
         except Exception as error:  # the lab may have forged the taps, and no verdict must depend on them
             why = (
                 f"raftkit could not read its second run ({type(error).__name__}: {shorten(str(error), 100)})"
             )
-        for file in (folder / TRACE_FILE, states_file(folder / TRACE_FILE)):
-            file.unlink(missing_ok=True)
+        _remove_trace(folder)
         return replace(result, warnings=(*result.warnings, f"{result.id} has no trace and no cause: {why}"))
 
     def _explain(self, result: Result, output: str, file: Path, should_stop: Callable[[], bool]) -> Result:
@@ -213,6 +218,11 @@ class Tracer:
         except InvalidRecording:
             return None
         return recording if recording.records else None
+
+
+def _remove_trace(folder: Path) -> None:
+    for file in (folder / TRACE_FILE, states_file(folder / TRACE_FILE)):
+        file.unlink(missing_ok=True)
 
 
 def _difference(first: Result, output: str, second: ProcessResult) -> str:

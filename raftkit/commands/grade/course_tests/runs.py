@@ -2,29 +2,27 @@
 
 import threading
 from collections.abc import Callable
+from copy import copy
 from dataclasses import replace
-from functools import lru_cache
 from pathlib import Path
-from weakref import finalize
+from typing import ClassVar
+from weakref import WeakValueDictionary, finalize
 
 from raftkit.commands.gotest.build import Package, build_tests, daemons_of
-from raftkit.commands.gotest.explaining import can_be_traced
 from raftkit.commands.gotest.process import GoTestProgram
+from raftkit.commands.gotest.traceable import can_be_traced
 from raftkit.commands.gotest.tracing.tracer import Tracer
 from raftkit.commands.gotest.worker import GoTestWorker
 from raftkit.contract import go_module
 from raftkit.course.go.text import files_of_tests
-from raftkit.errors import ContractError
+from raftkit.errors import ContractError, MachineFault
 from raftkit.model import Clock, Failure, Result, RunMode, Verdict
 from raftkit.runs.batch.task import RunTask, StressTask
 from raftkit.support.processes.scratch_folder import ScratchFolder
 
-KEPT_BUILDS = 32
-"""Runs are made student after student, so few programs are in use at a time. Each has some megabytes."""
 NEEDS_TRUST = (
     "its servers must run as processes in real time, which isolation forbids: grade it with --trust-go"
 )
-_choosing = threading.Lock()
 
 
 def course_mode(mode: RunMode, clock: Clock = Clock.VIRTUAL, *, calm: bool = True) -> RunMode:
@@ -36,6 +34,7 @@ def course_mode(mode: RunMode, clock: Clock = Clock.VIRTUAL, *, calm: bool = Tru
 
 def run_course_test(
     task: RunTask,
+    builds: "CourseBuilds",
     digest: str,
     hidden: tuple[str, ...],
     should_stop: Callable[[], bool],
@@ -51,14 +50,14 @@ def run_course_test(
 
     Raises:
         ContractError: The lab does not compile.
+        MachineFault: The machine cannot build it.
         RunCancelled: ``should_stop`` said so.
     """
     folder = Path(task.implementation)
     package = Package(folder, *go_module(files_of_tests(folder)[0]))
 
     def run(mode: RunMode) -> Result:
-        with _choosing:
-            build = _build(package, mode, digest)
+        build = builds.get(package, mode, digest)
         # A lab that never waits burns a core for as long as the test takes, also under go test.
         limits = replace(task.limits, cpu_seconds=float("inf")) if mode.clock is Clock.REAL else task.limits
         program = GoTestProgram(build.program(), mode.clock, limits, mode.isolate, hidden)
@@ -83,12 +82,12 @@ def run_course_test(
 
 
 class _Build:
-    """A program that the first of several threads builds. It is removed when no run and no cache holds it."""
+    """A program that the first of several threads builds. It is removed when no worker holds it."""
 
     def __init__(self, package: Package, mode: RunMode) -> None:
         self._package, self._mode = package, mode
         self._building = threading.Lock()
-        self._made: Path | ContractError | None = None
+        self._made: Path | ContractError | MachineFault | None = None
         self._tracers: dict[GoTestProgram, Tracer] = {}
         self._scratch = ScratchFolder()
         finalize(self, self._scratch.close)
@@ -98,10 +97,10 @@ class _Build:
             if self._made is None:
                 try:
                     self._made = build_tests(self._package, self._mode, self._scratch.path.resolve())
-                except ContractError as error:
-                    self._made = error
-        if isinstance(self._made, ContractError):
-            raise self._made
+                except (ContractError, MachineFault) as error:
+                    self._made = copy(error)  # without its traceback, which would keep this build alive
+        if not isinstance(self._made, Path):
+            raise copy(self._made)
         return self._made
 
     def tracer(self, program: GoTestProgram) -> Tracer:
@@ -110,6 +109,31 @@ class _Build:
         return self._tracers.setdefault(program, tracer)
 
 
-@lru_cache(KEPT_BUILDS)
-def _build(package: Package, mode: RunMode, digest: str) -> _Build:
-    return _Build(package, mode)
+class CourseBuilds:
+    """The builds that one worker holds: those of the submission that it works on. Workers share equal builds.
+
+    Runs are made student after student, so a build is removed as soon as the last worker has moved on.
+    """
+
+    _shared: ClassVar[WeakValueDictionary[tuple[Package, RunMode, str], _Build]] = WeakValueDictionary()
+    _choosing = threading.Lock()
+
+    def __init__(self) -> None:
+        self._digest = ""
+        self._held: set[_Build] = set()
+
+    def get(self, package: Package, mode: RunMode, digest: str) -> _Build:
+        """Return the build of a lab in the graded copy with this digest."""
+        if digest != self._digest:
+            self.clear()
+            self._digest = digest
+        with self._choosing:
+            build = self._shared.get((package, mode, digest))
+            if build is None:
+                build = self._shared[package, mode, digest] = _Build(package, mode)
+        self._held.add(build)
+        return build
+
+    def clear(self) -> None:
+        """Give up all builds."""
+        self._held.clear()

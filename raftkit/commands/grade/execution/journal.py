@@ -10,9 +10,10 @@ from pathlib import Path
 import msgspec
 
 from raftkit.commands.grade.execution.run_conditions import RunConditions
-from raftkit.commands.grade.execution.worker import GradingOutcome
+from raftkit.commands.grade.execution.worker import CANNOT_RUN, GradingOutcome
+from raftkit.commands.grade.gradebook import STARVED
 from raftkit.errors import Refusal
-from raftkit.model import CHECKS, MISSING_PARTS, SCHEDULE, SECOND, NotJudged, Result, Verdict
+from raftkit.model import CHECKS, MACHINE_FAULT, MISSING_PARTS, SCHEDULE, SECOND, NotJudged, Result, Verdict
 from raftkit.runs.batch.failure_signature import FailureSignature, failure_signature
 from raftkit.runs.batch.journal import JOURNAL_FILE, Journal, JournalReader
 from raftkit.runs.batch.spec import PlannedTest
@@ -88,6 +89,14 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
             return "by an older raftkit" if self.test else ""
         return self.terms.change(now, self.verdict, kind, self.lab_ns, self.cpu_seconds)
 
+    def is_repeated(self, *, again: bool) -> bool:
+        """Whether ``--resume`` makes it again, with or without ``--again``."""
+        kind = self.broke.kind if self.broke else ""
+        if again:
+            return bool(self.unjudged or self.refused) or kind == CANNOT_RUN
+        is_raftkits_own = self.verdict is Verdict.ERROR and kind not in (MACHINE_FAULT, STARVED)
+        return bool(self.unjudged) and not is_raftkits_own
+
     @property
     def lab_seconds(self) -> float:
         return self.lab_ns / SECOND
@@ -124,7 +133,8 @@ class GradingJournal:
 
         Args:
             terms: Under which runs are made now.
-            again: Whether what could not be judged or loaded counts as not run.
+            again: Whether all that could not be judged, loaded or built counts as not run. What the machine has
+                kept from being judged always does.
             trusted: Students whose submissions are not isolated, whatever the terms say.
             audit: The share of claims that is repeated; without one, claims count as not run.
 
@@ -147,10 +157,7 @@ class GradingJournal:
             elif not (line.claim and self._is_judged(line)):  # a joined grading may have both
                 self._lines[_key(line)] = line
         self.older = Counter(change for key, change in older.items() if key not in self._lines and key[2])
-        if again:
-            self._lines = {
-                key: line for key, line in self._lines.items() if not (line.unjudged or line.refused)
-            }
+        self._lines = {key: line for key, line in self._lines.items() if not line.is_repeated(again=again)}
         self._journal = Journal(folder / JOURNAL_FILE)
 
     def find(self, student: str, submission: str, test: str = "", seed: int = 0) -> JournalEntry | None:

@@ -1,12 +1,11 @@
 """Whether a verdict says something about the submission, or about the machine that ran it.
 
-Three things can be blamed on a host: it was short of processor time, memory or disk space; it killed a
-process; raftkit failed on it. Limits on the lab clock are none of them: they follow from the seed. Nor is processor
-time that was really spent. What is left is tried a second time, and if that ends no better it counts only
-where the host is found in good health.
+Every command makes an error of a run that the machine has ended (``raftkit.runner.machine_check``). A grade needs more
+care: a limit on real time may also have struck because the machine was slow. Limits on virtual time follow from the
+seed, and so does processor time that was really spent. A doubtful run is made a second time. If that ends no better,
+it counts only where the machine is found in good health.
 """
 
-import contextlib
 import os
 import shutil
 import tempfile
@@ -14,15 +13,13 @@ import time
 from pathlib import Path
 
 from raftkit.model import Result, Verdict
+from raftkit.support.machine_faults import available_memory_bytes
 
 FREE_BYTES = 64 << 20
 """Disk space and memory that a host in good health has left."""
 PROBE_CPU_SECONDS = 0.03
 STARVED_FACTOR = 5.0
 """Wall clock in times of the processor's: from here on a host is starved."""
-CONTAINER_LIMITS = ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes")
-"""Of cgroups, version 2 and 1."""
-UNBOUNDED_BYTES = 1 << 60
 
 
 def possible_machine_fault(result: Result) -> str:
@@ -34,8 +31,6 @@ def possible_machine_fault(result: Result) -> str:
     if result.verdict is Verdict.BUSY and kind == "Hung":
         return result.reason
     if kind == "CpuLimit" and result.wall_seconds > STARVED_FACTOR * result.cpu_seconds:
-        return result.reason
-    if failure is not None and failure.findings.was_killed:
         return result.reason
     return ""
 
@@ -54,35 +49,9 @@ def _disk(folder: Path) -> str:
 
 
 def _memory() -> str:
-    """Linux says how much could be had without swapping, and a container's limit may be lower; others say nothing."""
-    try:
-        lines = Path("/proc/meminfo").read_text().splitlines()
-    except OSError:
-        return ""
-    known = {name: text for name, _, text in (line.partition(":") for line in lines)}
-    available = int(known.get("MemAvailable", f"{FREE_BYTES} kB").split()[0]) << 10
-    if (limit := container_memory_bytes()) is not None:
-        available = min(available, limit - _container_use_bytes())
-    return f"memory has run out: {max(0, available) >> 20} MiB are left" if available < FREE_BYTES else ""
-
-
-def container_memory_bytes() -> int | None:
-    """What the container that we run in may use; None where nothing bounds it."""
-    for file in CONTAINER_LIMITS:
-        with contextlib.suppress(OSError, ValueError):
-            limit = int(Path(file).read_text())  # version 2 says `max` where there is none
-            return limit if limit < UNBOUNDED_BYTES else None
-    return None
-
-
-def _container_use_bytes() -> int:
-    """Return the container's memory use, without the file cache that the kernel can free."""
-    for file in CONTAINER_LIMITS:
-        with contextlib.suppress(OSError, ValueError, KeyError):
-            folder = Path(file).parent
-            lines = (line.split() for line in (folder / "memory.stat").read_text().splitlines())
-            return int(dict(lines)["anon" if file.endswith(".max") else "rss"])
-    return 0
+    available = available_memory_bytes()
+    has_run_out = available is not None and available < FREE_BYTES
+    return f"memory has run out: {(available or 0) >> 20} MiB are left" if has_run_out else ""
 
 
 def _processor() -> str:

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from pathlib import Path
 
-from raftkit.commands.gotest.explaining import TRACE_FACTOR, TRACED_KINDS
+from raftkit.commands.gotest.traceable import TRACE_FACTOR, TRACED_KINDS
 from raftkit.commands.grade.execution.evidence import clock_of
 from raftkit.commands.grade.gradebook import RunGrade, StudentGrade, Visibility
 from raftkit.commands.grade.rubric import Rubric

@@ -9,20 +9,22 @@ from functools import cache
 from pathlib import Path
 from typing import TypeAlias
 
-from raftkit.commands.grade.course_tests.runs import run_course_test
+from raftkit.commands.grade.course_tests.runs import CourseBuilds, run_course_test
 from raftkit.commands.grade.execution.machine_health import machine_problem, possible_machine_fault
 from raftkit.commands.grade.gradebook import STARVED
 from raftkit.commands.grade.submissions.layers import spec_for
-from raftkit.errors import ContractError, Refusal
-from raftkit.model import SCHEDULE, Failure, Result, RunMode, Verdict
+from raftkit.errors import ContractError, MachineFault, Refusal
+from raftkit.model import MACHINE_FAULT, SCHEDULE, Failure, Result, RunMode, Verdict
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient, never_cancel
+from raftkit.runner.machine_check import as_error
 from raftkit.runner.request import RunRequest
 from raftkit.runs.batch.dask import ClusterError
 from raftkit.runs.batch.run_folder import remove_run_folder
 from raftkit.runs.batch.spec import PlannedTest
 from raftkit.runs.batch.task import RunTask, TaskOutcome
 from raftkit.runs.past.history import TRACE_FILE
+from raftkit.support.machine_faults import fault_of
 from raftkit.worlds.go import find_toolchain
 
 
@@ -52,6 +54,8 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
 
 GradingOutcome: TypeAlias = TaskOutcome[GradingTask]
 
+CANNOT_RUN = "ContractBroken"
+"""The kind of failure of a test whose lab does not compile or load."""
 LOST = "each machine that tried this run stopped working, because of this run or for another reason"
 VENDOR_IT = (
     "run `go mod tidy` and `go mod vendor` in the folder with go.mod, and submit the lab with its folder vendor/. "
@@ -74,9 +78,11 @@ class GradingWorker:
         self._child = RunnerClient(should_stop, cwd=cwd)
         self._isolation = isolation
         self._should_stop = should_stop
+        self._builds = CourseBuilds()
 
     def close(self) -> None:
-        """End the child."""
+        """End the child, and give up the built tests."""
+        self._builds.clear()
         self._child.close()
 
     def make(self, task: GradingTask) -> GradingOutcome:
@@ -139,6 +145,8 @@ class GradingWorker:
             problem = machine_problem(Path(task.folder)) if why else ""
             if why and (problem or result.verdict is Verdict.ERROR):
                 unjudged = f"{why}; this happened twice" + (f", and {problem}" if problem else "")
+            if result.failure is not None and result.failure.kind == MACHINE_FAULT:
+                unjudged = f"{why}; {result.failure.advice}"
         if result.verdict is Verdict.PASSED:
             remove_run_folder(task.folder)
         return GradingOutcome(task=task, result=result, unjudged=unjudged, tries=tries)
@@ -150,6 +158,7 @@ class GradingWorker:
             if test.lab:
                 return run_course_test(
                     task,
+                    self._builds,
                     task.graded,
                     task.hidden,
                     self._should_stop,
@@ -159,6 +168,10 @@ class GradingWorker:
             spec = spec_for(task.implementation, test)
             if test.has_clerks:  # the check of the submission has seen only its Raft
                 self._child.check(spec, isolate=task.mode.isolate)
+        except (MachineFault, OSError) as error:
+            if (fault := fault_of(error)) is None:
+                raise
+            return as_error(_not_judged(test, task.seed, MACHINE_FAULT, fault.message), fault)
         except ContractError as error:
             if error.refusal is Refusal.UNFINISHED or task.is_first_lab:
                 raise
@@ -233,7 +246,7 @@ def _starved(task: GradingTask, problem: str) -> GradingOutcome:
 def _cannot_run(test: PlannedTest, seed: int, error: ContractError) -> Result:
     """The result of a test whose layer is missing or broken. The tests of the other layer still count."""
     failure = Failure(
-        kind="ContractBroken",
+        kind=CANNOT_RUN,
         summary=error.message,
         expected=error.wanted,
         observed=error.found,
