@@ -1,0 +1,205 @@
+"""raftkit gets the treatment that it gives a Raft: one fault at each stage of a command, drawn by a seed.
+
+A run without a fault shows the truth, and the points that the command passes. Then the command runs once for each
+kind of point. Whatever strikes there, its result is the true one or an honest "no verdict", and a resume reaches the
+true one. ``OWN_FAULTS_SEED=7 pytest tests/end_to_end/own_faults -rP`` draws other faults, and lists them.
+"""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+from collections import Counter
+from contextlib import suppress
+from dataclasses import dataclass
+from itertools import cycle
+from pathlib import Path
+from random import Random
+
+import psutil
+import pytest
+from faulty_command import AFTER_VERDICT
+from waiting import wait_for
+
+from raftkit.errors import ContractError
+from raftkit.model.exit_codes import Exit
+from raftkit.support.paths import impls_dir
+from raftkit.worlds.go import find_toolchain
+
+pytestmark = pytest.mark.slow
+
+SEED = os.environ.get("OWN_FAULTS_SEED", "1")
+LAUNCHER = Path(__file__).with_name("faulty_command.py")
+FAULTS = ("SIGINT", "SIGTERM", "killed child", "failing write", "full disk")
+PASSES, FAILS = "TestBasicAgree2B", "TestRejoin2B"
+"""The second test fails on the failing lab, which keeps an entry that conflicts with the leader's."""
+RUBRIC = f"""title: Lab
+tests_from: handout
+seeds: 1
+students_see: all
+parts:
+  first: {{points: 50, tests: [{PASSES}]}}
+  second: {{points: 50, tests: [{FAILS}]}}
+"""
+JSON = "-j 1 --json report.json"
+COMMANDS = {
+    "test": f"test {PASSES} {FAILS} --impl raft.py --seed 1 {JSON}",
+    "stress": f"stress {PASSES} {FAILS} --impl raft.py --seeds 1 --for 1h -o out {JSON}",
+    "gotest": f"gotest {PASSES} {FAILS} --impl class/lab --seed 1 -n 1 --for 1h -o out {JSON}",
+    "grade": "grade class --rubric rubric.yaml -o out -j 1 --trust-go",
+}
+
+
+@dataclass(frozen=True)
+class Ending:
+    """``verdicts`` has those of the tests that the command's report calls passed or failed."""
+
+    code: int
+    verdicts: dict[str, bool]
+    points: list[str]
+    has_struck: bool
+    output: str
+
+
+def make_labs(folder, *, is_correct):
+    python = (impls_dir() / "reference/raft.py").read_text()
+    shutil.copytree(impls_dir() / "go/2022", folder / "handout")
+    go = shutil.copytree(impls_dir() / "go/2022", folder / "class/lab") / "src/raft/replication.go"
+    if not is_correct:
+        go.write_text(replaced(go.read_text(), "rf.log.term(index) == entry.Term {", "entry.Term > 0 {"))
+        python = replaced(python, " or self.log.term_at(index) != entry.term:", ":")
+    (folder / "raft.py").write_text(python)
+    (folder / "rubric.yaml").write_text(RUBRIC)
+
+
+def replaced(text, old, new):
+    assert text.count(old) == 1
+    return text.replace(old, new)
+
+
+def run(folder, arguments, fault="", point="", nth=0):
+    shutil.rmtree(notes := folder / "notes", ignore_errors=True)
+    notes.mkdir()
+    (notes / "points").touch()
+    (folder / "report.json").unlink(missing_ok=True)
+    with open(notes / "printed", "w+") as printed:
+        process = subprocess.Popen(
+            [sys.executable, "-P", LAUNCHER, notes, fault, point, str(nth), *arguments.split()],
+            cwd=folder,
+            env=os.environ | {"PYTHONHASHSEED": "0"},  # so that children are forks, as in a user's command
+            stdout=printed,
+            stderr=printed,
+        )
+        if fault == "killed child":
+            wait_for(
+                lambda: (
+                    process.poll() is not None or ((notes / "struck").exists() and kill_child(process.pid))
+                )
+            )
+        code = process.wait(timeout=600)
+    points = (notes / "points").read_text().splitlines()
+    verdicts = read_verdicts(folder, arguments.split()[0])
+    return Ending(code, verdicts, points, (notes / "struck").exists(), (notes / "printed").read_text())
+
+
+def kill_child(pid):
+    """Kill the newest process below a command, as the kernel does when memory runs out; say whether there was one."""
+    with suppress(psutil.Error):
+        children = psutil.Process(pid).children(recursive=True)
+        working = [
+            child for child in children if child.name() not in ("sh", "rm") and child.status() != "zombie"
+        ]
+        if working:
+            max(working, key=lambda child: (child.create_time(), child.pid)).kill()
+            return True
+    return False
+
+
+def read_verdicts(folder, command):
+    try:
+        report = json.loads(
+            (folder / ("out/grades.json" if command == "grade" else "report.json")).read_text()
+        )
+    except FileNotFoundError:
+        return {}
+    if command == "grade":
+        tests = report["students"][0]["tests"]
+        return {test["name"]: test["points"] > 0 for test in tests if test["points"] is not None}
+    if command == "stress":
+        return {
+            test["test"]: not test["failed"] for test in report["tests"] if test["passed"] or test["failed"]
+        }
+    return {test["id"]: test["verdict"] == "passed" for test in report["tests"] if test["verdict"] != "error"}
+
+
+def resumed(folder, command):
+    """Continue a command. One that has not come to store anything begins again, as its user would."""
+    if not (folder / "out/journal.jsonl").exists():
+        shutil.rmtree(folder / "out", ignore_errors=True)
+        return run(folder, COMMANDS[command])
+    if command == "grade":
+        return run(folder, f"{COMMANDS[command]} --resume")
+    return run(folder, f"{command} --resume out {JSON}")
+
+
+def objections(ended, truth, fault, point):
+    """Yield what is wrong with how a command has ended."""
+    if "Traceback" in ended.output or "raftkit itself has failed" in ended.output:
+        yield "it blames raftkit"
+    if ended.verdicts.items() - truth.verdicts.items():
+        yield f"it has a wrong verdict: {ended.verdicts}"
+    says_no_verdict = ended.code in (Exit.INTERRUPTED, Exit.FAULT)
+    has_run_less = fault == "end of --for" and FAILS not in ended.verdicts and ended.code == Exit.PASSED
+    if not (ended.code == truth.code or says_no_verdict or has_run_less):
+        yield f"its exit code is {ended.code}"
+    if (
+        ended.code == truth.code
+        and not has_run_less
+        and ended.verdicts != truth.verdicts
+        and fault != "full disk"
+    ):
+        yield f"it ends as usual, but its report has only {ended.verdicts}"
+    # The failing test is the last one, so work on its failure begins only when all verdicts are known.
+    if point in AFTER_VERDICT and fault != "full disk" and ended.verdicts != truth.verdicts:
+        yield f"it has lost a verdict: {ended.verdicts}"
+    if point in ("run again", "draw") and fault != "full disk" and ended.code != truth.code:
+        yield f"work after the verdicts has changed the exit code to {ended.code}"
+
+
+@pytest.mark.parametrize("is_correct", [False, True], ids=["failing", "correct"])
+@pytest.mark.parametrize("command", COMMANDS)
+def test_no_fault_gives_a_wrong_result(command, is_correct, tmp_path):
+    if command in ("gotest", "grade"):
+        try:
+            find_toolchain()
+        except ContractError:
+            pytest.skip("no Go toolchain here")
+    make_labs(tmp_path, is_correct=is_correct)
+    truth = run(tmp_path, COMMANDS[command])
+    assert truth.verdicts == {PASSES: True, FAILS: is_correct}, truth.output
+    assert truth.code == (Exit.PASSED if is_correct or command == "grade" else Exit.FAILED), truth.output
+    assert is_correct or "run again" in truth.points
+
+    random = Random(f"{SEED}/{command}/{is_correct}")
+    faults = [*FAULTS, *(["end of --for"] if "--for" in COMMANDS[command] else [])]
+    random.shuffle(faults)
+    counts, wrong = Counter(truth.points), []
+    plan = list(zip(sorted(counts), cycle(faults)))
+    if command == "gotest" and not is_correct:
+        plan.append(("run again", "end of --for"))  # this once turned a failure into PASS
+    for point, fault in plan:
+        nth = random.randint(1, counts[point])
+        shutil.rmtree(tmp_path / "out", ignore_errors=True)
+        ended = run(tmp_path, COMMANDS[command], fault, point, nth)
+        found = list(objections(ended, truth, fault, point))
+        if command != "test" and (ended.code, ended.verdicts) != (truth.code, truth.verdicts):
+            again = resumed(tmp_path, command)
+            if (again.code, again.verdicts) != (truth.code, truth.verdicts):
+                found.append(f"a resume ends with {again.code} and {again.verdicts}:\n{again.output[-800:]}")
+        case = f"{fault} at '{point}' ({nth} of {counts[point]})"
+        print(
+            case, "gives", ended.code if ended.has_struck else "no fault: this run has not come to that point"
+        )
+        wrong += [f"{case}: {'; '.join(found)}\n{ended.output[-1200:]}"] if found else []
+    assert not wrong, "\n\n".join(wrong)
