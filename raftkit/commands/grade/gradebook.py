@@ -11,6 +11,7 @@
     DIR/students/KEY/results.json                       for Gradescope, which hides what is marked as hidden
     DIR/evidence/KEY/submission/                        what that student handed in, as it was run
     DIR/evidence/KEY/traces/TEST-SEED/                  one failure of a test: trace.jsonl and result.json
+    DIR/evidence/KEY/message_check.json                 whether its servers got their commands by messages
     DIR/asked.json  journal.jsonl                       by which a grading goes on after a kill
 
 Whatever an implementation or a student has chosen (names, reasons, evidence) is untrusted text here: it
@@ -27,7 +28,7 @@ from raftkit.model import MISSING_PARTS, Failure, NotJudged, Verdict
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.support.files import AtomicFile
 from raftkit.support.stored_texts import found_in_refusal
-from raftkit.support.text import shorten
+from raftkit.support.text import sanitize_line, shorten
 
 BOOK_FILE = "grades.json"
 STARVED = "Starved"
@@ -155,6 +156,30 @@ class PartGrade(msgspec.Struct, frozen=True, kw_only=True):
     max_points: float
 
 
+class Suspicion(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """Something by which a submission could pass the course's tests without earning it. Only the staff sees it.
+
+    Attributes:
+        what: In words, such as ``a method Fatalf on the course's type Test``.
+        file: Its path in ``evidence/KEY/graded``; empty for what was seen in a run.
+        line: 0 if there is none.
+        code: The text of that line.
+    """
+
+    what: str
+    file: str = ""
+    line: int = 0
+    code: str = ""
+
+    @property
+    def place(self) -> str:
+        """The file with the line, if there is one."""
+        return f"{self.file}:{self.line}" if self.line else self.file
+
+    def __str__(self) -> str:
+        return f"{self.what} in {self.place}" if self.file else self.what
+
+
 class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     """One student.
 
@@ -180,6 +205,8 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         is_by_hand: Whether ``points`` are the staff's, whatever the tests say.
         ran_without_isolation: Whether it was run with the grader's rights, so that it could have faked its results.
         audit_difference: The first run that differed from its claim; if there is one, no claim counts.
+        suspicions: Why the staff should read it before it trusts the course's tests. They change no points.
+        messages_not_checked: Why raftkit could not check that its servers get their commands by messages.
     """
 
     student: str
@@ -204,6 +231,15 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     is_by_hand: bool = False
     ran_without_isolation: bool = False
     audit_difference: str = ""
+    suspicions: tuple[Suspicion, ...] = ()
+    messages_not_checked: str = ""
+
+    @property
+    def staff_warning(self) -> str:
+        """Its suspicions in one line; empty if there are none."""
+        found = "; ".join(map(str, self.suspicions))
+        advice = f"read the code of {self.student}, which may pass the course's tests without earning it"
+        return found and sanitize_line(f"{advice}: {found}")
 
     @property
     def blind_checks(self) -> list[str]:

@@ -103,19 +103,20 @@ def grade_one(
 
     def write() -> None:
         so_far = results_so_far(grading.students(KEY)[0], grading.done, grading.total)
-        AtomicFile(results).write_value(so_far | for_staff)
+        # Students see neither this field nor the output. A hidden test would hide their total, too.
+        warnings = grading.gradebook().warnings
+        AtomicFile(results).write_value(so_far | ({"extra_data": {"warnings": warnings}} if warnings else {}))
 
-    # Students see neither this field nor the output. A hidden test would hide their total, too.
-    for_staff = {"extra_data": {"warnings": grading.warnings}} if grading.warnings else {}
-    for warning in grading.warnings:
-        print_error(f"warning: {warning}")
     write()
     pool = DeadlinePool(is_over, write)
     try:
         grading.run(pool, lambda _: None)
+        grading.check_messages(pool, lambda _: None)
     finally:
         pool.close()
         write()
+        for warning in grading.gradebook().warnings:
+            print_error(f"warning: {warning}")
     return grading.students(KEY)[0]
 
 

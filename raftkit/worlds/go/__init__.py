@@ -10,6 +10,7 @@ from raftkit.worlds.go._cache import build_notes
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
 from raftkit.worlds.go._go_command import build_progress, cache, run_go
+from raftkit.worlds.go._inspector import FileRole, inspect_module
 from raftkit.worlds.go._isolated_build import refuse_outside_files
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES, IsolatedGoProcess
 from raftkit.worlds.go._modules import modules_at_hand, requirements
@@ -40,6 +41,7 @@ __all__ = [
     "RACE_OPTIONS",
     "RESERVED_BYTES",
     "WATCHED_SERVERS",
+    "FileRole",
     "GoProcess",
     "GoWorld",
     "Goroutine",
@@ -60,6 +62,7 @@ __all__ = [
     "find_toolchain",
     "go_line",
     "go_reader",
+    "inspect_module",
     "limits_for",
     "modules_at_hand",
     "own_goroutines",

@@ -25,7 +25,7 @@ Library = dict[Path, str]
 
 
 def build_helper(toolchain: Toolchain, name: str) -> Path:
-    """Return the reader, the rewriter or the tapper. All labs share it, so no lab has a part in its build.
+    """Return a program of ``source/``, such as the reader. All labs share it, so no lab has a part in its build.
 
     Built like a world, it reuses the library that Go has compiled.
     """

@@ -78,3 +78,8 @@ def make_course(folder: Path, submissions=None, rubric=RUBRIC) -> Path:
         write(folder / "class" / student / "src", COURSE | files)
     (folder / "rubric.yaml").write_text(rubric)
     return folder / "rubric.yaml"
+
+
+def named(copy):
+    """What the staff is told about the code in a graded copy."""
+    return tuple(map(str, copy.suspicions))

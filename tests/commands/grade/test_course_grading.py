@@ -101,7 +101,7 @@ def test_the_source_of_a_test_reaches_no_output(graded):
 
 def test_the_class_page_names_code_that_could_reach_into_the_tester(graded):
     folder, book, _ = graded
-    (warning,) = (text for text in book["warnings"] if "reach into" in text)
+    (warning,) = (text for text in book["warnings"] if "without earning it" in text)
     assert "notes" in warning
     assert "an import of testing in raft/raft.go" in (folder / "grades/index.html").read_text()
 

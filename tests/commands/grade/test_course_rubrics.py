@@ -1,7 +1,7 @@
 """Rubrics with the course's own tests, and the module in which these run."""
 
 import pytest
-from small_course import COURSE, SERVICE, make_course, raft, write
+from small_course import COURSE, SERVICE, make_course, named, raft, write
 
 from raftkit.commands.grade.course_tests.graded_copy import lay_out
 from raftkit.commands.grade.course_tests.runs import course_mode
@@ -96,7 +96,7 @@ def test_the_teachers_files_replace_the_submissions_and_the_solution_stays_out(t
 
 def test_an_unchanged_lab_gets_no_note_and_no_warning(tmp_path):
     copy, _ = graded_copy(tmp_path, COURSE | raft(more='// no "unsafe" here'))
-    assert (copy.notes, copy.reaches) == ((), ())
+    assert (copy.notes, named(copy)) == ((), ())
 
 
 SHARDS = """package shardcfg
@@ -129,7 +129,7 @@ def test_what_a_submission_adds_to_shardcfg_counts_and_what_it_changes_does_not(
     copy, files = graded_copy(
         tmp_path, COURSE | raft() | {SHARDS_FILE: changed + added}, {SHARDS_FILE: SHARDS}
     )
-    assert (files[SHARDS_FILE], copy.reaches) == (SHARDS, ())
+    assert (files[SHARDS_FILE], named(copy)) == (SHARDS, ())
     beside = files["shardkv/shardcfg/raftkit_added_shardcfg.go"]
     assert beside.replace(";", " ").split() == f'package shardcfg import sort "sort" {added}'.split()
 
@@ -149,7 +149,7 @@ def test_additions_are_searched_like_other_code_and_count_in_no_file_of_the_test
 ):
     course = COURSE | USES_SHARDS | {SHARDS_FILE: SHARDS}
     copy, files = graded_copy(tmp_path, course | raft() | {name: course[name] + added}, course)
-    assert (copy.reaches, any("raftkit_added" in each for each in files)) == (reaches, bool(reaches))
+    assert (named(copy), any("raftkit_added" in each for each in files)) == (reaches, bool(reaches))
 
 
 def test_a_raft_alone_or_in_a_module_of_another_name_is_put_in_its_place(tmp_path):
@@ -175,13 +175,13 @@ def test_a_raft_alone_or_in_a_module_of_another_name_is_put_in_its_place(tmp_pat
     ],
 )
 def test_code_that_could_reach_into_the_tester_is_named(files, what, tmp_path):
-    (reach,) = graded_copy(tmp_path, COURSE | files)[0].reaches
+    (reach,) = named(graded_copy(tmp_path, COURSE | files)[0])
     assert reach.partition(":")[0] == what or reach.rpartition(":")[0] == what
 
 
 def test_the_assembler_cannot_include_a_test(tmp_path):
     copy, files = graded_copy(tmp_path, COURSE | raft() | {"raft/a.s": '#include "test_test.go"\n'})
-    assert ("raft/a.s" in files, copy.reaches) == (False, ("assembly in raft/a.s",))
+    assert ("raft/a.s" in files, named(copy)) == (False, ("assembly in raft/a.s",))
 
 
 def test_the_autograder_gets_tests_and_modules_but_no_solution(tmp_path):

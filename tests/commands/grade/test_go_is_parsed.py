@@ -4,7 +4,7 @@ import json
 import shutil
 
 import pytest
-from small_course import COURSE, make_course, raft, write
+from small_course import COURSE, make_course, named, raft, write
 
 from raftkit.commands.gotest.build import Package, build_tests
 from raftkit.commands.grade.course_tests.graded_copy import lay_out
@@ -63,7 +63,7 @@ def test_what_is_added_to_a_block_or_a_struct_of_the_teachers_compiles(tmp_path)
     files = {SHARDS: own} | raft(imports="6.824/shardkv/shardcfg", more=USES % used)
     copy = laid_out(tmp_path, files, {SHARDS: TEACHERS})
     assert "Count = 12" in (copy.root / SHARDS).read_text()
-    assert copy.reaches == ()
+    assert named(copy) == ()
     assert build_tests(Package(copy.root / "raft", copy.root, "6.824/raft"), USUAL_MODE, tmp_path).exists()
 
 
@@ -72,7 +72,7 @@ def test_an_added_field_is_searched_for_ways_into_the_tester(tmp_path):
         '"testing"', '"testing"\nimport "unsafe"'
     )
     copy = laid_out(tmp_path, {SHARDS: own} | raft(imports="6.824/shardkv/shardcfg"), {SHARDS: TEACHERS})
-    assert copy.reaches == (f"unsafe in {SHARDS}:4",)
+    assert named(copy) == (f"unsafe in {SHARDS}:4",)
 
 
 def test_a_file_that_go_leaves_out_does_not_decide_the_edition(tmp_path):
@@ -102,20 +102,20 @@ def test_only_tests_that_go_runs_are_graded(tmp_path):
 )
 def test_only_graded_code_is_named_and_with_its_line(name, head, is_named, tmp_path):
     text = f'{head}\n\npackage {name.partition("/")[0]}\n\nimport _ "unsafe"\n\nvar _ = "testing"\n'
-    assert laid_out(tmp_path, raft() | {name: text}).reaches == (f"unsafe in {name}:5",) * is_named
+    assert named(laid_out(tmp_path, raft() | {name: text})) == (f"unsafe in {name}:5",) * is_named
 
 
 @pytest.mark.parametrize("data", [{}, {"raft/testdata/answer.txt": "42"}])
 def test_code_that_can_read_files_is_named_if_the_tests_have_data(data, tmp_path):
     text = 'package raft\n\nimport read "os"\n\nvar _, _ = read.ReadFile("test" + "data/answer.txt")\n'
-    reaches = laid_out(tmp_path, raft() | {"raft/more.go": text}, data).reaches
-    assert reaches == ("an import of os, which can read testdata, in raft/more.go:3",) * len(data)
+    reaches = named(laid_out(tmp_path, raft() | {"raft/more.go": text}, data))
+    assert reaches == ("os.ReadFile, which can read testdata, in raft/more.go:5",) * len(data)
 
 
 def test_a_built_in_name_that_is_hidden_from_the_tests_is_named(tmp_path):
     honest = "func min(a, b int) int { len := a; return len }\nfunc (rf *Raft) append() {}\n"
     text = f"package raft\n{honest}func len([]int) int {{ return 42 }}\n"
-    reaches = laid_out(tmp_path, raft() | {"raft/more.go": text}).reaches
+    reaches = named(laid_out(tmp_path, raft() | {"raft/more.go": text}))
     assert reaches == ("a declaration that hides Go's len in raft/more.go:4",)
 
 

@@ -6,20 +6,27 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+import msgspec
+
 from raftkit.commands.gotest.build import Package, daemons_of
 from raftkit.commands.grade.course_tests.handout import Handout, digest_of
+from raftkit.commands.grade.course_tests.inspection import inspect
 from raftkit.commands.grade.course_tests.own_code import OwnCode
+from raftkit.commands.grade.gradebook import Suspicion
 from raftkit.commands.grade.submissions.submission import MOST_NOTED, UnpackedSubmission
 from raftkit.contract import go_module
 from raftkit.course.go.course_files import with_imported
 from raftkit.course.go.reader import GoReader
-from raftkit.course.go.text import source_files
+from raftkit.course.go.syntax import GoFile
+from raftkit.course.go.text import imported_folders, source_files
 from raftkit.errors import ContractError
-from raftkit.support.text import sanitize_line
+from raftkit.support.text import shorten
 from raftkit.worlds.go import go_line, go_reader, requirements
 
 GRADED = "graded"
 NO_GO_LAB = "the course's tests need a Go lab, and the submission is none"
+MOST_SUSPICIONS = 20
+LONGEST_TEXT = 160
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,14 +36,14 @@ class GradedCopy:
     Attributes:
         notes: What was replaced or left out, for the student's report.
         not_used: The files among those that are no tests. If a lab does not compile, it may need one of them.
-        reaches: The submission's graded code that could reach into the tester, with its lines.
+        suspicions: The lines by which the submission's graded code could pass without earning it.
     """
 
     root: Path
     digest: str
     notes: tuple[str, ...]
     not_used: tuple[str, ...]
-    reaches: tuple[str, ...]
+    suspicions: tuple[Suspicion, ...]
 
 
 def lay_out(
@@ -72,17 +79,9 @@ def lay_out(
         _note("replaced by the course's", own.replaced),
         _note("not used in the course's tests", own.left_out),
     ]
-    graded = _graded_folders(target, handout.module, labs, own.reader, isolate) if own.reaches else set()
-    reaches = (each for folder, each in own.reaches if folder in graded or folder.startswith("vendor/"))
+    suspicions = _suspicions(own, target, labs, isolate) if prepared.implementation.endswith(".go") else ()
     not_used = (name for name in (*own.left_out, *own.replaced) if not name.endswith("_test.go"))
-    return GradedCopy(target, digest_of(files), tuple(filter(None, notes)), tuple(not_used), tuple(reaches))
-
-
-def reach_warning(student: str, copy: GradedCopy) -> str:
-    """Return what the staff is told. It changes no points."""
-    return sanitize_line(
-        _note(f"read the code of {student}, which could reach into the tester", list(copy.reaches))
-    )
+    return GradedCopy(target, digest_of(files), tuple(filter(None, notes)), tuple(not_used), suspicions)
 
 
 def write_files(files: dict[str, bytes], root: Path) -> None:
@@ -95,18 +94,43 @@ def write_files(files: dict[str, bytes], root: Path) -> None:
         (root / name).write_bytes(files[name])
 
 
-def _graded_folders(
+def _suspicions(own: OwnCode, root: Path, labs: Collection[str], isolate: bool) -> tuple[Suspicion, ...]:
+    """Search the code that is graded. A lab that is not, or a program beside the labs, may do what it likes."""
+    files = _graded_files(root, own.handout.module, labs, own.reader, isolate)
+    folders = {file.path.parent for file in files}
+    found = [each for each in own.reaches if (root / each.file).parent in folders or _is_vendored(each.file)]
+    # Another module has its own package variables, and is of interest only if it imports the course's packages.
+    vendored = own.reader.files(
+        root / name for name in own.files if _is_vendored(name) and name.endswith(".go")
+    )
+    files += [file for file in vendored if imported_folders(file, root, own.handout.module)]
+    found += inspect(files, root, own.handout, own.files, isolate=isolate)
+    return tuple(_with_code(each, own) for each in list(dict.fromkeys(found))[:MOST_SUSPICIONS])
+
+
+def _is_vendored(name: str) -> bool:
+    return name.startswith("vendor/")
+
+
+def _with_code(suspicion: Suspicion, own: OwnCode) -> Suspicion:
+    lines = own.texts.get(Path(suspicion.file), "").split("\n")
+    code = "".join(lines[suspicion.line - 1 : suspicion.line]).strip()
+    return msgspec.structs.replace(
+        suspicion, what=shorten(suspicion.what, LONGEST_TEXT), code=shorten(code, LONGEST_TEXT)
+    )
+
+
+def _graded_files(
     root: Path, module: str, labs: Collection[str], reader: GoReader, isolate: bool
-) -> set[str]:
-    """The packages of which the programs with the tests are made. An import of the root's is not followed."""
+) -> list[GoFile]:
+    """The files of which the programs with the tests are made. An import of the root's is not followed."""
     files = []
     for lab in filter(None, labs):
         files += [
             *source_files(root / lab),
             *daemons_of(Package(root / lab, root, f"{module}/{lab}"), isolate=isolate),
         ]
-    used = with_imported([*files, *source_files(root)], root, module, reader)
-    return {file.path.parent.relative_to(root).as_posix() for file in used}
+    return list(with_imported(list(dict.fromkeys([*files, *source_files(root)])), root, module, reader))
 
 
 def _note(what: str, names: list[str]) -> str:

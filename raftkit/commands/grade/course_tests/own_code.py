@@ -8,7 +8,9 @@ from pathlib import Path, PurePosixPath
 
 from raftkit.commands.grade.course_tests.additions import additions
 from raftkit.commands.grade.course_tests.handout import Handout
+from raftkit.commands.grade.course_tests.inspection import ADDED
 from raftkit.commands.grade.course_tests.reaches import reaches_in
+from raftkit.commands.grade.gradebook import Suspicion
 from raftkit.course.editions import LABS, folders_of
 from raftkit.course.go.course_files import is_course_file, is_harness
 from raftkit.course.go.reader import GoReader
@@ -24,25 +26,27 @@ class OwnCode:
 
     Attributes:
         module: What the submission calls its module.
+        texts: Its files as it has handed them in.
         files: Its own, and those of the course's that it lacks.
         with_fields: The teacher's files to whose structs it has added fields.
         replaced: Its changed copies of the teacher's files.
-        reaches: By folder, what could reach into the tester.
+        reaches: What could reach into the tester.
     """
 
     handout: Handout
     module: str
     reader: GoReader
+    texts: dict[Path, str] = field(default_factory=dict)
     files: dict[str, bytes] = field(default_factory=dict)
     with_fields: dict[str, bytes] = field(default_factory=dict)
     replaced: list[str] = field(default_factory=list)
     left_out: list[str] = field(default_factory=list)
-    reaches: list[tuple[str, str]] = field(default_factory=list)
+    reaches: list[Suspicion] = field(default_factory=list)
 
     def take(self, package: Path, labs: Collection[str], *, is_module: bool) -> None:
         """Take the files around a submission's Raft, which may have been handed in alone."""
         others = tuple(f"vendor/{path}/" for path in self.handout.vendor[0])
-        texts = {
+        self.texts = texts = {
             Path(name): file.read_bytes().decode("utf-8", "replace")
             for name, file in self._sources(package, is_module)
             if not name.startswith(others)
@@ -98,7 +102,7 @@ class OwnCode:
         elif is_testers or name.endswith("_test.go"):
             self.left_out.append(name)
         elif name.endswith(".s"):
-            self.reaches.append((folder, f"assembly in {name}"))
+            self.reaches.append(Suspicion(what="assembly", file=name))
             if _OTHER_INCLUDE.search(file.text):
                 self.left_out.append(name)
             else:
@@ -106,7 +110,7 @@ class OwnCode:
         else:
             # It embeds no file: the tests lie beside it.
             self.files[name] = file.with_imports(self._in_handout).replace("go:embed", "go-embed").encode()
-            self._note_reaches(folder, name, file)
+            self._note_reaches(name, file)
 
     def _take_additions(self, file: GoFile, teachers: str) -> None:
         def read(text: str) -> GoFile:
@@ -115,14 +119,14 @@ class OwnCode:
         name, folder = file.path.as_posix(), file.path.parent.as_posix()
         added = additions(read(file.with_imports(self._in_handout)), read(teachers))
         if added.beside:
-            self.files[f"{folder}/raftkit_added_{file.path.name}"] = added.beside.encode()
+            self.files[f"{folder}/{ADDED}{file.path.name}"] = added.beside.encode()
         if added.teachers:
             self.with_fields[name] = added.teachers.encode()
-        self._note_reaches(folder, name, read(added.to_search))
+        self._note_reaches(name, read(added.to_search))
 
-    def _note_reaches(self, folder: str, name: str, file: GoFile) -> None:
+    def _note_reaches(self, name: str, file: GoFile) -> None:
         has_data = any(f"/{TEST_DATA}/" in path for path in self.handout.files)
-        self.reaches += [(folder, each) for each in reaches_in(name, file, has_test_data=has_data)]
+        self.reaches += reaches_in(name, file, has_test_data=has_data)
 
     def _in_handout(self, path: str) -> str:
         return (

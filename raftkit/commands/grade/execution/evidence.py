@@ -29,6 +29,7 @@ from raftkit.runs.batch.run_folder import (
 from raftkit.support.paths import RESULT_FILE
 
 EVIDENCE, TRACES = "evidence", "traces"
+MESSAGE_CHECK_FILE = "message_check.json"
 UNJUDGED = "unjudged"
 
 

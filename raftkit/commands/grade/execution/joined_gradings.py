@@ -6,7 +6,7 @@ from pathlib import Path
 
 import msgspec
 
-from raftkit.commands.grade.execution.evidence import EVIDENCE, TRACES
+from raftkit.commands.grade.execution.evidence import EVIDENCE, MESSAGE_CHECK_FILE, TRACES
 from raftkit.commands.grade.execution.fingerprint import ResumeFingerprint, read_fingerprint
 from raftkit.commands.grade.execution.journal import JournalEntry
 from raftkit.runs.batch.journal import JOURNAL_FILE, JournalReader
@@ -37,6 +37,7 @@ def join_gradings(folder: Path, others: Sequence[Path], fingerprint: ResumeFinge
                 lines += [] if line in known else [line]
                 known.add(line)
         _copy_traces(other, folder)
+        _copy_message_checks(other, folder)
     AtomicFile(journal).write(b"".join(line + b"\n" for line in lines))
 
 
@@ -55,3 +56,12 @@ def _copy_traces(source: Path, target: Path) -> None:
         copy = target / traces.relative_to(source)
         if not copy.exists() and not traces.is_symlink():
             shutil.copytree(traces, copy, symlinks=True)
+
+
+def _copy_message_checks(source: Path, target: Path) -> None:
+    """Each says for which code it was made, so that of another version of a submission does not count."""
+    for check in sorted((source / EVIDENCE).glob(f"*/{MESSAGE_CHECK_FILE}")):
+        copy = target / check.relative_to(source)
+        if not copy.exists():
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(check, copy)

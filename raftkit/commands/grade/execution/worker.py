@@ -9,6 +9,7 @@ from functools import cache
 from pathlib import Path
 from typing import TypeAlias
 
+from raftkit.commands.grade.course_tests.message_check import PassedRun, check_messages
 from raftkit.commands.grade.course_tests.runs import CourseBuilds, run_course_test
 from raftkit.commands.grade.execution.machine_health import machine_problem, possible_machine_fault
 from raftkit.commands.grade.gradebook import STARVED
@@ -40,6 +41,8 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
         is_first_lab: Whether that is the rubric's first lab: if it does not compile, the submission is refused.
         hidden: Folders that such a test must not see.
         calm: Whether it delays no goroutine.
+        passed_runs: For a task without a test: the runs of the course's tests whose messages it checks. Then the
+            outcome's ``found`` is what the check has found, and ``unjudged`` its obstacle.
     """
 
     student: str
@@ -50,6 +53,7 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
     is_first_lab: bool = False
     hidden: tuple[str, ...] = ()
     calm: bool = True
+    passed_runs: tuple[PassedRun, ...] = ()
 
 
 GradingOutcome: TypeAlias = TaskOutcome[GradingTask]
@@ -97,6 +101,9 @@ class GradingWorker:
             _require_isolation(self._isolation)
         if self._isolation and (task.graded or task.implementation.endswith(".go")):
             _require_go()
+        if task.passed_runs:
+            check = check_messages(task, task.passed_runs, task.hidden, self._should_stop, calm=task.calm)
+            return GradingOutcome(task=task, found=check.found, unjudged=check.obstacle)
         outcome = self._make(task)
         if outcome.refusal is not Refusal.UNFINISHED:
             return outcome

@@ -29,6 +29,8 @@ def gradescope_results(grade: StudentGrade) -> dict[str, Any]:
         "stdout_visibility": "hidden",
         "tests": [*(_test(test) for test in seen.tests), *_hidden(grade)],
     }
+    if grade.suspicions:  # Gradescope shows this field to no student
+        results["extra_data"] = {"warnings": [grade.staff_warning]}
     return results if grade.points is None else {"score": grade.points, **results}
 
 

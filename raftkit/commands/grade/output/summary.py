@@ -11,6 +11,8 @@ from raftkit.model import MACHINE_FAULT
 from raftkit.support.text import pluralize, sanitize_line
 
 MOST_FAILING = 8
+MOST_SUSPICIONS = 3
+"""Of one student. The class page has all."""
 
 Line = tuple[str, str]
 """A text and its style."""
@@ -62,6 +64,7 @@ def last_lines(book: Gradebook, folder: str, seconds: float) -> Iterator[Line]:
     yield from _doubtful(book)
     yield from _blind(book)
     yield from _audit(book)
+    yield from _suspects(book)
     took = f"{seconds // 60:.0f} min {seconds % 60:.0f} s" if seconds >= 60 else f"{seconds:.0f} s"
     files = "index.html, grades.csv, grades.json, and a folder for each student"
     yield f"results are in {sanitize_line(folder)}: {files}   {took}", ""
@@ -154,6 +157,19 @@ def _audit(book: Gradebook) -> Iterator[Line]:
             yield f"    {_name(grade)}: {sanitize_line(grade.audit_difference)}", "yellow"
     elif book.audit and book.is_complete:
         yield "the audit found no difference; index.html says what a cheat could gain", ""
+
+
+def _suspects(book: Gradebook) -> Iterator[Line]:
+    suspects = [grade for grade in book.students if grade.suspicions]
+    if suspects:
+        who = pluralize(len(suspects), "student")
+        yield (
+            f"{who} whose code may pass the course's tests without earning it; no points were taken:",
+            "bold yellow",
+        )
+        for grade in suspects:
+            for suspicion in grade.suspicions[:MOST_SUSPICIONS]:
+                yield f"    {_name(grade)}: {sanitize_line(str(suspicion))}", "yellow"
 
 
 def _why(grade: StudentGrade) -> str:

@@ -67,10 +67,15 @@ def write_class_page(book: Gradebook, folder: Path) -> None:
     known = [student.points for student in book.students if student.points is not None]
     names = Counter(student.student for student in book.students)
     runs = [run for student in book.students for test in student.tests for run in test.runs]
+    suspects = [student for student in book.students if student.suspicions]
+    in_own_section = {student.staff_warning for student in suspects}
     write_page(
         folder / CLASS_PAGE,
         "class.html",
         book=book,
+        warnings=[text for text in book.warnings if text not in in_own_section],
+        suspects=suspects,
+        unchecked=[student for student in book.students if student.messages_not_checked and book.is_complete],
         doubtful=[student for student in book.students if student.unreadable or student.doubtful],
         refused=[student for student in book.students if student.refused and not _is_decided(student)],
         blind=[student for student in book.students if student.blind_checks],
