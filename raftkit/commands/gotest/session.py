@@ -2,7 +2,7 @@
 
 import os
 from collections.abc import Callable
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -22,6 +22,7 @@ from raftkit.commands.gotest.select import list_tests, part_of, select_tests
 from raftkit.commands.gotest.worker import GoTestWorker
 from raftkit.contract import BUILT
 from raftkit.course.editions import shared_name
+from raftkit.errors import ContractError
 from raftkit.model import Clock, Result
 from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import open_screen, print_error
@@ -89,6 +90,8 @@ def watch_gotest(options: GoTestOptions) -> int:
     """
     package, _ = _choose_package(options)
     options = replace(options, seed=draw_seed() if options.seed is None else options.seed)
+    with suppress(ContractError):  # the first session says what is wrong
+        toolchain_for(package.root)  # the sessions are forks, and inherit what `go env` has answered
 
     def session(retry: Retry | None, keep: Callable[[list[Result]], None]) -> int:
         results: list[Result] = []

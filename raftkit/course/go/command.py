@@ -3,9 +3,11 @@
 import os
 import shlex
 import shutil
+from functools import cache
 from importlib import metadata
 
 
+@cache  # it searches all installed packages
 def packaged_go() -> str | None:
     """Return the path of the Go that came with raftkit, if one did."""
     try:

@@ -9,13 +9,13 @@ from raftkit.worlds.go._build import build, build_watched, compile_library, run_
 from raftkit.worlds.go._cache import build_notes
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
+from raftkit.worlds.go._flags import program_flags
 from raftkit.worlds.go._go_command import build_progress, cache, run_go
 from raftkit.worlds.go._inspector import FileRole, inspect_module
 from raftkit.worlds.go._isolated_build import refuse_outside_files
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES, IsolatedGoProcess
 from raftkit.worlds.go._modules import modules_at_hand, requirements
 from raftkit.worlds.go._patched_stdlib import (
-    RACE_OPTIONS,
     check_toolchain,
     patch_for_races,
     patch_virtual_time,
@@ -24,6 +24,7 @@ from raftkit.worlds.go._process import GoProcess, limits_for, runtime_settings
 from raftkit.worlds.go._reader import built_edition, go_reader
 from raftkit.worlds.go._refusals import refusal
 from raftkit.worlds.go._replacements import Replacements
+from raftkit.worlds.go._reuse import build_or_reuse
 from raftkit.worlds.go._survey import Survey
 from raftkit.worlds.go._tapping import WATCHED_SERVERS, put_taps
 from raftkit.worlds.go._toolchain import (
@@ -38,7 +39,6 @@ from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
 from raftkit.worlds.go._world import GoWorld, RaceGoWorld, WatchedGoWorld
 
 __all__ = [
-    "RACE_OPTIONS",
     "RESERVED_BYTES",
     "WATCHED_SERVERS",
     "FileRole",
@@ -53,6 +53,7 @@ __all__ = [
     "WatchedGoWorld",
     "build",
     "build_notes",
+    "build_or_reuse",
     "build_progress",
     "build_watched",
     "built_edition",
@@ -68,6 +69,7 @@ __all__ = [
     "own_goroutines",
     "patch_for_races",
     "patch_virtual_time",
+    "program_flags",
     "put_taps",
     "refusal",
     "refuse_outside_files",

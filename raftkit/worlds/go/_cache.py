@@ -87,16 +87,21 @@ def notes_file(program: Path) -> Path:
 
 def _clear_out(folder: Path) -> None:
     """Remove what has not been used for the longest time."""
-    kinds = dict.fromkeys(("*.world", "*.notes", "*.inputs", "*.persister", "*.lock"), MOST_PROGRAMS)
-    for kind, most in (kinds | {f"{ANSWERS}/*": MOST_ANSWERS}).items():
-        with suppress(FileNotFoundError):  # another build is doing the same
-            if len(files := list(folder.glob(kind))) > most:
-                for file in sorted(files, key=lambda path: path.stat().st_mtime)[:-most]:
-                    file.unlink(missing_ok=True)
+    for suffix in (".world", ".notes", ".inputs", ".persister", ".lock"):
+        _keep_newest(folder, suffix, MOST_PROGRAMS)
+    _keep_newest(folder / ANSWERS, "", MOST_ANSWERS)
     for left in folder.glob("*build*"):  # ours or Go's, of a build that was killed, as --watch does at a save
         with suppress(OSError):
             if left.stat().st_mtime < folder.stat().st_mtime - LEFT_SECONDS:
                 rmtree(left)
+
+
+def _keep_newest(folder: Path, suffix: str, most: int) -> None:
+    """This follows every save under ``--watch``. With ``pathlib``, a thousand files would take three times as long."""
+    with suppress(FileNotFoundError), os.scandir(folder) as entries:  # another build may be doing the same
+        if len(files := [entry for entry in entries if entry.name.endswith(suffix)]) > most:
+            for file in sorted(files, key=lambda entry: entry.stat().st_mtime)[:-most]:
+                Path(file).unlink(missing_ok=True)
 
 
 @lru_cache(maxsize=10_000)

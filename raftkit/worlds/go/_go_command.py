@@ -124,6 +124,13 @@ def _run(command: list[str], folder: Path, settings: dict[str, str], out: IO[byt
     return _wait(start(command, stdin=subprocess.DEVNULL, stdout=out, stderr=err))
 
 
+def build_settings() -> dict[str, str]:
+    """Return the variables of the environment that can change what is built, such as ``GOAMD64``."""
+    return {
+        name: value for name, value in sorted(_environment().items()) if name.startswith("GO") or name == "CC"
+    }
+
+
 def object_cache() -> Path:
     """The folder in which Go keeps the packages that it has compiled."""
     return Path(_environment()["GOCACHE"])

@@ -10,14 +10,16 @@ import msgspec
 from raftkit.errors import ContractError
 from raftkit.model import Clock, Limits
 from raftkit.worlds.go._cache import Made, cached, sources
+from raftkit.worlds.go._driver import driver_module, put_driver
+from raftkit.worlds.go._flags import program_flags
 from raftkit.worlds.go._go_command import run_go
 from raftkit.worlds.go._isolated_build import run_helper
-from raftkit.worlds.go._patched_stdlib import RACE_OPTIONS, SOURCE, patch_real_time, patch_virtual_time
+from raftkit.worlds.go._modules import write_module
+from raftkit.worlds.go._patched_stdlib import SOURCE, patch_real_time, patch_virtual_time
 from raftkit.worlds.go._process import runtime_settings
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._toolchain import Toolchain
 
-WATCHED_TAG = "raftkit_watched"
 HELPER_SECONDS = 60
 _T = TypeVar("_T")
 Library = dict[Path, str]
@@ -75,17 +77,18 @@ def put_source(
     for file in sorted((SOURCE / source).glob("*.go")):
         seen.put(folder / file.name, file.read_text(encoding="utf-8"))
     for each in ("msgpack.go", *shared):
-        text = (SOURCE / "world" / each).read_text(encoding="utf-8")
-        seen.put(folder / each, text.replace("package main", f"package {name}", 1))
+        text = (SOURCE / "driver" / each).read_text(encoding="utf-8")
+        seen.put(folder / each, text.replace("package driver", f"package {name}", 1))
 
 
 def empty_module(
     toolchain: Toolchain, clock: Clock, folder: Path, library: Library | None = None
 ) -> Replacements:
-    """Make a module without packages in ``folder / "module"``; return the changes of the standard library."""
+    """Make a module without packages in ``folder / "module"``; return the library and the driver that it sees."""
     (folder / "module").mkdir()
-    (folder / "module/go.mod").write_text("module raftkit\n\ngo 1.21\n", encoding="utf-8")
     seen = Replacements(folder)
+    write_module(seen, folder / "module", "raftkit", [driver_module()], folder / "module")
+    put_driver(seen)
     if library is None:
         (patch_real_time if clock is Clock.REAL else patch_virtual_time)(seen, toolchain)
     for path, text in (library or {}).items():
@@ -101,19 +104,8 @@ def build_command(
     built: Path,
     package: str,
     *,
-    is_watched: bool = False,
     race: bool = False,
 ) -> list[str]:
     """Return the command that builds a package into a program."""
-    return [
-        toolchain.go, "build", *tag_options(toolchain, clock, is_watched), "-overlay", str(overlay),
-        "-modfile", str(mod),
-        "-ldflags=-s -w",  # linking is faster without a debugger's tables; crash reports use the runtime's own
-        *RACE_OPTIONS * race, "-buildvcs=false", "-o", str(built), f"./{package}",
-    ]  # fmt: skip
-
-
-def tag_options(toolchain: Toolchain, clock: Clock, is_watched: bool = False) -> list[str]:
-    """Return the option with the build tags."""
-    own = ["faketime", WATCHED_TAG] if is_watched else ["faketime"]
-    return toolchain.tag_options(*([] if clock is Clock.REAL else own))
+    flags = [*program_flags(toolchain, clock, race=race), "-overlay", str(overlay), "-modfile", str(mod)]
+    return [toolchain.go, "build", *flags, "-o", str(built), f"./{package}"]

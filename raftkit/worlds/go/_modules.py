@@ -67,6 +67,19 @@ def add_missing_modules(named: list[RequiredModule], root: Path, cache: Path) ->
     return list(found.values())
 
 
+def has_plain_requirements(root: Path, cache: Path) -> bool:
+    """Whether a go.mod alone says where its modules lie: each is in Go's cache, and requires no other."""
+    text = read_text(root / "go.mod")
+    if "replace" in text or "exclude" in text:
+        return False
+    if "require" not in text:
+        return True
+    modules = add_missing_modules([], root, cache)
+    is_complete = 0 < len(modules) == len(list(_directives(text, "require")))
+    are_leaves = all("require" not in read_text(module.folder / "go.mod") for module in modules)
+    return is_complete and are_leaves and not os.path.lexists(root / "vendor")
+
+
 def modules_at_hand(root: Path) -> list[RequiredModule]:
     """Return the modules that a trusted go.mod requires, without asking Go.
 

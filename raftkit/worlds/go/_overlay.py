@@ -17,6 +17,7 @@ from raftkit.course.go.text import outlines, package_files
 from raftkit.course.tinykv import is_tinykv
 from raftkit.model import Clock, OptionalParts
 from raftkit.worlds.go._additions import NeededAdditions
+from raftkit.worlds.go._driver import DRIVER_MODULE, driver_module, put_driver
 from raftkit.worlds.go._lab_layout import LabLayout, read_shape
 from raftkit.worlds.go._patched_stdlib import SOURCE, patch_real_time, patch_virtual_time
 from raftkit.worlds.go._replacements import Replacements
@@ -24,10 +25,10 @@ from raftkit.worlds.go._survey import Survey
 from raftkit.worlds.go._tinykv import put_adapter
 
 DRIVER = "raftkit_world"
-"""The package that is added to the student's module."""
+"""The package that is added to the student's module: ``source/world``, which hands the lab to the driver."""
 RECORDER = f"{DRIVER}/recorder"
 """Another, in the build of a watched world."""
-# Lines of our driver that a lab without these parts could not compile.
+# Lines of our files that a lab without these parts could not compile.
 _WITH_PERSISTER = re.compile(r"^.*// only with a persister$", re.MULTILINE)
 _WITH_CHANGES = re.compile(r"^.*// only with changes of members$", re.MULTILINE)
 _WITH_NAMES = re.compile(r"^.*// only with names of ends$", re.MULTILINE)
@@ -50,7 +51,8 @@ def write_overlay(
     root, package = location.roots[0], location.path.parent
     module = module_of(location)
     toolchain, additions = survey.toolchain, additions or NeededAdditions()
-    seen, mod = survey.overlay(survey.folder)
+    seen, mod = survey.overlay(survey.folder, driver_module())
+    put_driver(seen)
     seen.ignored.update(survey.ignored)
     if clock is Clock.REAL:
         patch_real_time(seen, toolchain)
@@ -62,7 +64,7 @@ def write_overlay(
         location = put_adapter(seen, location)
         files = [reader.file(location.path)]
     shape = read_shape(location, files, module)
-    _put_driver(seen, root, shape, location, module)
+    _put_main(seen, root, shape, location)
     network = root / shape.peers.removeprefix(f"{module}/")
     put_package(seen, reader, network, "labrpc.go", kept=additions.files)
     for file in files:
@@ -91,7 +93,7 @@ def write_overlay(
             )
     # With a method String, %v prints an end differently. So ours has one only if the lab's own has.
     if not find(survey.reader.package(network), "ClientEnd.String"):
-        for path in (_free_path(network / "labrpc.go", additions.files), root / DRIVER / "server.go"):
+        for path in (_free_path(network / "labrpc.go", additions.files), root / DRIVER / "main.go"):
             seen.put(path, _WITH_NAMES.sub("", seen.read(path)))
     return seen, mod
 
@@ -106,26 +108,36 @@ def _make_room_for_persister(seen: Replacements, files: list[GoFile], additions:
         seen.put(file.path, set_persister_aside(file, added - ours.declared.keys(), struct))
 
 
-def _put_driver(seen: Replacements, root: Path, shape: LabLayout, location: Location, module: str) -> None:
-    paths = import_paths(shape, location.module) | {"RECORDER": f"{module}/{RECORDER}"}
+def _put_main(seen: Replacements, root: Path, shape: LabLayout, location: Location) -> None:
     parts, fork = go_parts(location.path), fork_of(location.path.parent)
     names = fork.names | {"STATED": "numbered" if fork.state_has_number else "stated"}
     declared = b"" if parts == OptionalParts() else msgspec.msgpack.encode(parts)
-    for file in sorted((SOURCE / "world").glob("*.go")):
-        text = our_source(f"world/{file.name}", "main", paths)
-        if not shape.persister:
-            text = _WITH_PERSISTER.sub("", text)
-        if not parts.changes:
-            text = _WITH_CHANGES.sub("", text)
-        for name, own in names.items():
-            text = text.replace(f"RAFTKIT_{name}", own)
-        text = text.replace("RAFTKIT_PARTS", "".join(f"\\x{byte:02x}" for byte in declared))
-        seen.put(root / DRIVER / file.name, text)
+    text = our_source("world/main.go", "main", import_paths(shape, location.module))
+    if not shape.persister:
+        text = _WITH_PERSISTER.sub("", text)
+    if not parts.changes:
+        text = _WITH_CHANGES.sub("", text)
+    for name, own in names.items():
+        text = text.replace(f"RAFTKIT_{name}", own)
+    text = text.replace("RAFTKIT_PARTS", "".join(f"\\x{byte:02x}" for byte in declared))
+    seen.put(root / DRIVER / "main.go", text)
+
+
+def put_watched_main(seen: Replacements, location: Location) -> None:
+    """Let the world's program hand the recorder to the driver."""
+    paths = {"DRIVER": DRIVER_MODULE, "RECORDER": f"{module_of(location)}/{RECORDER}"}
+    seen.put(location.roots[0] / DRIVER / "watched.go", our_source("world/watched.go", "main", paths))
 
 
 def import_paths(shape: LabLayout, package: str) -> dict[str, str]:
-    """The lab's packages, by the names under which our own files import them."""
-    return {"LABRPC": shape.peers, "MESSAGES": shape.messages, "PERSISTER": shape.persister, "RAFT": package}
+    """The driver and the lab's packages, by the names under which our own files import them."""
+    return {
+        "DRIVER": DRIVER_MODULE,
+        "LABRPC": shape.peers,
+        "MESSAGES": shape.messages,
+        "PERSISTER": shape.persister,
+        "RAFT": package,
+    }
 
 
 def put_package(

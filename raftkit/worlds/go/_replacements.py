@@ -4,10 +4,16 @@ A student's folder is never written to, nor is Go's own: ``go build -overlay`` t
 elsewhere. A path where nothing lies adds a file, an empty file hides one.
 """
 
+import hashlib
 import json
 import os
 import re
 from pathlib import Path
+
+from raftkit.model import SECOND
+
+_FIRST_DATE_NS, _DATES_NS = 500_000_000 * SECOND, 500_000_000 * SECOND
+"""From 1985 to 2001: every file system can store these times."""
 
 
 class Replacements:
@@ -20,6 +26,7 @@ class Replacements:
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         self._seen: dict[str, str] = {}
+        self._digests: dict[str, str] = {}
         self._originals: dict[str, Path] = {}
         self.ignored: set[Path] = set()
         """The files that Go leaves out by itself."""
@@ -29,11 +36,16 @@ class Replacements:
         file = self._folder / f"{len(self._originals)}_{path.name}"
         self._originals[file.name] = path
         file.write_text(text, encoding="utf-8")
+        self._digests[str(path)] = digest = hashlib.sha256(text.encode()).hexdigest()
+        # Go keeps an index of each package's imports, by the sizes and times of its files, unless one of them is new.
+        # With a time that follows from the text, it need not read the hundreds of files of package runtime again.
+        changed_ns = _FIRST_DATE_NS + int(digest, 16) % _DATES_NS
+        os.utime(file, ns=(changed_ns, changed_ns))
         self._seen[str(path)] = str(file)
 
     def hide(self, path: Path) -> None:
         """Let there be no file at a path."""
-        self._seen[str(path)] = ""
+        self._seen[str(path)] = self._digests[str(path)] = ""
 
     def read(self, path: Path) -> str:
         """Return what the build sees at a path; empty if the file is hidden or ignored."""
@@ -69,6 +81,10 @@ class Replacements:
             re.escape(str(each)) for each in (os.path.relpath(self._folder, root), self._folder)
         )
         return re.sub(rf"(?:{folders})/(\d+_[^:/\n]+\.go)", original, said)
+
+    def states(self) -> dict[str, str]:
+        """Return the hash of each text by its path; it is empty for a hidden file."""
+        return dict(self._digests)
 
     def save(self) -> Path:
         """Write the map; return its path, for ``-overlay``."""

@@ -57,7 +57,7 @@ def put_service(
     if service.model is DataModel.VERSIONS:
         _put_tester(seen, reader, root, module, shape, imports.get("kvtest", ""), paths)
         _put_group(seen, reader, service.code.path.parent)
-    for name in ("machine.go", "observed.go", f"{service.model}.go"):
+    for name in ("service.go", f"{service.model}.go"):
         seen.put(root / DRIVER / name, our_source(f"kv/world/{name}", "main", paths))
     has_kill = service.model is DataModel.APPEND or any(each.name.endswith(".IService") for each in used)
     facts = f"const hasKill, asksBeforeInstalling = {json.dumps(has_kill)}, {json.dumps(asks)}"

@@ -59,10 +59,10 @@ def test_helpers_in_the_tester_and_in_labrpc_stay(run: Run, tmp_path: Path) -> N
     files = {
         "tester1/mine.go": "package tester\nfunc (p *Persister) IsEmpty() bool { return p.RaftStateSize() == 0 }\n",
         "labrpc/mine.go": "package labrpc\nconst Retries = 3\n",
-        "raft1/mine.go": 'package raft\nimport ("6.5840/labrpc"; tester "6.5840/tester1")\n'
-        "var _, _ = labrpc.Retries, tester.MakePersister().IsEmpty()\n",
     }
     for name, text in files.items():
         (source / name).write_text(text)
+    raft = source / "raft1/raft.go"
+    raft.write_text(f"{raft.read_text()}\nvar _, _ = labrpc.Retries, tester.MakePersister().IsEmpty()\n")
     result = run(source / "raft1", "TestInitialElection2A")
     assert result.verdict is Verdict.PASSED, result.reason

@@ -161,7 +161,9 @@ class Tracer:
             if self._tapped is None:
                 folder = Path(mkdtemp(prefix="tapped-", dir=self._program.path.parent))
                 try:
-                    self._tapped = build_tests(self._package, self._mode, folder, add_taps)
+                    self._tapped = build_tests(
+                        self._package, self._mode, folder, add_taps, reuse=not self._mode.isolate
+                    )
                 except ContractError as error:
                     said = shorten(" ".join(error.found.split()), 200)
                     self._tapped = NoTrace(f"the lab does not compile with raftkit's taps: {said}")

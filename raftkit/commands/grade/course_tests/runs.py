@@ -96,7 +96,9 @@ class _Build:
         with self._building:
             if self._made is None:
                 try:
-                    self._made = build_tests(self._package, self._mode, self._scratch.path.resolve())
+                    self._made = build_tests(
+                        self._package, self._mode, self._scratch.path.resolve(), reuse=False
+                    )
                 except (ContractError, MachineFault) as error:
                     self._made = copy(error)  # without its traceback, which would keep this build alive
         if not isinstance(self._made, Path):

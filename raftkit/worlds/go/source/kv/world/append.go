@@ -3,21 +3,21 @@
 package main
 
 import (
+	driver "RAFTKIT_DRIVER"
 	labrpc "RAFTKIT_LABRPC"
-	disk "RAFTKIT_PERSISTER"
 	kvraft "RAFTKIT_SERVICE"
 )
 
 const callsEndAtKill = false
 
-func startServer(ends []*labrpc.ClientEnd, me int, persister *disk.Persister, maxState int) []interface{} {
-	return []interface{}{kvraft.StartKVServer(ends, me, persister, maxState)}
+func startServer(ends driver.Ends, me int, saved driver.Disk, maxState int) []interface{} {
+	return []interface{}{kvraft.StartKVServer(ends.([]*labrpc.ClientEnd), me, persisterOf(saved), maxState)}
 }
 
-func makeClerk(ends []*labrpc.ClientEnd, order []interface{}) func(string, []interface{}) interface{} {
+func makeClerk(ends driver.Ends, order []interface{}) func(string, []interface{}) interface{} {
 	var shuffled []*labrpc.ClientEnd
 	for _, server := range order {
-		shuffled = append(shuffled, ends[server.(int64)])
+		shuffled = append(shuffled, ends.([]*labrpc.ClientEnd)[server.(int64)])
 	}
 	clerk := kvraft.MakeClerk(shuffled)
 	return func(method string, args []interface{}) interface{} {

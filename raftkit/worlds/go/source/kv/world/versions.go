@@ -3,6 +3,7 @@
 package main
 
 import (
+	driver "RAFTKIT_DRIVER"
 	labrpc "RAFTKIT_LABRPC"
 	tester "RAFTKIT_PERSISTER"
 	rpc "RAFTKIT_RPC"
@@ -11,16 +12,17 @@ import (
 
 const callsEndAtKill = true
 
-func startServer(ends []*labrpc.ClientEnd, me int, persister *tester.Persister, maxState int) (parts []interface{}) {
+func startServer(ends driver.Ends, me int, saved driver.Disk, maxState int) (parts []interface{}) {
 	tester.MaxRaftState = maxState
-	for _, part := range kvraft.StartKVServer(ends, tester.GRP0, me, persister, maxState) {
+	for _, part := range kvraft.StartKVServer(ends.([]*labrpc.ClientEnd), tester.GRP0, me, persisterOf(saved), maxState) {
 		parts = append(parts, part)
 	}
 	return parts
 }
 
 // makeClerk keeps the order of the servers, as the lab does: a server may tell a clerk which one leads.
-func makeClerk(ends []*labrpc.ClientEnd, _ []interface{}) func(string, []interface{}) interface{} {
+func makeClerk(given driver.Ends, _ []interface{}) func(string, []interface{}) interface{} {
+	ends := given.([]*labrpc.ClientEnd)
 	var names []string
 	for server := range ends {
 		names = append(names, tester.ServerName(tester.GRP0, server))

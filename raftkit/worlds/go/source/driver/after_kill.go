@@ -1,6 +1,6 @@
 //go:build faketime
 
-package main
+package driver
 
 import (
 	"reflect"
@@ -16,7 +16,7 @@ import (
 const (
 	// A sleep that began before Kill may end first.
 	graceSeconds = 2
-	// Both together stay below afterKill in kv/world, which stops a service by force.
+	// Both together stay below afterKill in machine.go, which stops a service by force.
 	watchedSeconds = 8
 	// A goroutine that has run in so many of these seconds, and is still there, loops. A long sleeper runs once and ends.
 	leastSeconds = 3
@@ -211,7 +211,7 @@ func indirect(t reflect.Type) reflect.Type {
 // interface{} for the command, as in struct{ Term int; Cmd interface{} }. An ApplyMsg has both too, and is no entry.
 func commandField(t reflect.Type) int {
 	command, hasTerm := -1, false
-	for i := 0; t.Kind() == reflect.Struct && t.Name() != "RAFTKIT_ApplyMsg" && t.Name() != "Raft" && i < t.NumField(); i++ {
+	for i := 0; t.Kind() == reflect.Struct && t.Name() != theLab.MessageName && t.Name() != "Raft" && i < t.NumField(); i++ {
 		each := t.Field(i)
 		hasTerm = hasTerm || strings.Contains(strings.ToLower(each.Name), "term")
 		if each.Type.Kind() == reflect.Interface && each.Type.NumMethod() == 0 && each.IsExported() {

@@ -1,4 +1,4 @@
-package main
+package driver
 
 import (
 	"fmt"
@@ -34,11 +34,11 @@ func labelled(label unsafe.Pointer) *server {
 }
 
 // printed is what servers have printed: of each the line that is not complete, and the last that was, of all.
-var printed = struct {
+var printed struct {
 	sync.Mutex
 	begun map[*server]string
 	last  string
-}{begun: map[*server]string{}}
+}
 
 // print makes what a server prints a line of its log.
 func (w *world) print(data []byte) {
@@ -120,7 +120,7 @@ func (w *world) dies() {
 // isOwn says whether a frame is of the student's module, whose folder the judge has given, and not ours in there.
 func isOwn(function string, place string) bool {
 	inside, isInside := strings.CutPrefix(place, os.Args[1]+"/")
-	return isInside && !strings.Contains("/"+inside, "/raftkit_") && !strings.HasPrefix(function, peersPackage+".")
+	return isInside && !strings.Contains("/"+inside, "/raftkit_") && !strings.HasPrefix(function, theLab.PeersPackage+".")
 }
 
 // ownFrames leaves out all other frames.

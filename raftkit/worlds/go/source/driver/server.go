@@ -1,4 +1,4 @@
-package main
+package driver
 
 import (
 	"bytes"
@@ -11,32 +11,17 @@ import (
 	"sync/atomic"
 	"time"
 	"unsafe"
-
-	// Two or three of these are one package: editions differ in where they keep what.
-	labrpc "RAFTKIT_LABRPC"
-	messages "RAFTKIT_MESSAGES"
-	disk "RAFTKIT_PERSISTER" // only with a persister
-	raft "RAFTKIT_RAFT"
 )
 
-const (
-	raftPackage  = "RAFTKIT_RAFT"
-	peersPackage = "RAFTKIT_LABRPC"
-	// A call of a killed server fails after this time: the lab's network takes up to twice as long.
-	unheardCall = 50 * time.Millisecond
-)
-
-func init() {
-	gob.Register(command(""))
-	disk.RaftkitHide = runtime.RaftkitHide // only with a persister
-}
+// A call of a killed server fails after this time: the lab's network takes up to twice as long.
+const unheardCall = 50 * time.Millisecond
 
 // A server is one incarnation. After a crash its goroutines live on behind cut ends, until they call a peer: what they
 // still say is heard by nobody.
 type server struct {
 	number      int64        // first: the runtime reads it from a goroutine's label
 	isStopped   atomic.Int64 // second, likewise: unless it is 0, no goroutine of a key/value service runs again
-	kv          service      // nil for a Raft below the harness's own service
+	kv          *machine     // nil for a Raft below the harness's own service
 	incarnation int64
 	servers     int
 	world       *world
@@ -50,22 +35,6 @@ type server struct {
 	caller      sequence      // the service of a Raft, or the client of a clerk
 	savesLeft   atomic.Int64  // until one fails; below 0 none does
 }
-
-// A service is a key/value server or a clerk; source/kv has it.
-type service interface {
-	nameOf(machine int64) string
-	create(m map[string]interface{}, ends []*labrpc.ClientEnd)
-	take(m map[string]interface{}) (isDone bool)
-	sentName(method string) string
-	receiver(source int64, sent string) (receiver interface{}, declared string, method string)
-	awaits(call int64, answer chan []byte) (done func())
-}
-
-// The build of a service sets these.
-var (
-	newService func(s *server) service
-	handlersOf = func(rf interface{}) interface{} { return rf }
-)
 
 func (s *server) nameOf(machine int64) string {
 	if s.kv != nil {
@@ -190,36 +159,27 @@ func (w *world) create(m map[string]interface{}) {
 	s.savesLeft.Store(-1)
 	created = append(created, incarnation{s.number, s.incarnation})
 	w.locked(func() { w.servers[int(s.number)] = s })
-	ends := make([]*labrpc.ClientEnd, m["servers"].(int64))
-	for target := range ends {
+	peers := make([]Peer, s.servers)
+	for target := range peers {
 		target := target
-		ends[target] = labrpc.RaftkitEnd(func(timeout time.Duration, method string, args interface{}, reply interface{}) bool {
+		peers[target] = Peer{target, func(timeout time.Duration, method string, args interface{}, reply interface{}) bool {
 			return s.call(target, timeout, method, args, reply)
-		})
-		ends[target].RaftkitName = fmt.Sprintf("server%d", target) // only with names of ends
+		}}
 	}
+	ends := theLab.NewEnds(peers)
 	if m["role"] != "raft" {
-		s.kv = newService(s)
+		s.kv = &machine{server: s, awaited: map[int64]chan []byte{}}
 		s.kv.create(m, ends)
 		return
 	}
-	persister := disk.RaftkitPersister(m["state"].([]byte), m["snapshot"].([]byte), beforeSaving, s.saved) // only with a persister
-	applyCh := make(chan messages.RAFTKIT_ApplyMsg)
-	s.watch(applyCh)
-	go s.serve(applyCh)
+	prepared := theLab.Prepare(ends, int(s.number), s.disk(m), firstVoters(m))
+	s.watch(prepared.ApplyCh)
+	go s.serve(prepared.Receive)
 	s.spawn("Make", func() {
 		lifecycle.step()
-		made := raft.RAFTKIT_Make(ends, int(s.number),
-			persister, // only with a persister
-			applyCh,
-			firstVoters(m)..., // only with changes of members
-		)
-		watchMade(made)
-		s.lab = lab{
-			rf:    made,
-			start: func(command interface{}) (int64, int64, bool) { return started(made.RAFTKIT_Start(command)) },
-			state: func() (int64, bool) { return RAFTKIT_STATED(made.RAFTKIT_GetState()) },
-		}
+		rf, start, state := prepared.Make()
+		watchMade(rf)
+		s.lab = lab{rf, start, state}
 		lifecycle.step()
 		close(s.made)
 		if !s.cut.Load() {
@@ -230,6 +190,11 @@ func (w *world) create(m map[string]interface{}) {
 			})
 		}
 	})
+}
+
+// disk returns what a server had saved, from its CreateServer.
+func (s *server) disk(m map[string]interface{}) Disk {
+	return Disk{m["state"].([]byte), m["snapshot"].([]byte), beforeSaving, s.saved}
 }
 
 func (s *server) ask(name string, call int64, f func() raw) {
@@ -370,8 +335,9 @@ func (s *server) handle(call int64, line int64, source int64, method string, arg
 		receiver, kind := s.rf, "rf *Raft"
 		if s.kv != nil {
 			receiver, kind, method = s.kv.receiver(source, method)
+			receiver = handlersOf(receiver)
 		}
-		handler := reflect.ValueOf(handlersOf(receiver)).MethodByName(method)
+		handler := reflect.ValueOf(receiver).MethodByName(method)
 		if !handler.IsValid() || handler.Type().NumIn() != 2 || handler.Type().In(1).Kind() != reflect.Ptr {
 			s.outOfShape("there is no handler "+method, "func ("+kind+") "+method+"(args *Args, reply *Reply)",
 				field{"variant", clip(method)})

@@ -1,4 +1,4 @@
-package main
+package driver
 
 // With --race, the detector sees nothing of the driver: see runtime/race_on.go. So only the lab's own locks and channels
 // order its goroutines, and the few orders below, which every tester and every service keeps. A message orders nothing.

@@ -1,6 +1,6 @@
 //go:build !faketime
 
-package main
+package driver
 
 import (
 	"syscall"
@@ -12,7 +12,9 @@ import (
 // How far the lab clock may lie behind, to be made up for: what is more, since the judge was busy, never was.
 const mostLate = 50 * time.Millisecond
 
-var began = time.Now()
+var began time.Time
+
+func startClock() { began = time.Now() }
 
 // now returns the lab clock.
 func now() int64 { return int64(time.Since(began)) }

@@ -2,7 +2,7 @@
 // may be closed: the runtime reports each receive, and the build adds a call to Make, Start, Snapshot and
 // CondInstallSnapshot.
 
-package main
+package driver
 
 import (
 	"hash/crc32"
@@ -11,9 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 	"unsafe"
-
-	messages "RAFTKIT_MESSAGES"
-	raft "RAFTKIT_RAFT"
 )
 
 type observed struct {
@@ -27,30 +24,30 @@ type observed struct {
 
 type offeredSnapshot struct{ index, term, size int64 }
 
-func init() {
+func observeChannels() {
 	runtime.RaftkitOnReceive = func(channel unsafe.Pointer, value unsafe.Pointer) {
 		defer runtime.RaftkitHide()()
 		if m := running(); m != nil && m.applyCh == channel {
-			m.received(reflect.ValueOf(*(*messages.ApplyMsg)(value)))
+			m.received(reflect.ValueOf(theService.MessageAt(value)))
 			for m.stalled.Load() && !m.cut.Load() {
 				time.Sleep(20 * time.Millisecond)
 			}
 		}
 	}
-	raft.RaftkitObserver = observer{}
 }
 
 // running returns the machine of this goroutine, if it has one.
 func running() *machine {
-	if s := speaker(); s != nil && s.kv != nil {
-		return s.kv.(*machine)
+	if s := speaker(); s != nil {
+		return s.kv
 	}
 	return nil
 }
 
-type observer struct{}
+// An Observer is the RaftkitObserver of the lab's package raft.
+type Observer struct{}
 
-func (observer) Makes(applyCh interface{}) {
+func (Observer) Makes(applyCh interface{}) {
 	defer runtime.RaftkitHide()()
 	if m := running(); m != nil {
 		m.applyCh = reflect.ValueOf(applyCh).UnsafePointer()
@@ -58,7 +55,7 @@ func (observer) Makes(applyCh interface{}) {
 	}
 }
 
-func (observer) Made(rf interface{}, state func() (int64, bool)) {
+func (Observer) Made(rf interface{}, state func() (int64, bool)) {
 	defer runtime.RaftkitHide()()
 	if m := running(); m != nil {
 		m.rf, m.state = rf, state
@@ -66,7 +63,7 @@ func (observer) Made(rf interface{}, state func() (int64, bool)) {
 	}
 }
 
-func (observer) Started(command interface{}, index int64, term int64, leads bool) {
+func (Observer) Started(command interface{}, index int64, term int64, leads bool) {
 	defer runtime.RaftkitHide()()
 	if m := running(); m != nil {
 		m.emit("StartSeen", append(m.from(),
@@ -77,7 +74,7 @@ func (observer) Started(command interface{}, index int64, term int64, leads bool
 	}
 }
 
-func (observer) Snapshots(index int64, snapshot []byte) {
+func (Observer) Snapshots(index int64, snapshot []byte) {
 	defer runtime.RaftkitHide()()
 	if m := running(); m != nil {
 		m.settleOffer()
@@ -86,7 +83,7 @@ func (observer) Snapshots(index int64, snapshot []byte) {
 	}
 }
 
-func (observer) Installs(agrees bool) {
+func (Observer) Installs(agrees bool) {
 	defer runtime.RaftkitHide()()
 	if m := running(); m != nil && m.offered != nil {
 		if agrees {
@@ -106,7 +103,7 @@ func (m *machine) received(message reflect.Value) {
 		snapshot := offeredSnapshot{
 			numberOf(message, "SnapshotIndex"), numberOf(message, "SnapshotTerm"), int64(len(bytesOf(message, "Snapshot"))),
 		}
-		if asksBeforeInstalling {
+		if theService.AsksBeforeInstalling {
 			m.offered = &snapshot
 		} else {
 			m.installed(snapshot)

@@ -1,17 +1,15 @@
-package main
+package driver
 
 import (
 	"reflect"
 	"runtime"
 	"unsafe"
-
-	messages "RAFTKIT_MESSAGES"
 )
 
 // serve takes what a server applies, one message at a time: the next when the harness's service has taken this one,
 // and has returned from the Snapshot that it calls in between.
-func (s *server) serve(applyCh chan messages.RAFTKIT_ApplyMsg) {
-	for message := range applyCh {
+func (s *server) serve(next func() (interface{}, bool)) {
+	for message, isOpen := next(); isOpen; message, isOpen = next() {
 		if s.isBuried {
 			continue
 		} else if s.cut.Load() {

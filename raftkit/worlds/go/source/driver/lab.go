@@ -1,34 +1,20 @@
-package main
+package driver
 
 import "reflect"
 
-// A lab is what Make returns. As in the lab's own tests its types may have names of their own, and its methods may
-// return more than anybody uses.
+// A lab is what Make returns. As in the lab's own tests, its methods may return more than anybody uses.
 type lab struct {
 	rf    interface{}
-	start func(command interface{}) (index int64, term int64, leads bool)
-	state func() (term int64, leads bool)
+	start Start
+	state GetState
 }
-
-type number interface {
-	~int | ~int8 | ~int16 | ~int32 | ~int64 | ~uint | ~uint8 | ~uint16 | ~uint32 | ~uint64
-}
-
-func started[I, T number, L ~bool](index I, term T, leads L) (int64, int64, bool) {
-	return int64(index), int64(term), bool(leads)
-}
-
-func stated[T number, L ~bool](term T, leads L) (int64, bool) { return int64(term), bool(leads) }
-
-// numbered is for a fork whose GetState returns the server's number first.
-func numbered[N, T number, L ~bool](_ N, term T, leads L) (int64, bool) { return stated(term, leads) }
 
 // killer returns what calls Kill; nothing where there is none.
 func (l *lab) killer() func() {
-	if exact, ok := l.rf.(interface{ RAFTKIT_Kill() }); ok {
-		return exact.RAFTKIT_Kill
+	if exact := theLab.Killer(l.rf); exact != nil {
+		return exact
 	}
-	return l.method("RAFTKIT_Kill")
+	return l.method(theLab.KillName)
 }
 
 // snapshotter returns what calls Snapshot; nothing where there is none.

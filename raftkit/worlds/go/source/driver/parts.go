@@ -1,17 +1,14 @@
-package main
+package driver
 
 import (
 	"fmt"
 	"slices"
 )
 
-// declared is what the package's comment raftkit:parts says, in MessagePack; empty without that comment.
-const declared = "RAFTKIT_PARTS"
-
 // declare is for the holder of the world's lock. Taking it once more would draw a pause, and change the run.
 func (s *server) declare() {
-	if declared != "" {
-		s.world.say("Declared", append(s.from(), field{"parts", raw(declared)})...)
+	if theLab.Parts != "" {
+		s.world.say("Declared", append(s.from(), field{"parts", raw(theLab.Parts)})...)
 	}
 }
 

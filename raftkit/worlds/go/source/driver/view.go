@@ -1,4 +1,4 @@
-package main
+package driver
 
 import (
 	"bytes"
@@ -14,8 +14,8 @@ const longestBytes = 4096 // of a snapshot or the like; nobody reads more
 
 var deepest = 12
 
-// A command is one that is neither a number nor a text: its MessagePack, which can be compared, and travels as it is.
-type command string
+// A command that is neither a number nor a text is its MessagePack, in a string of this type.
+var commandType reflect.Type
 
 // A command travels as bytes through Rafts that take nothing else: this mark, a number of its own, and its MessagePack.
 var inBytes []byte
@@ -54,7 +54,7 @@ func (p *packer) view(v reflect.Value, depth int) {
 			p.float(v.Float())
 		}
 	case reflect.String:
-		if v.Type() == reflect.TypeOf(command("")) {
+		if v.Type() == commandType {
 			*p = append(*p, v.String()...)
 		} else {
 			p.text(printable(v.String()))

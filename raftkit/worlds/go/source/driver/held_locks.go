@@ -1,6 +1,6 @@
 //go:build faketime
 
-package main
+package driver
 
 import (
 	"runtime"

@@ -1,6 +1,6 @@
-// The driver's part for a key/value service: its servers and clerks. The build of a plain Raft has none of these files.
+// The driver's part for a key/value service: its servers and clerks.
 
-package main
+package driver
 
 import (
 	"fmt"
@@ -8,24 +8,10 @@ import (
 	"reflect"
 	"strings"
 	"time"
-
-	labrpc "RAFTKIT_LABRPC"
-	disk "RAFTKIT_PERSISTER"
 )
 
 // After so long, nothing of a killed server runs any more. The tests of rsm wait as long for calls to end.
 const afterKill = 11 * time.Second
-
-func init() {
-	newService = func(s *server) service { return &machine{server: s, awaited: map[int64]chan []byte{}} }
-	deepest = 64 // a command must look the same by itself and deep inside a message
-	handlersOf = func(part interface{}) interface{} {
-		if shell, isOnReference := part.(interface{ RaftkitHandlers() interface{} }); isOnReference {
-			return shell.RaftkitHandlers()
-		}
-		return part
-	}
-}
 
 // A machine is one incarnation of a key/value server with its Raft, or of a clerk.
 type machine struct {
@@ -45,7 +31,7 @@ func (m *machine) nameOf(number int64) string {
 	return fmt.Sprintf("server %d", number)
 }
 
-func (m *machine) create(message map[string]interface{}, ends []*labrpc.ClientEnd) {
+func (m *machine) create(message map[string]interface{}, ends Ends) {
 	constructor := "StartKVServer"
 	if m.isClerk() {
 		constructor = "MakeClerk"
@@ -54,11 +40,10 @@ func (m *machine) create(message map[string]interface{}, ends []*labrpc.ClientEn
 	m.spawn(constructor, func() {
 		lifecycle.step()
 		if m.isClerk() {
-			m.clerk = makeClerk(ends, message["peers"].([]interface{}))
+			m.clerk = theService.MakeClerk(ends, message["peers"].([]interface{}))
 		} else {
 			m.pauses, _ = message["start_pauses_ns"].([]interface{})
-			persister := disk.RaftkitPersister(message["state"].([]byte), message["snapshot"].([]byte), beforeSaving, m.saved)
-			m.parts = startServer(ends, int(m.number), persister, int(message["max_state"].(int64)))
+			m.parts = theService.StartServer(ends, int(m.number), m.disk(message), int(message["max_state"].(int64)))
 			if m.rf == nil {
 				m.outOfShape("StartKVServer has returned without a Raft", "a StartKVServer that calls raft.Make")
 				return
@@ -117,6 +102,14 @@ func (m *machine) receiver(source int64, sent string) (receiver interface{}, dec
 	return struct{}{}, "*" + kind, method
 }
 
+// handlersOf returns raftkit's Raft in the place of the lab's, if the service runs on that.
+func handlersOf(part interface{}) interface{} {
+	if shell, isOnReference := part.(interface{ RaftkitHandlers() interface{} }); isOnReference {
+		return shell.RaftkitHandlers()
+	}
+	return part
+}
+
 func (m *machine) awaits(call int64, answer chan []byte) (done func()) {
 	m.world.locked(func() { m.awaited[call] = answer })
 	return func() { m.world.locked(func() { delete(m.awaited, call) }) }
@@ -133,7 +126,7 @@ func (m *machine) kill() {
 		delete(m.world.servers, int(m.number))
 		awaited = maps.Clone(m.awaited)
 	})
-	if !m.isMade() || len(m.parts) == 0 || !hasKill {
+	if !m.isMade() || len(m.parts) == 0 || !theService.HasKill {
 		m.isStopped.Store(1)
 		return
 	}
@@ -150,7 +143,7 @@ func (m *machine) kill() {
 		}
 	})
 	time.AfterFunc(afterKill, func() {
-		if callsEndAtKill {
+		if theService.CallsEndAtKill {
 			m.checkCallsHaveEnded()
 		}
 		m.isStopped.Store(1)
