@@ -1,35 +1,10 @@
-"""In which term a server shows itself to be, by what it says and does.
-
-A request may have been made long before it is sent, and a refusal may echo the term of its request: such are not
-taken for more than they say.
-"""
-
-import msgspec
+"""``trace.servers.term_shown`` for those who do not read calls with ``trace.calls``."""
 
 from raftkit.trace._events import Event, RpcReplied, RpcSent, Started, StateRead
-from raftkit.trace.messages import MessageKind, flag, kind_of, message_name, number, parse_vote_request
+from raftkit.trace.messages import MessageKind, flag, kind_of, number, parse_vote_request
+from raftkit.trace.servers import TermEvidence
 
-
-class TermEvidence(msgspec.Struct, frozen=True, gc=False):
-    """A server was in a term.
-
-    Attributes:
-        by: The event that shows it.
-        words: What it did, to be completed from the event.
-        is_promise: Whether others build on it: a vote, an acknowledgement, or that it leads.
-    """
-
-    server: int
-    term: int
-    by: Event
-    words: str
-    is_promise: bool = False
-
-    @property
-    def action(self) -> str:
-        """By what it showed that, in words: ``became a candidate``."""
-        message = message_name(self.by.method) if isinstance(self.by, RpcSent | RpcReplied) else ""
-        return self.words.format(self.by, message=message)
+__all__ = ["TermEvidence", "as_leader", "term_evidence"]
 
 
 def term_evidence(event: Event, asked: TermEvidence | None = None) -> TermEvidence | None:
