@@ -108,6 +108,13 @@ def test_random_logs_give_the_same_bytes_errors_and_draws(programs: dict[str, Pa
 
 
 @pytest.mark.slow
+def test_decoders_share_nothing_beyond_what_they_have_both_read(programs: dict[str, Path]) -> None:
+    cached, plain = (_printed(programs[flags], "TestSimilarStreams") for flags in (WITH_CACHES, PLAIN))
+    assert cached == plain
+    assert sum(line.startswith("{1 2} <nil> {3 4} <nil>") for line in plain) == 3  # with other names
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(("what", "factor"), [("save", 10), ("message", 2)])
 def test_each_cache_saves_work(programs: dict[str, Path], what: str, factor: int) -> None:
     def allocations(flags: str) -> float:

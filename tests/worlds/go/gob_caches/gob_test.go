@@ -280,6 +280,33 @@ func TestRandomLogs(t *testing.T) {
 	}
 }
 
+type (
+	Forward  struct{ Term, Vote int }
+	Backward struct{ Vote, Term int }
+)
+
+// Streams that begin alike, which random damage seldom gives in this order. The third reading of each uses the cache.
+func TestSimilarStreams(t *testing.T) {
+	var data bytes.Buffer
+	encoder := gob.NewEncoder(&data)
+	encoder.Encode(Forward{1, 2})
+	middle := data.Len()
+	encoder.Encode(Backward{3, 4})
+	whole := data.String()
+
+	end := 1 + int(whole[0])
+	withoutEndMark := string([]byte{whole[0] - 1}) + whole[1:end-1] + whole[end:]
+	withOtherNames := whole[:middle] + strings.NewReplacer("Term", "Vote", "Vote", "Term").Replace(whole[middle:])
+	for _, stream := range []string{withoutEndMark, whole, withOtherNames} {
+		for reading := 0; reading < 3; reading++ {
+			decoder := gob.NewDecoder(strings.NewReader(stream))
+			var first, second Forward
+			firstError, secondError := decoder.Decode(&first), decoder.Decode(&second)
+			fmt.Println(first, firstError, second, secondError, rand.Int63())
+		}
+	}
+}
+
 func longLog(entries int, command func(int) interface{}) []Entry {
 	log := make([]Entry, entries)
 	for i := range log {
