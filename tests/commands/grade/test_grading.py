@@ -102,10 +102,17 @@ def test_what_could_not_be_judged_costs_nothing_and_can_be_tried_again(folder: P
     assert (alice.points, alice.inconclusive, alice.unjudged) == (None, 2, 6)
     assert "alice,,40,,,2" in table(folder, "most")
     assert (folder / "most/evidence/alice/unjudged/TestInitialElection2A-1/result.json").is_file()
-    assert graded(folder, FakePool(ENDS), out="most", resume=True).students[0].points is None
     pool = FakePool(ENDS)
-    book = graded(folder, pool, out="most", resume=True, again=True)
+    book = graded(folder, pool, out="most", resume=True)
     assert (len(pool.made), book.students[0].points) == (6, 40)
+
+
+def test_a_run_on_which_raftkit_failed_is_repeated_only_on_request(folder: Path) -> None:
+    """Unlike a fault of the machine, it would most likely end in the same way."""
+    graded(folder, FakePool({**ENDS, ("alice", 2): "breaks raftkit"}))
+    pool = FakePool(ENDS)
+    assert (graded(folder, pool, resume=True).students[0].points, pool.made) == (None, [])
+    assert graded(folder, pool, resume=True, again=True).students[0].points == 40
 
 
 @pytest.mark.parametrize(
