@@ -72,7 +72,7 @@ def lack_of_memory(limits: Limits) -> MachineFault | None:
     if address_limit and address_limit < RUNTIME_ADDRESS_BYTES + ADDRESS_FACTOR * limits.memory_bytes:
         return MachineFault(
             f"`ulimit -v` allows a process only {address_limit >> 20} MiB",
-            advice="raise that limit, as in: ulimit -v unlimited",
+            advice=machine_faults.RAISE_ADDRESS_LIMIT,
         )
     available = machine_faults.available_memory_bytes()
     if available is not None and available < limits.memory_bytes:

@@ -21,6 +21,7 @@ UNBOUNDED_BYTES = 1 << 60
 _OTHER_FOLDERS = "TMPDIR sets the folder for temporary files, and XDG_CACHE_HOME the one for built programs"
 FREE_SPACE = f"free some space, or use another disk: {_OTHER_FOLDERS}"
 FREE_MEMORY = "run fewer tests at a time (-j 1), close other programs, or use a machine with more memory"
+RAISE_ADDRESS_LIMIT = "raise the limit on memory, as in: ulimit -v unlimited"
 _FEWER_JOBS = "run fewer tests at a time (-j 1), or raise the limit with `{}`"
 ADVICE = {
     errno.ENOSPC: FREE_SPACE,
@@ -41,7 +42,7 @@ def fault_of(error: BaseException) -> MachineFault | None:
     if isinstance(error, MachineFault):
         return error
     if isinstance(error, MemoryError):
-        return MachineFault("raftkit itself ran out of memory", advice=FREE_MEMORY)
+        return MachineFault("raftkit itself ran out of memory", advice=memory_advice())
     if isinstance(error, OSError) and error.errno in ADVICE:
         return MachineFault(f"out of system resources: {error}", advice=ADVICE[error.errno])
     return None
@@ -51,7 +52,8 @@ def full_disk(folder: Path) -> MachineFault | None:
     """Return a fault if the disk of a folder is full now."""
     with contextlib.suppress(OSError):
         if shutil.disk_usage(folder).free < FULL_BYTES:
-            return MachineFault(f"the disk of {folder} is full", advice=FREE_SPACE)
+            disk = next(each for each in (folder.resolve(), *folder.resolve().parents) if each.is_mount())
+            return MachineFault(f"the disk at {disk} is full", advice=FREE_SPACE)
     return None
 
 
@@ -72,6 +74,11 @@ def address_limit_bytes() -> int | None:
     """Return the address space that ``ulimit -v`` allows a process; None if there is no limit."""
     limit, _ = resource.getrlimit(resource.RLIMIT_AS)
     return None if limit == resource.RLIM_INFINITY else limit
+
+
+def memory_advice() -> str:
+    """Say what helps after the system has refused an allocation."""
+    return RAISE_ADDRESS_LIMIT if address_limit_bytes() else FREE_MEMORY
 
 
 def kills_for_memory() -> int:

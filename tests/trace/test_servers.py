@@ -5,7 +5,7 @@ import pytest
 from raftkit.trace import StateRead
 from raftkit.trace.calls import CallReader
 from raftkit.trace.history import TraceHistory
-from raftkit.trace.servers import ShownRole, Servers, log_before
+from raftkit.trace.servers import Servers, ShownRole, log_before
 from tests.oracles.history import History
 
 

@@ -24,7 +24,7 @@ from pathlib import Path
 
 import msgspec
 
-from raftkit.model import MISSING_PARTS, Failure, NotJudged, Verdict
+from raftkit.model import MACHINE_FAULT, MISSING_PARTS, Failure, NotJudged, Verdict
 from raftkit.runs.batch.failure_signature import FailureSignature
 from raftkit.support.files import AtomicFile
 from raftkit.support.stored_texts import found_in_refusal
@@ -272,6 +272,11 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     def unjudged(self) -> int:
         """How many of its runs say nothing about it."""
         return sum(test.unjudged for test in self.tests)
+
+    @property
+    def has_machine_fault(self) -> bool:
+        """Whether a fault of the machine has ended one of its runs."""
+        return any(run.broke and run.broke.kind == MACHINE_FAULT for test in self.tests for run in test.runs)
 
     @property
     def doubtful(self) -> int:

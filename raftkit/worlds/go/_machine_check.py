@@ -5,7 +5,7 @@ import re
 from pathlib import Path
 
 from raftkit.errors import MachineFault
-from raftkit.support.machine_faults import ADVICE, FREE_MEMORY, full_disk
+from raftkit.support.machine_faults import ADVICE, FREE_MEMORY, full_disk, memory_advice
 from raftkit.support.processes.abnormal_exit import OUTSIDE_SIGNALS
 
 LONGEST_QUOTE = 200
@@ -54,5 +54,5 @@ def check_machine(
 def _advice_for(line: str) -> str:
     """Say what helps, if a line tells of something that has run out; else return nothing."""
     if _OUT_OF_MEMORY.search(line):
-        return FREE_MEMORY
+        return memory_advice()
     return next((advice for words, advice in _ADVICE_BY_WORDS.items() if words in line), "")

@@ -38,9 +38,7 @@ RUBRIC = f"""title: Lab
 tests_from: handout
 seeds: 1
 students_see: all
-parts:
-  first: {{points: 50, tests: [{PASSES}]}}
-  second: {{points: 50, tests: [{FAILS}]}}
+parts: {{{PASSES}: 50, {FAILS}: 50}}
 """
 JSON = "-j 1 --json report.json"
 COMMANDS = {

@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from raftkit.commands.grade.gradebook import Gradebook, StudentGrade, TestGrade
 from raftkit.commands.grade.output._tables import number
 from raftkit.commands.grade.submissions.delivery_preview import name_column
-from raftkit.model import MACHINE_FAULT
 from raftkit.support.text import pluralize, sanitize_line
 
 MOST_FAILING = 8
@@ -103,7 +102,7 @@ def _open(book: Gradebook) -> Iterator[Line]:
     if unknown and book.is_complete:
         advice = (
             "solve the machine's problem, and then add --resume to repeat these runs"
-            if any(map(_has_machine_fault, unknown))
+            if any(grade.has_machine_fault for grade in unknown)
             else "--resume --again repeats the runs that were not judged"
             if any(grade.unjudged for grade in unknown)
             else "solve the problem, and then add --resume to grade them"
@@ -117,10 +116,6 @@ def _open(book: Gradebook) -> Iterator[Line]:
         )
         for grade in unknown:
             yield f"    {_name(grade)}: {_why(grade)}", "yellow"
-
-
-def _has_machine_fault(grade: StudentGrade) -> bool:
-    return any(run.broke and run.broke.kind == MACHINE_FAULT for test in grade.tests for run in test.runs)
 
 
 def _doubtful(book: Gradebook) -> Iterator[Line]:
