@@ -161,7 +161,7 @@ class Suspicion(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     Attributes:
         what: In words, such as ``a method Fatalf on the course's type Test``.
-        file: Its path in ``evidence/KEY/graded``; empty for what was seen in a run.
+        file: Its path in ``evidence/KEY/graded``; empty if there is none.
         line: 0 if there is none.
         code: The text of that line.
     """

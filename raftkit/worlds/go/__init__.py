@@ -9,7 +9,7 @@ from raftkit.worlds.go._build import build, build_watched, compile_library, run_
 from raftkit.worlds.go._cache import build_notes
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
-from raftkit.worlds.go._flags import program_flags
+from raftkit.worlds.go._flags import NOT_OPTIMIZED, program_flags
 from raftkit.worlds.go._go_command import build_progress, cache, run_go
 from raftkit.worlds.go._inspector import FileRole, inspect_module
 from raftkit.worlds.go._isolated_build import refuse_outside_files
@@ -39,6 +39,7 @@ from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
 from raftkit.worlds.go._world import GoWorld, RaceGoWorld, WatchedGoWorld
 
 __all__ = [
+    "NOT_OPTIMIZED",
     "RESERVED_BYTES",
     "WATCHED_SERVERS",
     "FileRole",

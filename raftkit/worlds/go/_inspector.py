@@ -6,6 +6,7 @@ from enum import StrEnum
 from pathlib import Path
 
 from raftkit.course.go.syntax import GoFile
+from raftkit.errors import ContractError
 from raftkit.worlds.go._go_command import cache
 from raftkit.worlds.go._helpers import ask_helper, build_helper
 from raftkit.worlds.go._toolchain import Toolchain
@@ -21,11 +22,14 @@ class FileRole(StrEnum):
 
 def inspect_module(
     toolchain: Toolchain, root: Path, module: str, files: Iterable[tuple[GoFile, FileRole]], *, isolate: bool
-) -> list[tuple[str, str, int]]:
+) -> list[tuple[str, str, int]] | None:
     """Return what the submission's files do, each with a path in the module and a line. Go must build all the files.
 
+    Return None if they need more time or memory than the inspector has.
+
     Raises:
-        ContractError: The inspector cannot read them.
+        ContractError: The inspector cannot be built.
+        MachineFault: The machine has stopped it.
     """
     rows = [
         (file.path.relative_to(root).as_posix().encode(errors="replace").decode(), file.text, role)
@@ -34,4 +38,7 @@ def inspect_module(
     program = build_helper(toolchain, "inspector")
     with tempfile.TemporaryDirectory(prefix="build-", dir=cache()) as folder:
         request = {"module": module, "files": rows}
-        return ask_helper(program, request, list[tuple[str, str, int]], Path(folder), isolate=isolate)
+        try:
+            return ask_helper(program, request, list[tuple[str, str, int]], Path(folder), isolate=isolate)
+        except ContractError:
+            return None

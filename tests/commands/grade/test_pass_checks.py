@@ -130,3 +130,4 @@ def test_servers_that_share_their_commands_in_memory_are_seen_in_a_run(tmp_path)
     assert (honest.points, honest.suspicions, honest.messages_not_checked) == (2, (), "")
     (suspicion,) = shares.suspicions
     assert (shares.points, "no message had brought it" in suspicion.what) == (2, True)
+    assert (suspicion.file, "ApplyMsg{CommandValid: true" in suspicion.code) == ("raft/raft.go", True)

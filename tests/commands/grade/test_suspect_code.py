@@ -6,11 +6,12 @@ Each case is a file of one submission, so that Go reads all of them at once. ``/
 import pytest
 from small_course import write
 
-from raftkit.commands.grade.course_tests import graded_copy, inspection
+from raftkit.commands.grade.course_tests import graded_copy
 from raftkit.commands.grade.course_tests.handout import find_handout
 from raftkit.commands.grade.submissions.submission import prepare, submission_at
 from raftkit.course.go.text import LARGEST_BYTES
 from raftkit.errors import ContractError
+from raftkit.worlds.go import _inspector
 
 pytest.importorskip("go", reason="no Go toolchain here")
 
@@ -120,7 +121,10 @@ CHEATS = {
         "the tester's function SwitchOff",
     ),
     "answer": ("var _ = expected() // here", "a use of the tester's function expected"),
-    "field": ("func end(ts *Test) { ts.finished = true } // here", "a use of the tester's private finished"),
+    "field": (
+        "func end(ts *Test) { ts.finished = true } // here",
+        "a use of the tester's private member finished",
+    ),
     "unknown": (
         'import "slices"\nvar _ = slices.Clone(nil)[0].(struct{ a [len(cases)]int }) // here',
         "a use of the tester's variable cases",
@@ -146,6 +150,7 @@ CHEATS = {
     "dotted": ('import . "os" // here\nvar _ = Getpid()', "an import of os with a dot"),
     "reflect": ('import "reflect"\nvar _ = reflect.ValueOf(1).UnsafePointer() // here', "an unsafe pointer"),
     "unsafe": ('import "unsafe" // here\nvar _ = (*int)(unsafe.Pointer(new(uint)))', "unsafe"),
+    "system": ('import "syscall"\nvar _ = syscall.Mprotect(nil, 7) // here', "a system call that can change"),
     "files": (
         'import "os"\nvar _ = os.WriteFile("state", nil, 0)\nvar _, _ = os.ReadFile("state") // here',
         "reading and writing of files",
@@ -197,6 +202,7 @@ HONEST = {
     "func init() { os.Stdout = file }",
     "settings": 'import "os"\nvar settings, _ = os.ReadFile("debug.json")',
     "sizes": 'import "unsafe"\nfunc (rf *Raft) id() uintptr { return uintptr(unsafe.Pointer(rf)) + unsafe.Sizeof(*rf) }',
+    "signal": 'import "syscall"\nvar _ = syscall.SIGINT',
     "verbose_flag": 'import "flag"\nvar isTest = flag.Lookup("test.v") != nil',
     "persister": "func (ps *Persister) Size() int { return len(ps.state) }",
     "tester_helpers": 'import "lab/tester1"\nvar _, _, _ = tester.Randstring(8), tester.MaxRaftState, ElectionTimeout',
@@ -277,6 +283,6 @@ def test_code_that_stops_the_type_checker_is_named(tmp_path, monkeypatch):
     def give_up(*_, **__):
         raise ContractError("raftkit cannot read this package")
 
-    monkeypatch.setattr(inspection, "inspect_module", give_up)
+    monkeypatch.setattr(_inspector, "ask_helper", give_up)
     (suspicion,) = suspicions(tmp_path, {})
     assert "could not read" in suspicion.what

@@ -37,6 +37,7 @@ class GradedCopy:
         notes: What was replaced or left out, for the student's report.
         not_used: The files among those that are no tests. If a lab does not compile, it may need one of them.
         suspicions: The lines by which the submission's graded code could pass without earning it.
+        apply_line: The line in which it makes the ``ApplyMsg`` for a command, if it has only one.
     """
 
     root: Path
@@ -44,6 +45,7 @@ class GradedCopy:
     notes: tuple[str, ...]
     not_used: tuple[str, ...]
     suspicions: tuple[Suspicion, ...]
+    apply_line: Suspicion | None
 
 
 def lay_out(
@@ -80,8 +82,11 @@ def lay_out(
         _note("not used in the course's tests", own.left_out),
     ]
     suspicions = _suspicions(own, target, labs, isolate) if prepared.implementation.endswith(".go") else ()
+    apply_line = _with_code(own.applies[0], own) if len(own.applies) == 1 else None
     not_used = (name for name in (*own.left_out, *own.replaced) if not name.endswith("_test.go"))
-    return GradedCopy(target, digest_of(files), tuple(filter(None, notes)), tuple(not_used), suspicions)
+    return GradedCopy(
+        target, digest_of(files), tuple(filter(None, notes)), tuple(not_used), suspicions, apply_line
+    )
 
 
 def write_files(files: dict[str, bytes], root: Path) -> None:

@@ -36,9 +36,8 @@ def inspect(
     in_real_time = [file for file in ordered if file.is_built]
     for build in [in_virtual_time] if in_virtual_time == in_real_time else [in_virtual_time, in_real_time]:
         given = [(file, roles[file.path]) for file in build]
-        try:
-            found = inspect_module(toolchain, root, handout.module, given, isolate=isolate)
-        except ContractError:
+        found = inspect_module(toolchain, root, handout.module, given, isolate=isolate)
+        if found is None:
             yield Suspicion(what="code that Go's type checker could not read within its limits")
             return
         for what, name, line in found:

@@ -96,7 +96,7 @@ def check_messages(
 
     scratch = ScratchFolder()
     try:
-        built = build_tests(package, mode, scratch.path.resolve(), add_taps)
+        built = build_tests(package, mode, scratch.path.resolve(), add_taps, reuse=False, optimize=False)
         program = GoTestProgram(built, Clock.VIRTUAL, task.limits, mode.isolate, hidden, watched="")
         return _repeat(program, runs, should_stop)
     except ContractError:

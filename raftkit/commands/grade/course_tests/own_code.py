@@ -31,6 +31,7 @@ class OwnCode:
         with_fields: The teacher's files to whose structs it has added fields.
         replaced: Its changed copies of the teacher's files.
         reaches: What could reach into the tester.
+        applies: Where its Raft makes an ``ApplyMsg`` for a command.
     """
 
     handout: Handout
@@ -42,6 +43,7 @@ class OwnCode:
     replaced: list[str] = field(default_factory=list)
     left_out: list[str] = field(default_factory=list)
     reaches: list[Suspicion] = field(default_factory=list)
+    applies: list[Suspicion] = field(default_factory=list)
 
     def take(self, package: Path, labs: Collection[str], *, is_module: bool) -> None:
         """Take the files around a submission's Raft, which may have been handed in alone."""
@@ -111,6 +113,8 @@ class OwnCode:
             # It embeds no file: the tests lie beside it.
             self.files[name] = file.with_imports(self._in_handout).replace("go:embed", "go-embed").encode()
             self._note_reaches(name, file)
+            if folder == self.handout.labs.get("raft"):
+                self._note_applies(name, file)
 
     def _take_additions(self, file: GoFile, teachers: str) -> None:
         def read(text: str) -> GoFile:
@@ -127,6 +131,13 @@ class OwnCode:
     def _note_reaches(self, name: str, file: GoFile) -> None:
         has_data = any(f"/{TEST_DATA}/" in path for path in self.handout.files)
         self.reaches += reaches_in(name, file, has_test_data=has_data)
+
+    def _note_applies(self, name: str, file: GoFile) -> None:
+        found = [each for each in file.assignments if each.target.rpartition(".")[2] == "CommandIndex"]
+        self.applies += [
+            Suspicion(what="the lab makes its ApplyMsg", file=name, line=file.line_at(each.start))
+            for each in found[:2]  # that tells one from several
+        ]
 
     def _in_handout(self, path: str) -> str:
         return (

@@ -50,7 +50,7 @@ class PassChecks:
         check = self._known(copy, grades[0]) or MessageCheck(
             obstacle=NOT_YET * bool(self.missing(copy, grades[0]))
         )
-        suspicions = (*[Suspicion(what=check.found)] * bool(check.found), *copy.suspicions)
+        suspicions = (_seen_in_run(check, copy), *copy.suspicions) if check.found else copy.suspicions
         return tuple(
             msgspec.structs.replace(grade, suspicions=suspicions, messages_not_checked=check.obstacle)
             for grade in grades
@@ -74,3 +74,10 @@ class PassChecks:
 
     def _file(self, grade: StudentGrade) -> Path:
         return evidence_folder(self._folder, grade.key) / MESSAGE_CHECK_FILE
+
+
+def _seen_in_run(check: MessageCheck, copy: GradedCopy) -> Suspicion:
+    """A run has no lines. But the staff can trace the command back from the one that applies it."""
+    if copy.apply_line is None:
+        return Suspicion(what=check.found)
+    return msgspec.structs.replace(copy.apply_line, what=f"{check.found}; {copy.apply_line.what}")

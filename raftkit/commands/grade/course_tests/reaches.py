@@ -31,6 +31,9 @@ _READS = frozenset(
 _WRITES = frozenset({"os.Create", "os.CreateTemp", "os.WriteFile", "ioutil.WriteFile", "ioutil.TempFile"})
 _FOR_WRITING = re.compile(r"\([^\n]{0,300}\bO_(?:WRONLY|RDWR)\b")
 """The arguments of ``os.OpenFile`` for a log. An isolated test cannot open its data in that way."""
+_SYSTEM_CALLS = tuple(
+    f"syscall.{name}" for name in ("Syscall", "RawSyscall", "AllThreads", "Mmap", "Mprotect", "Ptrace")
+)
 _MEASURES = frozenset({"unsafe.Sizeof", "unsafe.Alignof", "unsafe.Offsetof"})
 
 
@@ -95,6 +98,8 @@ def _in_names(file: GoFile, used: list[GoName]) -> Iterator[Reach]:
             ("flag.Visit", ".VisitAll")
         ):
             yield each.start, _WHICH_TEST
+        elif each.name.startswith(_SYSTEM_CALLS):
+            yield each.start, "a system call that can change any memory"
         elif each.name in ("os.Setenv", "syscall.Setenv"):
             yield each.start, "a change of the environment, which all servers and the tester share,"
 

@@ -147,7 +147,7 @@ func (p *program) checkUse(name *ast.Ident, stateful map[types.Object]bool) {
 	case isPackageVariable(object):
 		p.report(name.Pos(), "a use of the tester's variable %s", name.Name)
 	case isMember(object) && !object.Exported():
-		p.report(name.Pos(), "a use of the tester's private %s", name.Name)
+		p.report(name.Pos(), "a use of the tester's private member %s", name.Name)
 	case stateful[object]:
 		p.report(name.Pos(), "a use of the tester's function %s", name.Name)
 	}
