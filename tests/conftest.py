@@ -1,10 +1,15 @@
-"""Makes all tests independent of chance, and of the shell that has started them."""
+"""Makes all tests independent of chance and of the shell that has started them, and keeps them cheap."""
 
+import gc
 import os
 import signal
+from collections.abc import Generator, Iterator
 
+import pytest
 from hypothesis import HealthCheck, settings
+from slowest_tests import CpuTimes
 
+from raftkit.simulator._kernel import SLICE_TICKS
 from raftkit.support.option_values import DRAWN_SEED
 
 # Tests send Ctrl-C to their processes, and a shell's & makes them ignore it.
@@ -25,3 +30,36 @@ settings.register_profile(
     "repeatable", derandomize=True, database=None, deadline=None, suppress_health_check=[HealthCheck.too_slow]
 )
 settings.load_profile("repeatable")
+
+YOUNG_OBJECTS = 20_000
+"""New objects before a garbage collection. Python's own 700 is made for programs that allocate far less than a run."""
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.pluginmanager.register(CpuTimes())
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection() -> Generator[None, object, object]:
+    """Collect without the garbage collector: nearly all that collection makes stays until the end."""
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.freeze()
+        gc.enable()
+        gc.set_threshold(YOUNG_OBJECTS)
+
+
+@pytest.fixture
+def short_busy_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let a loop that never waits be found in this process after a few slices, instead of after seconds."""
+    monkeypatch.setattr("raftkit.simulator._kernel.SPIN_TICKS", 5 * SLICE_TICKS)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _freeze_what_stays() -> Iterator[None]:
+    """Keep later garbage collections short: with all tests collected, a full one would take half a second."""
+    yield
+    gc.collect()
+    gc.freeze()

@@ -5,6 +5,8 @@ forked one as for a fresh one: its arguments, folder, environment, streams and e
 terminals and of how Python starts begin a process of their own.
 """
 
+import gc
+import importlib
 import json
 import os
 import signal
@@ -14,32 +16,35 @@ import sys
 import tempfile
 from pathlib import Path
 
-MODULES = (
+import raftkit
+from raftkit.cli import FORKING_COMMANDS
+
+LIBRARIES = (
     "_pytest.helpconfig",
     "_pytest.junitxml",
     "_pytest.skipping",
-    "raftkit.cli.commands",
-    "raftkit.contract",
-    "raftkit.pytest_plugin.session",
-    "raftkit.runs.past",
-    "raftkit.commands.stress",
-    "raftkit.suite",
     "rich.progress",
     "typer._adapters",
     "xdist.dsession",
     "xdist.plugin",
+    "xdist.remote",
     "xdist.workermanage",
 )
-"""What most commands import sooner or later."""
+"""What most commands import sooner or later, beside raftkit's own modules."""
+NOT_IMPORTED = ("__main__", ".dask", ".worlds.sandbox.")
+"""Parts of the names of modules that are programs, or that need an optional package."""
 
 
 class _Forks:
     """The process that is forked, and the line to it."""
 
-    def __init__(self) -> None:
+    def __init__(self, environment: dict[str, str]) -> None:
+        self.cpu_seconds = 0.0
         self._link, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         command = [sys.executable, "-P", __file__, str(theirs.fileno())]
-        self._process = subprocess.Popen(command, pass_fds=[theirs.fileno()], stdin=subprocess.DEVNULL)
+        self._process = subprocess.Popen(
+            command, pass_fds=[theirs.fileno()], stdin=subprocess.DEVNULL, env=os.environ | environment
+        )
         theirs.close()
 
     def run(self, told: dict[str, object], streams: list[int], seconds: float) -> int:
@@ -48,7 +53,9 @@ class _Forks:
         process = int(self._link.recv(100))
         self._link.settimeout(seconds)
         try:
-            return int(self._link.recv(100))
+            code, cpu_seconds = json.loads(self._link.recv(100))
+            self.cpu_seconds += cpu_seconds
+            return code
         except TimeoutError:
             os.kill(process, signal.SIGKILL)
             self._link.settimeout(None)
@@ -58,7 +65,13 @@ class _Forks:
             self._link.settimeout(None)
 
 
-_forks: list[_Forks] = []
+_forks: dict[bool, _Forks] = {}
+"""By whether its commands fork their runner children."""
+
+
+def commands_cpu_seconds() -> float:
+    """Return the CPU time of all commands so far. They are not children of this process, so ``os.times`` lacks it."""
+    return sum(forks.cpu_seconds for forks in _forks.values())
 
 
 def run_raftkit(
@@ -69,10 +82,17 @@ def run_raftkit(
     timeout: float = 120,
 ) -> "subprocess.CompletedProcess[str]":
     """Run ``raftkit`` with these arguments to its end."""
-    if not _forks:
-        _forks.append(_Forks())
     words = [str(argument) for argument in arguments]
-    told = {"arguments": words, "folder": str(cwd or Path.cwd()), "environment": dict(env or os.environ)}
+    # Some commands start Python again with a fixed hash seed, and can then fork their runner children.
+    is_forking = bool(words) and words[0] in FORKING_COMMANDS
+    hash_seed = {"PYTHONHASHSEED": "0"} if is_forking else {}
+    if is_forking not in _forks:
+        _forks[is_forking] = _Forks(hash_seed)
+    told = {
+        "arguments": words,
+        "folder": str(cwd or Path.cwd()),
+        "environment": {**(env or os.environ), **hash_seed},
+    }
     with (
         tempfile.TemporaryFile("w+") as given,
         tempfile.TemporaryFile("w+") as out,
@@ -81,7 +101,7 @@ def run_raftkit(
         given.write(input)
         given.seek(0)
         try:
-            code = _forks[0].run(told, [given.fileno(), out.fileno(), err.fileno()], timeout)
+            code = _forks[is_forking].run(told, [given.fileno(), out.fileno(), err.fileno()], timeout)
         except TimeoutError:
             out.seek(0)
             raise subprocess.TimeoutExpired(["raftkit", *words], timeout, out.read()) from None
@@ -100,8 +120,9 @@ def _serve(link: socket.socket) -> None:
             for stream in streams:
                 os.close(stream)
             link.send(str(process).encode())
-            _, status = os.waitpid(process, 0)
-            link.send(str(os.waitstatus_to_exitcode(status)).encode())
+            _, status, usage = os.wait4(process, 0)
+            ending = os.waitstatus_to_exitcode(status), usage.ru_utime + usage.ru_stime
+            link.send(json.dumps(ending).encode())
             continue
         link.close()
         for number, stream in enumerate(streams):
@@ -115,11 +136,21 @@ def _serve(link: socket.socket) -> None:
         return
 
 
-if __name__ == "__main__":
-    import importlib
+def _import_everything() -> None:
+    """Import what any command may need, and keep the collector of each fork from visiting it."""
+    gc.disable()
+    package = Path(raftkit.__file__).parent
+    files = [file.relative_to(package.parent).with_suffix("") for file in sorted(package.rglob("*.py"))]
+    own = [".".join(file.parts).removesuffix(".__init__") for file in files]
+    for module in (*LIBRARIES, *own):
+        if not any(part in module for part in NOT_IMPORTED):
+            importlib.import_module(module)
+    gc.freeze()
+    gc.enable()
 
-    for module in MODULES:
-        importlib.import_module(module)
+
+if __name__ == "__main__":
+    _import_everything()
     _serve(socket.socket(fileno=int(sys.argv[1])))
 
     from raftkit.cli import main
