@@ -12,6 +12,7 @@ from operator import attrgetter
 from pathlib import Path
 
 import pytest
+from raftkit_source import nodes_of, tree_of
 
 import raftkit
 from raftkit.oracles import ORACLES
@@ -112,10 +113,10 @@ def _module(path: Path) -> str:
     return ".".join(parts[:-1] if parts[-1] == "__init__" else parts)
 
 
-def _imports(tree: ast.AST) -> list[tuple[str, int]]:
+def _imports(path: Path) -> list[tuple[str, int]]:
     """Every module that is imported, wherever in the file, with its line."""
     found = []
-    for node in ast.walk(tree):
+    for node in nodes_of(path):
         if isinstance(node, ast.Import):
             found += [(alias.name, node.lineno) for alias in node.names]
         elif isinstance(node, ast.ImportFrom) and node.module is not None:
@@ -124,7 +125,6 @@ def _imports(tree: ast.AST) -> list[tuple[str, int]]:
 
 
 FILES = _files()
-TREES = {path: ast.parse(path.read_bytes()) for path in FILES}
 ROOMS = sorted({_room(path) for path in FILES} - {"", "__main__"})
 
 
@@ -141,7 +141,7 @@ def test_a_room_imports_only_those_below_it(room: str) -> None:
     for path in FILES:
         if _room(path) != room:
             continue
-        for name, line in _imports(TREES[path]):
+        for name, line in _imports(path):
             if name.startswith("raftkit.") and _room_of(name) in set(ROOMS) - allowed:
                 wrong.append(f"{_name(path)}:{line} imports {name}")
     assert wrong == []
@@ -152,7 +152,7 @@ def test_the_top_level_has_at_most_twenty_entries() -> None:
 
 
 def test_worlds_know_of_explanations_only_the_types_of_a_recording() -> None:
-    names = {name for path in FILES if _room(path) == "worlds" for name, _ in _imports(TREES[path])}
+    names = {name for path in FILES if _room(path) == "worlds" for name, _ in _imports(path)}
     modules = {name.rpartition(".")[0] for name in names if name.startswith("raftkit.explain")}
     assert modules == {"raftkit.explain.watched.records"}
 
@@ -169,12 +169,12 @@ def test_an_oracle_is_in_the_file_of_its_name() -> None:
 def test_no_files_import_each_other() -> None:
     """Neither directly nor by way of others: then each can be read, and loaded, alone."""
     names = {_module(path): path for path in FILES}
-    assert _rings({name: _imported(TREES[path].body, name, names) for name, path in names.items()}) == {}
+    assert _rings({name: _imported(tree_of(path).body, name, names) for name, path in names.items()}) == {}
 
 
 def test_the_runner_has_no_ring_even_by_type_hints_or_inside_functions() -> None:
     names = {_module(path): path for path in FILES if _room(path) == "runner"}
-    assert _rings({name: _imported(ast.walk(TREES[path]), name, names) for name, path in names.items()}) == {}
+    assert _rings({name: _imported(nodes_of(path), name, names) for name, path in names.items()}) == {}
 
 
 def _rings(wanted: dict[str, set[str]]) -> dict[str, list[str]]:
@@ -198,9 +198,9 @@ def test_at_most_six_files_ask_for_a_particular_language() -> None:
     languages = {f"raftkit.contract.languages.{name}" for name in ("PYTHON", "GO", "PROGRAM")}
     asking = [
         _name(path)
-        for path, tree in TREES.items()
-        if languages & {name for name, _ in _imports(tree)}
-        or any(getattr(node, "attr", "") in ("is_go", "is_program", "is_python") for node in ast.walk(tree))
+        for path in FILES
+        if languages & {name for name, _ in _imports(path)}
+        or any(getattr(node, "attr", "") in ("is_go", "is_program", "is_python") for node in nodes_of(path))
         or re.search(r'\blanguage(\.name)? [!=]= "', path.read_text())
     ]
     assert len(asking) <= 6, asking
@@ -210,7 +210,7 @@ def test_files_with_an_underscore_are_imported_by_their_own_room_only() -> None:
     """What is behind the door of a room may change without a word."""
     wrong = []
     for path in FILES:
-        for name, line in _imports(TREES[path]):
+        for name, line in _imports(path):
             parts = name.split(".")
             private = [index for index, part in enumerate(parts) if part.startswith("_") and index > 0]
             if parts[0] != "raftkit" or not private or parts[private[0]].startswith("__"):
@@ -227,14 +227,14 @@ def test_no_wall_clock_no_global_chance_no_threads_no_sockets(room: str) -> None
     for path in FILES:
         if _room(path) != room or _name(path).startswith(IN_REAL_TIME):
             continue
-        for name, line in _imports(TREES[path]):
+        for name, line in _imports(path):
             if (_name(path), name) in ALLOWED:
                 continue
             if _reaches_out(name) or (
                 _name(path) not in STANDS_IN and name in ("random", "time", "threading")
             ):
                 wrong.append(f"{_name(path)}:{line} imports {name}")
-        for node in ast.walk(TREES[path]):
+        for node in nodes_of(path):
             forbidden = FORBIDDEN_CALLS - OWN_NAMES.get(_name(path), set())
             if isinstance(node, ast.Call) and ast.unparse(node.func) in forbidden:
                 wrong.append(f"{_name(path)}:{node.lineno} calls {ast.unparse(node.func)}")
@@ -252,9 +252,9 @@ def test_a_room_explains_itself_and_lists_what_it_offers(room: str) -> None:
     """Its ``__init__`` has a docstring, and an ``__all__`` that is sorted, complete and true."""
     folder = ROOT / room
     if not folder.is_dir():
-        assert ast.get_docstring(TREES[ROOT / f"{room}.py"])
+        assert ast.get_docstring(tree_of(ROOT / f"{room}.py"))
         return
-    tree = TREES[folder / "__init__.py"]
+    tree = tree_of(folder / "__init__.py")
     assert ast.get_docstring(tree)
     module = importlib.import_module(_module(folder / "__init__.py"))
     offered = list(getattr(module, "__all__", []))
@@ -276,10 +276,10 @@ def test_public_names_are_explained() -> None:
     """Every public module, class, function and method has a docstring, unless it would only repeat a name."""
     wrong = []
     for path in FILES:
-        if not ast.get_docstring(TREES[path]):
+        if not ast.get_docstring(tree_of(path)):
             wrong.append(f"{_name(path)}: the module")
         module = ".".join(path.relative_to(ROOT.parent).with_suffix("").parts).removesuffix(".__init__")
-        wrong += [f"{_name(path)}:{line} {name}" for name, line in _unexplained(TREES[path].body, module)]
+        wrong += [f"{_name(path)}:{line} {name}" for name, line in _unexplained(tree_of(path).body, module)]
     assert wrong == []
 
 
@@ -330,7 +330,7 @@ def test_a_class_name_means_one_thing() -> None:
     """A search for a name then finds one class. The Raft that warms up isolation must be called Raft, as any is."""
     files = defaultdict(list)
     for path in FILES:
-        for node in TREES[path].body:
+        for node in tree_of(path).body:
             if isinstance(node, ast.ClassDef) and not node.name.startswith("_"):
                 files[node.name].append(_name(path))
     assert {name for name, found in files.items() if len(found) > 1} == {"Raft"}
@@ -345,7 +345,7 @@ def test_only_the_course_knows_an_editions_folders_and_how_go_declares() -> None
         f"{_name(path)}:{node.lineno}"
         for path in FILES
         if _room(path) != "course" and _name(path) != "cli/new.py"
-        for node in ast.walk(TREES[path])
+        for node in nodes_of(path)
         if isinstance(node, ast.Constant) and isinstance(node.value, str) and known.search(node.value)
     ]
     assert wrong == []

@@ -4,10 +4,11 @@ This finds a search in such a sentence where the attribute is named in the call.
 """
 
 import ast
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 import pytest
+from raftkit_source import nodes_of
 
 import raftkit
 
@@ -36,8 +37,8 @@ ALLOWED = {
 }
 
 
-def _searched_sentences(source: str) -> Iterator[str]:
-    for node in ast.walk(ast.parse(source)):
+def _searched_sentences(nodes: Iterable[ast.AST]) -> Iterator[str]:
+    for node in nodes:
         match node:
             case ast.Call(func=ast.Attribute(value=text, attr=method)) if method in STRING_METHODS:
                 texts = [text]
@@ -54,7 +55,7 @@ def test_no_file_searches_a_sentence() -> None:
     found = {
         (path.relative_to(ROOT).as_posix(), sentence)
         for path in ROOT.rglob("*.py")
-        for sentence in _searched_sentences(path.read_text())
+        for sentence in _searched_sentences(nodes_of(path))
     }
     assert found - set(ALLOWED) == set()
 
@@ -69,4 +70,4 @@ def test_no_file_searches_a_sentence() -> None:
     ],
 )
 def test_a_search_is_found(source: str, found: list[str]) -> None:
-    assert list(_searched_sentences(source)) == found
+    assert list(_searched_sentences(ast.walk(ast.parse(source)))) == found

@@ -5,6 +5,7 @@ import re
 from pathlib import Path
 
 import pytest
+from raftkit_source import nodes_of
 
 import raftkit
 from raftkit.cli.commands import run
@@ -84,7 +85,7 @@ def test_messages_name_pages_by_a_command_that_works() -> None:
     """An installed raftkit has no folder ``docs`` where its user could find it. Docstrings are for those with a checkout."""
     texts = []
     for file in sorted(ROOT.glob("raftkit/**/*.py")):
-        nodes = [*ast.walk(ast.parse(file.read_text()))]
+        nodes = nodes_of(file)
         docstrings = {id(node.value) for node in nodes if isinstance(node, ast.Expr)}
         texts += [
             str(node.value) for node in nodes if isinstance(node, ast.Constant) and id(node) not in docstrings

@@ -3,10 +3,11 @@
 import ast
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 import pytest
+from raftkit_source import nodes_of
 
 import raftkit
 from raftkit.explain.by_kind import BY_KIND, HARMS, WHEN_MEMBERS_CHANGE
@@ -22,9 +23,9 @@ MAKERS = {
 KIND = re.compile(r"[A-Z][a-z]\w+")
 
 
-def kinds_in(source: str, makers: set[str] = MAKERS) -> Iterator[str]:
+def kinds_in(nodes: Iterable[ast.AST], makers: set[str] = MAKERS) -> Iterator[str]:
     """The kinds that are written out in calls which make a failure."""
-    for call in ast.walk(ast.parse(source)):
+    for call in nodes:
         if isinstance(call, ast.Call) and f".{ast.unparse(call.func)}".endswith(
             tuple(f".{m}" for m in makers)
         ):
@@ -36,7 +37,7 @@ def kinds_in(source: str, makers: set[str] = MAKERS) -> Iterator[str]:
 
 def test_every_kind_has_a_row() -> None:
     """Without a row it would be explained as an exception of the implementation."""
-    named = {kind for file in ROOT.rglob("*.py") for kind in kinds_in(file.read_text())}
+    named = {kind for file in ROOT.rglob("*.py") for kind in kinds_in(nodes_of(file))}
     assert {"VotedTwice", "NotCaughtUp", "StartAccepted", "EarlyElection", "BusyLoop", "StrayLine"} <= named
     assert named - KINDS.keys() == set()
 
@@ -53,7 +54,7 @@ def test_an_oracle_and_its_rows_agree_on_safety(name: str) -> None:
     """Otherwise the oracle is off under ``judged_by: safety``, or its failures do not count there."""
     oracle = ORACLES[name]
     source = Path(str(sys.modules[oracle.__module__].__file__)).read_text()
-    kinds = set(kinds_in(source, {"RunFailed.of", "failed"}))
+    kinds = set(kinds_in(ast.walk(ast.parse(source)), {"RunFailed.of", "failed"}))
     assert kinds or not oracle.judges_safety
     for kind in kinds:
         assert has_trait(kind, Trait.SAFETY) == oracle.judges_safety, kind
