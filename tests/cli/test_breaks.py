@@ -9,6 +9,7 @@ import time
 from pathlib import Path
 
 import pytest
+from raftkit_command import run_raftkit
 
 ROOT = Path(__file__).parents[2]
 WRONG = ROOT / "impls/mutants/forgets_its_log.py"
@@ -60,14 +61,12 @@ class Terminal:
 def failure(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A folder in which a test has failed."""
     folder = tmp_path_factory.mktemp("user")
-    command = [sys.executable, "-m", "raftkit", "test", "TestPersist12C", "--impl", str(WRONG), "--seed", "1"]
-    done = subprocess.run(
-        command, cwd=folder, env={**os.environ, "PYTHONPATH": str(ROOT)}, capture_output=True, check=False
-    )
-    assert done.returncode == 1, done.stdout.decode() + done.stderr.decode()
+    done = run_raftkit("test", "TestPersist12C", "--impl", WRONG, "--seed", "1", cwd=folder)
+    assert done.returncode == 1, done.stdout + done.stderr
     return folder
 
 
+@pytest.mark.slow
 def test_break_at_shows_the_right_server_and_ends_the_same(failure):
     """Its variables are there, time stands still, and afterwards the trace is the same."""
     terminal = Terminal(failure, "replay", "last", "--break-at", "1.0s", "--server", "2")
@@ -92,6 +91,7 @@ def test_break_on_stops_at_a_vote(failure):
     assert "REPEATED  the same trace" in terminal.shown
 
 
+@pytest.mark.slow
 def test_break_before_failure_stops_shortly_before_it(failure):
     """Within the last 200 ms."""
     terminal = Terminal(failure, "replay", "last", "--break-before-failure")

@@ -45,6 +45,7 @@ def test_suites_are_listed(raftkit) -> None:
     assert "TestFigure82C" in output.stdout
 
 
+@pytest.mark.slow
 def test_the_overview_of_suites_fits_on_one_screen_and_leads_to_every_test(raftkit) -> None:
     lines = raftkit("suites").stdout.splitlines()
     rows = [line.split()[:2] for line in lines[1 : lines.index("")]]

@@ -251,6 +251,7 @@ def test_configurations_in_an_unknown_form_are_not_judged(tmp_path: Path) -> Non
     assert [each.oracles for each in result.not_judged] == [("members_from_log",)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "edits",
     [

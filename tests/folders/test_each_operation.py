@@ -29,6 +29,7 @@ def test_a_rename_without_a_sync_fails_with_its_write(run_skeleton):
     assert (failure.code.file, failure.code.function) == ("wal.py", "replace")
 
 
+@pytest.mark.slow
 def test_the_first_start_is_cut_too(run_skeleton):
     assert run_skeleton("TestEachOperationDisk1", "kill", VERSION_FILE).failure.kind == "AssertionError"
 

@@ -22,6 +22,7 @@ UNCHECKED = [("    file.write(HEADER", "    os.write(file.fileno(), HEADER")]
 RETRY = "    try:\n        os.fsync(file.fileno())\n    except OSError:\n        os.fsync(file.fileno())\n"
 
 
+@pytest.mark.slow
 def test_a_correct_log_passes_with_one_trace_for_one_seed(run_skeleton: Run) -> None:
     first, second = (run_skeleton("TestOneServerDisk", "posix", seed=3) for _ in range(2))
     assert (first.verdict, first.warnings) == (Verdict.PASSED, ())

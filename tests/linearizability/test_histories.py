@@ -124,6 +124,7 @@ def test_nothing_happened() -> None:
     assert check([op(0, "put 1", 0, None, outcome=INFO)], Register()).finding is HistoryVerdict.LINEARIZABLE
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", [Register(), ListAppend()], ids=lambda model: model.name)
 def test_ten_thousand_small_histories_as_everybody_can_see(model: Model) -> None:
     """Against every order of every choice, tried one after the other; both findings are common."""

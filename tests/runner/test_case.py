@@ -144,6 +144,7 @@ def test_an_exception_ends_as_crashed(run, bodies, step, reason):
         ),
     ],
 )  # fmt: skip
+@pytest.mark.usefixtures("short_busy_limit")
 def test_a_loop_that_never_waits_ends_as_busy(run, bodies, step):
     """With the place where it loops."""
     result = run(step + "\n", implementation(**bodies), schedule=SCHEDULE)

@@ -60,6 +60,7 @@ def run(tmp_path: Path) -> Iterator[Run]:
     child.close()
 
 
+@pytest.mark.slow
 def test_what_only_grows_is_stopped_and_its_line_is_shown(run: Run) -> None:
     """The limit strikes at any moment, also inside raftkit's ``sleep``. So the whole loop is one line."""
     result = run("""\

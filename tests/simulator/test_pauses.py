@@ -7,7 +7,6 @@ from typing import Any
 import pytest
 
 from raftkit.simulator import Kernel, Pauses, make_locks
-from raftkit.simulator._kernel import SLICE_TICKS
 from raftkit.simulator._pauses import LATE_STARTS, LATE_WAKES, SLOW_LOCKS, SLOW_SAVES
 
 MS = 1_000_000
@@ -91,9 +90,9 @@ def test_another_may_take_a_free_lock_first(lab: Any) -> None:
     assert seen == ["other", "early"]
 
 
-def test_a_loop_that_polls_is_found_out_all_the_same(lab: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.usefixtures("short_busy_limit")
+def test_a_loop_that_polls_is_found_out_all_the_same(lab: Any) -> None:
     """To be held up is no rest of its own, before a lock or while somebody else is held up who has it."""
-    monkeypatch.setattr("raftkit.simulator._kernel.SPIN_TICKS", 5 * SLICE_TICKS)
     kernel = _kernel(lab, _Always())
     lock = make_locks(kernel, Random(1)).Lock()
 

@@ -148,6 +148,7 @@ def test_some_code_is_not_interrupted(lab: Any, source: str) -> None:
         assert preempted(lab, source, seed)[1].preemption.count == 0
 
 
+@pytest.mark.usefixtures("short_busy_limit")
 def test_an_interrupted_loop_that_never_waits_is_still_found(lab: Any) -> None:
     """To be interrupted is no wait of one's own."""
     source = "import threading\ndef spin():\n    x = 0\n    while True:\n        x += 1\n        x -= 1\n"

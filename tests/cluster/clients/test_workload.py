@@ -38,6 +38,7 @@ def test_a_replica_is_made_anew_from_an_installed_snapshot() -> None:
     assert any(isinstance(event, SnapshotApplied) for ran in runs for event in ran.events)
 
 
+@pytest.mark.slow
 def test_gets_that_go_past_the_log_are_convicted() -> None:
     """A leader that was deposed and does not know answers with what was: why gets go through the log."""
     options = WorkloadOptions(reads_through_log=False)

@@ -3,7 +3,10 @@
 import shutil
 from pathlib import Path
 
+import pytest
 from packages import gotest, make_package, needs_go, results
+
+pytestmark = pytest.mark.slow
 
 TEST = """
 func TestServer3A(t *testing.T) {

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from packages import gotest, make_package, needs_go
 
-pytestmark = needs_go
+pytestmark = [needs_go, pytest.mark.slow]
 
 CHECKER, HELPER = "github.com/anishathalye/porcupine", "example.edu/Some/helper"
 GO_MOD = f"module 6.5840\n\ngo 1.22\n\nrequire {CHECKER} v1.0.3\n"

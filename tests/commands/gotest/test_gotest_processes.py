@@ -209,6 +209,7 @@ func TestWrites2A(t *testing.T) {
 """
 
 
+@pytest.mark.slow
 @needs_go
 def test_nothing_is_written_beside_the_package(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A folder that cannot be written to will do; log files go to a folder that is gone afterwards; -v shows output."""
@@ -232,6 +233,7 @@ SLEEPER = (
 )
 
 
+@pytest.mark.slow
 @needs_go
 @pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL], ids=lambda how: how.name)
 def test_a_test_ends_with_whoever_runs_it(how: signal.Signals, tmp_path: Path) -> None:

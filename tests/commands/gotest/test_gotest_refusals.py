@@ -23,6 +23,7 @@ def test_a_package_that_does_not_compile_is_refused_with_the_compilers_words(tmp
     assert "raft/test_test.go:7:32: undefined: nobody" in done.stderr
 
 
+@pytest.mark.slow
 @needs_go
 def test_a_race_detector_that_cannot_be_linked_is_told(tmp_path: Path) -> None:
     """It needs a C compiler, and PATH has nothing but Go."""

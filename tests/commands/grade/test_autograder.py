@@ -90,6 +90,7 @@ def results(root: Path) -> Any:
     return json.loads((root / "results/results.json").read_text())
 
 
+@pytest.mark.slow
 @locked_in
 def test_a_right_submission_has_all_points(root):
     """By the copy of raftkit in the folder, from any current folder, with the suite that lies beside the rubric."""
@@ -101,6 +102,7 @@ def test_a_right_submission_has_all_points(root):
     assert "15 of 15" in done.stdout
 
 
+@pytest.mark.slow
 @locked_in
 def test_when_the_time_is_up_at_once_there_are_results_all_the_same(root):
     """The student is told, and no test has a score of zero."""

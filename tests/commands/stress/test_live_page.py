@@ -100,6 +100,7 @@ def test_it_ends_when_it_is_closed_and_tells_the_end_first(monkeypatch: pytest.M
         get(shown.address)
 
 
+@pytest.mark.slow
 def test_a_stress_run_shows_itself(lab, tmp_path: Path) -> None:
     """What broke, while it still runs; and the command ends as always."""
     lab("time.sleep(0.05)", f"if 'First' in request.test: {FAIL}")

@@ -16,8 +16,6 @@ from raftkit.commands.zoo import COLUMNS, Column
 from raftkit.model import RunMode
 from raftkit.support.paths import impls_dir
 
-pytestmark = pytest.mark.slow
-
 RECORD = Path(".raftkit/zoo/zoo.jsonl")
 HEAD = '"""Nothing, really.\n\nWritten by me.\n"""\n# breaks: liveness | Raft §5.2\n'
 SOUND = "from reference import Raft as Reference\n\n\nclass Raft(Reference):\n    pass\n"
@@ -65,6 +63,7 @@ def test_it_says_who_is_caught_by_what_and_who_is_not(capsys: pytest.CaptureFixt
     assert "1 seed: TestInitialElection2A, NoLeader" in Path("zoo.md").read_text()
 
 
+@pytest.mark.slow
 def test_a_header_that_is_not_kept_ends_it_with_1(capsys: pytest.CaptureFixture[str]) -> None:
     """And says where; a header that expects nothing is content."""
     options = ["--mutants", "mine", "--columns", "lab", "--seeds", "1", "it"]
@@ -75,6 +74,7 @@ def test_a_header_that_is_not_kept_ends_it_with_1(capsys: pytest.CaptureFixture[
     assert run(["zoo", *options]) == 0
 
 
+@pytest.mark.slow
 def test_what_was_found_is_written_into_the_files() -> None:
     """Only of the columns that were asked for; a hunt for it again finds the same."""
     broken = SOUND.replace("pass", "def _run_ticker(self) -> None: ...")
@@ -85,6 +85,7 @@ def test_what_was_found_is_written_into_the_files() -> None:
     assert "# caught: lab 1 TestInitialElection2A | oracles 1 TestBasicAgree2B\n" in file.read_text()
 
 
+@pytest.mark.slow
 def test_who_cannot_be_imported_is_not_caught(capsys: pytest.CaptureFixture[str]) -> None:
     """What broke is the import: no test has noticed anything, and no header says so."""
     folder = zoo()
@@ -95,6 +96,7 @@ def test_who_cannot_be_imported_is_not_caught(capsys: pytest.CaptureFixture[str]
     assert (folder / "it.py").read_text() == before
 
 
+@pytest.mark.slow
 def test_a_matrix_grows_by_what_is_hunted(capsys: pytest.CaptureFixture[str]) -> None:
     """What is known of others stays, on the page too, as long as they are what they were."""
     zoo()
@@ -136,6 +138,7 @@ def test_what_is_no_matrix_is_not_written_over(capsys: pytest.CaptureFixture[str
     assert Path("other.json").read_text() == text
 
 
+@pytest.mark.slow
 def test_the_control_goes_the_same_way(capsys: pytest.CaptureFixture[str]) -> None:
     """Where all are hunted."""
     zoo()
@@ -145,6 +148,7 @@ def test_the_control_goes_the_same_way(capsys: pytest.CaptureFixture[str]) -> No
     assert "bugs not found: it" in lines
 
 
+@pytest.mark.slow
 def test_it_goes_on_where_it_was(capsys: pytest.CaptureFixture[str]) -> None:
     """What is known is not run again, and more seeds are just more runs."""
     zoo()
@@ -161,6 +165,7 @@ def test_it_goes_on_where_it_was(capsys: pytest.CaptureFixture[str]) -> None:
     capsys.readouterr()
 
 
+@pytest.mark.slow
 def test_what_passed_under_stricter_eyes_is_not_run_again(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -175,6 +180,7 @@ def test_what_passed_under_stricter_eyes_is_not_run_again(
     capsys.readouterr()
 
 
+@pytest.mark.slow
 def test_ctrl_c_keeps_what_is_known_and_leaves_nobody_behind(tmp_path: Path) -> None:
     """Exit code 2, a record of whole lines, and neither page nor headers from half a hunt."""
     zoo()

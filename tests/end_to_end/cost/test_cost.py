@@ -22,6 +22,7 @@ def too_dear(test: str, now: Counts, before: Counts) -> str:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("test", TESTS)
 def test_a_test_costs_no_more_than_before(test):
     """Counted on the reference, so that a slow machine is not taken for slow code."""

@@ -5,6 +5,7 @@ import shlex
 import shutil
 import subprocess
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -62,13 +63,18 @@ def commands(page: str) -> Iterator[str]:
                 yield command
 
 
+@cache
+def parser() -> Any:
+    return get_command(app)
+
+
 @pytest.mark.parametrize("page", PAGES)
 def test_options_on_the_page_exist(page: str) -> None:
     """Each command is understood, in blocks and within the text, without being run."""
     whole = list(commands(page))
     in_text = re.findall(r"`(raftkit [a-z][^`|>]*)", CODE.sub("", PAGES[page]))
     for command in [*whole, *in_text]:
-        group: Any = get_command(app)
+        group: Any = parser()
         context, words = group.make_context("raftkit", [], resilient_parsing=True), shlex.split(command)[1:]
         while hasattr(group, "commands") and words:
             _, group, words = group.resolve_command(context, words)

@@ -50,6 +50,7 @@ def test_a_world_and_the_labs_own_tests_build_for_macos(
         assert struct.unpack_from("<II", program.read_bytes()) == (MACH_O_64, CPU_TYPES[cpu]), program
 
 
+@pytest.mark.slow
 def test_a_lab_gives_the_same_trace_as_on_linux(tmp_path: Path) -> None:
     def events(run, name: str) -> list[bytes]:
         arguments = ("TestBasicAgree2B", "--impl", str(LAB), "--seed", "1", "--trace", name)
@@ -127,6 +128,7 @@ def test_the_labs_own_tests_get_their_verdicts(tmp_path: Path) -> None:
     assert ended["TestAllocates2A"]["failure"]["kind"] == "MemoryLimitExceeded"
 
 
+@pytest.mark.slow
 def test_doctor_and_the_manual_give_the_container_command(tmp_path: Path) -> None:
     assert "docker" not in run_raftkit("doctor", cwd=tmp_path).stdout
     report = run_on_macos("doctor", cwd=tmp_path).stdout

@@ -7,6 +7,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from raftkit_command import run_raftkit
 
 ROOT = Path(__file__).parents[3]
 TESTS = ["TestManyElections2A", "TestRejoin2B", "TestUnreliableAgree2C", "TestSnapshotInstallUnCrash2D"]
@@ -31,6 +32,7 @@ def traces(folder: Path, *arguments: str, hash_seed: str | None = None) -> dict[
     return files
 
 
+@pytest.mark.slow
 def test_workers_and_hash_seeds_change_nothing(tmp_path):
     """One worker, two workers, another hash seed, a test alone: byte for byte."""
     runs = {}
@@ -47,18 +49,35 @@ def test_workers_and_hash_seeds_change_nothing(tmp_path):
     assert runs["one"][alone[0]] == alone[1]
 
 
-def test_seeds_differ(tmp_path):
-    """Another seed explores another run."""
-    first, second = tmp_path / "first", tmp_path / "second"
-    first.mkdir()
-    second.mkdir()
-    one = traces(first, TESTS[0], "--seed", "1")
-    two = traces(second, TESTS[0], "--seed", "2")
-    assert list(one.values()) != list(two.values())
+def trace_of(folder: Path, seed: int) -> bytes:
+    """Run one test in a fork: here it does not matter how Python starts."""
+    done = run_raftkit(
+        "test",
+        TESTS[1],
+        "--impl",
+        ROOT / "impls/reference",
+        "--seed",
+        str(seed),
+        "--trace",
+        folder,
+        cwd=folder,
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+    (file,) = folder.glob("**/*.jsonl")
+    return file.read_bytes()
 
 
-@pytest.mark.parametrize("word", ["0x7f", "/tmp", str(ROOT)])
-def test_traces_hold_nothing_of_the_machine(tmp_path, word):
+@pytest.fixture(scope="module")
+def trace(tmp_path_factory: pytest.TempPathFactory) -> bytes:
+    return trace_of(tmp_path_factory.mktemp("user"), 3)
+
+
+def test_seeds_differ(trace, tmp_path):
+    """Another seed explores another run. The first line is left out, because it names the seed."""
+    assert trace_of(tmp_path, 2).splitlines()[1:] != trace.splitlines()[1:]
+
+
+@pytest.mark.parametrize("word", ["0x7f", "/tmp", str(ROOT)], ids=["address", "temporary", "checkout"])
+def test_traces_hold_nothing_of_the_machine(trace, word):
     """No addresses, no paths, no wall clock."""
-    (trace,) = traces(tmp_path, TESTS[1], "--seed", "3").values()
     assert word.encode() not in trace

@@ -45,12 +45,14 @@ def result_of(file: Path, name: str, mode: RunMode = USUAL_MODE) -> Result:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("language", LANGUAGES)
 def test_it_passes_as_it_is(tmp_path: Path, language: str) -> None:
     result = result_of(new(tmp_path, language), "TestSnapshotAllCrash2D")
     assert (result.verdict, result.not_judged) == (Verdict.PASSED, ()), result.reason
 
 
+@pytest.mark.slow
 @needs_go
 def test_slow_timers_in_go_pass_with_a_clock_factor(tmp_path: Path) -> None:
     slow = new(tmp_path, "go", ("50*time.Millisecond", "time.Second"))

@@ -26,6 +26,7 @@ def run(file: Path, name: str) -> Result:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("test", ["TestMuteServerChaos", "TestAgreeingPartChaos", "TestLostHeartbeatChaos"])
 def test_faults_for_a_leaders_requests_do_not_apply_to_fetching_followers(test: str) -> None:
     result = run(FETCHES, test)
@@ -40,6 +41,7 @@ def test_a_leader_that_sends_entries_is_not_excused() -> None:
     )
 
 
+@pytest.mark.slow
 def test_fetching_excuses_no_broken_safety_rule(tmp_path: Path) -> None:
     copyfile(REFERENCE, tmp_path / "reference.py")
     records = "[Entry(e.term, 0) for e in reply.records] if self.log.last_index else reply.records"
@@ -48,6 +50,7 @@ def test_fetching_excuses_no_broken_safety_rule(tmp_path: Path) -> None:
     assert result.failure.kind in ("UnknownCommand", "StateMachineSafetyViolated")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "file", "method"),
     [

@@ -122,6 +122,7 @@ def test_the_script_beside_a_failure_runs_its_command_where_it_ran(lab: Path) ->
     assert done.stdout == f"{lab.resolve()}\n{command}\n"
 
 
+@pytest.mark.slow
 def test_the_moment_of_an_old_failure_is_searched(said: Command) -> None:
     """By the schedule of that time."""
     told = said("replay", "last/TestCalm-13", "--when-decided", "-j", "1")

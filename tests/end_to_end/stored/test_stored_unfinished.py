@@ -11,6 +11,7 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
+import pytest
 from typer.main import get_command
 
 from raftkit import __version__
@@ -39,6 +40,7 @@ def whole(lab: Path, begins: str) -> dict[str, str]:
     return {name: digest for digest, name in listed if name.startswith(begins)}
 
 
+@pytest.mark.slow
 def test_a_stress_run_goes_on(lab: Path, raftkit: Command) -> None:
     """Three of twelve runs are done, and two left their traces."""
     before = lines(lab / "hunt/journal.jsonl")
@@ -79,6 +81,7 @@ def test_the_command_that_repeats_a_run_of_chaos_is_understood(lab: Path) -> Non
     assert chaos.make_context(name, arguments).params["schedule"] == 1
 
 
+@pytest.mark.slow
 def test_a_grading_goes_on(lab: Path, raftkit: Command) -> None:
     """What was judged under an older schedule may be judged again; everybody gets the same points."""
     told = raftkit(

@@ -37,6 +37,7 @@ def test_a_failure_is_repeated_byte_for_byte(lab: Path, said: Command, name: str
     assert replayed.read_bytes() == replayed.with_name("trace.jsonl").read_bytes()
 
 
+@pytest.mark.slow
 def test_a_stress_run_goes_on(lab: Path, raftkit: Command) -> None:
     """The new runs have the traces that the release gave them."""
     before = (lab / "hunt/journal.jsonl").read_text()
@@ -65,6 +66,7 @@ def test_a_search_goes_on(lab: Path, raftkit: Command) -> None:
     assert sorted(journal.read_text().split("\n")) == sorted(whole.split("\n"))
 
 
+@pytest.mark.slow
 def test_a_grading_goes_on_with_its_roster_and_decisions(lab: Path, raftkit: Command) -> None:
     """Runs of an older raftkit are made again, so that one class is judged by one set of checks."""
     assert not json.loads((lab / "grades/grades.json").read_text())["is_complete"]

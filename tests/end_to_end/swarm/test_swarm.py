@@ -137,11 +137,13 @@ def test_a_correct_design_passes_the_aimed_storms_without_a_remark(design, part)
     assert {(each.verdict, each.remarks) for each in results} == {(Verdict.PASSED, ())}
 
 
+@pytest.mark.slow
 def test_a_restarted_leader_may_commit_by_the_voters_before_a_change_that_it_had_applied():
     (test,) = storms("members", "TestAimedMembers4")
     assert run(impls_dir() / "sound/changes_when_it_applies.py", test, 2).verdict is Verdict.PASSED
 
 
+@pytest.mark.slow
 def test_an_older_snapshot_on_the_disk_gets_a_remark_that_changes_no_trace(tmp_path):
     bug, trace = impls_dir() / "mutants/saves_a_late_snapshot.py", tmp_path / "trace.jsonl"
     results = (run(bug, test, trace=trace) for test in storms("swarm", "TestAimedSnapshots"))
@@ -232,6 +234,7 @@ def test_the_empty_server_is_not_blamed_for_what_it_has_lost(tmp_path):
     assert result.failure.explanation.servers[:1] != (3,)
 
 
+@pytest.mark.slow
 def test_nor_is_it_blamed_after_a_second_replacement(tmp_path):
     lead = (
         "{transfer_leadership: {server: current_leader, to: 3}}, sleep: 1s"  # the next leader knows no match

@@ -268,6 +268,7 @@ def test_without_a_term_nothing_is_blamed(tmp_path: Path) -> None:
     assert run.blamed() == run.result.failure
 
 
+@pytest.mark.slow
 def test_replies_that_cannot_be_read_lead_to_no_statement(tmp_path: Path) -> None:
     """A leader whose votes cannot be read must not look like one without votes."""
     history = history_of(
@@ -306,6 +307,7 @@ def test_a_commit_index_that_names_the_next_entry_is_not_read(tmp_path: Path) ->
     assert set(history.layout.paths) == set(Field) - {Field.COMMIT}
 
 
+@pytest.mark.slow
 def test_without_role_and_votes_a_server_that_takes_commands_leads(tmp_path: Path) -> None:
     history = history_of(
         tmp_path,

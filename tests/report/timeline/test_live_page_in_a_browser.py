@@ -4,6 +4,8 @@ import pytest
 
 from raftkit.runs.batch.live_page import LivePage, PageProblem, PageProgress
 
+pytestmark = pytest.mark.slow
+
 
 def problems(*counts):
     """One problem for each count; the most frequent comes first, as stress sorts them."""

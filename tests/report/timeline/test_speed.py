@@ -4,9 +4,12 @@ On 2 cores: ready in about 0.4 s (a million: 1.9 s), drawn in 1 to 15 ms, a fram
 machines that are busy.
 """
 
+import pytest
 from example_traces import write_long
 
 from raftkit.report.timeline import write_report
+
+pytestmark = pytest.mark.slow
 
 EVENTS = 100_000
 LOAD_MS = 4_000

@@ -39,6 +39,7 @@ def lab(tmp_path: Path) -> Path:
     return lab
 
 
+@pytest.mark.slow
 @needs_go
 def test_a_field_is_learned_or_told(lab: Path, run: Run) -> None:
     """Under schedule 1 nothing is learned: there the author's own word is needed."""

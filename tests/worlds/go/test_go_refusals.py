@@ -21,6 +21,7 @@ def refused(lab: Path, child: RunnerClient) -> str:
     return str(raised.value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("change", "phrases"),
     [
@@ -117,6 +118,7 @@ def test_without_a_toolchain_it_says_where_to_get_one(monkeypatch: pytest.Monkey
         find_toolchain()
 
 
+@pytest.mark.slow
 @needs_go
 @pytest.mark.parametrize("option", ["--preempt", "--race and --isolate", "--clock real and --race"])
 def test_ways_to_run_that_go_lacks_are_refused(option: str, tmp_path: Path) -> None:

@@ -28,6 +28,7 @@ def test_a_second_package_in_the_folder_does_not_compile(tmp_path, child):
     assert refusal(lab, child).startswith("raft/ does not compile\n  found packages raft")
 
 
+@pytest.mark.slow
 @needs_go
 def test_a_lab_that_compiles_with_its_own_labrpc_is_told_what_was_replaced(tmp_path, child):
     lab = copy_lab(tmp_path)

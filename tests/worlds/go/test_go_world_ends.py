@@ -16,7 +16,7 @@ from raftkit.contract import locate
 from raftkit.model import Clock
 from raftkit.worlds.go import build
 
-pytestmark = needs_go
+pytestmark = [needs_go, pytest.mark.slow]
 
 SCRIPT = """
 import sys
