@@ -130,3 +130,29 @@ def test_gradescopes_results_name_that_code_for_the_staff(tmp_path, capsys):
     assert "unsafe in raft/raft.go:" in warning
     assert "unsafe" in capsys.readouterr().err
     assert "unsafe" not in json.dumps(written)
+
+
+@pytest.mark.parametrize(
+    ("code", "is_named"),
+    [
+        pytest.param("func (*tester) Fatalf(string, ...any) {}", True, id="method"),
+        pytest.param("func init() { cases = nil }", True, id="table"),
+        pytest.param(
+            "var log []any; func (*Raft) Start(c any) int { log = append(log, c); return len(log) }",
+            True,
+            id="log",
+        ),
+        pytest.param('import "os"; var verbose = os.Getenv("VERBOSE") != ""', False, id="environment"),
+    ],
+)
+def test_gradescopes_results_name_a_cheat_and_no_honest_lab(code, is_named, tmp_path):
+    tests = "package raft\n\ntype tester struct{}\n\nvar cases = []int{1}\n"
+    write(tmp_path / "handout/src/raft", {"more_test.go": tests, "testdata/one.txt": "1"})
+    rubric = load_rubric(
+        make_course(tmp_path, {"one": raft() | {"raft/more.go": f"package raft\n\n{code}\n"}})
+    )
+    results = tmp_path / "results.json"
+    grade_one(
+        rubric, tmp_path / "class/one", results, tmp_path / "out", isolation="trusted", is_over=lambda: True
+    )
+    assert ("raft/more.go:3" in str(json.loads(results.read_text()).get("extra_data"))) == is_named

@@ -81,7 +81,8 @@ def test_a_check_is_made_once_for_each_version_of_a_submission(tmp_path):
 def test_a_check_that_was_not_made_is_no_suspicion_and_is_tried_again(tmp_path):
     make_course(tmp_path, {"one": raft()})
     assert ran(tmp_path, CheckingPool()).students("one")[0].messages_not_checked == NOT_YET
-    assert graded(tmp_path, CheckingPool(unjudged="the disk is full")).warnings == ()
+    book = graded(tmp_path, CheckingPool(unjudged="the disk is full"))
+    assert (book.warnings, "1 student were not checked" in str(list(last_lines(book, "", 0)))) == ((), True)
     assert "the disk is full" in (tmp_path / "grades/index.html").read_text()
     assert graded(tmp_path, CheckingPool()).students[0].messages_not_checked == ""
     assert "were not checked" not in (tmp_path / "grades/index.html").read_text()

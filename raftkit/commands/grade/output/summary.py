@@ -165,6 +165,12 @@ def _suspects(book: Gradebook) -> Iterator[Line]:
         for grade in suspects:
             for suspicion in grade.suspicions[:MOST_SUSPICIONS]:
                 yield f"    {_name(grade)}: {sanitize_line(str(suspicion))}", "yellow"
+    if book.is_complete and (unchecked := sum(bool(grade.messages_not_checked) for grade in book.students)):
+        who = pluralize(unchecked, "student")
+        yield (
+            f"the messages of {who} were not checked; index.html says why, and --resume tries again",
+            "yellow",
+        )
 
 
 def _why(grade: StudentGrade) -> str:
