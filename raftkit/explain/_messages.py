@@ -2,7 +2,7 @@
 
 from raftkit.explain.cause import at
 from raftkit.explain.file_text import change_done, loss_text
-from raftkit.explain.history import Call, Handling, RunHistory
+from raftkit.explain.history import RunHistory
 from raftkit.support.text import listed, short_repr
 from raftkit.trace import (
     Applied,
@@ -31,6 +31,7 @@ from raftkit.trace import (
     StateRead,
     TransferAsked,
 )
+from raftkit.trace.calls import Call, Handling
 from raftkit.trace.causality import server_of
 from raftkit.trace.messages import field, message_name, number, places_to_retry
 
@@ -125,32 +126,36 @@ def name_of(call: Call) -> str:
 def request_text(call: Call) -> str:
     """``AppendEntries, term 2: entry 4 after index 3 of term 1, leader_commit 2``."""
     name = name_of(call) + ("" if call.term is None else f", term {call.term}")
-    if call.is_vote:
+    if call.is_vote_request:
         return name + own_log(call)
-    if call.is_snapshot and call.last is not None:
-        return f"{name}: a snapshot up to index {call.last} of term {call.number('included_term')}"
-    if call.prev is None or call.last is None:
+    if call.is_snapshot and call.last_index is not None:
+        return f"{name}: a snapshot up to index {call.last_index} of term {call.snapshot_term}"
+    if call.prev_index is None or call.last_index is None:
         return name
-    term, commit = call.number("prev_term"), call.number("commit")
+    term, commit = call.prev_term, call.leader_commit
     if call.is_heartbeat:
-        return f"{name}: no entries, prev_log_index {call.prev}, prev_log_term {term}, leader_commit {commit}"
-    what = f"entry {call.last}" if call.last == call.prev + 1 else f"entries {call.prev + 1} to {call.last}"
-    return f"{name}: {what} after index {call.prev} of term {term}, leader_commit {commit}"
+        return f"{name}: no entries, prev_log_index {call.prev_index}, prev_log_term {term}, leader_commit {commit}"
+    what = (
+        f"entry {call.last_index}"
+        if call.last_index == call.prev_index + 1
+        else f"entries {call.prev_index + 1} to {call.last_index}"
+    )
+    return f"{name}: {what} after index {call.prev_index} of term {term}, leader_commit {commit}"
 
 
 def reply_text(handling: Handling) -> str:
     """``: term 6, refused``; empty if the reply cannot be read."""
-    term = "" if handling.term is None else f"term {handling.term}"
+    term = "" if handling.reply_term is None else f"term {handling.reply_term}"
     said = ", ".join(filter(None, (term, outcome_text(handling))))
     return f": {said}" if said else ""
 
 
 def outcome_text(handling: Handling) -> str:
     """``granted``, ``accepted``, or ``refused with conflict_index=3``."""
-    if handling.accepted is None or handling.reply is None:
+    if handling.is_accepted is None or handling.reply is None:
         return ""
-    if handling.accepted:
-        return "granted" if handling.call.is_vote else "accepted"
+    if handling.is_accepted:
+        return "granted" if handling.call.is_vote_request else "accepted"
     hints = places_to_retry(handling.reply.reply) if handling.call.is_append else {}
     return "refused" + (
         f" with {listed(f'{name}={index}' for name, index in hints.items())}" if hints else ""
@@ -159,7 +164,7 @@ def outcome_text(handling: Handling) -> str:
 
 def entry_text(call: Call, index: int) -> str:
     """``index 1 (command 11, term 1)``; only the index if the trace has left the entry out."""
-    entry = call.entries().get(index)
+    entry = call.raw_entries().get(index)
     if (command := field(entry, "command")) is None:
         return f"index {index}"
     return f"index {index} (command {short_repr(command)}, term {number(entry, 'term')})"
@@ -167,9 +172,9 @@ def entry_text(call: Call, index: int) -> str:
 
 def own_log(call: Call) -> str:
     """What a candidate says of its log."""
-    if call.last_entry is None:
+    if call.candidate_log_end is None:
         return ""
-    term, index = call.last_entry
+    term, index = call.candidate_log_end
     return f", last entry: index {index} of term {term}" if index else ", empty log"
 
 

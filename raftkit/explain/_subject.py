@@ -17,7 +17,7 @@ def context_of(failure: Failure, history: RunHistory) -> FailureContext:
         senders = (call.term for call in reversed(history.calls) if call.is_append and call.carries(index))
         term = failure.term or next(senders, None)
     if vote := failure.findings.second_vote:
-        votes = (each.last_event for each in history.handled_by(failure.servers[0]) if each.accepted)
+        votes = (each.last_event for each in history.handled_by(failure.servers[0]) if each.is_accepted)
         given = [reply for reply in votes if reply.at_ns // US == vote.first_ns // US]
         return FailureContext(failure, history, index, term, tuple(given[:1]))
     ends = [_noticed_at(failure, history)]
@@ -26,7 +26,7 @@ def context_of(failure: Failure, history: RunHistory) -> FailureContext:
         ends += [
             each.reply
             for each in history.replies
-            if each.call.is_vote and each.accepted and each.call.term == term
+            if each.call.is_vote_request and each.is_accepted and each.call.term == term
         ]
     if index is not None:
         ends.append(next((event for event in history.all(Applied) if event.index == index), None))

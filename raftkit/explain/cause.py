@@ -4,11 +4,12 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from raftkit.explain.history import Call, RunHistory
+from raftkit.explain.history import RunHistory
 from raftkit.model import MS, Code, ExplanationStep, Failure, seconds
 from raftkit.model.paper_rules import PaperRule
 from raftkit.support.text import listed
 from raftkit.trace import Event, RpcSent
+from raftkit.trace.calls import Call
 from raftkit.trace.causality import server_of
 
 MANY = 3

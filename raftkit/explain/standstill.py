@@ -1,7 +1,7 @@
 """What a group looked like when it made no progress: who led, who was reachable, and what stood still."""
 
 from raftkit.explain.cause import at, listed_servers
-from raftkit.explain.history import Call, RunHistory
+from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import who_lacks_what
 from raftkit.model import SECOND
 from raftkit.support.text import pluralize
@@ -14,6 +14,7 @@ from raftkit.trace import (
     NetworkChanged,
     ServerCrashed,
 )
+from raftkit.trace.calls import Call
 
 LATELY_NS = 2 * SECOND
 """The lab's tester waits so long for one command."""
@@ -47,7 +48,7 @@ def _reachable(history: RunHistory, connected: set[int], change: Event | None) -
 def _leadership(calls: list[Call], span_ns: int) -> str:
     lately = f"in the last {span_ns / SECOND:.1f} s"
     leading = [call for call in calls if (call.is_append or call.is_snapshot) and call.term is not None]
-    ballots = {call.term for call in calls if call.is_vote}
+    ballots = {call.term for call in calls if call.is_vote_request}
     if not leading:
         if any(call.kind is None or call.term is None for call in calls):
             return ""
@@ -63,7 +64,7 @@ def _leadership(calls: list[Call], span_ns: int) -> str:
     text += f", the last of {terms} with a leader" if terms > 1 else ""
     own = [call for call in leading if call.term == last.term]
     for follower in sorted({call.target for call in own}):
-        answered = [call for call in own if call.target == follower and call.accepted is not None]
-        if answered and not any(call.accepted for call in answered):
+        answered = [call for call in own if call.target == follower and call.is_accepted is not None]
+        if answered and not any(call.is_accepted for call in answered):
             text += f"; S{follower} refused all {len(answered)} requests that it answered"
     return text

@@ -72,7 +72,7 @@ def _no_request(history: RunHistory, failure: Failure) -> _Miss:
 
 
 def _no_vote(history: RunHistory, failure: Failure) -> _Miss:
-    replies = [each for each in history.replies if each.call.is_vote]
+    replies = [each for each in history.replies if each.call.is_vote_request]
     first = replies[0].last_event if replies else None
     is_empty = all(
         not any(fields.values())
@@ -105,7 +105,7 @@ def _no_heartbeat(history: RunHistory, failure: Failure) -> _Miss:
         *history.starts,
     ]
     won = min(claims, key=history.line, default=None)
-    is_silent = history.calls and all(call.is_vote for call in history.calls)
+    is_silent = history.calls and all(call.is_vote_request for call in history.calls)
     if won and won.term > 0 and is_silent and _stands_still(history, failure, history.events[0]):
         return (
             won,
@@ -130,7 +130,7 @@ def _no_start(history: RunHistory, failure: Failure) -> _Miss:
 
 def _no_entries(history: RunHistory, failure: Failure) -> _Miss:
     first = next(iter(history.starts), None)
-    requests = [call.request.args for call in history.calls if not call.is_vote]
+    requests = [call.request.args for call in history.calls if not call.is_vote_request]
     # Entries may travel in any form, also as bytes, so only numbers and empty values show that there are none.
     values = (value for args in requests for value in (args.values() if type(args) is dict else [args]))
     has_list = any(value and type(value) not in (int, bool) for value in values)
@@ -147,7 +147,7 @@ def _no_apply(history: RunHistory, failure: Failure) -> _Miss:
         return None
     holders = set()
     for call in history.calls:
-        if call.is_append and call.accepted and call.answer and call.last:
+        if call.is_append and call.is_accepted and call.answer and call.last_index:
             holders |= {call.source, call.target}
             if history.quorum.is_majority(holders) and _stands_still(history, failure, call.answer):
                 return (
@@ -198,7 +198,7 @@ def _no_snapshot(history: RunHistory, failure: Failure) -> _Miss:
 
 
 def _no_install(history: RunHistory, failure: Failure) -> _Miss:
-    if not history.calls or not all(call.is_vote or call.is_append for call in history.calls):
+    if not history.calls or not all(call.is_vote_request or call.is_append for call in history.calls):
         return None
     leader = next((call.source for call in reversed(history.calls) if call.is_append), -1)
     taken = history.latest(SnapshotTaken, leader)
@@ -209,7 +209,9 @@ def _no_install(history: RunHistory, failure: Failure) -> _Miss:
     ):
         return None
     for server, (index, _) in history.reached.items():
-        has = max((each.call.last or 0 for each in history.handled_by(server) if each.accepted), default=0)
+        has = max(
+            (each.call.last_index or 0 for each in history.handled_by(server) if each.is_accepted), default=0
+        )
         is_stopped = has_trait(failure.kind, Trait.RAISED) and failure.servers[:1] == (leader,)
         if (
             server != leader

@@ -5,7 +5,6 @@ import random
 import pytest
 from stories import Story, replicated
 
-from raftkit.explain._known_log import log_before
 from raftkit.explain.cause import Cause, no_event, no_request
 from raftkit.explain.failure import from_trace
 from raftkit.explain.history import RunHistory
@@ -14,6 +13,7 @@ from raftkit.model.failure_kinds import KINDS
 from raftkit.report.defects import defect_key
 from raftkit.report.reported_result import ReportedResult
 from raftkit.trace import Persisted, RpcSent, Started
+from raftkit.trace.servers import log_before
 
 
 def test_an_event_that_is_not_in_the_trace_proves_nothing() -> None:
@@ -53,7 +53,7 @@ def test_a_duplicate_has_its_own_reply_and_is_called_a_duplicate() -> None:
         story = replicated().in_term(1, 2)
         story.reply(story.deliver(1, copy=True), copy=True, term=1 + (not accepts_copy), success=accepts_copy)
         (call,) = RunHistory(story.events).calls
-        assert [each.accepted for each in call.handlings] == [True, accepts_copy]
+        assert [each.is_accepted for each in call.handlings] == [True, accepts_copy]
         told = story.cause("NotCaughtUp")
         assert (told.cause == "old_leader_obeyed") is accepts_copy
     assert told.broken_by.endswith("was a duplicate of the request that arrived at t=0.007s")

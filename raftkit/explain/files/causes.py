@@ -200,10 +200,10 @@ def _promised(history: RunHistory, sent: Event, *, dated: bool = True) -> str:
     when, handling = f" at {at(sent)}" * dated, history.handling_of(sent)
     if type(sent) is RpcSent:
         return f"sent {message_name(sent.method)} to S{sent.target}{when}"
-    if handling is not None and handling.accepted and handling.call.is_vote:
+    if handling is not None and handling.is_accepted and handling.call.is_vote_request:
         return f"granted its vote to S{sent.source}{when}"
-    if handling is not None and handling.accepted and handling.call.last:
-        return f"acknowledged index {handling.call.last} to S{sent.source}{when}"
+    if handling is not None and handling.is_accepted and handling.call.last_index:
+        return f"acknowledged index {handling.call.last_index} to S{sent.source}{when}"
     return f"answered {message_name(sent.method)} from S{sent.source}{when}"
 
 

@@ -69,7 +69,7 @@ def promise(history: RunHistory, crash: CrashedFolder, made: MadeChange) -> Even
 def is_binding(history: RunHistory, event: Event) -> bool:
     """Whether an event is a request, or a reply that says yes."""
     handling = history.handling_of(event) if type(event) is RpcReplied else None
-    return type(event) is RpcSent or (handling is not None and bool(handling.accepted))
+    return type(event) is RpcSent or (handling is not None and bool(handling.is_accepted))
 
 
 def is_same_file(one: FileChange, other: FileChange) -> bool:

@@ -63,10 +63,10 @@ def out_of_order(context: FailureContext) -> Iterator[Cause]:
     suspects, advice = [], ""
     for event in reversed(history.of(step.server, history.latest(ServerCreated, step.server), step)):
         call = history.call_of(event) if type(event) is RpcDelivered else None
-        if call and call.is_snapshot and (call.last or 0) >= missing:
-            text = f"At {at(event)}, it got a snapshot up to index {call.last}, which its service has not got"
+        if call and call.is_snapshot and (call.last_index or 0) >= missing:
+            text = f"At {at(event)}, it got a snapshot up to index {call.last_index}, which its service has not got"
             suspects.append(Suspect(event, text))
-            if call.last == step.index - 1:
+            if call.last_index == step.index - 1:
                 advice = "give the service a snapshot before any entry that follows it"
             break
     if not suspects and (
@@ -177,7 +177,7 @@ def old_snapshot(context: FailureContext) -> Iterator[Cause]:
     suspects: list[Suspect] = []
     for event in history.of(step.server, before=step):
         call = history.call_of(event) if type(event) is RpcDelivered else None
-        if call and call.is_snapshot and call.last in (None, step.index):
+        if call and call.is_snapshot and call.last_index in (None, step.index):
             suspects = [Suspect(event, f"S{call.source}'s snapshot had arrived at {at(event)}")]
         elif type(event) is SnapshotTaken and event.index == step.index and not suspects:
             suspects = [Suspect(event, f"Its own service had made such a snapshot at {at(event)}")]
@@ -191,7 +191,9 @@ def mixed_snapshot(context: FailureContext) -> Iterator[Cause]:
     history, step = context.history, context.last
     if type(step) is not SnapshotApplied:
         return
-    sent = {call.last: call for call in history.calls if call.is_snapshot and call.target == step.server}
+    sent = {
+        call.last_index: call for call in history.calls if call.is_snapshot and call.target == step.server
+    }
     made = [event for event in history.all(SnapshotTaken) if event.bytes == step.bytes]
     call = sent.get(step.index)
     if call is None or call.request.bytes < step.bytes:

@@ -14,10 +14,11 @@ from raftkit.explain.cause import (
     who,
     with_suspects,
 )
-from raftkit.explain.history import Call, RunHistory
+from raftkit.explain.history import RunHistory
 from raftkit.model.paper_rules import FOLLOWER_COMMIT
 from raftkit.support.text import listed
 from raftkit.trace import Applied, Event, RpcDelivered, RpcSent, ServerCreated
+from raftkit.trace.calls import Call
 from raftkit.trace.causality import server_of
 
 
@@ -28,8 +29,14 @@ def too_few_copies(context: FailureContext) -> Iterator[Cause]:
         return
     leader = server_of(step) or 0
     term = history.terms[leader][-1].term if history.terms[leader] else 0
-    answered = [call for call in history.calls if call.source == leader and call.answer and not call.is_vote]
-    counted = [call for call in answered if call.term == term and call.accepted and (call.last or 0) >= index]
+    answered = [
+        call for call in history.calls if call.source == leader and call.answer and not call.is_vote_request
+    ]
+    counted = [
+        call
+        for call in answered
+        if call.term == term and call.is_accepted and (call.last_index or 0) >= index
+    ]
     having = {leader, *(call.target for call in counted)}
     if history.quorum.is_majority(having):
         return
@@ -59,11 +66,11 @@ def _miscounted(
     latest = max(others, key=lambda call: history.line(call.answer or call.request), default=None)
     for call in others:
         answer, follower = call.answer or call.request, f"S{call.target}"
-        if call.term != term and call.accepted and (call.last or 0) >= index:
+        if call.term != term and call.is_accepted and (call.last_index or 0) >= index:
             fact = f"At {at(answer)}, it got an acknowledgement of term {call.term} from {follower}"
-        elif call is not latest or call.term != term or call.accepted is None:
+        elif call is not latest or call.term != term or call.is_accepted is None:
             continue
-        elif not call.accepted:
+        elif not call.is_accepted:
             fact = f"At {at(answer)}, it got a refusal from {follower}"
         elif grown and grown.target == call.target:
             fact = (
@@ -72,7 +79,7 @@ def _miscounted(
         elif not call.is_heartbeat or any(
             each.index == index and each.at_ns < answer.at_ns for each in history.starts
         ):
-            fact = f"At {at(answer)}, it heard that {follower} has the entries only up to index {call.last}"
+            fact = f"At {at(answer)}, it heard that {follower} has the entries only up to index {call.last_index}"
         else:
             continue
         suspects[call.term == term] = Suspect(answer, fact)
@@ -102,9 +109,9 @@ def applied_unannounced(context: FailureContext) -> Iterator[Cause]:
 
     def allows(event: Event) -> bool | None:
         handling = history.handling_of(event) if type(event) is RpcDelivered else None
-        if handling is None or handling.accepted is False or not handling.call.is_append:
+        if handling is None or handling.is_accepted is False or not handling.call.is_append:
             return False
-        commit, last = handling.call.number("commit"), handling.call.last
+        commit, last = handling.call.leader_commit, handling.call.last_index
         return None if commit is None or last is None else min(commit, last) >= index
 
     suspect = commit_beyond_request(history, server, index, created, step)
@@ -116,12 +123,12 @@ def applied_unannounced(context: FailureContext) -> Iterator[Cause]:
     )
     cause = with_suspects("commit_not_announced", step, text, [suspect] if suspect else [], advice, [])
     never_led = no_request(
-        history, server, lambda call: call.is_append and (call.number("commit") or 0) >= index, created
+        history, server, lambda call: call.is_append and (call.leader_commit or 0) >= index, created
     )
     is_follower = no_request(
         history,
         server,
-        lambda call: not call.is_vote and call.term == history.terms[server][-1].term,
+        lambda call: not call.is_vote_request and call.term == history.terms[server][-1].term,
         created,
     )
     absences = [
@@ -142,13 +149,13 @@ def commit_beyond_request(
     """Return the last request that calls an index committed, but does not show that the logs match there."""
     for event in reversed(history.of(server, after, before)):
         handling = history.handling_of(event) if type(event) is RpcDelivered else None
-        if handling is None or (commit := handling.call.number("commit") or 0) < index:
+        if handling is None or (commit := handling.call.leader_commit or 0) < index:
             continue
         call, got = handling.call, f"At {at(event)}, it got leader_commit={commit} in"
         if not call.is_append:
             return Suspect(event, f"{got} {name_of(call)}, which does not compare the logs")
-        if handling.accepted is False:
+        if handling.is_accepted is False:
             return Suspect(handling.last_event, f"{got} an AppendEntries that it refused")
-        if call.last is not None and call.last < index:
-            return Suspect(event, f"{got} an AppendEntries that ends at index {call.last}")
+        if call.last_index is not None and call.last_index < index:
+            return Suspect(event, f"{got} an AppendEntries that ends at index {call.last_index}")
     return None

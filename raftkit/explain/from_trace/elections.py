@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from itertools import pairwise
 
-from raftkit.explain._known_log import follow_log
 from raftkit.explain._messages import log_text
 from raftkit.explain.cause import (
     MANY,
@@ -22,13 +21,15 @@ from raftkit.explain.cause import (
 from raftkit.explain.from_trace.terms import obeyed_old_leader
 from raftkit.explain.from_trace.timers import TOO_LONG_NS, waiting_for_old_leader
 from raftkit.explain.from_trace.votes import claims, first_claims
-from raftkit.explain.history import Call, Handling, RunHistory
+from raftkit.explain.history import RunHistory
 from raftkit.model import MS, SECOND, seconds
 from raftkit.model.paper_rules import ELECTION, STEP_DOWN, UP_TO_DATE
 from raftkit.support.text import listed
 from raftkit.trace import Event, FaultBegan, RpcReplied, RpcSent, ServerCrashed, Started
+from raftkit.trace.calls import Call, Handling
 from raftkit.trace.causality import server_of
-from raftkit.trace.messages import is_pre_vote
+from raftkit.trace.messages import number
+from raftkit.trace.servers import follow_log
 
 WINDOW_NS = 6 * SECOND
 """How far before the failure elections count: a little more than the tester waits for a leader."""
@@ -58,9 +59,9 @@ def candidacies(history: RunHistory) -> list[Candidacy]:
     found: dict[tuple[int, int], Candidacy] = {}
     for call in history.calls:
         if (
-            call.is_vote
+            call.is_vote_request
             and call.term is not None
-            and (call.is_ballot or call.number("candidate") != call.source)
+            and (call.is_ballot or number(call.request.args, "candidate") != call.source)
         ):
             found.setdefault((call.source, call.term), Candidacy(call.source, call.term)).calls.append(call)
     return list(found.values())
@@ -137,7 +138,7 @@ def _winner_does_not_lead(context: FailureContext) -> Iterator[Cause]:
     history = context.history
     leaders = {(term, server_of(claim)) for term, claim in claims(history)}
     for each in reversed(_recent(history) or candidacies(history)[-1:]):
-        votes = {call.target: call.answer for call in each.calls if call.accepted and call.answer}
+        votes = {call.target: call.answer for call in each.calls if call.is_accepted and call.answer}
         voters = {each.server, *votes}
         if not votes or not history.quorum.is_majority(voters) or (each.term, each.server) in leaders:
             continue
@@ -169,7 +170,9 @@ def _winner_does_not_lead(context: FailureContext) -> Iterator[Cause]:
 
 
 def _leads(term: int) -> Callable[[Call], bool | None]:
-    return lambda call: False if call.is_vote else None if call.term is None else call.term == term
+    return lambda call: (
+        False if call.is_vote_request or call.is_probe else None if call.term is None else call.term == term
+    )
 
 
 def refused_votes(context: FailureContext) -> Iterator[Cause]:
@@ -179,24 +182,28 @@ def refused_votes(context: FailureContext) -> Iterator[Cause]:
     voted |= {
         (each.call.target, each.call.term or 0)
         for each in history.replies
-        if each.call.is_vote and each.accepted is not False
+        if each.call.is_vote_request and each.is_accepted is not False
     }
     for voter in range(history.size):
         heard_ns = -TOO_LONG_NS  # some Rafts refuse every candidate for a while after a leader's message
         for event, log in follow_log(history, voter):
             handling = history.handling_of(event) if type(event) is RpcReplied else None
-            if handling is None or (call := handling.call).is_vote is False:
+            if handling is None or (call := handling.call).is_vote_request is False:
                 heard_ns = event.at_ns if handling and not handling.is_outdated else heard_ns
-            elif call.is_ballot and handling.term in (None, call.term) and (voter, call.term) not in voted:
+            elif (
+                call.is_ballot
+                and handling.reply_term in (None, call.term)
+                and (voter, call.term) not in voted
+            ):
                 is_recent = event.at_ns >= max(history.end_ns - TRYING_NS, heard_ns + TOO_LONG_NS)
                 if (
                     is_recent
                     and log.is_settled(event)
                     and log.end
-                    and call.last_entry
-                    and call.last_entry >= log.end
+                    and call.candidate_log_end
+                    and call.candidate_log_end >= log.end
                 ):
-                    refusals.append((handling, call.last_entry, log.end, log.highest))
+                    refusals.append((handling, call.candidate_log_end, log.end, log.highest))
     if len(refusals) < MANY - 1:
         return
     for handling, theirs, own, entry in sorted(refusals, key=lambda each: -each[0].delivery.at_ns):
@@ -209,7 +216,7 @@ def refused_votes(context: FailureContext) -> Iterator[Cause]:
             f"{'the same' if own == theirs else log_text(own)}. There were {len(refusals)} such refusals",
             "clear voted_for in each new term, and vote for a candidate whose log is at least as up-to-date",
             reply,
-            [entry.shown] if entry else [],
+            [entry.last_shown_by] if entry else [],
             [no_request(history, call.target, _is_unreadable)],
             UP_TO_DATE,
         )
@@ -239,7 +246,7 @@ def _no_candidate(context: FailureContext) -> Iterator[Cause]:
     advice = "begin an election in a new term after at most about 1 s without a leader, also as a candidate"
     if any(event.kind == "clock" for event in history.all(FaultBegan)):
         text, advice = f"{text}. The test had changed the clocks", ""
-    elif sum(is_pre_vote(call.request) for call in during) >= MANY:
+    elif sum(call.is_pre_vote for call in during) >= MANY:
         text, advice = f"{text}, though servers asked for PreVotes", ""
     elif sum(call.is_ballot for call in during) >= MANY:
         text += ", though servers still asked for votes in old terms"
@@ -271,9 +278,10 @@ def _is_unreadable(call: Call) -> bool | None:
     """None for a request that may ask for a vote in a way that cannot be read."""
     is_read = (
         call.is_append
+        or call.is_probe
         or call.is_snapshot
-        or is_pre_vote(call.request)
-        or (call.is_vote and call.term is not None)
+        or call.is_pre_vote
+        or (call.is_vote_request and call.term is not None)
     )
     return False if is_read else None
 
@@ -309,17 +317,17 @@ def kept_leader(context: FailureContext) -> Iterator[Cause]:
     refused: list[tuple[Handling, Handling]] = []
     for handling in history.replies:
         call, last = handling.call, heard.get(handling.call.target)
-        if call.is_append and handling.term == call.term:
+        if call.is_append and handling.reply_term == call.term:
             heard[call.target] = handling
-        elif call.is_ballot and handling.accepted is False and last and not handling.is_outdated:
+        elif call.is_ballot and handling.is_accepted is False and last and not handling.is_outdated:
             is_near = handling.last_event.at_ns - last.last_event.at_ns < HEARS_NS
-            if is_near and handling.term == last.term != call.term:
+            if is_near and handling.reply_term == last.reply_term != call.term:
                 refused.append((handling, last))
     if len(refused) < MANY - 1:
         return
     vote, last = refused[-1]
     leader, until_ns = last.call.source, vote.last_event.at_ns
-    led = [call for call in history.calls if (call.source, call.term) == (leader, last.term)]
+    led = [call for call in history.calls if (call.source, call.term) == (leader, last.reply_term)]
     answering = {
         call.target for call in led if call.answer and until_ns - TOO_LONG_NS <= call.answer.at_ns <= until_ns
     }
@@ -333,7 +341,7 @@ def kept_leader(context: FailureContext) -> Iterator[Cause]:
             "leader_kept_without_majority",
             (vote.call.target, leader),
             f"{who(vote.last_event)}: it did not vote for S{vote.call.source} in term {vote.call.term}. It stayed in "
-            f"term {last.term} and still hears its leader S{leader}, which no majority has answered for 2 s",
+            f"term {last.reply_term} and still hears its leader S{leader}, which no majority has answered for 2 s",
             "let a leader step down when no majority has answered it for an election timeout",
             vote.last_event,
             [last.last_event],

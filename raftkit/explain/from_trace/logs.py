@@ -4,10 +4,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import pairwise
 
-from raftkit.explain._known_log import KnownEntry, KnownLog, follow_log, log_before
 from raftkit.explain._messages import log_text
 from raftkit.explain.cause import Cause, FailureContext, Suspect, at, with_suspects
-from raftkit.explain.history import Call, Handling, RunHistory
+from raftkit.explain.history import RunHistory
 from raftkit.model import MS
 from raftkit.support.text import short_repr
 from raftkit.trace import (
@@ -21,8 +20,10 @@ from raftkit.trace import (
     SnapshotTaken,
     Started,
 )
+from raftkit.trace.calls import Call, Handling
 from raftkit.trace.causality import past, server_of
 from raftkit.trace.messages import field, number
+from raftkit.trace.servers import KnownEntry, KnownLog, follow_log, log_before
 
 AN_ENTRY_BYTES = 8
 """A saved state that has shrunk by less may have lost no entry, but a vote."""
@@ -54,14 +55,18 @@ class Contradiction:
         entry = self.entry
         if entry is None:
             return with_suspects(self.name, self.step, self.text, (), self.advice, ())
-        verb = {RpcReplied: "had acknowledged", SnapshotApplied: "had installed a snapshot up to"}
-        had = f"{verb.get(type(entry.shown), 'had')} index {entry.index} of term {entry.term} at {at(entry.shown)}"
+        verb: dict[type, str] = {
+            RpcReplied: "had acknowledged",
+            SnapshotApplied: "had installed a snapshot up to",
+        }
+        shown = entry.last_shown_by
+        had = f"{verb.get(type(shown), 'had')} index {entry.index} of term {entry.term} at {at(shown)}"
         server = server_of(self.step) or 0
         text, suspects = f"{self.text}. But S{server} {had}", [*_changes(history, server, entry, self.step)]
         advice = "" if suspects else self.advice
         if _is_unsaved(history, server, entry, self.step):
             advice = "save the log whenever it changes, before the next message"
-        return with_suspects(self.name, self.step, text, suspects, advice, [entry.shown])
+        return with_suspects(self.name, self.step, text, suspects, advice, [entry.last_shown_by])
 
 
 def contradicted_entry(context: FailureContext) -> Iterator[Cause]:
@@ -112,9 +117,9 @@ def contradiction(history: RunHistory, event: Event, log: KnownLog, index: int =
         return None
     call, handling = history.call_of(event), history.handling_of(event)
     if handling is not None:
-        return _in_vote(handling, log, index) if handling.call.is_vote else _in_reply(handling, log)
+        return _in_vote(handling, log, index) if handling.call.is_vote_request else _in_reply(handling, log)
     if call is not None:
-        return _in_ballot(call, log, index) if call.is_vote else _in_request(history, call, log)
+        return _in_ballot(call, log, index) if call.is_vote_request else _in_request(history, call, log)
     if isinstance(event, RpcSent | RpcReplied) or history.has_own_indexes:
         return None
     entry = log.entry(event.index)
@@ -128,17 +133,22 @@ def contradiction(history: RunHistory, event: Event, log: KnownLog, index: int =
 
 
 def _in_ballot(call: Call, log: KnownLog, wanted: int) -> Contradiction | None:
-    if call.last_entry is None or not call.is_ballot:
+    if call.candidate_log_end is None or not call.is_ballot:
         return None
-    (term, index), text = call.last_entry, f"it asked for votes with {log_text(call.last_entry)}"
+    (term, index), text = (
+        call.candidate_log_end,
+        f"it asked for votes with {log_text(call.candidate_log_end)}",
+    )
     if (entry := log.entry(index)) and entry.term != term:
         advice = _if_held(entry, "send the term of the log's last entry as last_log_term")
         return Contradiction("wrong_last_entry", call.request, text, entry, _from(0), advice)
     if log.highest and log.highest.index > index:
         lost = (log.entry(wanted) if wanted > index else None) or log.highest
         return Contradiction("entry_lost", call.request, text, lost, _from(index + 1))
-    if log.most is not None and index > log.most:
-        text += f", but by the entries that it had accepted, its log ends at index {log.most} or earlier"
+    if log.max_length is not None and index > log.max_length:
+        text += (
+            f", but by the entries that it had accepted, its log ends at index {log.max_length} or earlier"
+        )
         return Contradiction("entries_kept", call.request, text, None, _from(0))
     return None
 
@@ -148,19 +158,19 @@ def _in_request(history: RunHistory, call: Call, log: KnownLog) -> Contradiction
     if call.is_snapshot:
         claims = [
             (
-                call.last,
-                call.number("included_term"),
+                call.last_index,
+                call.snapshot_term,
                 "a snapshot with last_included_term",
                 "send the term of the entry at last_included_index as last_included_term",
             )
         ]
     else:
         advice = "send the term of the entry at prev_log_index as prev_log_term, and 0 for index 0"
-        claims = [(call.prev, call.number("prev_term"), "prev_log_term", advice)]
+        claims = [(call.prev_index, call.prev_term, "prev_log_term", advice)]
         advice = "send the entries from prev_log_index + 1 on, each with the term that it has in the log"
         claims += [
             (index, number(entry, "term"), "an entry of term", advice)
-            for index, entry in call.entries().items()
+            for index, entry in call.raw_entries().items()
         ]
     for index, term, what, advice in claims:
         if index is None or term is None:
@@ -173,11 +183,11 @@ def _in_request(history: RunHistory, call: Call, log: KnownLog) -> Contradiction
             return Contradiction(
                 "wrong_request", call.request, text, entry, _from(index), _if_held(entry, advice)
             )
-    for index, carried in call.entries().items():
+    for index, carried in call.raw_entries().items():
         command, entry = field(carried, "command"), log.entry(index)
         if (
             entry
-            and type(entry.shown) is not Started
+            and type(entry.last_shown_by) is not Started
             and None not in (command, entry.command)
             and command != entry.command
         ):
@@ -187,8 +197,8 @@ def _in_request(history: RunHistory, call: Call, log: KnownLog) -> Contradiction
 
 
 def _in_vote(handling: Handling, log: KnownLog, wanted: int) -> Contradiction | None:
-    call, theirs = handling.call, handling.call.last_entry
-    if not (handling.accepted and call.is_ballot and theirs):
+    call, theirs = handling.call, handling.call.candidate_log_end
+    if not (handling.is_accepted and call.is_ballot and theirs):
         return None
     for entry in (log.entry(wanted), log.highest):
         if entry and (entry.term, entry.index) > theirs:
@@ -203,27 +213,29 @@ def _in_vote(handling: Handling, log: KnownLog, wanted: int) -> Contradiction | 
 
 def _in_reply(handling: Handling, log: KnownLog) -> Contradiction | None:
     call, reply = handling.call, handling.last_event
-    prev, term = call.prev, call.number("prev_term")
+    prev, term = call.prev_index, call.prev_term
     if (
         prev is None
         or term is None
-        or handling.accepted is None
+        or handling.is_accepted is None
         or handling.is_outdated
-        or prev < log.snapshot
+        or prev < log.snapshot_index
     ):
         return None
     what = f"an AppendEntries from S{call.source} with prev_log_index {prev} and prev_log_term {term}"
     entry = log.entry(prev)
-    if handling.accepted:
+    if handling.is_accepted:
         advice = "refuse an AppendEntries unless the log has an entry of prev_log_term at prev_log_index"
-        if entry and entry.term != term and prev > log.snapshot:
+        if entry and entry.term != term and prev > log.snapshot_index:
             return Contradiction(
                 "accepted_on_other_log", reply, f"it accepted {what}", entry, _from(0), advice
             )
-        if log.most is not None and prev > log.most:
-            text = f"it accepted {what}, but had accepted no entry after index {log.most}"
-            return Contradiction("accepted_on_other_log", reply, text, None, _from(log.most + 1), advice)
-    elif handling.term == call.term and prev >= log.committed:
+        if log.max_length is not None and prev > log.max_length:
+            text = f"it accepted {what}, but had accepted no entry after index {log.max_length}"
+            return Contradiction(
+                "accepted_on_other_log", reply, text, None, _from(log.max_length + 1), advice
+            )
+    elif handling.reply_term == call.term and prev >= log.commit_index:
         if prev == 0 == term:
             text = f"it refused {what}, where every log matches"
             advice = "let every log match an AppendEntries whose prev_log_index is 0, also an empty log"
@@ -240,16 +252,18 @@ def _in_reply(handling: Handling, log: KnownLog) -> Contradiction | None:
 
 def _if_held(entry: KnownEntry, advice: str) -> str:
     """No advice if a server has only acknowledged the entry: its mistake may be that it never appended it."""
-    return "" if type(entry.shown) is RpcReplied else advice
+    return "" if type(entry.last_shown_by) is RpcReplied else advice
 
 
 def _is_unsaved(history: RunHistory, server: int, entry: KnownEntry, step: Event) -> bool:
     """Whether a server restarted before a step, and had saved nothing since it got an entry."""
-    if (restart := history.restart(server, entry.shown, step)) is None:
+    if (restart := history.restart(server, entry.last_shown_by, step)) is None:
         return False
-    crash = history.latest(ServerCrashed, server, entry.shown, restart)
+    crash = history.latest(ServerCrashed, server, entry.last_shown_by, restart)
     save = history.latest(Persisted, server, before=crash)
-    return save is None or save.at_ns < entry.first.at_ns - START_NS * (type(entry.first) is Started)
+    return save is None or save.at_ns < entry.arrived_with.at_ns - START_NS * (
+        type(entry.arrived_with) is Started
+    )
 
 
 def _from(index: int) -> range:
@@ -258,14 +272,14 @@ def _from(index: int) -> range:
 
 def _changes(history: RunHistory, server: int, entry: KnownEntry, step: Event) -> Iterator[Suspect]:
     """Yield what could have taken an entry from a log, between the server's last sign of it and a later step."""
-    shown = entry.shown
+    shown = entry.last_shown_by
     if restart := history.restart(server, shown, step):
         is_unsaved = _is_unsaved(history, server, entry, step)
         unsaved = "saved nothing after it got the entry, and " if is_unsaved else ""
         yield Suspect(restart, f"It {unsaved}restarted at {at(restart)}")
     handled = [each for each in history.handled_by(server, shown, step) if not each.is_outdated]
     if installs := [each for each in handled if each.call.is_snapshot]:
-        last, reply = installs[-1].call.last, installs[-1].last_event
+        last, reply = installs[-1].call.last_index, installs[-1].last_event
         yield Suspect(reply, f"At {at(reply)}, it got a snapshot up to index {last}")
     elif own := history.latest(SnapshotTaken, server, shown, step):
         yield Suspect(own, f"At {at(own)}, its service made a snapshot up to index {own.index}")
@@ -277,14 +291,14 @@ def _cuts(
 ) -> Iterator[Suspect]:
     """Yield the first save of a smaller state, with the request that the server was handling then."""
     saves = [each for each in history.of(server, before=step) if type(each) is Persisted]
-    shorter = [each for each in handled if each.accepted and (each.call.last or 0) < entry.index]
+    shorter = [each for each in handled if each.is_accepted and (each.call.last_index or 0) < entry.index]
     for before, save in pairwise(saves):
         is_smaller = save.state_bytes <= before.state_bytes - AN_ENTRY_BYTES
         is_compacted = save.snapshot_bytes not in (None, before.snapshot_bytes)
         has_reason = is_compacted or any(
             isinstance(e, SnapshotTaken | ServerCrashed) for e in history.of(server, before, save)
         )
-        if is_smaller and save.at_ns > entry.shown.at_ns and not has_reason:
+        if is_smaller and save.at_ns > entry.last_shown_by.at_ns and not has_reason:
             during = [
                 each
                 for each in handled
@@ -300,8 +314,8 @@ def _cuts(
             break
     for each in shorter[-1:]:
         how = (
-            f"accepted an AppendEntries that ends at index {each.call.last}"
-            if each.accepted
+            f"accepted an AppendEntries that ends at index {each.call.last_index}"
+            if each.is_accepted
             else "refused an AppendEntries, and saved a smaller state"
         )
         yield Suspect(each.last_event, f"At {at(each.last_event)}, it {how}")

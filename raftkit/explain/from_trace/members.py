@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from raftkit.explain.cause import Cause, FailureContext, at, listed_servers, no_event, no_request, who
 from raftkit.explain.from_trace.votes import first_claims
-from raftkit.explain.history import Call, Handling, RunHistory
+from raftkit.explain.history import RunHistory
 from raftkit.model import MS, SECOND
 from raftkit.model.evidence import ChangeEntry
 from raftkit.model.paper_rules import AVAILABLE_MEMBERS, COMMIT, ELECTION, MAJORITY_OF_MEMBERS, ONE_CHANGE
@@ -20,6 +20,7 @@ from raftkit.trace import (
     SnapshotApplied,
     SnapshotTaken,
 )
+from raftkit.trace.calls import Call, Handling
 from raftkit.trace.causality import server_of
 from raftkit.trace.messages import field
 
@@ -120,7 +121,7 @@ def _shown_by(history: RunHistory, server: int, change: ChangeEntry) -> Iterator
             if call.source == server:
                 yield call.request
             elif call.target == server:
-                yield from (each.last_event for each in call.handlings if each.accepted)
+                yield from (each.last_event for each in call.handlings if each.is_accepted)
 
 
 def _first_sent(history: RunHistory, change: ChangeEntry) -> list[Event]:
@@ -149,8 +150,8 @@ def miscounted_members(context: FailureContext) -> Iterator[Cause]:
     answers = {
         call.target: call.answer
         for call in history.calls
-        if (call.source, call.term, call.is_vote) == (server, failure.term, is_election)
-        and call.accepted
+        if (call.source, call.term, call.is_vote_request) == (server, failure.term, is_election)
+        and call.is_accepted
         and call.answer
         and call.target in count.counted
     }
@@ -169,9 +170,9 @@ def disjoint_majorities(context: FailureContext) -> Iterator[Cause]:
             call for call in history.calls if call.is_ballot and (call.source, call.term) == (server, term)
         ]
         report = history.latest(MembersRead, server, before=claim)
-        if report is None or any(call.answer and call.accepted is None for call in ballots):
+        if report is None or any(call.answer and call.is_accepted is None for call in ballots):
             return
-        votes = {call.target: call.answer for call in ballots if call.accepted and call.answer}
+        votes = {call.target: call.answer for call in ballots if call.is_accepted and call.answer}
         electorates.append({server, *votes})
         texts.append(
             f"S{server} had the votes of {listed_servers({server, *votes})}, and last reported {report.members}"
@@ -207,7 +208,7 @@ def voter_does_not_stand(context: FailureContext) -> Iterator[Cause]:
 
 
 def _restarts_timer(handling: Handling) -> bool:
-    return handling.accepted is not False if handling.call.is_vote else not handling.is_outdated
+    return handling.is_accepted is not False if handling.call.is_vote_request else not handling.is_outdated
 
 
 def non_voter_blocks_election(context: FailureContext) -> Iterator[Cause]:
@@ -217,32 +218,37 @@ def non_voter_blocks_election(context: FailureContext) -> Iterator[Cause]:
     if any(call.is_append for call in lately):
         return
     for refusal in (
-        each for each in reversed(history.replies) if each.call in lately and each.accepted is False
+        each for each in reversed(history.replies) if each.call in lately and each.is_accepted is False
     ):
         call, server = refusal.call, refusal.call.target
         report = history.latest(MembersRead, server)
         if (
             report is None
             or server in (*report.members.voters, *report.members.old_voters)
-            or not call.last_entry
+            or not call.candidate_log_end
         ):
             continue
-        if refusal.is_outdated or any(each.target == server and each.accepted for each in lately):
+        if refusal.is_outdated or any(each.target == server and each.is_accepted for each in lately):
             continue
         step = refusal.last_event
         text = f"{who(step)}: it refused its vote to S{call.source}"
-        own = [each for each in history.calls if each.is_append and each.last is not None and each.term]
+        own = [each for each in history.calls if each.is_append and each.last_index is not None and each.term]
         sent = [each for each in own if each.source == server and not each.is_heartbeat]
         got = [each for each in own if each.target == server and each.handlings]
-        if all((each.term, each.last) <= call.last_entry for each in (*sent, *got)):
+        if all((each.term, each.last_index) <= call.candidate_log_end for each in (*sent, *got)):
             name = "non_voter_refuses_vote"
             advice = (
                 "vote for a candidate whose log is up to date, unless another one has the vote of that term"
             )
             text += f", whose log is up to date. It uses {report.members}"
-        elif sent and (sent[-1].term, sent[-1].last) > call.last_entry and _may_be_open(history, report):
+        elif (
+            sent
+            and (sent[-1].term, sent[-1].last_index) > call.candidate_log_end
+            and _may_be_open(history, report)
+        ):
             name, advice = "removed_server_does_not_stand", ""
-            text += f", which lacks its index {sent[-1].last}. It uses {report.members}, and begins no election itself"
+            text += f", which lacks its index {sent[-1].last_index}"
+            text += f". It uses {report.members}, and begins no election itself"
         else:
             continue
         silent = no_request(history, server, lambda _: True, lately[0].request)
@@ -261,12 +267,8 @@ def deposed_by_non_member(context: FailureContext) -> Iterator[Cause]:
     """A leader, or a server that hears one, adopted the term of a candidate that is no member."""
     history = context.history
     for handling in history.replies:
-        call, server = handling.call, handling.call.target
-        if not (
-            call.is_ballot
-            and handling.own_term
-            and handling.own_term.term < (handling.term or 0) == call.term
-        ):
+        call, server, own = handling.call, handling.call.target, history.term_before(handling)
+        if not (call.is_ballot and own and own.term < (handling.reply_term or 0) == call.term):
             continue
         report = history.latest(MembersRead, server, before=handling.delivery)
         if (
@@ -291,7 +293,7 @@ def _last_heartbeat(history: RunHistory, handling: Handling) -> Call | None:
     for event in reversed(history.of(handling.call.target, before=handling.delivery)):
         if event.at_ns < handling.delivery.at_ns - HEARD_NS:
             break
-        if (call := history.call_of(event)) and call.is_append and call.accepted:
+        if (call := history.call_of(event)) and call.is_append and call.is_accepted:
             return call
     return None
 
@@ -307,13 +309,15 @@ def majority_not_counted(context: FailureContext) -> Iterator[Cause]:
     if start is None or report is None or any(shown.term > term for shown in history.terms[leader]):
         return
     sent = [call for call in history.calls if call.is_append and (call.source, call.term) == (leader, term)]
-    entries = (each for call in sent if call.request.at_ns >= start.at_ns for each in call.entries().items())
+    entries = (
+        each for call in sent if call.request.at_ns >= start.at_ns for each in call.raw_entries().items()
+    )
     index = next((index for index, entry in entries if field(entry, "command") == start.command), None)
     answers: dict[int, Event] = {}
     if index is not None:  # a single voter may never have sent the command
-        if any((call.number("commit") or 0) >= index for call in sent):
+        if any((call.leader_commit or 0) >= index for call in sent):
             return
-        having = (call for call in reversed(sent) if call.accepted and (call.last or 0) >= index)
+        having = (call for call in reversed(sent) if call.is_accepted and (call.last_index or 0) >= index)
         answers = {call.target: call.answer for call in having if call.answer}
     changes = (each for each in reversed(history.of(leader)) if type(each) is MembersRead and each.is_new)
     since = max([start, next(changes, start), *answers.values()], key=history.line)
@@ -345,7 +349,7 @@ def leader_out_of_step(context: FailureContext) -> Iterator[Cause]:
     if since is None or max(since.at_ns, began.at_ns) > history.end_ns - 2 * SECOND:
         return
     members, text = since.members, f"S{leader} has used {since.members} since {at(since)}"
-    is_committed = (last.number("commit") or 0) >= (last.last or 0)
+    is_committed = (last.leader_commit or 0) >= (last.last_index or 0)
     if leader not in (*members.voters, *members.old_voters) and is_committed:
         advice = "let a leader step down when the change that removes it is committed"
         text += f", and still leads at {at(last.request)}"

@@ -13,7 +13,7 @@ from raftkit.explain.cause import (
     no_request,
     who,
 )
-from raftkit.explain.history import Call, RunHistory
+from raftkit.explain.history import RunHistory
 from raftkit.model import MS, PPM, Configuration, seconds
 from raftkit.model.paper_rules import LEASE
 from raftkit.trace import (
@@ -31,6 +31,7 @@ from raftkit.trace import (
     ServerCreated,
     TransferAsked,
 )
+from raftkit.trace.calls import Call
 from raftkit.trace.messages import key_of
 
 SOON_NS = 200 * MS
@@ -77,8 +78,8 @@ class _StaleRead:
 
     def lacks_own_commit(self, sent: list[Call], moment: Event) -> bool:
         """Whether no majority had acknowledged an entry of the term in which a leader has sent these requests."""
-        line, inherited, leader = self.history.line, sent[0].prev, sent[0].source
-        having = (call for call in sent if call.accepted and (call.last or 0) > (inherited or 0))
+        line, inherited, leader = self.history.line, sent[0].prev_index, sent[0].source
+        having = (call for call in sent if call.is_accepted and (call.last_index or 0) > (inherited or 0))
         answered = {call.target for call in having if call.answer and line(call.answer) < line(moment)}
         return inherited is not None and not _members(self.history, leader).is_majority({leader, *answered})
 
@@ -261,7 +262,7 @@ def index_of_entry(context: FailureContext) -> Iterator[Cause]:
     """The index of a read is beyond all commands, and is the commit index in messages."""
     history, index = context.history, context.failure.index
     highest = max((event.index for event in history.starts), default=0)
-    calls = (call for call in reversed(history.calls) if call.is_append and call.number("commit") == index)
+    calls = (call for call in reversed(history.calls) if call.is_append and call.leader_commit == index)
     if index is not None and index > highest and (call := next(calls, None)):
         yield Cause(
             "index_of_entry",
@@ -278,7 +279,7 @@ def no_entry_in_term(context: FailureContext) -> Iterator[Cause]:
     term = max((shown.term for shown in history.terms[server]), default=0)
     sent = [call for call in history.calls if call.is_append and (call.source, call.term) == (server, term)]
     if context.failure.index is None and sent and sent[0].is_heartbeat:
-        first_new = (sent[0].prev or 0) + 1
+        first_new = (sent[0].prev_index or 0) + 1
         yield Cause(
             "no_entry_in_term",
             (server,),

@@ -7,11 +7,12 @@ from dataclasses import replace
 from raftkit.explain._messages import outcome_text
 from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at
 from raftkit.explain.from_trace.logs import contradicted_exchange
-from raftkit.explain.history import Handling, RunHistory
+from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._traffic import load_text, streams
 from raftkit.model import SECOND
 from raftkit.model.paper_rules import AFTER_A_SNAPSHOT, GO_BACK
 from raftkit.trace import Applied, Event, Restored, RpcSent, SnapshotApplied, SnapshotTaken
+from raftkit.trace.calls import Handling
 from raftkit.trace.messages import places_to_retry
 
 WINDOW_NS = 5 * SECOND
@@ -64,19 +65,19 @@ def _loop(history: RunHistory, follower: int) -> Iterator[Cause]:
     stuck: list[Handling] = []
     matched = -1
     for each in last_exchanges(history, follower):
-        if each.call.last is None or (each.accepted is None and each.call.is_append):
+        if each.call.last_index is None or (each.is_accepted is None and each.call.is_append):
             return
-        if each.call.is_append and each.accepted and each.call.last > matched:
-            matched, stuck = each.call.last, []  # progress
+        if each.call.is_append and each.is_accepted and each.call.last_index > matched:
+            matched, stuck = each.call.last_index, []  # progress
         else:
             stuck.append(each)
-    idle = [each for each in stuck if each.accepted and each.call.is_heartbeat]
-    stuck = [each for each in stuck if not (each.accepted and each.call.is_heartbeat)]
+    idle = [each for each in stuck if each.is_accepted and each.call.is_heartbeat]
+    stuck = [each for each in stuck if not (each.is_accepted and each.call.is_heartbeat)]
     if len(stuck) < MANY or stuck[-1].last_event.at_ns < history.end_ns - SECOND:
         return
     leader, counts = stuck[0].call.source, Counter(map(_exchange, stuck + idle))
     since = f"Since {at(stuck[0].call.request)}, S{leader} has sent S{follower}"
-    refusals = [each for each in stuck if each.call.is_append and not each.accepted]
+    refusals = [each for each in stuck if each.call.is_append and not each.is_accepted]
     repeated = [(exchange, count) for exchange, count in counts.most_common(MOST_TOLD) if count >= MANY]
     yield from _slow_search(since, refusals)
     if not repeated:
@@ -98,20 +99,28 @@ def _loop(history: RunHistory, follower: int) -> Iterator[Cause]:
     snapshots = [each for each in history.handled_by(follower) if each.call.is_snapshot]
     for each in snapshots[-1:]:
         if each in stuck or (
-            each.call.answer and any(other.call.prev == each.call.last for other in refusals)
+            each.call.answer and any(other.call.prev_index == each.call.last_index for other in refusals)
         ):
             yield from _with_snapshots(history, cause, each, is_repeated=each in stuck)
-    if refusals and len(idle) >= MANY and (idle[-1].call.last or 0) < (refusals[-1].call.prev or 0):
+    if (
+        refusals
+        and len(idle) >= MANY
+        and (idle[-1].call.last_index or 0) < (refusals[-1].call.prev_index or 0)
+    ):
         yield replace(
-            cause, text=f"{loop}. The last accepted request ends at index {idle[-1].call.last}", advice=_GO_ON
+            cause,
+            text=f"{loop}. The last accepted request ends at index {idle[-1].call.last_index}",
+            advice=_GO_ON,
         )
     elif refusals:
         yield _with_refusals(
-            history, cause, min(refusals, key=lambda each: (-counts[_exchange(each)], each.call.prev or 0))
+            history,
+            cause,
+            min(refusals, key=lambda each: (-counts[_exchange(each)], each.call.prev_index or 0)),
         )
     elif (last := stuck[-1].call).is_append and sum(bool(each.call.answer) for each in stuck) >= MANY:
         yield replace(
-            cause, text=f"{loop}. The last accepted request ends at index {last.last}", advice=_GO_ON
+            cause, text=f"{loop}. The last accepted request ends at index {last.last_index}", advice=_GO_ON
         )
     else:
         yield cause
@@ -120,15 +129,15 @@ def _loop(history: RunHistory, follower: int) -> Iterator[Cause]:
 def _exchange(handling: Handling) -> str:
     call = handling.call
     what = (
-        f"the snapshot up to index {call.last}"
+        f"the snapshot up to index {call.last_index}"
         if call.is_snapshot
-        else f"AppendEntries with prev_log_index {call.prev}"
+        else f"AppendEntries with prev_log_index {call.prev_index}"
     )
     return f"{what} ({outcome_text(handling) or 'answered'})"
 
 
 def _slow_search(since: str, refusals: Sequence[Handling]) -> Iterator[Cause]:
-    places = sorted({each.call.prev or 0 for each in refusals})
+    places = sorted({each.call.prev_index or 0 for each in refusals})
     if len(places) > 4 * MANY and len(places) > 0.8 * (places[-1] - places[0]):
         call = refusals[0].call
         yield Cause(
@@ -144,7 +153,7 @@ def _slow_search(since: str, refusals: Sequence[Handling]) -> Iterator[Cause]:
 
 def _with_snapshots(history: RunHistory, loop: Cause, got: Handling, *, is_repeated: bool) -> Iterator[Cause]:
     """Either the follower does not install the snapshot, or the leader does not go on after it."""
-    leader, follower, index = got.call.source, got.call.target, got.call.last or 0
+    leader, follower, index = got.call.source, got.call.target, got.call.last_index or 0
     if history.has_own_indexes:
         return
 
@@ -179,7 +188,7 @@ def _with_refusals(history: RunHistory, loop: Cause, refusal: Handling) -> Cause
 
     The step is the follower's reply if that leaves the leader no way on. Otherwise it is the leader's receipt of it.
     """
-    call, prev, reply = refusal.call, refusal.call.prev or 0, refusal.last_event
+    call, prev, reply = refusal.call, refusal.call.prev_index or 0, refusal.last_event
     by_follower = replace(loop, servers=(call.target, call.source), step=reply)
     by_leader = replace(loop, step=call.answer)
     hints = places_to_retry(refusal.reply.reply) if refusal.reply else {}
@@ -189,8 +198,9 @@ def _with_refusals(history: RunHistory, loop: Cause, refusal: Handling) -> Cause
         side = by_leader if hints and max(hints.values()) >= own[-1].index else by_follower
         return replace(side, text=text, proofs=[*loop.proofs, own[-1]])
     for each in reversed(last_exchanges(history, call.target)):
-        if each.accepted and (each.call.last or 0) > prev:
-            text = f"{loop.text}. But S{call.target} has acknowledged index {each.call.last} at {at(each.last_event)}"
+        if each.is_accepted and (each.call.last_index or 0) > prev:
+            text = f"{loop.text}. But S{call.target} has acknowledged index {each.call.last_index}"
+            text += f" at {at(each.last_event)}"
             advice = "keep next_index above the highest index that the follower has acknowledged in this term"
             return replace(by_leader, text=text, advice=advice, proofs=[*loop.proofs, each.last_event])
     way = call.source, call.target, call.term
@@ -207,6 +217,6 @@ def _with_refusals(history: RunHistory, loop: Cause, refusal: Handling) -> Cause
         return replace(
             by_follower, advice=f"in a refusal, set {name} no higher than the request's prev_log_index"
         )
-    later = min(each.call.prev or 0 for each in last_exchanges(history, call.target)[-2 * MANY :])
+    later = min(each.call.prev_index or 0 for each in last_exchanges(history, call.target)[-2 * MANY :])
     advice = "after a refusal, lower next_index for that follower" if later >= prev else ""
     return replace(by_leader, advice=advice)

@@ -9,11 +9,12 @@ from itertools import takewhile
 from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, no_request, who
 from raftkit.explain.from_trace.logs import contradicted_exchange
 from raftkit.explain.from_trace.repairs import behind, last_exchanges
-from raftkit.explain.history import Call, RunHistory
+from raftkit.explain.history import RunHistory
 from raftkit.model import MS, SECOND
 from raftkit.model.paper_rules import COMMIT
 from raftkit.support.text import listed, short_repr
 from raftkit.trace import Applied, Event, RpcDelivered, RpcReplied, RpcSent, SnapshotApplied, Started
+from raftkit.trace.calls import Call
 
 PATIENCE_NS = 100 * MS
 """What should be done at once is not done after this time."""
@@ -29,7 +30,7 @@ def missing_stage(context: FailureContext) -> Iterator[Cause]:
     for server in behind(history):
         yield from _not_answered(history, server)
         for last in last_exchanges(history, server)[-1:]:
-            if last.accepted:
+            if last.is_accepted:
                 yield from contradicted_exchange(history, last)
         if not history.has_own_indexes:
             index = history.reached[server][0] + 1
@@ -41,7 +42,7 @@ def missing_stage(context: FailureContext) -> Iterator[Cause]:
     reign = [
         call
         for call in history.calls
-        if (call.source, call.term) == (last_call.source, last_call.term) and not call.is_vote
+        if (call.source, call.term) == (last_call.source, last_call.term) and not call.is_vote_request
     ]
     applied = history.reached.get(last_call.source, (0,))[0]
     own = (each for each in history.starts if (each.server, each.term) == (last_call.source, last_call.term))
@@ -69,12 +70,17 @@ def _not_applied(history: RunHistory, server: int, index: int) -> Iterator[Cause
     restart = history.restart(server)
     for event in history.of(server, restart):
         call, handling = history.call_of(event), history.handling_of(event)
-        if call is None or not call.is_append or (call.number("commit") or 0) < index:
+        if call is None or not call.is_append or (call.leader_commit or 0) < index:
             continue
         if type(event) is RpcSent:
             text = f"it told S{call.target} that index {index} is committed"
             advice = "whenever commit_index grows, send each entry up to it on apply_ch, also on the leader"
-        elif type(event) is RpcReplied and handling and handling.accepted and (call.last or 0) >= index:
+        elif (
+            type(event) is RpcReplied
+            and handling
+            and handling.is_accepted
+            and (call.last_index or 0) >= index
+        ):
             text = f"it accepted an AppendEntries that says that index {index} is committed"
             advice = "raise a follower's commit_index as leader_commit allows, and send each entry up to it on apply_ch"
         else:
@@ -108,22 +114,22 @@ def _not_brought(history: RunHistory, server: int, index: int) -> Iterator[Cause
         None,
     )
     since = [each for each in exchanges if applied and each.call.request.at_ns > applied.at_ns]
-    if applied is None or len(since) < MANY or not all(each.accepted for each in since):
+    if applied is None or len(since) < MANY or not all(each.is_accepted for each in since):
         return
     first, servers = since[0].call, (last.source, server)
     text = f"S{last.source} has applied index {index}. But since {at(first.request)}, no request to S{server}"
 
     def announces(call: Call) -> bool | None:
-        commit = call.number("commit")
+        commit = call.leader_commit
         return call.target == server and call.is_append and (None if commit is None else commit >= index)
 
-    if (last.last or 0) >= index:
+    if (last.last_index or 0) >= index:
         absence = no_request(history, last.source, announces, first.request)
         advice = "send commit_index as leader_commit in every AppendEntries, also in a heartbeat"
         yield Cause(
             "commit_not_sent",
             servers,
-            f"{text} says that it is committed: the last one has leader_commit={last.number('commit')}",
+            f"{text} says that it is committed: the last one has leader_commit={last.leader_commit}",
             advice,
             last.request,
             [applied],
@@ -133,7 +139,7 @@ def _not_brought(history: RunHistory, server: int, index: int) -> Iterator[Cause
         absence = no_request(
             history, last.source, lambda call: call.target == server and call.carries(index), first.request
         )
-        text += f" has this entry, and S{server} has acknowledged only index {last.last}"
+        text += f" has this entry, and S{server} has acknowledged only index {last.last_index}"
         advice = "send a follower the entries from its next_index on, also when no new command has come"
         yield Cause("entry_not_sent", servers, text, advice, last.request, [applied], [absence])
 
@@ -165,10 +171,10 @@ def _not_committed(history: RunHistory, start: Started, reign: list[Call]) -> It
     answers: dict[int, Event] = {}
     for call in reign:
         if (
-            call.accepted
+            call.is_accepted
             and call.answer
             and call.is_append
-            and (call.last or 0) >= index
+            and (call.last_index or 0) >= index
             and call.target != leader
         ):
             answers.setdefault(call.target, call.answer)
@@ -180,7 +186,7 @@ def _not_committed(history: RunHistory, start: Started, reign: list[Call]) -> It
         return
 
     def announces(call: Call) -> bool | None:
-        commit = call.number("commit")
+        commit = call.leader_commit
         return call.is_append and call.term == start.term and (None if commit is None else commit >= index)
 
     having = listed(f"S{server}" for server in sorted({leader, *answers}))

@@ -13,8 +13,9 @@ from raftkit.explain.cause import (
     who,
     with_suspects,
 )
-from raftkit.explain.history import Handling, RunHistory
+from raftkit.explain.history import RunHistory
 from raftkit.trace import Applied, Event, Persisted, Restored, SaveFailed, SnapshotApplied, SnapshotTaken
+from raftkit.trace.calls import Handling
 from raftkit.trace.messages import number
 
 
@@ -22,14 +23,14 @@ def unsaved_answer(context: FailureContext) -> Iterator[Cause]:
     """A server granted a vote or acknowledged an entry, and had saved nothing since the request arrived."""
     history, index, failure = context.history, context.index, context.failure
     for server in failure.servers[:1]:
-        accepted = [each for each in history.handled_by(server) if each.accepted]
+        accepted = [each for each in history.handled_by(server) if each.is_accepted]
         if index is None:
             for each in accepted:
                 if each.call.is_ballot and failure.term in (None, each.call.term):
                     yield _unsaved(history, each, each.delivery, "its vote")
             continue
         for each in reversed(accepted):  # the last entry at the index counts
-            if each.call.is_append and (each.call.last or 0) >= index:
+            if each.call.is_append and (each.call.last_index or 0) >= index:
                 yield from _unsaved_entry(history, accepted, each, index)
                 break
 
@@ -39,11 +40,11 @@ def _unsaved_entry(
 ) -> Iterator[Cause]:
     server = last.call.target
     brought = [
-        (handling, number(call.entries().get(index), "term"))
+        (handling, number(call.raw_entries().get(index), "term"))
         for call in history.calls
         if call.target == server and call.is_append and call.carries(index)
         for handling in call.handlings
-        if handling.accepted is not False
+        if handling.is_accepted is not False
     ]
     brought.sort(key=lambda each: history.line(each[0].delivery))
     if not brought:
@@ -52,7 +53,7 @@ def _unsaved_entry(
     for first, _ in (each for each in brought if each[1] in (None, term)):
         later = (each for each in accepted if history.line(each.last_event) > history.line(first.delivery))
         if answer := next(
-            (each for each in later if each.call.is_append and (each.call.last or 0) >= index), None
+            (each for each in later if each.call.is_append and (each.call.last_index or 0) >= index), None
         ):
             yield _unsaved(history, answer, first.delivery, f"index {index}")
             return
@@ -61,7 +62,7 @@ def _unsaved_entry(
 def _unsaved(history: RunHistory, handling: Handling, arrival: Event, what: str) -> Cause:
     call, reply = handling.call, handling.last_event
     text = f"{who(reply)}: it answered {name_of(call)} from S{call.source} before it had saved {what}"
-    advice = f"save {'voted_for' if call.is_vote else 'the log'} after it has changed, and before the reply"
+    advice = f"save {'voted_for' if call.is_vote_request else 'the log'} after it has changed, and before the reply"
     if failed := history.latest(SaveFailed, call.target, arrival, reply):
         text += f". Its save had failed with an OSError at {at(failed)}"
         advice = "after a save has failed, grant and acknowledge nothing until a save succeeds"

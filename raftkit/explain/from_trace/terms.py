@@ -12,12 +12,12 @@ from raftkit.trace.causality import server_of
 def obeyed_old_leader(context: FailureContext) -> Iterator[Cause]:
     """A server accepted entries of a term that it had left behind."""
     for handling in context.history.replies:
-        call, own, reply = handling.call, handling.own_term, handling.last_event
+        call, own, reply = handling.call, context.history.term_before(handling), handling.last_event
         # A leader reads a later term in the reply as a refusal, so such an answer to a heartbeat does no harm.
         is_harmless = handling.is_outdated and call.is_heartbeat and context.failure.kind != "CheckFailed"
         if (
             call.is_append
-            and handling.accepted
+            and handling.is_accepted
             and not is_harmless
             and own
             and (call.term or own.term) < own.term
@@ -40,9 +40,9 @@ def hidden_term(context: FailureContext) -> Iterator[Cause]:
     hidden = [
         (handling, own)
         for handling in history.replies
-        if (own := handling.own_term) and handling.accepted is False and not handling.is_copy
-        if handling.term is not None and handling.call.term is not None
-        if max(handling.term, handling.call.term) < own.term and not handling.call.is_vote
+        if (own := history.term_before(handling)) and handling.is_accepted is False and not handling.is_copy
+        if handling.reply_term is not None and handling.call.term is not None
+        if max(handling.reply_term, handling.call.term) < own.term and not handling.call.is_vote_request
     ]
     for handling, own in reversed(hidden):
         call = handling.call
@@ -52,7 +52,7 @@ def hidden_term(context: FailureContext) -> Iterator[Cause]:
                 "term_not_in_reply",
                 (call.target, call.source),
                 f"{who(handling.last_event)}: it refused {name_of(call)} of term {call.term} from S{call.source}. It "
-                f"had been in term {own.term} since {at(own.by)}, but its reply says term {handling.term}",
+                f"had been in term {own.term} since {at(own.by)}, but its reply says term {handling.reply_term}",
                 "put current_term into every reply, also into a refusal",
                 handling.last_event,
                 [own.by],
@@ -79,7 +79,7 @@ def ignored_term(context: FailureContext) -> Iterator[Cause]:
             yield Cause(
                 "later_term_ignored",
                 (call.source, call.target),
-                f"{who(call.answer)}: it got a reply with term {call.original.term} from S{call.target}, but has sent "
+                f"{who(call.answer)}: it got a reply with term {call.reply_term} from S{call.target}, but has sent "
                 f"it {len(later):,} more requests of term {call.term}",
                 "when a reply has a term above current_term, adopt that term and become a follower",
                 later[0],
@@ -109,7 +109,7 @@ def term_went_back(context: FailureContext) -> Iterator[Cause]:
         suspects[advice] = Suspect(restart, f"It restarted at {at(restart)}")
     for event in reversed(history.of(server, highest.by, last)):
         call = history.call_of(event) if type(event) is RpcDelivered else None
-        if call and call.number("included_term") == now.term != call.term:
+        if call and call.snapshot_term == now.term != call.term:
             text = f"At {at(event)}, it got a snapshot whose last entry has term {now.term}"
             suspects["never take current_term from last_included_term"] = Suspect(event, text)
             break

@@ -15,7 +15,7 @@ from raftkit.explain.cause import (
     no_request,
     who,
 )
-from raftkit.explain.history import Call, Handling, RunHistory
+from raftkit.explain.history import RunHistory
 from raftkit.model import MS, SECOND
 from raftkit.model.paper_rules import ELECTION
 from raftkit.trace import (
@@ -28,6 +28,7 @@ from raftkit.trace import (
     Started,
     StateRead,
 )
+from raftkit.trace.calls import Call, Handling
 from raftkit.trace.early_elections import TOO_SOON_NS
 
 WINDOW_NS = 10 * SECOND
@@ -44,7 +45,7 @@ ENDED = 3
 
 def _interruptions(history: RunHistory) -> Iterator[tuple[Call, Handling]]:
     """Yield the first request of each term's first candidate, with its last reply to the leader of the term before."""
-    if any(call.kind is None or (call.is_vote and not call.is_ballot) for call in history.calls):
+    if any((call.kind is None or call.proves_nothing) and not call.is_probe for call in history.calls):
         return  # a PreVote, or a leader's wish that another server takes over, has rules of its own
     newest = -1
     heard: dict[int, Handling] = {}  # by server, unless its timer has begun anew for another reason
@@ -52,14 +53,14 @@ def _interruptions(history: RunHistory) -> Iterator[tuple[Call, Handling]]:
         if type(event) is ServerCreated:
             heard.pop(event.server, None)
         elif type(event) is RpcReplied and (handling := history.handling_of(event)):
-            if handling.call.is_vote and handling.accepted:
+            if handling.call.is_vote_request and handling.is_accepted:
                 heard.pop(event.target, None)
-            elif not handling.call.is_vote and handling.term == handling.call.term:
+            elif not handling.call.is_vote_request and handling.reply_term == handling.call.term:
                 heard[event.target] = handling
         elif type(event) is RpcSent and (call := history.call_of(event)) and call.is_ballot:
             if call.term is None or call.term <= newest:
                 continue
-            if (last := heard.get(call.source)) and newest <= (last.term or 0) < call.term:
+            if (last := heard.get(call.source)) and newest <= (last.reply_term or 0) < call.term:
                 yield call, last
             newest = call.term
 
@@ -84,7 +85,7 @@ def _gap(ballot: Call, heard: Handling) -> int:
 def _candidate_after(ballot: Call, heard: Handling) -> str:
     what = (
         "it had refused a request"
-        if heard.accepted is False
+        if heard.is_accepted is False
         else "a heartbeat"
         if heard.call.is_heartbeat
         else "a request"
@@ -117,7 +118,7 @@ def _early(history: RunHistory) -> list[tuple[Call, Handling]]:
     limit = _too_soon_ns(history)
     return sorted(
         (each for each in _interruptions(history) if _gap(*each) < limit),
-        key=lambda each: bool(each[1].accepted),
+        key=lambda each: bool(each[1].is_accepted),
     )
 
 
@@ -251,10 +252,10 @@ def waiting_for_old_leader(context: FailureContext) -> Iterator[Cause]:
         refusals: list[Handling] = []
         for event in reversed(history.of(server)):
             handling = history.handling_of(event) if type(event) is RpcReplied else None
-            if handling and handling.call.is_append and handling.is_outdated and not handling.accepted:
+            if handling and handling.call.is_append and handling.is_outdated and not handling.is_accepted:
                 refusals.insert(0, handling)
             elif isinstance(event, RpcSent | ServerCreated) or (
-                handling and (handling.accepted or not handling.call.is_vote)
+                handling and (handling.is_accepted or not handling.call.is_vote_request)
             ):
                 break  # its timer has begun anew
         moments = [*(each.last_event.at_ns for each in refusals), history.end_ns]

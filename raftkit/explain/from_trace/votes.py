@@ -13,11 +13,11 @@ from raftkit.explain.cause import (
     who,
     with_suspects,
 )
-from raftkit.explain.history import Call, RunHistory
+from raftkit.explain.history import RunHistory
 from raftkit.model import CopyReply, Failure
 from raftkit.trace import Event, Persisted, RpcSent, StateRead
+from raftkit.trace.calls import Call
 from raftkit.trace.causality import server_of
-from raftkit.trace.messages import is_pre_vote
 
 
 def second_vote(context: FailureContext) -> Iterator[Cause]:
@@ -27,7 +27,9 @@ def second_vote(context: FailureContext) -> Iterator[Cause]:
     for call in history.calls:
         if call.is_ballot and call.term == term:
             votes.append((call.request, call.source, call.source))
-            votes += [(each.last_event, call.target, call.source) for each in call.handlings if each.accepted]
+            votes += [
+                (each.last_event, call.target, call.source) for each in call.handlings if each.is_accepted
+            ]
     firsts: dict[int, tuple[Event, int]] = {}
     # Another server may have the same bug. The headline names the failure's own, so that one comes first.
     named = context.failure.servers[:1] if context.failure.kind == "VotedTwice" else ()
@@ -58,7 +60,7 @@ def _between_votes(
             yield Suspect(shown.by, f"At {at(shown.by)}, it was in term {shown.term}")
             break
     for event in reversed(between):
-        if type(event) is RpcSent and is_pre_vote(event):
+        if type(event) is RpcSent and (call := history.call_of(event)) and call.is_pre_vote:
             yield Suspect(event, f"It began a PreVote at {at(event)}")
             break
 
@@ -106,7 +108,7 @@ def _never_asked(history: RunHistory, server: int, term: int, claim: Event, text
     cause = with_suspects("leader_without_election", claim, text, suspects, advice, [])
 
     def asks(call: Call) -> bool | None:
-        if call.is_append or call.is_snapshot or is_pre_vote(call.request):
+        if call.is_append or call.is_snapshot or call.is_pre_vote or call.is_probe:
             return False
         return None if call.term is None else call.term == term
 
@@ -122,13 +124,13 @@ def _too_few_votes(
         for call in ballots
         if call.answer and history.line(began) < history.line(call.answer) < history.line(claim)
     ]
-    votes = [(call.target, answer) for call, answer in came if call.accepted and call.term == term]
+    votes = [(call.target, answer) for call, answer in came if call.is_accepted and call.term == term]
     voters = [voter for voter, _ in votes]
-    if history.quorum.is_majority({server, *voters}) or any(call.accepted is None for call, _ in came):
+    if history.quorum.is_majority({server, *voters}) or any(call.is_accepted is None for call, _ in came):
         return
     suspects = {}  # the last one of each kind
     for call, answer in came:
-        if not call.accepted:
+        if not call.is_accepted:
             suspects["refusal"] = Suspect(answer, f"A refusal from S{call.target} had arrived")
         elif call.term != term:
             fact = f"The vote of S{call.target} from the earlier term {call.term} had arrived late"

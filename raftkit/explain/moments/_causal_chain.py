@@ -6,7 +6,6 @@ one term (who stood with which log, who voted and who led), and the crashes of s
 
 from raftkit.explain._messages import duplicate_text, entry_text, own_log
 from raftkit.explain.cause import FailureContext, at
-from raftkit.explain.history import Call, Handling
 from raftkit.explain.moments._servers import step_of
 from raftkit.model import ExplanationStep
 from raftkit.model.failure_kinds import Trait, has_trait
@@ -21,6 +20,7 @@ from raftkit.trace import (
     Started,
     StateRead,
 )
+from raftkit.trace.calls import Call, Handling
 from raftkit.trace.causality import past, server_of
 
 LONGEST = 200
@@ -69,9 +69,9 @@ class _Chain:
             case RpcSent() if call:
                 self._sent(call)
             case RpcDelivered() if call:
-                if self._index is not None and (call.number("commit") or 0) >= self._index:
+                if self._index is not None and (call.leader_commit or 0) >= self._index:
                     self._announced[event.target] = call
-            case _ if handling and handling.accepted:
+            case _ if handling and handling.is_accepted:
                 self._accepted(handling)
             case Started() if event.accepted and event.index == self._index:
                 self._say(event)
@@ -102,7 +102,7 @@ class _Chain:
         if index is not None and call.is_append:
             if id(request) in self._ends and call.carries(index):
                 self._tell_entry(call, index)
-            if (call.number("commit") or 0) >= index and "committed" not in self._told:
+            if (call.leader_commit or 0) >= index and "committed" not in self._told:
                 text = f"{sender}, leader of term {call.term}, says that index {index} is committed"
                 self._say(request, text, "committed")
 

@@ -21,7 +21,7 @@ def last_elections(history: RunHistory) -> list[ExplanationStep]:
     shown = terms[-TERMS_TOLD:] or [each.term for each in everyone[-1:]]
     for each in everyone:
         if each.term in shown:
-            voters = sorted({each.server, *(call.target for call in each.calls if call.accepted)})
+            voters = sorted({each.server, *(call.target for call in each.calls if call.is_accepted)})
             votes = ", ".join(f"S{voter}" for voter in voters)
             text = f"S{each.server} became a candidate in term {each.term}; votes from {votes}"
             told.append(step_of(history, each.request, text))

@@ -5,10 +5,11 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 
 from raftkit.explain._messages import name_of
-from raftkit.explain.history import Call, RunHistory
+from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import step_of
 from raftkit.model import MS, SECOND, ExplanationStep
 from raftkit.trace import RpcFailed
+from raftkit.trace.calls import Call
 
 MOST = 6
 WORTH = 10
@@ -68,26 +69,26 @@ def load_text(calls: Sequence[Call]) -> str:
 
 def _sent_again(calls: Sequence[Call]) -> int:
     moments = [(call.request.at_ns, False, call) for call in calls if not call.is_heartbeat]
-    moments += [(call.answer.at_ns, True, call) for call in calls if call.answer and call.accepted]
+    moments += [(call.answer.at_ns, True, call) for call in calls if call.answer and call.is_accepted]
     acknowledged = again = 0
     for _, is_answer, call in sorted(moments, key=lambda moment: moment[:2]):
         if is_answer:
-            acknowledged = max(acknowledged, call.last or 0)
-        elif call.prev is not None:
-            again += call.prev < acknowledged
+            acknowledged = max(acknowledged, call.last_index or 0)
+        elif call.prev_index is not None:
+            again += call.prev_index < acknowledged
     return again
 
 
 def _outcome_text(calls: Sequence[Call], index: int | None) -> str:
     parts = [f"{len(calls):,} {name_of(calls[0])}"]
-    if places := sorted({call.prev for call in calls if call.prev is not None}):
+    if places := sorted({call.prev_index for call in calls if call.prev_index is not None}):
         parts.append(f"after index {places[0]}" + (f" to {places[-1]}" if len(places) > 1 else ""))
         parts.append(f"{sum(call.is_heartbeat for call in calls):,} without entries")
         if index is not None:
             parts.append(f"{sum(bool(call.carries(index)) for call in calls) or 'none'} with index {index}")
     ends = {
-        "accepted": sum(call.accepted is True for call in calls),
-        "refused": sum(call.accepted is False for call in calls),
+        "accepted": sum(call.is_accepted is True for call in calls),
+        "refused": sum(call.is_accepted is False for call in calls),
         "failed": sum(type(call.end) is RpcFailed for call in calls),
     }
     if outcomes := ", ".join(f"{count:,} {how}" for how, count in ends.items() if count):

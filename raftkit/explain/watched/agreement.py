@@ -4,10 +4,11 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from raftkit.explain.history import APPEND, VOTE, PaperCall
+from raftkit.explain.history import APPEND, VOTE
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER
 from raftkit.trace import Applied, Event, RpcReplied, RpcSent, ServerCreated, Started, StateRead
+from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import number
 
 AGREEMENT = 0.5
@@ -46,7 +47,7 @@ def term_agrees(sample: FieldSample, value: int) -> bool | None:
     event = sample.event
     if type(event) is StateRead:
         return value == event.term
-    if type(event) is RpcReplied and sample.call and sample.call.verdict(event.reply):
+    if type(event) is RpcReplied and sample.call and sample.call.accepts(event.reply):
         return value == sample.call.term
     return None if (call := _sent(sample, (VOTE, APPEND))) is None else value == call.term
 
@@ -54,7 +55,7 @@ def term_agrees(sample: FieldSample, value: int) -> bool | None:
 def vote_agrees(sample: FieldSample, value: int) -> bool | None:
     """A vote that is missing may be the bug, so only a vote for another server contradicts the trace."""
     event, call = sample.event, sample.call
-    is_granted = type(event) is RpcReplied and call and call.kind is VOTE and call.verdict(event.reply)
+    is_granted = type(event) is RpcReplied and call and call.kind is VOTE and call.accepts(event.reply)
     if call is None or not (is_granted or _sent(sample, (VOTE,))) or value < 0:
         return None
     return value == call.source
@@ -77,13 +78,13 @@ def applied_agrees(sample: FieldSample, value: int) -> bool | None:
 def next_agrees(sample: FieldSample, value: Mapping[int, int]) -> bool | None:
     """A leader's request begins at or before its next index."""
     call = _sent(sample)
-    return call.index <= value.get(call.target, -2) <= call.reach + 2 if call else None
+    return call.named_index <= value.get(call.target, -2) <= call.covered_index + 2 if call else None
 
 
 def match_agrees(sample: FieldSample, value: Mapping[int, int]) -> bool | None:
     """A match index does not lie beyond what the leader sends."""
     call = _sent(sample)
-    return 0 <= value.get(call.target, -2) + 1 <= call.reach + 2 if call else None
+    return 0 <= value.get(call.target, -2) + 1 <= call.covered_index + 2 if call else None
 
 
 def log_agrees(sample: FieldSample, log: Log | None, snapshots: Collection[int], slack: int) -> float | None:
@@ -92,7 +93,7 @@ def log_agrees(sample: FieldSample, log: Log | None, snapshots: Collection[int],
     if type(event) is Started and event.accepted:
         last = event.index
     elif call and (_sent(sample, (VOTE, APPEND)) or (call.kind is APPEND and _is_success(event, call))):
-        last = call.reach
+        last = call.covered_index
     else:
         return None
     if log is None or slack:
@@ -106,7 +107,7 @@ def holds_entries(sample: FieldSample, path: str) -> bool | None:
     if (
         call
         and call.kind is APPEND
-        and call.reach > call.index
+        and call.covered_index > call.named_index
         and (_sent(sample) or _is_success(sample.event, call))
     ):
         return bool(sample.values.get(path))
@@ -114,4 +115,4 @@ def holds_entries(sample: FieldSample, path: str) -> bool | None:
 
 
 def _is_success(event: Event, call: PaperCall) -> bool:
-    return type(event) is RpcReplied and bool(call.verdict(event.reply))
+    return type(event) is RpcReplied and bool(call.accepts(event.reply))

@@ -220,7 +220,7 @@ class FieldReading:
             return self._share(lambda each: log_agrees(each, numbering.read(each.values), snapshots, slack))
 
         if (best := max(numberings, key=share, default=None)) is None:
-            has_entries = any(each.call and each.call.reach > 0 for each in self._samples)
+            has_entries = any(each.call and each.call.covered_index > 0 for each in self._samples)
             return None if has_entries or is_started else LogPositions("", "[]", 1)
         has_moved = any((log := best.read(each.values)) and log.base > 0 for each in self._samples)
         if share(best, slack=1) < (AGREEMENT if has_moved or not snapshots else ALMOST_ALL):

@@ -6,7 +6,7 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import Any, NamedTuple, TypeVar
 
-from raftkit.explain.history import VOTE, PaperCall, RunHistory
+from raftkit.explain.history import VOTE, RunHistory
 from raftkit.explain.watched.life import Life, Place, TraceMark, Write, Writes
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.program import Program
@@ -15,6 +15,7 @@ from raftkit.explain.watched.replay import find_layout, living, read_lives
 from raftkit.explain.watched.variables import LEADER, Field, State
 from raftkit.model import Quorum
 from raftkit.trace import Event, Restored, RpcReplied, ServerCreated, SnapshotTaken, Started
+from raftkit.trace.calls import PaperCall, SentEntry
 from raftkit.trace.messages import MessageKind
 
 MOST_ENTRIES = 1_000_000
@@ -68,8 +69,8 @@ class History:
         replies = sum(type(each.event) is RpcReplied for each in self.emitted)
         self.reads_votes = any(self.replies(VOTE)) or replies == len([*self.replies(*MessageKind)])
         for place in self.emitted:
-            if (sent := place.sent) and sent.reach > sent.index and not sent.brought:
-                sent.brought = _entries_meant(place, sent)
+            if (sent := place.sent) and sent.covered_index > sent.named_index and not sent.brought_entries:
+                sent.inferred_entries = _entries_meant(place, sent)
         self._had: dict[tuple[int, int, int | None], int] = {}
         self._covered: dict[int, int] = defaultdict(int)
         self._committed: dict[int, tuple[int | None, int]] = {}
@@ -117,7 +118,7 @@ class History:
             event, call = place.event, place.call
             if type(event) is not RpcReplied or call is None or call.kind not in kinds or not place.request:
                 continue
-            if (is_yes := call.verdict(event.reply)) is not None:
+            if (is_yes := call.accepts(event.reply)) is not None:
                 yield Reply(place, place.request, call, event.reply, is_yes)
 
     def answers(self, *kinds: MessageKind) -> Iterator[tuple[TraceMark, PaperCall]]:
@@ -183,8 +184,10 @@ class History:
         return self._committed[index][0] if index > 0 and self.is_committed(index, position) else None
 
 
-def _entries_meant(place: TraceMark, call: PaperCall) -> dict[int, tuple[int, Any]]:
+def _entries_meant(place: TraceMark, call: PaperCall) -> dict[int, SentEntry]:
     """The first and the last entry of a request whose entries cannot be read, from its sender's log."""
     log = next((each.log for each in place.life.states_in(call.term, place.position)), None)
-    ends = call.index + 1, call.reach
-    return {index: (term, None) for index in ends if log and (term := log.term_at(index)) is not None}
+    ends = call.named_index + 1, call.covered_index
+    return {
+        index: SentEntry(term, None) for index in ends if log and (term := log.term_at(index)) is not None
+    }

@@ -103,7 +103,9 @@ def _reply_at_hand(history: History, place: Place) -> Reply | None:
     got = place.life.last_received(place)
     call = got and got.answered
     replies = history.replies(*MessageKind) if call else ()
-    return next((each for each in replies if each.call is call and each.fields is each.call.reply), None)
+    return next(
+        (each for each in replies if each.call is call and each.fields is each.call.reply_fields), None
+    )
 
 
 def _reply_term(history: History, origin: Origin) -> Iterator[Finding]:
@@ -143,9 +145,14 @@ def _late_votes(history: History, origin: Origin) -> Iterator[Finding]:
     place, execution = origin.step.place, Execution(history.recording, origin.step.place.life)
     for got in place.life.received if place.state.role == LEADER else ():
         call, term = got.answered, got.state.term
-        if call is None or not call.is_vote or term != place.state.term or got.position > place.position:
+        if (
+            call is None
+            or not call.is_vote_request
+            or term != place.state.term
+            or got.position > place.position
+        ):
             continue
-        if call.term == term and call.verdict(call.reply) is not False:
+        if call.term == term and call.accepts(call.reply_fields) is not False:
             continue
         statements = execution.after(got.position, got.thread, got.at_ns + ONCE_NS)
         if counts := next((each for each in statements if each.number in origin.tested), None):

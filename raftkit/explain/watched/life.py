@@ -7,11 +7,11 @@ from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Any
 
-from raftkit.explain.history import PaperCall
 from raftkit.explain.watched.records import Turn
 from raftkit.explain.watched.variables import Field, State
 from raftkit.model import seconds
 from raftkit.trace import Event, RpcAnswered, RpcDelivered, RpcReplied, RpcSent
+from raftkit.trace.calls import PaperCall
 
 END = 1 << 62
 """A position after all records."""

@@ -7,7 +7,6 @@ from dataclasses import dataclass, field, replace
 from functools import cache
 from typing import Any
 
-from raftkit.explain.history import PaperCall
 from raftkit.explain.watched.agreement import FieldSample
 from raftkit.explain.watched.fields import FieldReading, may_be_watched
 from raftkit.explain.watched.life import Life, Place, TraceMark, Write, Writes
@@ -36,6 +35,7 @@ from raftkit.trace import (
     SnapshotTaken,
     Started,
 )
+from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import configuration_in, parse_append_request
 
 SAMPLES = 1500
@@ -128,7 +128,8 @@ def find_layout(
         samples = [each for each in samples if not isinstance(each.event, Started | Applied)]
         snapshots = snapshots and range(sys.maxsize)
     at_zero = any(
-        call.is_append and call.index < 0 <= call.reach and call.accepted for call in calls.values()
+        call.is_append and call.named_index < 0 <= call.covered_index and call.is_accepted
+        for call in calls.values()
     )
     roles = _role_constants(recording)
     return FieldReading(
@@ -140,7 +141,7 @@ def _hides_entries(events: Sequence[Event], calls: Mapping[int, PaperCall]) -> b
     """Whether the log may have entries that the service does not count: no-ops, or configurations."""
     if any(type(each) is PartsDeclared for each in events):
         return True
-    appends = [parse_append_request(call.request.args) for call in calls.values() if call.brought]
+    appends = [parse_append_request(call.request.args) for call in calls.values() if call.brought_entries]
     if any(configuration_in(command) for append in appends if append for command in append.commands):
         return True
     has_no_op = any(

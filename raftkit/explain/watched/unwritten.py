@@ -134,7 +134,7 @@ def _sender(history: History) -> str:
     """The function that builds the leader's requests."""
     for place in reversed(history.emitted):
         call = history.trace.call_of(place.event)
-        if call and call.request is place.event and not call.is_vote:
+        if call and call.request is place.event and not call.is_vote_request:
             origin = origin_of(history, Taken(place, "^(leader)?term$", Flaw.DECISION))
             return origin.built_in if origin else ""
     return ""

@@ -1,11 +1,11 @@
 """Calls that can be held against Figures 2 and 13 field by field, because all of their fields can be read."""
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import asdict
 
 from raftkit.trace import messages
-from raftkit.trace.calls._call import Call
+from raftkit.trace.calls._call import Call, SentEntry
 from raftkit.trace.messages import MessageKind
 
 _NAMED_ENTRY = {
@@ -25,6 +25,7 @@ class PaperCall(Call, eq=False, kw_only=True):
         named_index: The candidate's last entry, the entry before the new ones, or the last entry of the snapshot.
         named_term: The term of that entry.
         covered_index: The last index that the request brings or vouches for.
+        inferred_entries: For entries that cannot be read, what a watched run knows of them from the sender's log.
     """
 
     if TYPE_CHECKING:
@@ -33,6 +34,17 @@ class PaperCall(Call, eq=False, kw_only=True):
     named_index: int
     named_term: int
     covered_index: int
+    inferred_entries: dict[int, SentEntry] | None = None
+
+    @property
+    def brought_entries(self) -> dict[int, SentEntry]:
+        """By index, the entries that the request shows, or else those that were inferred."""
+        return self.inferred_entries or self.entries()
+
+    @property
+    def reply_fields(self) -> Any:
+        """The fields of the reply that was sent; None if there is no such reply."""
+        return None if self.reply is None else self.reply.reply
 
 
 def as_paper_call(call: Call, *, has_commands: bool) -> PaperCall | None:

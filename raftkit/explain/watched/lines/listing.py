@@ -66,7 +66,7 @@ def _names(history: History, place: Place, inputs: Inputs) -> set[str]:
     """What the source calls these variables, and these fields of the message that the thread of a place handles."""
     got = place.life.last_received(place)
     call = got and got.call
-    message = call and (call.reply if got and got.answered else call.request.args)
+    message = call and (call.reply_fields if got and got.answered else call.request.args)
     variables = {
         history.name(each) for each in inputs if isinstance(each, Field) and each in history.layout.paths
     }

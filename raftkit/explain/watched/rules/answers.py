@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from raftkit.explain.history import APPEND, SNAPSHOT, PaperCall
+from raftkit.explain.history import APPEND, SNAPSHOT
 from raftkit.explain.watched.breaches import LOGS, Breach
 from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Finding, Flaw, Omitted, Taken, never
 from raftkit.explain.watched.history import History, Reply
@@ -10,6 +10,7 @@ from raftkit.explain.watched.life import Life
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.variables import OF_THE_LOG, Field, State
 from raftkit.model import LATE_INDEX_NS
+from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import number
 
 SUCCESS = "success|^ok$|accept"
@@ -27,17 +28,17 @@ def to_entries(history: History) -> Iterator[Finding]:
         did = f"{place.who} {'accepted' if reply.is_yes else 'refused'} {place.named} {place.when}"
         step, follows = (
             Taken(place, SUCCESS, Flaw.DECISION),
-            f"the request follows index {call.index} with term {call.index_term}",
+            f"the request follows index {call.named_index} with term {call.named_term}",
         )
         if not reply.is_yes:
             # A refused heartbeat holds nothing up, unless it has news of a commit.
-            has_news = call.brought or min(number(call.request.args, "commit") or 0, call.reach) > (
-                place.state.commit or 0
-            )
+            has_news = call.brought_entries or min(
+                number(call.request.args, "commit") or 0, call.covered_index
+            ) > (place.state.commit or 0)
             if matches == {True} and (place.state.term or 0) <= call.term and has_news:
                 text = f"{did}, although its own term is {term}, and its log matches: {follows}"
                 yield Finding(Breach.ENTRIES_REFUSED, text, Taken(place, SUCCESS, Flaw.REFUSAL), ONCE_NS)
-        elif call.acknowledged(reply.fields) < call.reach:
+        elif call.acknowledged_by(reply.fields) < call.covered_index:
             continue  # the reply says itself how far the logs agree
         elif term > call.term and _has_effect(history, reply):
             yield Finding(
@@ -47,7 +48,7 @@ def to_entries(history: History) -> Iterator[Finding]:
                 only=LOGS,
             )
         elif matches == {False} and _has_effect(history, reply):
-            text = f"{did}, although {follows}, and its own log {log.at(call.index)}"
+            text = f"{did}, although {follows}, and its own log {log.at(call.named_index)}"
             yield Finding(
                 Breach.MISMATCH_ACCEPTED,
                 text,
@@ -69,30 +70,30 @@ def _deciding(reply: Reply) -> list[State]:
 
 def _matches(log: Log, call: PaperCall) -> bool | None:
     """The consistency check; None where a snapshot hides the entry."""
-    if call.index <= 0 and log.base <= 0:
+    if call.named_index <= 0 and log.base <= 0:
         return True
-    term = log.term_at(call.index)
-    return False if call.index > log.last else None if term is None else term == call.index_term
+    term = log.term_at(call.named_index)
+    return False if call.named_index > log.last else None if term is None else term == call.named_term
 
 
 def _has_effect(history: History, reply: Reply) -> bool:
     """Whether a success matters: some designs accept every heartbeat, and draw no conclusion from that."""
     place, call, before = reply.place, reply.call, reply.request.state
-    if call.brought or (before.commit, before.log) != (place.state.commit, place.state.log):
+    if call.brought_entries or (before.commit, before.log) != (place.state.commit, place.state.log):
         return True
     leader = history.life_of(call.source, place.position)
     for change in leader.changes_after(place.position) if leader else ():
         if change.writes[-1].at_ns > place.at_ns + LATE_INDEX_NS:
             break
         old, new = ((each.match or {}).get(place.server, 0) for each in (change.before, change.after))
-        if old < new == call.index:
+        if old < new == call.named_index:
             return True
     return False
 
 
 def _not_stored(reply: Reply, did: str) -> Iterator[Finding]:
     logs = [each.log for each in reply.place.life.states_between(reply.request, reply.place)]
-    for index, (term, _) in reply.call.brought.items():
+    for index, (term, _) in reply.call.brought_entries.items():
         if (log := logs[-1]) and not any(each is None or each.has(index, term) for each in logs):
             text = f"{did}, with an entry of term {term} for index {index}, but afterwards its log {log.at(index)}"
             yield Finding(
@@ -114,7 +115,7 @@ def to_snapshots(history: History) -> Iterator[Finding]:
             ignored.add((place.life, call.term))
             text = (
                 f"{place.who} got {place.named} {place.when}, and did not install it. The snapshot ends at index "
-                f"{call.index} with term {call.index_term}, and its own log {log.at(call.index)}"
+                f"{call.named_index} with term {call.named_term}, and its own log {log.at(call.named_index)}"
             )
             yield Finding(
                 Breach.SNAPSHOT_IGNORED,
@@ -126,4 +127,6 @@ def to_snapshots(history: History) -> Iterator[Finding]:
 
 def _never_installed(reply: Reply) -> int:
     call = reply.call
-    return never(reply.place, lambda state: state.log is None or state.log.has(call.index, call.index_term))
+    return never(
+        reply.place, lambda state: state.log is None or state.log.has(call.named_index, call.named_term)
+    )

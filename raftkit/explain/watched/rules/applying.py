@@ -58,7 +58,7 @@ def _accepting(history: History, place: TraceMark, index: int) -> Taken:
     replies = [
         each
         for each in history.replies(SNAPSHOT)
-        if each.place.life is place.life and each.call.index == index
+        if each.place.life is place.life and each.call.named_index == index
     ]
     for reply in reversed(replies):
         if reply.request.position < place.position and (reply.request.state.applied or 0) > index:

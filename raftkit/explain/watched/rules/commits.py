@@ -2,13 +2,14 @@
 
 from collections.abc import Iterator
 
-from raftkit.explain.history import APPEND, SNAPSHOT, VOTE, PaperCall
+from raftkit.explain.history import APPEND, SNAPSHOT, VOTE
 from raftkit.explain.watched.breaches import APPLYING, Breach
 from raftkit.explain.watched.finding import STALL_NS, Finding, Flaw, Omitted, Taken, named, never
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Life, Place, TraceMark, Write
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.variables import Field, State
+from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import number
 
 OLD_REPLY = "ignore a reply unless this server still leads, and the term of its request is still current_term"
@@ -31,7 +32,7 @@ def wrong_match(write: Write, slot: str, index: int, why: str) -> Finding:
     value, decision = Taken(write, flaw=Flaw.VALUE), Taken(write, flaw=Flaw.DECISION)
     if got is None or (call := got.answered) is None or call.kind is VOTE:
         return Finding(Breach.WRONG_MATCH, text, value)
-    if call.term != write.state.term or call.verdict(call.reply) is False:
+    if call.term != write.state.term or call.accepts(call.reply_fields) is False:
         what = "is a refusal" if call.term == write.state.term else f"answers a request of term {call.term}"
         text += f". The reply {what}; {write.who} is in term {write.state.term}"
         return Finding(
@@ -41,8 +42,8 @@ def wrong_match(write: Write, slot: str, index: int, why: str) -> Finding:
             inputs=None if call.term == write.state.term else (Field.TERM,),
             advice=None if call.term == write.state.term else OLD_REPLY,
         )
-    text += f". The reply answers a request that ends at index {call.reach}"
-    if index <= call.reach:  # the leader has only believed the reply
+    text += f". The reply answers a request that ends at index {call.covered_index}"
+    if index <= call.covered_index:  # the leader has only believed the reply
         return Finding(Breach.WRONG_MATCH, text, Taken(write, flaw=Flaw.UNKNOWN), advice="")
     return Finding(Breach.WRONG_MATCH, text, value)
 
@@ -153,8 +154,8 @@ def _by_leader(history: History, write: Write, log: Log, index: int, did: str) -
 def acknowledgements(history: History) -> Iterator[tuple[TraceMark, PaperCall, int]]:
     """Yield each success that a leader gets in its term, and the index that it acknowledges."""
     for got, call in history.answers(APPEND, SNAPSHOT):
-        if call.verdict(call.reply) and history.leads(got):
-            yield got, call, call.acknowledged(call.reply)
+        if call.accepts(call.reply_fields) and history.leads(got):
+            yield got, call, call.acknowledged_by(call.reply_fields)
 
 
 def due_on_leaders(history: History) -> Iterator[Finding]:
@@ -221,7 +222,7 @@ def due_on_followers(history: History) -> Iterator[Finding]:
     for place, request, call, fields, is_accepted in history.replies(APPEND):
         if not is_accepted or place.state.term != call.term or (place.life, call.term) in stalled:
             continue
-        index = min(number(call.request.args, "commit") or 0, call.acknowledged(fields))
+        index = min(number(call.request.args, "commit") or 0, call.acknowledged_by(fields))
         if index > 0 and (delay := _never_committed(place, index)):
             stalled.add((place.life, call.term))
             text = (

@@ -35,7 +35,7 @@ def new_terms(history: History) -> Iterator[Finding]:
             write = change.write_of(Field.TERM)
             got = write.life.last_received(write)
             if got and (call := got.call) and got.at_ns > write.at_ns - LATE_INDEX_NS:
-                told = number(call.reply, "term") if got.answered else call.term
+                told = number(call.reply_fields, "term") if got.answered else call.term
                 if told is not None and old < told < new and not _has_seen(write, new):
                     text = (
                         f"{write.who} got term {told} in a message, and set {history.name(Field.TERM)} to "
@@ -52,7 +52,7 @@ def new_terms(history: History) -> Iterator[Finding]:
 def _has_seen(place: Place, term: int) -> bool:
     """Whether another thread may have brought this term."""
     return any(
-        got.call is None or term == (number(got.call.reply, "term") if got.answered else got.call.term)
+        got.call is None or term == (number(got.call.reply_fields, "term") if got.answered else got.call.term)
         for got in place.life.received_between(place.at_ns - LATE_INDEX_NS, place.at_ns)
     )
 
@@ -141,7 +141,7 @@ def _miscounted(place: Place, term: int) -> str:
         return ""
     if call.term != term:
         return f". The last reply answers a request of term {call.term}"
-    is_refusal = call.verdict(call.reply) is False
+    is_refusal = call.accepts(call.reply_fields) is False
     return f". The last reply, from S{call.target}, is a refusal" if is_refusal else ""
 
 
@@ -150,7 +150,11 @@ def due_leaders(history: History) -> Iterator[Finding]:
     counted: dict[tuple[Life, int], set[int]] = {}
     for got, call in history.answers(VOTE):
         voters = counted.setdefault((got.life, call.term), {got.server})
-        if not call.verdict(call.reply) or got.state.role != CANDIDATE or history.quorum.is_majority(voters):
+        if (
+            not call.accepts(call.reply_fields)
+            or got.state.role != CANDIDATE
+            or history.quorum.is_majority(voters)
+        ):
             continue
         voters.add(call.target)
         if history.quorum.is_majority(voters) and (delay := never(got, lambda state: state.role == LEADER)):
@@ -195,7 +199,7 @@ def _followed(reply: Reply) -> Iterator[Finding]:
     did = f"{place.who} answered {place.named} {place.when}"
     if state.term < call.term and never(place, lambda later: later.term != state.term):
         text, step = f"{did}, and stayed in term {state.term}", Omitted(request, (Field.TERM,))
-        if reply.is_yes and call.brought:
+        if reply.is_yes and call.brought_entries:
             yield Finding(Breach.TERM_IGNORED, text, step, only=SAFETY)
         yield Finding(Breach.TERM_IGNORED, text, step, ONCE_NS)
     elif told is not None and told <= call.term < before:
@@ -223,7 +227,7 @@ def _followed(reply: Reply) -> Iterator[Finding]:
 def terms_in_replies(history: History) -> Iterator[Finding]:
     """A leader that sees a later term in a reply adopts it."""
     for got, call in history.answers(APPEND, SNAPSHOT):
-        told = number(call.reply, "term")
+        told = number(call.reply_fields, "term")
         if told is None or told <= call.term or got.state.role != LEADER:
             continue
         left = next(

@@ -191,4 +191,6 @@ def _for_request(write: Write) -> str:
     got = write.life.last_received(write)
     if got is None or (call := got.call) is None or type(got.event) is not RpcDelivered:
         return ""
-    return f", for {got.named}" + (f", which ends at index {call.reach}" if call.kind is APPEND else "")
+    return f", for {got.named}" + (
+        f", which ends at index {call.covered_index}" if call.kind is APPEND else ""
+    )

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from raftkit.explain.by_kind import SAFETY
-from raftkit.explain.history import APPEND, SNAPSHOT, VOTE, PaperCall
+from raftkit.explain.history import APPEND, SNAPSHOT, VOTE
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import Finding, Taken
 from raftkit.explain.watched.history import History, Reply
@@ -15,6 +15,7 @@ from raftkit.explain.watched.rules.tester import indexes_in_snapshots
 from raftkit.explain.watched.rules.timers import RACE_NS
 from raftkit.explain.watched.variables import NOBODY, Field, State
 from raftkit.model import LATE_INDEX_NS
+from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import number
 
 PREV_INDEX, PREV_TERM, ENTRIES, COMMIT = "^prev?.*index$", "^prev?.*term$", "entries$|^logs?$", "commit"
@@ -60,9 +61,9 @@ def _is_misled(place: TraceMark, reply: Reply, wrong: _Wrong) -> bool:
         is_free = theirs.term < call.term or theirs.vote in (None, NOBODY, call.source)
         return reply.is_yes != (ends[0] >= ends[1] and is_free)
     if wrong.names == PREV_TERM:
-        agrees = call.index <= max(theirs.log.base, 0) or theirs.log.term_at(call.index) == own.term_at(
-            call.index
-        )
+        agrees = call.named_index <= max(theirs.log.base, 0) or theirs.log.term_at(
+            call.named_index
+        ) == own.term_at(call.named_index)
         return reply.is_yes != agrees
     return reply.is_yes or wrong.names == PREV_INDEX
 
@@ -93,33 +94,33 @@ def _contradiction(history: History, place: TraceMark, call: PaperCall) -> _Wron
 
 def _term_named(names: str, call: PaperCall, log: Log, index: int, advice: str) -> _Wrong:
     return _Wrong(
-        names, f"it names term {call.index_term} for index {index}, and its log {log.at(index)}", advice
+        names, f"it names term {call.named_term} for index {index}, and its log {log.at(index)}", advice
     )
 
 
 def _of_vote(call: PaperCall, log: Log) -> _Wrong | None:
     advice = "send the index and the term of the last entry of the log"
-    if call.index != log.last:
-        text = f"it names {call.index} as its last index, and its log ends at index {log.last}"
+    if call.named_index != log.last:
+        text = f"it names {call.named_index} as its last index, and its log ends at index {log.last}"
         return _Wrong("^last.*index$", text, advice)
-    if log.term_at(log.last) not in (None, call.index_term) or log.last <= 0 < call.index_term:
+    if log.term_at(log.last) not in (None, call.named_term) or log.last <= 0 < call.named_term:
         return _term_named("^last.*term$", call, log, log.last, advice)
     return None
 
 
 def _of_entries(history: History, call: PaperCall, state: State, log: Log) -> _Wrong | None:
     ends = f"its log ends at index {log.last}"
-    if call.index > log.last:
+    if call.named_index > log.last:
         advice = "send next_index - 1 as prev_log_index, and keep next_index at most one beyond the log"
-        return _Wrong(PREV_INDEX, f"the request follows index {call.index}, and {ends}", advice)
-    is_refused_at_start = call.index <= 0 < call.index_term and call.verdict(call.reply) is False
-    if log.term_at(call.index) not in (None, call.index_term) or is_refused_at_start:
+        return _Wrong(PREV_INDEX, f"the request follows index {call.named_index}, and {ends}", advice)
+    is_refused_at_start = call.named_index <= 0 < call.named_term and call.accepts(call.reply_fields) is False
+    if log.term_at(call.named_index) not in (None, call.named_term) or is_refused_at_start:
         advice = "send the term of the entry at prev_log_index as prev_log_term, in heartbeats too"
-        return _term_named(PREV_TERM, call, log, call.index, advice)
+        return _term_named(PREV_TERM, call, log, call.named_index, advice)
     advice = "copy the entries that follow prev_log_index, under the same lock under which that index is read"
-    if call.reach > log.last:
-        return _Wrong(ENTRIES, f"its entries reach index {call.reach}, and {ends}", advice)
-    for index, (term, command) in call.brought.items():
+    if call.covered_index > log.last:
+        return _Wrong(ENTRIES, f"its entries reach index {call.covered_index}, and {ends}", advice)
+    for index, (term, command) in call.brought_entries.items():
         if not log.has(index, term):
             text = f"it has an entry of term {term} for index {index}, and its log {log.at(index)}"
             return _Wrong(ENTRIES, text, advice)
@@ -133,17 +134,17 @@ def _of_entries(history: History, call: PaperCall, state: State, log: Log) -> _W
 
 
 def _of_snapshot(history: History, call: PaperCall, log: Log) -> _Wrong | None:
-    is_unknown = call.index not in history.snapshots and history.layout.counts_commands
+    is_unknown = call.named_index not in history.snapshots and history.layout.counts_commands
     advice = "send the index and the term of the last entry that the snapshot contains"
     # TinyKV's storage makes a new snapshot for each request, beyond the start of the log.
     is_made_anew = any(life.first_id for life in history.lives)
-    if is_unknown or (call.index > log.base and not is_made_anew):
+    if is_unknown or (call.named_index > log.base and not is_made_anew):
         why = (
             "no service has made a snapshot there" if is_unknown else f"its snapshot ends at index {log.base}"
         )
-        return _Wrong("(includ|snap).*index$", f"it names index {call.index}, and {why}", advice)
-    if log.term_at(call.index) not in (None, call.index_term):
-        return _term_named("(includ|snap).*term$", call, log, call.index, advice)
+        return _Wrong("(includ|snap).*index$", f"it names index {call.named_index}, and {why}", advice)
+    if log.term_at(call.named_index) not in (None, call.named_term):
+        return _term_named("(includ|snap).*term$", call, log, call.named_index, advice)
     return None
 
 
@@ -157,11 +158,11 @@ def after_unread_cut(history: History) -> Iterator[Finding]:
             cut
             and (call := place.sent)
             and call.is_append
-            and call.index < min(index, _count(cut.old) - _count(cut.new))
+            and call.named_index < min(index, _count(cut.old) - _count(cut.new))
         ):
             text = (
                 f"{cut.who} cut its log for a snapshot up to index {index} {cut.when}. Then it sent S{call.target} a "
-                f"request that follows index {call.index}, which lies in that snapshot"
+                f"request that follows index {call.named_index}, which lies in that snapshot"
             )
             yield Finding(
                 Breach.WRONG_REQUEST,
@@ -184,12 +185,12 @@ def withheld(history: History) -> Iterator[Finding]:
         place = places.get(call)
         if place is None or (log := place.state.log) is None:
             continue
-        commit = number(call.request.args, "commit"), min(place.state.commit or 0, call.reach)
-        for what, (sent, due) in {ENTRIES: (call.reach, log.last), COMMIT: commit}.items():
+        commit = number(call.request.args, "commit"), min(place.state.commit or 0, call.covered_index)
+        for what, (sent, due) in {ENTRIES: (call.covered_index, log.last), COMMIT: commit}.items():
             requests = lagging.setdefault((got.life, call.term, call.target, what), [])
             if requests and sent is not None and sent > requests[0][1]:
                 requests.clear()  # also by a refused request: its heartbeats may rightly be empty
-            if sent is not None and sent < due and call.verdict(call.reply):
+            if sent is not None and sent < due and call.accepts(call.reply_fields):
                 requests.append((place, sent, due))
     for (_, term, peer, what), requests in lagging.items():
         if requests and (delay := requests[-1][0].at_ns - requests[0][0].at_ns) > LATE_INDEX_NS:

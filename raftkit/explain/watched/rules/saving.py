@@ -5,13 +5,14 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from raftkit.explain.by_kind import Harm
-from raftkit.explain.history import VOTE, PaperCall
+from raftkit.explain.history import VOTE
 from raftkit.explain.watched.breaches import SAVES, Breach
 from raftkit.explain.watched.finding import Finding, Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Life, TraceMark, Write
 from raftkit.explain.watched.variables import NOBODY, Field, State
 from raftkit.trace import Applied, Persisted, RpcReplied, SnapshotApplied
+from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import normalize_name
 
 _HARMS = {Field.TERM: Harm.SAVED_TERM, Field.VOTE: Harm.SAVED_VOTE, Field.LOG: Harm.SAVED_ENTRIES}
@@ -63,7 +64,7 @@ def _unsaved(place: TraceMark, saved: State) -> Iterator[Finding]:
 def _promise(place: TraceMark, call: PaperCall, saved: State) -> tuple[Field, str] | None:
     """What a message relies on, and the last save does not have."""
     state = place.state
-    is_yes = bool(place.sent or (type(place.event) is RpcReplied and call.verdict(place.event.reply)))
+    is_yes = bool(place.sent or (type(place.event) is RpcReplied and call.accepts(place.event.reply)))
     if saved.term is not None and saved.term < call.term:
         return Field.TERM, f"term {call.term}"
     if call.kind is VOTE:
@@ -71,7 +72,7 @@ def _promise(place: TraceMark, call: PaperCall, saved: State) -> tuple[Field, st
         return (Field.VOTE, f"its vote for S{state.vote} in term {call.term}") if is_lost else None
     if is_yes and state.log and saved.log and state.log != saved.log:
         index = next((index for index, _ in state.log.lacking_in(saved.log)), None)
-        if index is not None and index <= ((state.commit or 0) if place.sent else call.reach):
+        if index is not None and index <= ((state.commit or 0) if place.sent else call.covered_index):
             return Field.LOG, f"the entry at index {index}"
     return None
 

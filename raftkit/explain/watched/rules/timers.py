@@ -189,7 +189,7 @@ def _postpones(place: TraceMark, term: int | None) -> bool:
     """Whether a message shows a reason to wait. One that is not the paper's may be any reason."""
     event, call = place.event, place.call
     if type(event) is RpcReplied and call and call.kind is VOTE:
-        return call.verdict(event.reply) is not False
+        return call.accepts(event.reply) is not False
     return (
         type(event) is RpcSent or _is_from_leader(place, term) or (type(event) is RpcReplied and call is None)
     )

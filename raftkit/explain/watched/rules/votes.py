@@ -59,9 +59,11 @@ def _compared(reply: Reply) -> tuple[set[bool], str]:
         ends.append((term, log.last))
     text = (
         f"its own log ends at index {ends[0][1]} with term {ends[0][0]}, "
-        f"and the candidate's at index {call.index} with term {call.index_term}"
+        f"and the candidate's at index {call.named_index} with term {call.named_term}"
     )
-    return {(max(call.index_term, 0), max(call.index, 0)) >= end for end in ends}, text  # -1: an empty log
+    return {
+        (max(call.named_term, 0), max(call.named_index, 0)) >= end for end in ends
+    }, text  # -1: an empty log
 
 
 def _granted(history: History, reply: Reply, rival: _Vote | None) -> Iterator[Finding]:
