@@ -96,8 +96,15 @@ class HelpCommand(PassesPlainValues, TyperCommand):
                     formatter.write_dl([(name(each).ljust(width), meaning(each)) for each in parameters])
 
 
+class _PlainGroup(PassesPlainValues, TyperGroup):
+    """A command with commands of its own, such as ``raftkit runs``."""
+
+
 class CommandGroup(typer.Typer):
     """Commands with such a help."""
+
+    def __init__(self, *, cls: type[TyperGroup] = _PlainGroup, **settings: Any) -> None:
+        super().__init__(cls=cls, **settings)
 
     def command(
         self, name: str | None = None, **settings: Any

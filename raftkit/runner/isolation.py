@@ -8,12 +8,12 @@ from pathlib import Path
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import Limits, Verdict
 from raftkit.runner import progress
-from raftkit.runner.child.watchdog import CHECK_LIMITS, LimitHit, Watchdog
+from raftkit.runner.child.watchdog import CHECK_LIMITS, LimitHit, SharedWatchdog, Watchdog
 from raftkit.runner.request import RunRequest
 from raftkit.runner.secret_seeds import without_seed
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
-from raftkit.support.processes.stats import ProcessSample, sample_of
+from raftkit.support.processes.stats import ProcessSample
 from raftkit.worlds.sandbox import (
     check_in_process,
     isolation_here,
@@ -39,35 +39,6 @@ def hidden_from(request: RunRequest) -> tuple[str, ...]:
 def hidden_with_runs(request: RunRequest) -> tuple[str, ...]:
     """The same and all past runs, for a process that may read the whole folder in which it lies."""
     return (*hidden_from(request), f"{os.getcwd()}/.raftkit")
-
-
-class SharedWatchdog(Watchdog):
-    """One of several that watch a test: what each has seen spent counts together."""
-
-    def __init__(
-        self, limits: Limits, dogs: "dict[int, SharedWatchdog]", now: float, sample: ProcessSample | None
-    ) -> None:
-        super().__init__(limits, now, sample)
-        self._pid = sample.pid if sample else 0
-        self._spent_seconds, self._grown_bytes = 0.0, 0
-        self._dogs = dogs.values()
-        dogs[len(dogs)] = self
-
-    def look(self, now: float, sample: ProcessSample | None) -> LimitHit | None:
-        """Return the limit that strikes now, if any does."""
-        self._note(sample)
-        if sum(dog._spent_seconds for dog in self._dogs) > self._limits.cpu_seconds:
-            return LimitHit.CPU
-        others = [dog for dog in self._dogs if dog is not self and dog._grown_bytes]
-        if self._grown_bytes + sum(dog._grown_bytes for dog in others) > self._limits.memory_bytes:
-            for dog in others:  # since its last look, a process may have ended or freed memory
-                dog._note(sample_of(dog._pid))
-        self.others_bytes = sum(dog._grown_bytes for dog in others)
-        return super().look(now, sample)
-
-    def _note(self, sample: ProcessSample | None) -> None:
-        self._grown_bytes = max(0, sample.resident_bytes - self._memory_at_start) if sample else 0
-        self._spent_seconds = max(self._spent_seconds, sample.cpu_seconds if sample else 0.0)
 
 
 def isolation_warnings() -> tuple[str, ...]:

@@ -2,12 +2,14 @@
 
 import json
 import os
+import shutil
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
+from raftkit.course.go.command import packaged_go
 from raftkit.support.paths import impls_dir
 
 REPORTS_ITSELF = """
@@ -59,6 +61,39 @@ def test_one_test_imports_nothing_of_other_commands(tmp_path):
     found = imports("test", "TestBasicAgree2B", "--seed", "1", cwd=tmp_path)
     assert "raftkit.runner.run_test" in found  # here, and not in a new Python
     assert unused.intersection(found) == set()
+
+
+RUNS_SUITES = {"pytest", "yaml", "structlog", "asyncio"} | {
+    f"raftkit.{name}" for name in ("suite", "cluster", "oracles", "worlds.inline", "explain.failure")
+}
+"""What only the commands need that run raftkit's own tests, or that find the cause of a failure."""
+STORED_FAILURE = Path(__file__).parents[1] / "end_to_end/stored/v5/lab/tries/TestPersist12C-1"
+
+
+@pytest.mark.parametrize(
+    ("arguments", "used"),
+    [
+        (["why", "failure"], "raftkit.runs.past.text"),
+        (["logs", "failure"], "raftkit.report.log_view"),
+        (["runs"], "raftkit.runs.past.history"),
+        (["docs", "go"], "raftkit.cli.commands"),
+    ],
+    ids=["why", "logs", "runs", "docs"],
+)
+def test_a_command_that_only_reads_imports_nothing_that_runs_tests(tmp_path, arguments, used):
+    shutil.copytree(STORED_FAILURE, tmp_path / "failure")
+    found = imports(*arguments, cwd=tmp_path)
+    assert used in found
+    assert (RUNS_SUITES | {"pydantic", "raftkit.worlds", "importlib.metadata"}).intersection(found) == set()
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not (packaged_go() or shutil.which("go")), reason="no Go toolchain here")
+def test_a_gotest_that_passes_imports_no_suites_and_no_oracles(tmp_path):
+    lab = str(impls_dir() / "go" / "2022")
+    found = imports("gotest", "TestInitialElection2A", "--impl", lab, "--seed", "1", cwd=tmp_path)
+    assert "raftkit.commands.gotest.launch" in found
+    assert RUNS_SUITES.intersection(found) == set()
 
 
 LISTS_FOLDERS = """

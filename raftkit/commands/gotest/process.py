@@ -15,7 +15,7 @@ from raftkit.commands.gotest.notes import CLOCK_BYTES, SHARED_FILE, TAP_BYTES, T
 from raftkit.course.go.text import TEST_DATA
 from raftkit.model import SECOND, Clock, Limits
 from raftkit.runner.child.client import RunCancelled, never_cancel
-from raftkit.runner.isolation import SharedWatchdog
+from raftkit.runner.child.watchdog import SharedWatchdog
 from raftkit.worlds.go import WATCHED_SERVERS, runtime_settings
 from raftkit.worlds.sandbox import kill_running_thread, sample_of
 

@@ -1,5 +1,6 @@
 """A run of a Go lab's own tests on behalf of the command line."""
 
+import importlib
 import os
 from collections.abc import Callable
 from contextlib import ExitStack, closing, suppress
@@ -109,6 +110,7 @@ def watch_gotest(options: GoTestOptions) -> int:
         interrupt_on_signals(),
         closing(SavedFiles(WatchedFiles((str(package.root),), (*BUILT, "go.mod"), ignored=()))) as saves,
     ):
+        importlib.import_module("raftkit.commands.gotest.tracing.tracer")  # once, and not after each save
         saves.wait()
         Watch(session, saves).run()
     return Exit.INTERRUPTED

@@ -10,7 +10,7 @@ from dataclasses import replace
 from enum import Enum
 
 from raftkit.model import Limits
-from raftkit.support.processes.stats import ProcessSample
+from raftkit.support.processes.stats import ProcessSample, sample_of
 
 CHECK_LIMITS = Limits(cpu_seconds=20.0, idle_seconds=10.0)
 """For loading an implementation, which runs its module's own statements."""
@@ -111,3 +111,32 @@ def _cpu(sample: ProcessSample | None) -> float:
 
 def _memory(sample: ProcessSample | None) -> int:
     return sample.resident_bytes if sample else 0
+
+
+class SharedWatchdog(Watchdog):
+    """One of several that watch a test: what each has seen spent counts together."""
+
+    def __init__(
+        self, limits: Limits, dogs: "dict[int, SharedWatchdog]", now: float, sample: ProcessSample | None
+    ) -> None:
+        super().__init__(limits, now, sample)
+        self._pid = sample.pid if sample else 0
+        self._spent_seconds, self._grown_bytes = 0.0, 0
+        self._dogs = dogs.values()
+        dogs[len(dogs)] = self
+
+    def look(self, now: float, sample: ProcessSample | None) -> LimitHit | None:
+        """Return the limit that strikes now, if any does."""
+        self._note(sample)
+        if sum(dog._spent_seconds for dog in self._dogs) > self._limits.cpu_seconds:
+            return LimitHit.CPU
+        others = [dog for dog in self._dogs if dog is not self and dog._grown_bytes]
+        if self._grown_bytes + sum(dog._grown_bytes for dog in others) > self._limits.memory_bytes:
+            for dog in others:  # since its last look, a process may have ended or freed memory
+                dog._note(sample_of(dog._pid))
+        self.others_bytes = sum(dog._grown_bytes for dog in others)
+        return super().look(now, sample)
+
+    def _note(self, sample: ProcessSample | None) -> None:
+        self._grown_bytes = max(0, sample.resident_bytes - self._memory_at_start) if sample else 0
+        self._spent_seconds = max(self._spent_seconds, sample.cpu_seconds if sample else 0.0)

@@ -14,8 +14,7 @@ from raftkit.runs.options import gotest_options, one_test_limits, run_options
 from raftkit.runs.past.failure_folder import write_failure_folder
 from raftkit.runs.past.history import TRACE_FILE
 from raftkit.runs.past.test_names import test_name
-from raftkit.suite import suites_dir
-from raftkit.support.paths import RESULT_FILE
+from raftkit.support.paths import RESULT_FILE, suites_dir
 
 
 def case_folder(test: str, seed: int, salt: int = 0, version: int = 0) -> str:

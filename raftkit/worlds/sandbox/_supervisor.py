@@ -13,7 +13,7 @@ from typing import NoReturn
 from raftkit.support.processes.frames import ChildPipe, encode
 from raftkit.worlds.sandbox import _linux
 from raftkit.worlds.sandbox._lockdown import leave_namespaces, lock_down
-from raftkit.worlds.sandbox._messages import Broken, ToChild
+from raftkit.worlds.sandbox._messages import DUMP_SIGNAL, Broken, ToChild
 from raftkit.worlds.sandbox._spawn_request import (
     Exited,
     FromKeeper,
@@ -26,8 +26,6 @@ from raftkit.worlds.sandbox.isolation import Isolation, Level
 
 REQUESTS, ANSWERS, FAULTS = 3, 4, 5
 """Descriptors of the world's process; it has these and the usual three."""
-DUMP_SIGNAL = signal.SIGUSR1
-"""Makes the world's process write down its stacks."""
 
 
 def supervise(order: SpawnRequest, isolation: Isolation, descriptors: list[int], serve: Serve) -> NoReturn:
