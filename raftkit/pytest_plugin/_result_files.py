@@ -11,7 +11,6 @@ from raftkit.report.failure_layout import relative_path
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.recipe import Recipe
 from raftkit.runs.after_verdict import DRAWING, failed_work
-from raftkit.runs.batch.run_folder import write_timeline
 from raftkit.runs.past.failure_folder import write_failure_folder
 from raftkit.runs.past.store import RunWriter
 from raftkit.support.files import AtomicFile
@@ -81,6 +80,8 @@ class ResultFiles:
 
     def draw(self, record: ReportedResult) -> None:
         """Put the picture of a failure into its folder. Ctrl-C must end the whole run, so it passes through."""
+        from raftkit.runs.batch.run_folder import write_timeline  # a run that passes needs nothing of batches
+
         try:
             write_timeline(self._folder.path / record.folder)
         except Exception as error:
