@@ -74,7 +74,7 @@ class _KnownLab:
             location = locate(self._implementation)
         except (ContractError, OSError):  # the test will report it
             return
-        if not location.is_go:
+        if not location.language.is_package:
             self._stamps = {str(location.path): _stamp(str(location.path))}
             return
         # A folder's stamp changes when a file in it is added or removed. The tester's files tell the edition.
