@@ -216,3 +216,73 @@ tests:
       - {repeat: $snapshot_every, steps: [{agree: {command: random, servers: all, retry: true}}]}
       - restart: all
       - check_liveness: 10s
+
+  # In all other tests, commands have about the same size, and so have snapshots. A Raft may limit the size of a
+  # request, and send only one with each heartbeat. So these tests ask for no progress until the faults have ended, and
+  # then wait for a minute.
+  TestCommandSizes:
+    title: commands of very different sizes
+    source: Raft §5.3
+    draw:
+      largest: [6000, 200000]
+      messages:
+        late: {delay: {chance: 15%, by: 1ms..200ms}}
+        lost: {drop: {chance: 10%}}
+    servers: 3
+    must_bite: any
+    must_happen: [leader_elected]
+    not_judged_by: [rpc_flood]
+    background: [$messages]
+    steps:
+      - agree: {command: random, servers: majority, retry: true}
+      - check_one_leader: {save: leader}
+      # The server that is cut off later needs many entries at once. One of them is nearly as large as the limit.
+      - for_each: [$largest, 2000]
+        as: limit
+        steps:
+          - partition: {shape: isolate, around: leader + 1, for: 300ms}
+          - let: {large_at: 1..8}
+          - repeat: 12
+            as: place
+            steps:
+              # Each draw is the bound of the next, which gives a long tail: half of the sizes are below limit / 40.
+              - let: {size: limit}
+              - {repeat: 4, steps: [{let: {size: 1..size}}]}
+              - {if: place == large_at, steps: [{let: {size: limit / 2..limit}}]}
+              - start: {server: each_alive, command: random_string(size + 8)}
+              - sleep: 0ms..20ms
+          - sleep: 500ms
+      - heal
+      - check_liveness: 1min
+      - restart: all
+      - check_liveness: 1min
+
+  TestSnapshotSizes:
+    title: snapshots of very different sizes
+    source: Raft §7, Figure 13
+    draw:
+      # At one piece of 1 kB with each heartbeat, a follower gets three of the largest snapshots within the minute.
+      largest: [20000, 140000]
+      messages:
+        late: {delay: {chance: 10%, by: 1ms..100ms}}
+        twice: {duplicate: {chance: 15%, after: 1ms..100ms}}
+    servers: 3
+    snapshot_every: 2
+    largest_snapshot: $largest
+    must_bite: any
+    must_happen: [leader_elected, snapshot_taken]
+    not_judged_by: [rpc_flood]
+    background: [$messages]
+    steps:
+      - agree: {command: random, servers: majority, retry: true}
+      - check_one_leader: {save: leader}
+      # In each round, a follower misses a snapshot, so the leader has to send one.
+      - repeat: 10
+        steps:
+          - partition: {shape: isolate, around: leader + 1, for: 150ms}
+          - start: {server: each_alive, command: random, times: 2..3}
+          - sleep: 400ms
+      - heal
+      - check_liveness: 1min
+      - restart: all
+      - check_liveness: 1min

@@ -6,13 +6,14 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from raftkit.cluster import Cluster, ClusterOptions, Simulation
-from raftkit.cluster.raft_group import ObservedGroup, RaftGroup, ServiceOptions
+from raftkit.cluster.raft_group import ObservedGroup, RaftGroup, ServiceOptions, SnapshotSizes
 from raftkit.contract import DataModel
 from raftkit.errors import RunFailed
 from raftkit.runner import progress
 from raftkit.runner.go_lab import edition_for
 from raftkit.runner.make_world import make_world
 from raftkit.runner.request import RunRequest
+from raftkit.simulator import random_stream
 from raftkit.suite import Test
 from raftkit.trace import Trace
 from raftkit.worlds.sandbox import startup_progress
@@ -50,9 +51,13 @@ def assemble_test(
         cluster_options = replace(
             cluster_options, clerks=test.clerks + 1, shuffles=service.model is DataModel.APPEND
         )
+    sizes = None
+    if test.largest_snapshot:
+        sizes = SnapshotSizes(test.largest_snapshot, random_stream(f"{seed}/snapshot sizes"))
     service_options = ServiceOptions(
         snapshots=test.takes_snapshots,
         every=test.snapshot_every,
+        sizes=sizes,
         staggered=test.service in ("staggered", "slow"),
         slow=test.service == "slow",
         loose_applies=edition_for(request.location, request.mode).allows_loose_applies,

@@ -56,6 +56,8 @@ def _cluster(test: Test) -> str:
         slow = ", and is sometimes slow" if test.service == "slow" else ""
         every = "ten" if test.snapshot_every == 10 else test.snapshot_every
         parts.append(f"a service that takes a snapshot every {every} entries{staggered}{slow}")
+        if test.largest_snapshot:
+            parts.append(f"snapshots of up to {test.largest_snapshot:,} bytes")
     if test.deviations is not None:
         parts.append(f"the order of threads is random only for the first {test.deviations} choices")
     if test.schedule is not None:

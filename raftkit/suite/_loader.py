@@ -47,6 +47,8 @@ MAX_TESTS = 500
 MAX_SHARED = 50
 MAX_COST = 1_000.0
 MAX_NAME = 80
+MAX_SNAPSHOT_BYTES = 4_000_000
+"""A message holds 16 MiB, also if it has the snapshot as text."""
 SUITES_KEPT = 16
 LISTED_SEED = 1
 """Drawn tests are listed, selected and shown as this seed draws them."""
@@ -152,6 +154,10 @@ class _SuiteReader:
             values["service"] = "snapshotting"
         if "snapshot_every" in values:
             _check_snapshots(values, fields["snapshot_every"])
+        if "largest_snapshot" in values and values.get("service", "plain") == "plain":
+            raise fields["largest_snapshot"].place.error(
+                "`largest_snapshot` needs a service that takes snapshots", advice="add `snapshot_every: 10`"
+            )
         values["needs"] = tuple(dict.fromkeys((*values.get("needs", ()), *_needs(steps))))
         test = Test(
             id=test_id, part=part, suite=self.file, line=key.place.line, steps=steps, drawn=drawn, **values
@@ -269,6 +275,12 @@ def _snapshot_every(node: YamlNode) -> int:
     return entries
 
 
+def _largest_snapshot(node: YamlNode) -> int:
+    if not 1 <= (size := _whole_number(node)) <= MAX_SNAPSHOT_BYTES:
+        raise node.place.error(f"expected 1 to {MAX_SNAPSHOT_BYTES:,} bytes, found {describe(node)}")
+    return size
+
+
 def _check_snapshots(values: dict[str, Any], node: YamlNode) -> None:
     service = values.setdefault("service", "staggered" if values["snapshot_every"] else "plain")
     if (service == "plain") != (values["snapshot_every"] == 0):
@@ -323,6 +335,7 @@ _TEST_FIELDS: dict[str, Callable[[YamlNode], Any]] = {
     "network": lambda node: word(node, get_args(NetworkKind)),
     "service": lambda node: word(node, get_args(ServiceKind)),
     "snapshot_every": _snapshot_every,
+    "largest_snapshot": _largest_snapshot,
     "needs": lambda node: words(node, tuple(NEEDS)),
     "clerks": read_clerks,
     "max_raft_state": read_max_raft_state,

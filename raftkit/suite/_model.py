@@ -48,6 +48,7 @@ class Test:
         network: The kind of network at the beginning.
         service: Whether the service takes snapshots, and whether all servers take them at the same indexes.
         snapshot_every: After how many entries it takes one, if it does.
+        largest_snapshot: The most bytes to which it pads a snapshot; 0 for no padding.
         drawn: What the seed has drawn, in words, if the test comes from one with ``draw``.
         clerks: How many clerks its steps can use; with any, it is a test of a key/value service.
         max_raft_state: The bytes of Raft state at which that service takes a snapshot; -1 for never.
@@ -77,6 +78,7 @@ class Test:
     network: NetworkKind = "reliable"
     service: ServiceKind = "plain"
     snapshot_every: int = SNAPSHOT_EVERY
+    largest_snapshot: int = 0
     drawn: str = ""
     clerks: int = 0
     max_raft_state: int = -1

@@ -14,7 +14,7 @@ from raftkit.suite._background_faults import AT, PAUSE
 from raftkit.suite._draw import MAX_VALUES
 from raftkit.suite._field_types import MAX_TEXT, Schema
 from raftkit.suite._fields import object_schema, specs
-from raftkit.suite._loader import MAX_COST, MAX_SERVERS
+from raftkit.suite._loader import MAX_COST, MAX_SERVERS, MAX_SNAPSHOT_BYTES
 from raftkit.suite._model import HandlerPace, Judgement, NetworkKind, ServiceKind, Share
 from raftkit.suite._service_tests import MAX_CLERKS
 from raftkit.suite._step import STEPS, Step, sentence
@@ -130,6 +130,12 @@ def _test() -> Schema:
                 {"anyOf": [{"type": "integer", "minimum": 1}, {"const": "never"}]},
                 "The service takes a snapshot after this many entries, instead of ten. With a number, the default "
                 "of `service` is `staggered`.",
+            ),
+            "largest_snapshot": _described(
+                {"type": "integer", "minimum": 1, "maximum": MAX_SNAPSHOT_BYTES},
+                "The service pads each snapshot to a size that the seed draws, up to about this many bytes. Each order "
+                "of magnitude is equally likely, so a snapshot may be much smaller than the one before it. "
+                "Default: no padding.",
             ),
             "clerks": _described(
                 {"type": "integer", "minimum": 1, "maximum": MAX_CLERKS},

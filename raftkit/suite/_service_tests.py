@@ -8,7 +8,7 @@ from raftkit.suite._yaml_nodes import Scalar, YamlNode, describe
 from raftkit.suite.steps.clerks import ClerkStep
 
 MAX_CLERKS = 20
-RAFT_FIELDS = ("service", "snapshot_every", "needs", "voters")
+RAFT_FIELDS = ("service", "snapshot_every", "largest_snapshot", "needs", "voters")
 SERVICE_FIELDS = ("max_raft_state", "handlers")
 RAFT_STEPS = frozenset({
     "agree", "start", "check_liveness", "check_majority", "start_clients", "stop_clients", "check_log_holds",

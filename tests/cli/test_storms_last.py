@@ -18,7 +18,13 @@ LAB = 28
 STORMS = 4
 SWARM = [
     f"Test{name}{n + 1}"
-    for name, count in (("Swarm", 8), ("AimedElections", 4), ("AimedSnapshots", 6))
+    for name, count in (
+        ("Swarm", 8),
+        ("AimedElections", 4),
+        ("AimedSnapshots", 6),
+        ("CommandSizes", 2),
+        ("SnapshotSizes", 2),
+    )
     for n in range(count)
 ]
 SEEDS = 2

@@ -135,3 +135,17 @@ def test_snapshot_every_chooses_the_service():
     for wrong in ("0", "2, service: plain", "never, service: slow"):
         with pytest.raises(SuiteError):
             one_test(f"snapshot_every: {wrong}, steps: [heal]")
+
+
+@pytest.mark.parametrize(
+    ("fields", "words"),
+    [
+        ("largest_snapshot: 5000", "needs a service that takes snapshots"),
+        ("snapshot_every: 2, largest_snapshot: 0", "expected 1 to"),
+        ("snapshot_every: 2, largest_snapshot: 4000001", "expected 1 to"),
+    ],
+)
+def test_largest_snapshot_needs_snapshots_and_has_a_limit(fields, words):
+    assert one_test("snapshot_every: 2, largest_snapshot: 5000, steps: [heal]").largest_snapshot == 5000
+    with pytest.raises(SuiteError, match=words):
+        one_test(f"{fields}, steps: [heal]")

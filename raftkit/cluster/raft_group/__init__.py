@@ -21,6 +21,7 @@ from raftkit.cluster.raft_group._membership import Membership
 from raftkit.cluster.raft_group._observed import ObservedGroup
 from raftkit.cluster.raft_group._reads import Reads
 from raftkit.cluster.raft_group._service import SNAPSHOT_EVERY, ServiceOptions
+from raftkit.cluster.raft_group._snapshot_bytes import SnapshotSizes
 
 __all__ = [
     "SNAPSHOT_EVERY",
@@ -31,4 +32,5 @@ __all__ = [
     "RaftGroup",
     "Reads",
     "ServiceOptions",
+    "SnapshotSizes",
 ]

@@ -14,6 +14,7 @@ import msgspec
 
 from raftkit.cluster import Cluster
 from raftkit.cluster.raft_group._applied_logs import AppliedLogs
+from raftkit.cluster.raft_group._snapshot_bytes import SnapshotSizes, make_snapshot, read_snapshot
 from raftkit.errors import RunFailed
 from raftkit.model import MS, Remark
 from raftkit.oracles.shared.applied_in_order import check_snapshot
@@ -36,9 +37,7 @@ RESUME_POLLS = 100
 ADAPTER_IMAGE = b"\x00service"
 """Marks the saved state of a Go adapter (``imageStart`` in service.go). Its library's snapshot is one of the service
 and the commands since, so a newer one may contain an older one of the service."""
-_encode = msgspec.msgpack.Encoder().encode
 _decode = msgspec.msgpack.Decoder().decode
-_decode_snapshot = msgspec.msgpack.Decoder(tuple[int, list[Any]]).decode
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -48,6 +47,7 @@ class ServiceOptions:
     Attributes:
         snapshots: Whether a service makes snapshots.
         every: After how many applied entries it makes the next.
+        sizes: Draws the sizes to which snapshots are padded; None for no padding.
         staggered: Whether each service makes its snapshots at different indexes.
         slow: Whether one service at a time is slow for some entries.
         loose_applies: Whether a service allows what the lab's tester allowed until 2021; see :class:`TesterService`.
@@ -55,6 +55,7 @@ class ServiceOptions:
 
     snapshots: bool = False
     every: int = SNAPSHOT_EVERY
+    sizes: SnapshotSizes | None = None
     staggered: bool = False
     slow: bool = False
     loose_applies: bool = False
@@ -126,7 +127,7 @@ class TesterService:
         """Remark on a saved snapshot that goes back. It does harm only if the server restarts before the next one."""
         if ADAPTER_IMAGE in self._cluster.disk(self._server)[0]:
             return
-        if (before := _contents(old)) and (after := _contents(new)) and after[0] < before[0]:
+        if (before := read_snapshot(old)) and (after := read_snapshot(new)) and after[0] < before[0]:
             self._remark(
                 "OlderSnapshotSaved",
                 "a server replaces its saved snapshot with an older one",
@@ -141,7 +142,7 @@ class TesterService:
         _, snapshot = self._cluster.disk(self._server)
         if not (self._options.snapshots and snapshot):
             return
-        if self._may_resume and _contents(snapshot) is None:
+        if self._may_resume and read_snapshot(snapshot) is None:
             self._has_unread_snapshot = True
             self._remark(
                 "SnapshotSavedInOwnForm",
@@ -200,7 +201,8 @@ class TesterService:
 
     def _take_snapshot(self, index: int) -> None:
         """Make a snapshot, and pass it to the server's Raft once its constructor has returned."""
-        cluster, server, snapshot = self._cluster, self._server, _encode((index, self._log))
+        cluster, server = self._cluster, self._server
+        snapshot = make_snapshot(index, self._log, self._options.sizes)
         cluster.trace.emit(SnapshotTaken(cluster.now_ns, server, index, len(snapshot)))
         while cluster.is_starting(server):
             cluster.sleep(CONSTRUCTOR_POLL_NS)
@@ -288,7 +290,7 @@ class TesterService:
         self._notify_of_log()
 
     def _open(self, snapshot: bytes) -> tuple[int, list[Any]]:
-        if (contents := _contents(snapshot)) is None:
+        if (contents := read_snapshot(snapshot)) is None:
             raise RunFailed.of(
                 "SnapshotCorrupt",
                 f"server {self._server} gave its service a snapshot that no service had made",
@@ -299,15 +301,6 @@ class TesterService:
                 servers=[self._server],
             )
         return contents
-
-
-def _contents(snapshot: bytes) -> tuple[int, list[Any]] | None:
-    """The index and the commands in a snapshot; None if no service has made these bytes."""
-    try:
-        index, commands = _decode_snapshot(snapshot)
-    except (msgspec.DecodeError, UnicodeDecodeError):
-        return None
-    return (index, commands) if index == len(commands) - 1 else None
 
 
 def _command(data: bytes) -> Any:

@@ -137,6 +137,36 @@ def test_a_correct_design_passes_the_aimed_storms_without_a_remark(design, part)
     assert {(each.verdict, each.remarks) for each in results} == {(Verdict.PASSED, ())}
 
 
+@pytest.mark.parametrize(
+    ("bug", "name", "kinds"),
+    [
+        (
+            "skips_an_entry_that_does_not_fit.py",
+            "TestCommandSizes",
+            {"LogMatchingViolated", "StateMachineSafetyViolated"},
+        ),
+        pytest.param(
+            "never_sends_a_large_entry.py", "TestCommandSizes", {"NothingCommits"}, marks=pytest.mark.slow
+        ),
+        ("keeps_the_end_of_a_longer_snapshot.py", "TestSnapshotSizes", {"SnapshotCorrupt"}),
+    ],
+)
+def test_drawn_sizes_convict_the_bug(bug, name, kinds):
+    results = (run(PLANTED / bug, test) for test in storms("swarm", name))
+    assert next(result for result in results if result.verdict.is_failure).failure.kind in kinds
+
+
+@pytest.mark.parametrize(
+    ("design", "name"),
+    [
+        ("limits_its_requests.py", "TestCommandSizes"),
+        ("sends_a_piece_at_each_heartbeat.py", "TestSnapshotSizes"),
+    ],
+)
+def test_a_raft_may_send_large_data_slowly(design, name):
+    assert {run(PLANTED / design, test).verdict for test in storms("swarm", name)} == {Verdict.PASSED}
+
+
 @pytest.mark.slow
 def test_a_restarted_leader_may_commit_by_the_voters_before_a_change_that_it_had_applied():
     (test,) = storms("members", "TestAimedMembers4")

@@ -47,7 +47,7 @@ def servers(failing: Candidate) -> Iterator[Tree]:
 
 def network_and_service(failing: Candidate) -> Iterator[Tree]:
     """Simplify the network (no loss, no delay) and the service (snapshots at the same indexes, or none)."""
-    for field in ("snapshot_every", "max_raft_state"):
+    for field in ("largest_snapshot", "snapshot_every", "max_raft_state"):
         if field in the_test(failing.tree):
             yield without(failing.tree, (*test_path(failing.tree), field))
     for field, known in (("network", NETWORKS), ("service", SERVICES)):

@@ -1,0 +1,1 @@
+../../../../impls/sound/sends_snapshots_in_pieces.py
