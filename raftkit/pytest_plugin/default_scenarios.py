@@ -21,10 +21,11 @@ DEFAULT_SCENARIOS = (
     "chaos/snapshots::TestEmptyLogAfterRestartChaos",
     "chaos/snapshots::TestTwoSnapshotsChaos",
     "chaos/snapshots::TestSnapshotNotSavedChaos",
+    "chaos/quiet::TestDeposedLeaderChaos",
     "chaos/partitions::TestRefusedVotesChaos",
 )
-"""With one seed and about half a second of CPU time, each finds a safety bug of the zoo that the other tests miss or
-find by chance. The last one can only make a remark, on the commonest mistake with the election timer.
+"""With one seed and about half a second of CPU time, each finds a bug of the zoo that the other tests miss or find by
+chance. The last one can only make a remark, on the commonest mistake with the election timer.
 
 Left out are scenarios that fail a Raft for more than the lab asks: progress without new commands, quick elections in
 every situation, or wrong clocks.

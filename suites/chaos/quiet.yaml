@@ -197,3 +197,27 @@ tests:
       - sleep: 5s
       - check_terms: {save: later}
       - check: {that: later == term, text: a follower that is being repaired stands for election, unless: election_had_reason}
+
+  TestDeposedLeaderChaos:
+    title: a majority has lost its leader, and still gets the heartbeats of the one before
+    source: Raft §5.2, Figure 2
+    servers: 5
+    must_happen: [leader_cut_off, leader_replaced]
+    must_bite: any
+    not_judged_by: [rpc_flood]
+    steps:
+      # Unlike in TestOldLeaderChaos, each of the three servers can win, and all know the later term. So only the requests
+      # of the old term can keep them from electing a leader, with or without PreVote.
+      - check_one_leader: {save: old}
+      - disconnect: old
+      - agree: {command: random, servers: 4, retry: true}
+      - check_one_leader: {save: second}
+      - disconnect: second
+      - let: {three: connected}
+      # A leader that has stepped down by itself would only disturb them with elections.
+      - start: {server: old, command: random, save_accepted: still_leads}
+      - if: still_leads
+        steps:
+          - cut: {from: three, to: old, one_way: true}
+          - connect: old
+      - check_majority: {servers: three, within: 20s}

@@ -128,6 +128,32 @@ def test_a_timer_that_begins_anew_at_a_refused_vote_is_a_remark(tmp_path: Path, 
     assert ["refuse one" in remark.advice for remark in result.remarks] == [True] * (when != "False")
 
 
+@pytest.mark.slow
+def test_a_timer_that_a_deposed_leader_restarts_is_convicted() -> None:
+    test, mutant = DEFAULT["TestDeposedLeaderChaos"], IMPLS / "mutants/waits_for_old_leaders.py"
+    request = RunRequest(
+        suite=test.suite, test=test.id, implementation=str(mutant), seed=1, limits=Limits(), mode=USUAL_MODE
+    )
+    failure = run_test(request).failure
+    assert failure is not None
+    assert failure.kind == "MajorityStandsStill"
+
+
+def test_a_timer_that_refused_votes_restart_is_not_blamed_on_a_deposed_leader(tmp_path: Path) -> None:
+    """The lab's tests accept this habit. With timeouts that never change, it can fail TestOldLeaderChaos."""
+    code = """
+    def _postpone_election(self):
+        self._election_at = __import__("time").monotonic() + 0.4 + 0.07 * self._me
+
+    def request_vote(self, args):
+        with self._lock:
+            self._postpone_election()
+        return super().request_vote(args)
+    """
+    result = run("TestDeposedLeaderChaos", variant(tmp_path, IMPLS / "reference/raft.py", code), tmp_path)
+    assert result.verdict is Verdict.PASSED, result.reason
+
+
 @pytest.mark.parametrize("test", [*DEFAULT, "TestNewTermInReplyChaos"])
 def test_a_raft_with_pre_vote_passes(tmp_path: Path, test: str) -> None:
     result = run(test, PRE_VOTE, tmp_path)

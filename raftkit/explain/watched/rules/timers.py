@@ -174,15 +174,29 @@ def due_elections(history: History) -> Iterator[Finding]:
                 f"{last.who} has heard no leader since t={seconds(last.at_ns)}, "
                 f"and began no election for {seconds(delay)}"
             )
+            advice = None
+            if _keeps_hearing_old_terms(since, state.term, last.at_ns, life.end_ns):
+                text += ", while requests of an old term kept coming"
+                advice = (
+                    "compare the terms first: a request of an old term must not restart the election timer"
+                )
             step = Omitted(
                 last, (Field.TERM,), r"\+", within_ns=LONGEST_TIMEOUT_NS, idle=(last.at_ns, life.end_ns)
             )
-            yield Finding(
-                Breach.NO_ELECTION,
-                text,
-                step,
-                delay,
-            )
+            yield Finding(Breach.NO_ELECTION, text, step, delay, advice=advice)
+
+
+def _keeps_hearing_old_terms(
+    emitted: Iterable[TraceMark], term: int | None, since_ns: int, until_ns: int
+) -> bool:
+    """Whether a server has answered requests of older terms so often that these could have held its timer back."""
+    requests = (
+        (each.at_ns, each.call.term) for each in emitted if type(each.event) is RpcReplied and each.call
+    )
+    old_ns = [at_ns for at_ns, asked in requests if asked is not None and asked < (term or 0)]
+    return all(
+        later - earlier < LONGEST_TIMEOUT_NS for earlier, later in pairwise([since_ns, *old_ns, until_ns])
+    )
 
 
 def _postpones(place: TraceMark, term: int | None) -> bool:

@@ -1,0 +1,29 @@
+"""A server that begins no election is told of requests of an old term, but only if such requests kept coming."""
+
+from pathlib import Path
+
+import pytest
+from watching import edited, watch
+
+from raftkit.support.paths import suites_dir
+
+OLD_TERM = "            if args.term < self.current_term:\n"
+RESTARTS_ITS_TIMER = (OLD_TERM, f"{OLD_TERM}                self._postpone_election()\n")
+NEVER_WAKES = ("wait(rest if", "wait(None if")
+
+
+@pytest.mark.slow
+def test_requests_of_a_deposed_leader_are_named(tmp_path: Path) -> None:
+    scenario = (suites_dir() / "chaos/quiet.yaml").read_text()
+    (tmp_path / "sooner.yaml").write_text(scenario.replace("three, within: 20s", "three, within: 4s"))
+    run = watch(edited(tmp_path, RESTARTS_ITS_TIMER), f"{tmp_path}/sooner::TestDeposedLeaderChaos", tmp_path)
+    failure = run.blamed()
+    assert failure.explanation.cause == "no_election"
+    assert "requests of an old term" in failure.explanation.broken_by
+    assert "must not restart the election timer" in failure.advice
+
+
+def test_a_server_that_gets_none_is_not_told_of_them(tmp_path: Path) -> None:
+    failure = watch(edited(tmp_path, NEVER_WAKES), "TestAgree", tmp_path).blamed()
+    assert failure.explanation.cause == "no_election"
+    assert "old term" not in failure.explanation.broken_by + failure.advice
