@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from raftkit.course.names import service_part
-from raftkit.model import KV, STORM, Clock, Limits
+from raftkit.model import KV, STORM, Clock, DiskModel, Limits
 from raftkit.report.reported_result import A_WHILE, next_line
 from raftkit.support.option_values import seeds_text
 
@@ -15,13 +15,20 @@ if TYPE_CHECKING:
     from raftkit.suite import Test
 
 
-def next_step(options: Options, implementation: str) -> str:
-    """Return the line with that command: the storms that were left out, Go's races, or else many seeds."""
+def next_step(options: Options, implementation: str, *, has_disk_tests: bool = False) -> str:
+    """Return the line with that command: storms that were left out, power losses, Go's races, or else many seeds.
+
+    ``has_disk_tests`` says whether the run had tests of the suite ``disk``.
+    """
+    from raftkit.runs.batch.offered_parts import lacks_power_losses
     from raftkit.runs.options import run_options
 
     if line := _service_left_out(options) or _storms_left_out(options, implementation):
         return line
     same = [*options.names, *options.filter_options, "--impl", implementation]
+    if has_disk_tests and lacks_power_losses(implementation, options.mode):
+        with_power = run_options(options.limits, replace(options.mode, disk=DiskModel.POWER))
+        return next_line("power losses", ["test", *same, *with_power])
     if _lacks_races(options, implementation):
         with_races = run_options(options.limits, replace(options.mode, race=True))
         return next_line("data races", ["test", *same, *with_races])

@@ -7,8 +7,10 @@ from dataclasses import replace
 from raftkit.contract import edition_of, locate
 from raftkit.contract.languages import Ability
 from raftkit.errors import RaftkitError
+from raftkit.model import DISK, DiskModel
 from raftkit.report.reported_result import A_WHILE, next_line
 from raftkit.runner.left_out import can_seek_races
+from raftkit.runs.batch.offered_parts import lacks_power_losses
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest
 from raftkit.runs.options import run_options
 from raftkit.runs.past.test_names import run_names
@@ -38,9 +40,12 @@ def next_step(spec: BatchSpec, runs: int) -> str:
         if Ability.INLINE in can and not is_restricted and not mode.isolate and mode.clock_factor == 1:
             return next_line("a fault at each message", ["explore", *impl])
         return next_line("more scenarios", ["chaos", *chaos.arguments(), *same, *more_seeds])
+    names = _names(spec.tests)
+    if any(test.part == DISK for test in spec.tests) and lacks_power_losses(version.spec, mode):
+        with_power = run_options(spec.limits, replace(mode, disk=DiskModel.POWER))
+        return next_line("power losses", ["stress", *names, *impl, *with_power, *A_WHILE])
     if any(test.part == last_part for test in spec.tests):
         return next_line("random faults", ["chaos", *same, *A_WHILE])
-    names = _names(spec.tests)
     if can_seek_races(location, mode) and not mode.race:
         with_races = run_options(spec.limits, replace(mode, race=True))
         return next_line("data races", ["stress", *names, *impl, *with_races, *A_WHILE])

@@ -8,7 +8,7 @@ from tempfile import TemporaryDirectory
 from raftkit.contract import locate
 from raftkit.contract.languages import Ability
 from raftkit.errors import ContractError
-from raftkit.model import DISK, FIRST_SCHEDULE, MEMBERS, READS, OptionalParts, RunMode
+from raftkit.model import DISK, FIRST_SCHEDULE, MEMBERS, READS, DiskModel, OptionalParts, RunMode
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.watchdog import CHECK_LIMITS
@@ -58,6 +58,11 @@ def tests_of_files(implementation: str) -> list[Test]:
         if Ability.INLINE in location.language.can and _FOLDER.search(location.path.read_bytes()):
             return find_tests([DISK], suites_dir=suites_dir())
     return []
+
+
+def lacks_power_losses(implementation: str, mode: RunMode) -> bool:
+    """Whether a Raft has files, and crashes in this mode lose nothing of them. A missing sync then goes unnoticed."""
+    return mode.disk is DiskModel.KILL and bool(tests_of_files(implementation))
 
 
 def _ask_a_server(spec: str, mode: RunMode) -> OptionalParts:
