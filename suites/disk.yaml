@@ -170,3 +170,53 @@ tests:
           - restart: all
           - sleep: 1200ms
       - use: blackout
+
+  # What an interrupted operation leaves behind often does harm only when the server writes to that file again, and
+  # then restarts before a later snapshot has replaced the file.
+  TestSecondAttemptDisk:
+    title: a server crashes in an operation, does it again, and restarts
+    source: Raft §5.1, §7
+    servers: 3
+    snapshot_every: 3
+    largest_snapshot: 20000
+    cost: 3
+    must_bite: any
+    must_happen: [leader_elected, restarted_with_snapshot]
+    not_judged_by: [rpc_flood]
+    steps:
+      # Only followers crash. The leader's next request shows at once whether they have kept what they acknowledged.
+      - check_one_leader: {save: leader}
+      - crash_at_each_operation: 30s
+        servers: [leader + 1, leader + 2]
+        again: true
+        steps:
+          - repeat: 8
+            steps:
+              - start: {server: each_alive, command: random}
+              - sleep: 100ms
+      # The crashes may have left no time for a snapshot.
+      - check_liveness: 10s
+      - {repeat: 3, steps: [{agree: {command: random, servers: all, retry: true}}]}
+      - use: blackout
+
+  TestFullDisk:
+    title: a full disk takes a part of a write, and the server writes again and restarts
+    source: Raft §5.1, §7
+    # Without snapshots, the part is at the end of the log. With one after each entry, it is often in a snapshot.
+    draw:
+      snapshot_every: [never, 1]
+    servers: 3
+    snapshot_every: $snapshot_every
+    cost: 2
+    must_bite: any
+    must_happen: [leader_elected, restarted_with_state]
+    steps:
+      - for_each: [1, 3, 5]
+        as: nth
+        steps:
+          - check_one_leader: {save: leader}
+          - disk_error: {servers: leader + 1, nth: nth, partial: true, for: 400ms}
+          - disk_error: {servers: leader + 2, nth: nth + 1, partial: true, for: 400ms}
+          - start: {server: leader, command: random_string(400)}
+          - sleep: 1s
+          - use: blackout

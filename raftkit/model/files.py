@@ -19,6 +19,7 @@ MOST_NAMES = 10_000
 """The limits of one server's folder."""
 LONGEST_NAME = 255
 LONGEST_PATH = 1_000
+PAGE = 4096
 SECTOR = 512
 MOST_CALLERS = 2
 

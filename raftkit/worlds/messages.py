@@ -104,12 +104,13 @@ class SetClock(_Message, frozen=True, tag="SetClock", gc=False):
 class FailSave(_Message, frozen=True, tag="FailSave", gc=False):
     """Let a save of the server raise OSError, after ``after`` others that go well; none does when it is below 0.
 
-    Nothing of that save is kept. SaveFailed reports it. Another FailSave, or a new incarnation, cancels
-    it.
+    Nothing of that save is kept, except that with ``is_partial``, a write to a file first writes a part of its data.
+    SaveFailed reports it. Another FailSave, or a new incarnation, cancels it.
     """
 
     server: int
     after: int
+    is_partial: bool = False
 
 
 class FailReads(_Message, frozen=True, tag="FailReads", gc=False):

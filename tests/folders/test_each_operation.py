@@ -1,11 +1,12 @@
 """The step ``crash_at_each_operation``, and its test in the suite ``disk``."""
 
+from itertools import takewhile
 from pathlib import Path
 
 import pytest
 
 from raftkit.model import Verdict
-from raftkit.trace import PowerLost, ServerCreated, read_trace
+from raftkit.trace import FaultEnded, PowerLost, ServerCrashed, ServerCreated, read_trace
 
 UNSYNCED_RENAME = (
     "            write_record(file, record)\n",
@@ -20,6 +21,30 @@ VERSION_FILE = (
         assert open("version").read() == "1"
 """,
 )
+APPENDS_TO_A_LEFTOVER = ('".new", "wb"', '".new", "ab"')
+SNAPSHOT_COMES_FIRST = (
+    "            self.records.append(",
+    """            if self.records and "snapshot" in pickle.loads(body):
+                break
+            self.records.append(""",
+)
+
+
+@pytest.mark.slow
+def test_a_second_attempt_that_appends_to_the_file_of_the_first_is_convicted(run_skeleton):
+    failure = run_skeleton(
+        "TestSecondAttemptDisk", "kill", APPENDS_TO_A_LEFTOVER, SNAPSHOT_COMES_FIRST
+    ).failure
+    assert failure.explanation.cause == "file_left_over"
+    assert "crashed before it could rename wal.new to wal" in failure.explanation.broken_by
+
+
+@pytest.mark.slow
+def test_a_second_attempt_that_begins_anew_passes_and_only_followers_crash(run_skeleton):
+    result = run_skeleton("TestSecondAttemptDisk", "kill", SNAPSHOT_COMES_FIRST)
+    during = takewhile(lambda each: type(each) is not FaultEnded, read_trace(Path(result.trace_file)))
+    assert (result.verdict, result.warnings) == (Verdict.PASSED, ())
+    assert len({each.server for each in during if type(each) is ServerCrashed}) == 2
 
 
 @pytest.mark.slow

@@ -7,8 +7,11 @@ from types import SimpleNamespace
 
 import pytest
 
+from raftkit.explain.files.losses import Loss, classify
 from raftkit.explain.files.search import _Search
 from raftkit.model import Result, Verdict
+from raftkit.model.file_changes import MadeChange
+from raftkit.model.files import FileChange, FolderOperation
 from raftkit.runs.batch import offered_parts
 from raftkit.support.paths import impls_dir
 
@@ -124,6 +127,22 @@ def test_an_update_that_a_failed_write_has_ended_is_named(
     causes = {each.failure.explanation.cause for each in results if each.verdict.is_failure}
     assert causes
     assert ("file_half_written" in causes) == is_named
+
+
+@pytest.mark.parametrize("has_begun", [True, False])
+def test_an_earlier_compaction_is_no_part_of_the_one_that_a_crash_has_interrupted(has_begun: bool) -> None:
+    """Else the cause reads "renamed wal.new to wal, and crashed before it could rename wal.new to wal"."""
+    write = FileChange(FolderOperation.APPEND, 2, "wal.new", data=b"x")
+    rename = FileChange(FolderOperation.RENAME, 2, "wal", old_path="wal.new")
+    changes = [
+        MadeChange(each, line, 0) for line, each in enumerate([write, rename, write][: 2 + has_begun], 1)
+    ]
+    crash = SimpleNamespace(
+        server=0, incarnation=1, left={}, files=SimpleNamespace(changes=changes, line=len(changes))
+    )
+    history = SimpleNamespace(events=changes, all=lambda _: [], of=lambda *_: [])
+    found = classify(history, crash, MadeChange(rename, len(changes) + 1, 0))
+    assert found == (Loss.CUT_OFF, changes[2:])
 
 
 @pytest.mark.parametrize(("kind", "blamed"), [("VotedTwice", [2]), ("LeaderCompletenessViolated", [0, 1, 2])])

@@ -204,12 +204,14 @@ class FailDisks(Fault):
     Attributes:
         nth: Each server's nth save from the beginning, and no other; None for a chance.
         chance: The share of saves that fail, 0 to 1; unused with ``nth``.
+        is_partial: Whether a failing write to a file first writes a part of its data, which is kept.
     """
 
     kind: ClassVar[str] = "disk_error"
 
     nth: int | None = None
     chance: float = 1.0
+    is_partial: bool = False
 
     def begin(self, cluster: Cluster, random: Random, bite: OnEffect) -> End:
         """Let disks fail from now on."""
@@ -221,11 +223,11 @@ class FailDisks(Fault):
             bite(f"S{server} cannot save")
             struck.setdefault(server, cluster.is_connected(server))
             if self.nth is None:
-                cluster.fail_save(server, self._next(random))
+                cluster.fail_save(server, self._next(random), is_partial=self.is_partial)
 
         remove = cluster.points.watch(watch)
         for server in self.servers:
-            cluster.fail_save(server, self._next(random))
+            cluster.fail_save(server, self._next(random), is_partial=self.is_partial)
 
         def end() -> None:
             remove()

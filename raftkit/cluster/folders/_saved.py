@@ -15,6 +15,7 @@ from raftkit.model.file_changes import FolderMoment, MadeChange
 from raftkit.model.files import (
     MOST_BYTES,
     MOST_NAMES,
+    PAGE,
     Attributes,
     FileChange,
     FolderContents,
@@ -23,7 +24,6 @@ from raftkit.model.files import (
 )
 from raftkit.simulator import NEVER
 
-PAGE = 4096
 KEPT_CHANGES = 256
 KEPT_BYTES = MOST_BYTES // 4
 """Beyond twice as much, the older changes become durable without a sync: an operating system writes them in time.

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from raftkit.explain.cause import Cause, at
 from raftkit.explain.file_text import change_done, change_text, path_text
-from raftkit.explain.files.losses import Loss, classify, crash_event, promise
+from raftkit.explain.files.losses import Loss, classify, crash_event, next_append, promise
 from raftkit.explain.history import RunHistory
 from raftkit.model import NEVER_SYNCS, Code, ExplanationStep, Failure, SourceLine, seconds
 from raftkit.model.failure_kinds import Trait, has_trait
@@ -16,7 +16,9 @@ from raftkit.trace import Event, FileSynced, Persisted, RpcReplied, RpcSent, Ser
 from raftkit.trace.messages import message_name
 
 _HALF_UPDATE = "file_half_update"
+_LEFT_OVER = "file_left_over"
 _ATOMIC = "write a new file, sync it, and rename it over the old one"
+_START_EMPTY = "begin each temporary file empty: open it with the mode 'wb', or remove it first"
 
 
 def lost(history: RunHistory, crash: CrashedFolder, made: MadeChange, *, is_undone: bool = False) -> Cause:
@@ -30,11 +32,13 @@ def lost(history: RunHistory, crash: CrashedFolder, made: MadeChange, *, is_undo
         name = NEVER_SYNCS
         advice = f"no server has ever synced a file. Before each message, {_how_to_sync(made.change)}"
     proof = "If this update has not begun" if is_undone else "With this change restored"
+    if name == _LEFT_OVER and not is_undone:
+        proof = "If the rename happens before the crash"
     text += f". {proof}, the failure is gone"
     advice += f". {FOLDERS_FILE} in the results has the folder before and after"
     shown = [history.events[each.line - 1] for each in (made, *others) if each.line <= crash.files.line]
     shown += filter(None, (sent, crash_event(history, crash)))
-    marked = others[0] if name == _HALF_UPDATE and not others[0].change.data else made
+    marked = others[0] if name == _HALF_UPDATE and others and not others[0].change.data else made
     return _cause(history, crash.server, name, text, advice, shown, _code(marked, [made, *others]))
 
 
@@ -47,12 +51,7 @@ def _words(
     name, is_append = f"file_{loss}", change.operation is FolderOperation.APPEND
     match loss:
         case Loss.CUT_OFF:
-            text = f"{server} {_done(others[0])}, and crashed before it could {change.operation} "
-            text += change_text(_event(made))
-            advice = f"a crash can come between any two calls: {_ATOMIC}, and remove old data last"
-            if is_append and others[0].change.operation is FolderOperation.APPEND:
-                advice = "after a restart, find an incomplete last record by its length and checksum, and cut it off"
-            return _HALF_UPDATE, text, advice
+            return _cut_off_words(history, crash, made, others)
         case Loss.FAILED_SYNC:
             advice = "after a failed sync, stop the server or write the data again: a second sync does not write it"
             return name, f"{did}, and the sync of {file} failed. {_went_on(history, sent)}{fate}", advice
@@ -89,6 +88,24 @@ def _words(
     )
 
 
+def _cut_off_words(
+    history: RunHistory, crash: CrashedFolder, made: MadeChange, others: list[MadeChange]
+) -> tuple[str, str, str]:
+    """The name, the text and the advice for a change that a crash has kept from happening."""
+    change, begun = made.change, f"{_done(others[0])}, and " if others else ""
+    text = f"S{crash.server} {begun}crashed before it could {change.operation} {change_text(_event(made))}"
+    is_rename = change.operation is FolderOperation.RENAME
+    if is_rename and (
+        reuse := next_append(history, crash.server, change.old_path, crash_event(history, crash))
+    ):
+        text += f". After the restart, it {change_done(reuse)} at {at(reuse)}, behind the {reuse.offset} B left there"
+        return _LEFT_OVER, text, _START_EMPTY
+    if others and change.operation is others[0].change.operation is FolderOperation.APPEND:
+        advice = "after a restart, find an incomplete last record by its length and checksum, and cut it off"
+        return _HALF_UPDATE, text, advice
+    return _HALF_UPDATE, text, f"a crash can come between any two calls: {_ATOMIC}, and remove old data last"
+
+
 def not_flushed(history: RunHistory, server: int, made: MadeChange) -> Cause:
     """Return the cause for a write that stayed in a buffer of Python."""
     later = history.of(server, history.events[made.line - 1])
@@ -120,6 +137,27 @@ def half_written(history: RunHistory, server: int, made: MadeChange, begun: Pers
     )
     advice = f"a write can fail at any point: {_ATOMIC}, or cut an incomplete last record off after a restart"
     return _cause(history, server, "file_half_written", text, advice, [begun], _code(made, []))
+
+
+def appended_behind(history: RunHistory, server: int, made: MadeChange, append: Persisted) -> Cause:
+    """Return the cause for a record that a server has put behind the part that a failed write had left."""
+    text = (
+        f"{_failed(server, made)}. At {at(append)}, S{server} {change_done(append)}, behind that part. "
+        "Without that part, the failure is gone"
+    )
+    later = (each for each in history.of(server, append) if type(each) is Persisted)
+    is_temporary = any(each.old_file == append.file for each in later)
+    advice = "cut an incomplete last record off before you append again, also after a restart"
+    shown: list[Event] = [history.events[made.line - 1], append]
+    return _cause(
+        history,
+        server,
+        "file_behind_a_part",
+        text,
+        _START_EMPTY if is_temporary else advice,
+        shown,
+        _code(made, []),
+    )
 
 
 def unproved(failure: Failure, history: RunHistory) -> Cause:

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from raftkit.explain.history import RunHistory
 from raftkit.model.file_changes import CrashedFolder, MadeChange
 from raftkit.model.files import FileChange, FolderOperation
-from raftkit.trace import Event, RpcReplied, RpcSent, ServerCrashed
+from raftkit.trace import Event, Persisted, RpcReplied, RpcSent, ServerCrashed
 
 
 class Loss(StrEnum):
@@ -33,10 +33,13 @@ def classify(history: RunHistory, crash: CrashedFolder, made: MadeChange) -> Los
     change = made.change
     kept = [each for each in crash.files.changes if crash.left.get(each.line, True)]
     earlier = [each for each in kept if each.line < made.line and promise(history, crash, each) is None]
+    is_cut_off = made.line > crash.files.line
+    if is_cut_off:
+        earlier = interrupted_update(history, crash, made, earlier)
     emptied = [each for each in earlier if is_same_file(each.change, change) and not each.change.data][-1:]
     later = [each for each in kept if each.line > made.line]
     renamed = [each for each in later if each.change.node == change.node and each.change.old_path][:1]
-    if made.line > crash.files.line:
+    if is_cut_off:
         destroying = [each for each in earlier if destroys(each.change)]
         return LostChange(Loss.CUT_OFF, emptied or destroying[-1:] or earlier[-1:])
     if made.sync_has_failed:
@@ -50,6 +53,34 @@ def classify(history: RunHistory, crash: CrashedFolder, made: MadeChange) -> Los
     if crash.left[made.line]:
         return LostChange(Loss.TORN, [])
     return LostChange(Loss.WRONG_ORDER, later[:1] or earlier[-1:])
+
+
+def interrupted_update(
+    history: RunHistory, crash: CrashedFolder, cut_off: MadeChange, unsent: list[MadeChange]
+) -> list[MadeChange]:
+    """Return those of the changes since the server's last message that belong to one update with a cut-off change.
+
+    A server may make several updates without a message between them, such as two compactions. What it did before an
+    earlier crash belongs to another update. So does an earlier rename of the same file, with all that came before it.
+    """
+    crashes = (each for each in history.all(ServerCrashed) if each.server == crash.server)
+    borders = [history.line(each) for each in crashes if each.incarnation < crash.incarnation]
+    borders += [each.line for each in unsent if _is_same_step(each.change, cut_off.change)]
+    last_border = max(borders, default=0)
+    return [each for each in unsent if each.line > last_border]
+
+
+def _is_same_step(one: FileChange, other: FileChange) -> bool:
+    """Whether two changes are the same step of two updates. One update may write data many times, so no write is."""
+    is_alike = (one.operation, one.path, one.old_path) == (other.operation, other.path, other.old_path)
+    return is_alike and not one.data
+
+
+def next_append(history: RunHistory, server: int, path: str, after: Event | None) -> Persisted | None:
+    """Return the next change of a file after an event, if it adds to the bytes that the file had then."""
+    changes = (each for each in history.of(server, after) if type(each) is Persisted)
+    first = next((each for each in changes if path in (each.file, each.old_file)), None)
+    return first if first and first.operation == FolderOperation.APPEND and first.offset else None
 
 
 def promise(history: RunHistory, crash: CrashedFolder, made: MadeChange) -> Event | None:

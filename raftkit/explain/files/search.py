@@ -11,6 +11,9 @@ Any difference can make a rare failure go away by chance. So a change is the cau
 A crash cuts off only the changes up to the thread's next pause, which may not complete the update. Then it is enough
 that the server raises while it starts from this folder, and does not if the update has not begun. The same holds
 for an update that a failed write has ended.
+
+A part that a failed write has left is the cause if the restarted server has appended behind it, the failure is gone
+without that part, and the whole test passes if no write fails.
 """
 
 from bisect import bisect_left
@@ -74,6 +77,8 @@ class _Search:
                 return causes.failed_write(self._history, server, failed, sent)
             if (begun := self._leaves_half(server, failed)) is not None:
                 return causes.half_written(self._history, server, failed, begun)
+            if (append := self._appends_behind(server, failed)) is not None:
+                return causes.appended_behind(self._history, server, failed, append)
         for crash in sorted(folders.crashes, key=self._is_suspect)[::-1]:
             if self._may_blame(crash.server) and (made := self._culprit(crash)) is not None:
                 self._variations.keep_folder(crash)
@@ -140,6 +145,19 @@ class _Search:
         other = self._again(Repair(spares_disks=True)).failure  # a server may raise at any restart
         return None if (other and other.kind == self._failure.kind) or self.stays(without) else begun
 
+    def _appends_behind(self, server: int, failed: MadeChange) -> Persisted | None:
+        """Return what a restarted server has appended behind a part of a write, if the failure needs that part."""
+        history = self._history
+        part = history.events[failed.line - 1]
+        if not failed.change.offset or type(part) is not Persisted:
+            return None
+        append = losses.next_append(history, server, failed.change.path, part)
+        crashes = [each for each in history.of(server, part, append) if type(each) is ServerCrashed]
+        if append is None or not crashes:
+            return None
+        without = Repair(server=server, incarnation=crashes[0].incarnation, dropped=failed.line)
+        return append if not self.stays(without) and self._passes(Repair(spares_disks=True)) else None
+
     def _raises_at_start(self, server: int, line: int) -> bool:
         """Whether the failure is an exception of this server, which has sent nothing since a line of the trace."""
         if not has_trait(self._failure.kind, Trait.RAISED) or self._failure.servers[:1] != (server,):
@@ -178,6 +196,8 @@ class _Search:
             for each in crash.files.changes
             if each.line < made.line and losses.promise(self._history, crash, each) is None
         ]
+        if made.line > crash.files.line:
+            unsent = losses.interrupted_update(self._history, crash, made, unsent)
         syncs = [each for each in self._history.all(FileSynced) if each.server == crash.server]
         synced = max((self._history.line(each) for each in syncs if each.at_ns <= crash.at_ns), default=0)
         own = [

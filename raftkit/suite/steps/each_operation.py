@@ -8,7 +8,7 @@ from raftkit.cluster.faults import CrashAtEachOperation
 from raftkit.suite._context import Context
 from raftkit.suite._fields import value
 from raftkit.suite._step import Block, Step, check_steps, step
-from raftkit.suite.expressions import DURATION, Expression, Scope
+from raftkit.suite.expressions import DURATION, SERVERS, TRUTH, Expression, Scope
 from raftkit.suite.steps._counts import steps_field
 
 
@@ -22,19 +22,35 @@ class EachOperation(Step):
     within: Expression = value(
         DURATION, "No round begins after this time. A warning then says that kinds may be left."
     )
+    servers: Expression | None = value(
+        SERVERS, "Which servers may crash. Without this field, all.", optional=True
+    )
+    again: Expression = value(
+        TRUTH,
+        "With `true`, a server crashes once more after it has repeated the interrupted save, just before the next "
+        "save of that kind. Its restart then reads what the second attempt has made of the remains of the first, "
+        "such as a temporary file.",
+        default="false",
+    )
     steps: tuple[Step, ...] = steps_field(
         "The workload. It must allow for a crash of any server. A `heal` of all faults ends the crashes."
     )
 
     def check(self, scope: Scope) -> None:
         self.within.check(scope)
+        self.again.check(scope)
+        if self.servers is not None:
+            self.servers.check(scope)
         body = scope.branch()
         body.in_attempts = False  # the next attempt would begin with the fault still on
         check_steps(self.steps, body)
         scope.merge(body)
 
     def run(self, context: Context) -> None:
-        fault = CrashAtEachOperation(text="a crash before each kind of save")
+        servers = () if self.servers is None else tuple(context.servers(self.servers))
+        fault = CrashAtEachOperation(
+            text="a crash before each kind of save", servers=servers, again=context.truth(self.again)
+        )
         number = context.nemesis.begin(fault, line=self.place.line)
         until_ns = context.cluster.now_ns + context.duration(self.within)
         before = -1
@@ -47,7 +63,9 @@ class EachOperation(Step):
         context.nemesis.end(number)
 
     def words(self, n: int | None) -> str:
-        return f"repeat with a crash before each kind of save, for about {self.within.words(n)} at most"
+        whose = "" if self.servers is None else f" of {self.servers.words(n)}"
+        again = "" if self.again.constant(n) is False else ", and another when that save has happened again"
+        return f"repeat with a crash{whose} before each kind of save{again}, for about {self.within.words(n)} at most"
 
     def blocks(self) -> tuple[Block, ...]:
         return (Block(self.steps),)

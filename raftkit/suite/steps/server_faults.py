@@ -16,11 +16,21 @@ from raftkit.cluster.faults import (
 from raftkit.suite._context import Context
 from raftkit.suite._fields import value
 from raftkit.suite._step import Step, step
-from raftkit.suite.expressions import CHANCE, DURATION, MAYBE_SERVERS, NUMBER, Expression, Percentage, Scope
+from raftkit.suite.expressions import (
+    CHANCE,
+    DURATION,
+    MAYBE_SERVERS,
+    NUMBER,
+    TRUTH,
+    Expression,
+    Percentage,
+    Scope,
+)
 from raftkit.suite.steps._counts import share_of
 from raftkit.suite.steps._fault_step import FaultStep
 
 MILLION = 1_000_000
+_PARTLY = ", after a part of a write"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -111,6 +121,13 @@ class DiskErrorStep(OutageStep):
         "The percentage of saves that fail. This field is used only if there is no `nth`.",
         default="100%",
     )
+    partial: Expression = value(
+        TRUTH,
+        "With `true`, a failing write to a file first writes a part of its data, as on a disk that fills up: the "
+        "call is short, and the attempt to write the rest raises OSError. A save of the persister is still all or "
+        "nothing.",
+        default="false",
+    )
 
     def check(self, scope: Scope) -> None:
         Step.check(self, scope)
@@ -124,8 +141,11 @@ class DiskErrorStep(OutageStep):
         nth = None if self.nth is None else context.number(self.nth)
         if nth is not None and nth < 1:
             raise self.place.error(f"there is no save number {nth}: the first is 1")
-        text = f"disks fail: {names}, {self._which(context.n)}"
-        return FailDisks(text=text, servers=servers, nth=nth, chance=float(chance.share))
+        is_partial = context.truth(self.partial)
+        text = f"disks fail: {names}, {self._which(context.n)}{_PARTLY * is_partial}"
+        return FailDisks(
+            text=text, servers=servers, nth=nth, chance=float(chance.share), is_partial=is_partial
+        )
 
     def _which(self, n: int | None) -> str:
         if self.nth is not None:
@@ -133,7 +153,8 @@ class DiskErrorStep(OutageStep):
         return "every save" if str(self.chance) == "100%" else f"{self.chance.words(n)} of all saves"
 
     def what(self, n: int | None) -> str:
-        return f"let disks of {self.servers.words(n)} fail, {self._which(n)}"
+        partly = "" if self.partial.constant(n) is False else _PARTLY
+        return f"let disks of {self.servers.words(n)} fail, {self._which(n)}{partly}"
 
 
 @step("clock")

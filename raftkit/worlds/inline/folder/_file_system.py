@@ -17,6 +17,7 @@ from raftkit.model.files import (
     MOST_BYTES,
     MOST_CALLERS,
     MOST_NAMES,
+    PAGE,
     PARENT,
     ROOT,
     WRITES,
@@ -40,6 +41,9 @@ if TYPE_CHECKING:
 
 SHORT_WRITES = 0.5
 """The share of failing calls of ``os.write`` that write a part and raise nothing, as write(2) allows."""
+WRITES_WHILE_FULL = 5
+"""How many writes fail at the moment at which a disk has filled up. One would not do: ``with open(...)`` flushes the
+rest again when it closes the file. The number has a bound because a loop that retries at once lets no time pass."""
 _TO_PARENT = PARENT.split("/")[1:]
 
 
@@ -90,6 +94,7 @@ class FileSystem:
         self.is_used = image.last_node > ROOT
         self.is_closed = self.has_failed = self.is_trial = False
         self.changes = 0
+        self._filled_at_ns = self._refusals_left = 0
         self._bytes = image.size
         self._names = 0
         self._places: dict[int, tuple[int, str]] = {}
@@ -223,17 +228,28 @@ class FileSystem:
         *,
         may_be_short: bool = False,
     ) -> int:
-        """Write bytes, and return how many. The test may make that fail, or write only a part, as on a full disk."""
+        """Write bytes, and return how many. The test may make that fail, or write only a part, as on a full disk.
+
+        Like write(2), one call never does both. A disk that fills up makes one write short, and fails the
+        attempts to write the rest.
+        """
         size, missing = len(self.data(node)), 0
         if not data:
             return 0
+        if self._refusals_left and self._filled_at_ns == self.server.world.kernel.now_ns:
+            self._refusals_left -= 1
+            self.report(FolderOperation.FAILED_WRITE, node, length=len(data), site=site, by=by)
+            raise DiskError(errno.ENOSPC, os.strerror(errno.ENOSPC))
         try:
             self._reach_disk()
         except DiskError:
-            if not (may_be_short and len(data) > 1 and self.server.space.random.random() < SHORT_WRITES):
+            part = self._part_of_failing_write(offset, len(data), size, may_be_short=may_be_short)
+            if not part:
                 self.report(FolderOperation.FAILED_WRITE, node, length=len(data), site=site, by=by)
                 raise
-            data, missing = data[: len(data) // 2], len(data) - len(data) // 2
+            if self.server.fails_partly:
+                self._filled_at_ns, self._refusals_left = self.server.world.kernel.now_ns, WRITES_WHILE_FULL
+            data, missing = data[:part], len(data) - part
         self._grow(node, max(0, offset + len(data) - size))
         inside = max(0, size - offset)
         if offset > size:
@@ -354,6 +370,21 @@ class FileSystem:
                 f"writing to {self.path_of(node)!r}", f"more than {MOST_BYTES >> 20} MiB in its folder"
             )
         self._bytes += growth
+
+    def _part_of_failing_write(self, offset: int, length: int, file_size: int, *, may_be_short: bool) -> int:
+        """Return how many bytes of a failing write reach the file."""
+        random = self.server.space.random
+        if not self.server.fails_partly:
+            return length // 2 if may_be_short and length > 1 and random.random() < SHORT_WRITES else 0
+        # Bytes that the file has already need no new space, so Linux stops among them only between two pages. Stores
+        # rely on that when they overwrite a small header in place.
+        first_new = max(1, file_size - offset)
+        if first_new < length:
+            # A reader is most likely to be wrong about a record that lacks its last byte, or most of its header.
+            anywhere = random.randrange(first_new, length)
+            return random.choice((first_new, length - 1, anywhere, anywhere))
+        page_ends = range(PAGE - offset % PAGE, length, PAGE)
+        return random.choice(page_ends) if page_ends else 0
 
     def _reach_disk(self) -> None:
         try:

@@ -16,13 +16,12 @@ from collections.abc import Callable
 from types import ModuleType
 from typing import Any
 
-from raftkit.model.files import WRITES, FileChange, FolderOperation
+from raftkit.model.files import PAGE, WRITES, FileChange, FolderOperation
 from raftkit.worlds.inline._persister import take_time
 from raftkit.worlds.inline.folder._descriptors import OpenNode
 from raftkit.worlds.inline.folder._file_system import fail
 from raftkit.worlds.inline.folder._lending import LendingMap
 
-PAGE = 4096
 PART = 16 * PAGE
 """The search for a store begins with parts of this size."""
 _REAL = mmap.mmap

@@ -147,7 +147,9 @@ def _x_write(address: int, data: int, size: int, offset: int) -> int:
     file = _open[address]
     if file.files.is_closed:  # a connection of a crashed server is being collected
         return _IOERR
-    file.files.write(file.node, offset, ctypes.string_at(data, size), by=BY)
+    whole, written = ctypes.string_at(data, size), 0
+    while written < size:  # sqlite's own unixWrite also goes on after a short write
+        written += file.files.write(file.node, offset + written, whole[written:], by=BY)
     return _OK
 
 
