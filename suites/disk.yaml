@@ -211,6 +211,8 @@ tests:
     must_bite: any
     must_happen: [leader_elected, restarted_with_state]
     steps:
+      - disk_error: {servers: 0, nth: 1, partial: true, for: 2s}      # its term and its vote
+      - sleep: 2100ms
       - for_each: [1, 3, 5]
         as: nth
         steps:
