@@ -5,6 +5,7 @@ forked one as for a fresh one: its arguments, folder, environment, streams and e
 terminals and of how Python starts begin a process of their own.
 """
 
+import atexit
 import gc
 import importlib
 import json
@@ -46,6 +47,12 @@ class _Forks:
             command, pass_fds=[theirs.fileno()], stdin=subprocess.DEVNULL, env=os.environ | environment
         )
         theirs.close()
+        atexit.register(self._close)
+
+    def _close(self) -> None:
+        self._link.close()
+        self._process.kill()
+        self._process.wait()
 
     def run(self, told: dict[str, object], streams: list[int], seconds: float) -> int:
         """Let one command run to its end; its exit code as subprocess has it."""
