@@ -21,10 +21,11 @@ from raftkit.model import (
 from raftkit.report.console import Console, log_line, topic_style
 from raftkit.report.failure_layout import failure_text
 from raftkit.report.lab_output import ending, heading
-from raftkit.report.log_view.rpc_texts import plain_fields, plain_name, reply_text, request_text
+from raftkit.report.log_view import events_to_lines
 from raftkit.report.remarks import RemarksTold
 from raftkit.report.reported_result import ReportedResult, repeat_command
 from raftkit.report.totals import RunVerdict, totals
+from raftkit.trace import RpcAnswered, RpcReplied, RpcSent
 
 GOLDEN = Path(__file__).parent / "golden"
 
@@ -228,14 +229,11 @@ def test_a_log_line_has_fixed_columns_and_a_topic_its_colour() -> None:
 def test_messages_are_told_whatever_published_labs_call_their_fields() -> None:
     """In columns as in checks."""
     args = {"LeaderTerm": 4, "PreLogIndex": 7, "PrevLogTerm": 3, "NewEntries": [1, 2], "commit": 6}
-    assert request_text(plain_name("Raft.AE"), "Raft.AE", args, plain_fields(args)) == (
-        "LOG1",
-        "AppendEntries T4 prev=7/3 +2 entries commit=6",
-    )
-    assert reply_text(plain_name("AE"), {"FollowerTerm": 5, "Accept": False}, 4) == (
-        "refused, T5 is newer",
-        False,
-    )
+    call, reply = (1, 0, 1, "Raft.AE"), {"FollowerTerm": 5, "Accept": False}
+    events = [RpcSent(0, *call, 9, args), RpcReplied(0, *call, 9, reply), RpcAnswered(0, *call)]
+    (line,) = (line for line in events_to_lines(events) if line.call)
+    assert (line.topic, line.text) == ("LOG1", "AppendEntries T4 prev=7/3 +2 entries commit=6")
+    assert (line.fate, line.is_good) == ("✗ refused, T5 is newer 0.0 ms", False)
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,6 @@ from collections.abc import Sequence
 
 from raftkit.model import ExplanationStep
 from raftkit.report.decided import SHARP_LINES
-from raftkit.report.log_view.roles import CANDIDATE, LEADER, TermAndRole
 from raftkit.report.trace_diff import TraceContext, describe_event
 from raftkit.trace import (
     Disconnected,
@@ -15,6 +14,7 @@ from raftkit.trace import (
     RpcDuplicated,
     ServerCrashed,
 )
+from raftkit.trace.servers import ShownRole
 
 MOST_BETWEEN = 5
 _FAULTS = (Disconnected, FaultBegan, ServerCrashed)
@@ -29,24 +29,17 @@ def key_events(events: Sequence[Event], first: int, last: int) -> tuple[Explanat
     told: dict[int, ExplanationStep] = {}
     weights: dict[int, int] = {}
     for line, event in enumerate(events[:last], 1):
-        roles = dict(known.states)
         if line >= first:
             told[line] = ExplanationStep(text=str(describe_event(event, known)), at_ns=event.at_ns, line=line)
-        known.note(event)
-        weights[line] = (
-            2 if isinstance(event, _FAULTS) or _stands(roles, known) else isinstance(event, _BAD_LUCK)
+        changed = known.note(event)
+        stands = changed is not None and known.servers[changed].role in (
+            ShownRole.CANDIDATE,
+            ShownRole.LEADER,
         )
+        weights[line] = 2 if isinstance(event, _FAULTS) or stands else isinstance(event, _BAD_LUCK)
     if last - first <= SHARP_LINES:
         return tuple(told.values())
     between = sorted((weights[line], line) for line in range(first + 1, last - 1))
     # The rate becomes high between the last two lines.
     lines = {first, *(line for _, line in between[-MOST_BETWEEN:]), last - 1, last}
     return tuple(told[line] for line in sorted(lines))
-
-
-def _stands(roles: dict[int, TermAndRole], known: TraceContext) -> bool:
-    """Whether a server has just become a candidate or a leader."""
-    return any(
-        state.role in (CANDIDATE, LEADER) and state != roles.get(server)
-        for server, state in known.states.items()
-    )

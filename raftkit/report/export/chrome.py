@@ -11,7 +11,6 @@ from typing import Any
 import msgspec
 
 from raftkit.report.export.labels import Labels
-from raftkit.report.log_view.roles import Roles, TermAndRole
 from raftkit.trace import (
     Event,
     RpcAnswered,
@@ -25,7 +24,9 @@ from raftkit.trace import (
     TestBegan,
     TestEnded,
 )
-from raftkit.trace.causality import TESTER, InFlight, server_of
+from raftkit.trace.calls import Call, CallReader
+from raftkit.trace.causality import TESTER, server_of
+from raftkit.trace.servers import Servers
 
 _PROCESS = 1
 _TESTER_TRACK = 0
@@ -51,7 +52,8 @@ class _Tracks:
 
     def __init__(self) -> None:
         self._labels = Labels()
-        self._roles = Roles()
+        self._calls = CallReader()
+        self._servers = Servers()
         self._arrows = _Arrows()
         self._known: set[int] = set()
         self._waiting: dict[int, list[Slice]] = {}  # the last event of each track, until its length is known
@@ -68,16 +70,17 @@ class _Tracks:
             if type(event) is StepBegan:
                 yield from self._step(event)
                 continue
-            change = self._roles.note(event)
-            if change is not None:
-                yield from self._become(change[0] + 1, _text(change[1]))
+            call = self._calls.read(event)
+            if (changed := self._servers.read(event, call, self._calls.handling)) is not None:
+                state = self._servers[changed]
+                yield from self._become(changed + 1, f"{state.role} T{state.term}".lstrip())
             if type(event) in (ServerCreated, ServerCrashed):
                 yield from self._become(track, "" if type(event) is ServerCrashed else "up")
-            yield from self._event(track, event)
+            yield from self._event(track, event, call)
         yield from self._end()
 
-    def _event(self, track: int, event: Event) -> Iterator[Slice]:
-        label = self._labels.label(event)
+    def _event(self, track: int, event: Event, call: Call | None) -> Iterator[Slice]:
+        label = self._labels.label(event, call, self._calls.handling)
         if not label:
             return
         yield from self._release(track)
@@ -89,10 +92,9 @@ class _Tracks:
             return
         slice_ = {"ph": "X", "tid": track, "ts": event.at_ns / 1000, "name": label, "args": _details(event)}
         if type(event) in (RpcDelivered, RpcAnswered):
-            yield from self._release(
-                _sender(event) + 1
-            )  # an arrow begins before it ends, at the same moment too
-        self._waiting[track] = [slice_, *self._arrows.arrow(track, event)]
+            # An arrow begins before it ends, at the same moment too.
+            yield from self._release(_sender(event) + 1)
+        self._waiting[track] = [slice_, *self._arrows.arrow(track, event, call)]
 
     def _release(self, track: int) -> Iterator[Slice]:
         """Let go of the last event of a track: it ends where the next begins, at the latest."""
@@ -122,7 +124,7 @@ class _Tracks:
             self._steps.pop()
             yield {"ph": "E", "tid": _TESTER_TRACK, "ts": event.at_ns / 1000}
         self._steps.append(event.step)
-        label = self._labels.label(event)
+        label = self._labels.label(event, None, None)
         yield {"ph": "B", "tid": _TESTER_TRACK, "ts": event.at_ns / 1000, "name": label}
 
     def _end(self) -> Iterator[Slice]:
@@ -146,10 +148,6 @@ def _track(event: Event) -> int:
     return _TESTER_TRACK if server is None else server + 1
 
 
-def _text(state: TermAndRole) -> str:
-    return f"{state.role} T{state.term}".lstrip()
-
-
 def _sender(event: Event) -> int:
     """Return the sender of the message that arrives at an event."""
     assert isinstance(event, RpcDelivered | RpcAnswered)
@@ -160,7 +158,6 @@ class _Arrows:
     """A request from its sending to its arrival, a reply likewise; one whose beginning is not shown has no end."""
 
     def __init__(self) -> None:
-        self._messages: InFlight[int] = InFlight()
         self._duplicates: dict[tuple[int, int], int] = {}  # the arrows, by call and time of arrival
         self._numbers = count(_FIRST_DUPLICATE)
 
@@ -169,19 +166,22 @@ class _Arrows:
         self._duplicates[event.call, event.until_ns] = number = next(self._numbers)
         return _end("s", number, event.source + 1, event)
 
-    def arrow(self, track: int, event: Event) -> Iterator[Slice]:
+    def arrow(self, track: int, event: Event, call: Call | None) -> Iterator[Slice]:
         """Yield the end of an arrow that an event is, if it is one."""
-        arrived = self._messages.receive(event)
-        if type(event) is RpcDelivered and event.copy:
-            arrived = self._duplicates.pop((event.call, event.at_ns), None)
-        if arrived is not None:
-            yield {**_end("f", arrived, track, event), "bp": "e"}
-        elif type(event) is RpcSent or (type(event) is RpcReplied and not event.copy):
-            number = 2 * event.call + (
-                type(event) is RpcReplied
-            )  # Perfetto drops arrows whose id is not a number
-            self._messages.send(event, number)
-            yield _end("s", number, track, event)
+        if call is None:
+            return
+        request = 2 * call.request.call  # Perfetto drops arrows whose id is not a number
+        match event:
+            case RpcSent():
+                yield _end("s", request, track, event)
+            case RpcReplied(copy=False):
+                yield _end("s", request + 1, track, event)
+            case RpcDelivered(copy=False):
+                yield {**_end("f", request, track, event), "bp": "e"}
+            case RpcAnswered() if call.reply is not None:
+                yield {**_end("f", request + 1, track, event), "bp": "e"}
+            case RpcDelivered() if duplicate := self._duplicates.pop((event.call, event.at_ns), None):
+                yield {**_end("f", duplicate, track, event), "bp": "e"}
 
 
 def _end(phase: str, number: int, track: int, event: Event) -> Slice:

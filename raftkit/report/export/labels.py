@@ -2,17 +2,11 @@
 
 import sys
 
+from raftkit.explain.wording import brief_reply, brief_request, brief_text, copy_text, safe
 from raftkit.model import machine_name
-from raftkit.report.log_view.event_texts import event_texts
-from raftkit.report.log_view.line import safe
-from raftkit.report.log_view.rpc_texts import (
-    duplicate_text,
-    plain_fields,
-    plain_name,
-    reply_text,
-    request_text,
-)
 from raftkit.trace import (
+    Connected,
+    Disconnected,
     Event,
     RpcAnswered,
     RpcDelayed,
@@ -22,60 +16,58 @@ from raftkit.trace import (
     RpcFailed,
     RpcReplied,
     RpcSent,
+    ServerCrashed,
+    ServerCreated,
     TestBegan,
 )
-from raftkit.trace.causality import remember
+from raftkit.trace.calls import Call, Handling
+
+_Passing = RpcSent | RpcDelivered | RpcReplied | RpcDropped | RpcDuplicated | RpcAnswered | RpcFailed
 
 
 class Labels:
-    """Follows the events of a run: an answer is named after its question."""
+    """Labels the events of a run, whose first event says which machines are clerks."""
 
     def __init__(self) -> None:
-        self._calls: dict[int, str] = {}
-        self._duplicates: dict[int, str] = {}
         self._servers = sys.maxsize
 
     def name(self, machine: int) -> str:
         """``S2`` or ``C0``."""
         return machine_name(machine, self._servers)
 
-    def label(self, event: Event) -> str:
+    def label(self, event: Event, call: Call | None, handling: Handling | None) -> str:
         """Return the words for an event; empty for one that says nothing by itself."""
+        if isinstance(event, _Passing):
+            return self._of_call(event, call, handling)
+        if type(event) is RpcDelayed:
+            return ""
+        if type(event) is TestBegan:
+            self._servers = event.servers if event.clerks else sys.maxsize
+        if isinstance(event, ServerCreated | ServerCrashed | Connected | Disconnected):
+            return f"S{event.server} {brief_text(event)}"
+        return brief_text(event)
+
+    def _of_call(self, event: _Passing, call: Call | None, handling: Handling | None) -> str:
+        """Each event of a call is named after its request."""
+        if call is None:
+            request = safe(event.method)
+        else:
+            request = copy_text(call) if handling and handling.is_copy else brief_request(call)
+        source, target = self.name(event.source), f"S{event.target}"
         match event:
             case RpcSent():
-                kind = plain_name(event.method)
-                words = request_text(kind, event.method, event.args, plain_fields(event.args))[1]
-                remember(self._calls, event.call, words)
-                return f"→ S{event.target} {words}"
+                return f"→ {target} {request}"
             case RpcDelivered():
-                return f"from {self.name(event.source)} {self._name(event)}"
+                return f"from {source} {request}"
             case RpcReplied():
-                answer = reply_text(plain_name(event.method), event.reply, None)[0]
-                return f"answers {self.name(event.source)} {self._name(event)}: {answer}".rstrip(": ")
-            case RpcDropped():
-                return safe(
-                    f"{event.lost} lost, {self.name(event.source)} → S{event.target} {self._name(event)}: {event.why}"
+                return f"answers {source} {request}: {brief_reply(handling)[0] if handling else ''}".rstrip(
+                    ": "
                 )
+            case RpcDropped():
+                return safe(f"{event.lost} lost, {source} → {target} {request}: {event.why}")
             case RpcDuplicated():
-                remember(self._duplicates, event.call, duplicate_text(self._name(event), event.at_ns))
-                return f"duplicated, {self.name(event.source)} → S{event.target} {self._name(event)}"
+                return f"duplicated, {source} → {target} {request}"
             case RpcAnswered():
-                return f"✓ S{event.target} {self._take(event)}"
+                return f"✓ {target} {request}"
             case RpcFailed():
-                return safe(f"✗ S{event.target} {self._take(event)}: {event.why}")
-            case RpcDelayed():
-                return ""
-            case TestBegan():
-                self._servers = event.servers if event.clerks else sys.maxsize
-                self._calls.clear()
-                self._duplicates.clear()
-        texts = event_texts(event)
-        return "" if texts is None else texts[0].text
-
-    def _name(self, event: RpcDelivered | RpcReplied | RpcDropped | RpcDuplicated) -> str:
-        if isinstance(event, RpcDelivered | RpcReplied) and event.copy:
-            return self._duplicates.get(event.call) or f"late {safe(event.method)}"
-        return self._calls.get(event.call) or safe(event.method)
-
-    def _take(self, event: RpcAnswered | RpcFailed) -> str:
-        return self._calls.pop(event.call, "") or safe(event.method)
+                return safe(f"✗ {target} {request}: {event.why}")

@@ -15,6 +15,7 @@ import msgspec
 from raftkit.model import seconds
 from raftkit.report.export.labels import Labels
 from raftkit.trace import Event
+from raftkit.trace.calls import CallReader
 from raftkit.trace.causality import VectorClocks
 
 SHIVIZ_EXPRESSION = r"(?<event>.*)\n(?<host>\S*) (?<clock>{.*})"
@@ -25,9 +26,9 @@ def shiviz_log(events: Iterable[Event]) -> Iterator[str]:
     """Yield the log, line by line."""
     yield SHIVIZ_EXPRESSION
     yield ""
-    clocks, labels = VectorClocks(), Labels()
+    calls, clocks, labels = CallReader(), VectorClocks(), Labels()
     for event in events:
-        label = labels.label(event)
+        label = labels.label(event, calls.read(event), calls.handling)
         if label:
             host, clock = clocks.tick(event)
             yield f"{seconds(event.at_ns)}  {label}"  # two spaces: no label can look like a host and its clock

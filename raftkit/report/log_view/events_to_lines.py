@@ -5,47 +5,42 @@ some seconds of virtual time, after which it is shown as unanswered and its fate
 """
 
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
-from typing import Any
+from weakref import WeakKeyDictionary
 
-from raftkit.model import SECOND
-from raftkit.report.log_view.event_texts import event_texts
+from raftkit.explain.wording import brief_reply, brief_request, copy_text, safe
+from raftkit.model import MS, SECOND
 from raftkit.report.log_view.lifelines import Lifelines
-from raftkit.report.log_view.line import Line, LineStyle, join, may_grow, safe
-from raftkit.report.log_view.roles import CANDIDATE, FOLLOWER, LEADER, UNKNOWN, Roles, TermAndRole
-from raftkit.report.log_view.rpc_texts import (
-    HEARTBEAT_TOPIC,
-    duplicate_text,
-    duration,
-    late_text,
-    number,
-    plain_fields,
-    plain_name,
-    reply_text,
-    request_text,
-)
+from raftkit.report.log_view.line import Line, LineStyle, join, may_grow
+from raftkit.report.log_view.step_lines import step_line
 from raftkit.trace import (
     Event,
     MembersRead,
     RpcAnswered,
     RpcDelivered,
     RpcDropped,
-    RpcDuplicated,
     RpcFailed,
     RpcReplied,
     RpcSent,
     TestBegan,
     TraceError,
 )
-from raftkit.trace.causality import remember
+from raftkit.trace.calls import Call, CallReader, Handling
+from raftkit.trace.messages import MessageKind
+from raftkit.trace.servers import Servers, ShownRole
 
 HELD_NS = 8 * SECOND
 """The network gives up on a call within 7 s."""
 HELD_LINES = 20_000
-MOST_CALLS = 20_000
-"""Calls under way that are remembered; those that hang for ever must not fill the memory."""
-_SIGNS = {LEADER: "◆", CANDIDATE: "◇", FOLLOWER: "○", UNKNOWN: "○"}
+_SIGNS = {ShownRole.LEADER: "◆", ShownRole.CANDIDATE: "◇", ShownRole.FOLLOWER: "○", ShownRole.UNKNOWN: "○"}
+_TOPICS = {
+    MessageKind.REQUEST_VOTE: "VOTE",
+    MessageKind.APPEND_ENTRIES: "LOG1",
+    MessageKind.INSTALL_SNAPSHOT: "SNAP",
+    None: "RPCS",
+}
+_HEARTBEAT_TOPIC = "BEAT"
 
 
 def events_to_lines(events: Iterable[Event | None]) -> Iterator[Line]:
@@ -67,26 +62,24 @@ def events_to_lines(events: Iterable[Event | None]) -> Iterator[Line]:
 
 
 @dataclass(slots=True)
-class _Call:
-    """An RPC under way."""
+class _OpenLine:
+    """The line of a request, or of a copy of it, whose fate is not known yet.
+
+    Attributes:
+        was_shown: Whether it could wait no longer. Its fate then gets a line of its own.
+    """
 
     line: Line
-    kind: str
-    stage: str
-    answer: str = ""
-    is_good: bool = True
     was_shown: bool = False
-    is_late: bool = False  # its caller has given up, and the request may still arrive
 
 
 class _Story:
     def __init__(self) -> None:
-        self._held: deque[Line] = deque()
-        self._calls: dict[int, _Call] = {}
-        self._originals: dict[int, _Call] = {}
-        self._duplicates: dict[int, _Call] = {}  # those whose handlers run
-        self._roles = Roles()
-        self._leaders: dict[int, int] = {}
+        self._held: deque[tuple[Line, _OpenLine | None]] = deque()
+        self._calls = CallReader()
+        self._states = Servers()
+        self._open: WeakKeyDictionary[Call | Handling, _OpenLine] = WeakKeyDictionary()
+        self._leaders: dict[int | None, int] = {}
         self._lives = Lifelines()
         self._servers = 0  # if there are clerks, too
 
@@ -94,39 +87,36 @@ class _Story:
 
     def add(self, event: Event) -> Iterator[Line]:
         """Take in an event; yield the lines that wait for nothing more."""
-        self._note(event)
-        yield from self._ready()
-
-    def _note(self, event: Event) -> None:
         if type(event) is TestBegan and event.clerks:
             self._servers = event.servers
         self._lives.note(event)
-        change = self._roles.note(event)
-        if change is not None:
-            self._hold(self._state_line(event.at_ns, *change))
-        react = _RPC_EVENTS.get(type(event))
-        if react is not None:
-            react(self, event)
-            return
+        call, handling = self._calls.read(event), self._calls.handling
+        if (changed := self._states.read(event, call, handling)) is not None:
+            self._hold(self._state_line(event.at_ns, changed))
+        if call is not None:
+            self._note_call(event, call, handling)
+        elif not hasattr(event, "call"):  # else the file does not have the request
+            self._note_step(event)
+        yield from self._ready()
+
+    def _note_step(self, event: Event) -> None:
         if type(event) is MembersRead and not event.is_new:  # each server is asked five times a second
             return
-        texts = event_texts(event)
-        if texts is None or (self._held and join(self._held[-1], texts[0])):
+        line = step_line(event, self._servers)
+        if self._held and join(self._held[-1][0], line):
             return
-        line = texts[0]
-        if self._servers and line.look is LineStyle.CLIENT:
-            line.text = f"C{line.text.removeprefix('client ')}"
         if line.term is None and line.server is not None:
-            line.term = self._roles.term(line.server)
+            line.term = self._states[line.server].term
         self._hold(line)
 
-    def _hold(self, line: Line) -> None:
+    def _hold(self, line: Line, waiting: _OpenLine | None = None) -> None:
         line.life, line.servers = self._lives.text, self._servers
-        self._held.append(line)
+        self._held.append((line, waiting))
 
-    def _state_line(self, at_ns: int, server: int, state: TermAndRole) -> Line:
+    def _state_line(self, at_ns: int, server: int) -> Line:
+        state = self._states[server]
         text = " ".join(part for part in (_SIGNS[state.role], state.role, f"T{state.term}") if part)
-        if state.role != LEADER:
+        if state.role is not ShownRole.LEADER:
             return Line(at_ns, "TERM", text, LineStyle.STATE, server, term=state.term)
         first = self._leaders.setdefault(state.term, server)
         look = LineStyle.STATE if first == server else LineStyle.BAD
@@ -135,69 +125,56 @@ class _Story:
 
     # --- RPCs ---
 
-    def _sent(self, event: RpcSent) -> None:
-        kind = plain_name(event.method)
-        fields = plain_fields(event.args)
-        topic, text = request_text(kind, event.method, event.args, fields)
-        term = number(fields, "term")
-        line = Line(event.at_ns, topic, text, LineStyle.PLAIN, event.source, event.target, term)
-        line.call, line.is_settled = event.call, False
-        stage = self._lives.between(event.source, event.target) or "on its way"
-        if len(self._calls) >= MOST_CALLS:
-            del self._calls[next(iter(self._calls))]
-        self._calls[event.call] = _Call(line, kind, stage)
-        self._hold(line)
-
-    def _duplicated(self, event: RpcDuplicated) -> None:
-        if call := self._calls.get(event.call):
-            remember(self._originals, event.call, call)
-
-    def _delivered(self, event: RpcDelivered) -> None:
-        if not event.copy:
-            if call := self._calls.get(event.call):
-                call.stage = "handler runs"
-        elif original := self._originals.get(event.call):  # it has a line where it arrives
-            text = (late_text if original.is_late else duplicate_text)(
-                original.line.text, original.line.at_ns
+    def _note_call(self, event: Event, call: Call, handling: Handling | None) -> None:
+        if type(event) is RpcSent:
+            self._begin(
+                call, _request_line(call), self._lives.between(call.source, call.target) or "on its way"
             )
-            line = replace(original.line, at_ns=event.at_ns, text=text, is_settled=False)
-            remember(self._duplicates, event.call, _Call(line, original.kind, "handler runs"))
-            self._hold(line)
+            return
+        if handling is not None and handling.is_copy:
+            self._note_copy(event, handling)
+            return
+        waiting = self._open[call]
+        match event:
+            case RpcDelivered():
+                _show_stage(waiting, "handler runs")
+            case RpcReplied():
+                _show_stage(
+                    waiting, f"{_answer(waiting.line, handling)[0]}, reply on its way".removeprefix(", ")
+                )
+            case RpcDropped():
+                _show_stage(waiting, safe(f"{event.lost} lost"))
+            case RpcAnswered():
+                answer, is_good = _answer(waiting.line, handling)
+                parts = "✓" if is_good else "✗", answer, _duration(event.at_ns - call.sent_ns)
+                self._settle(waiting, event.at_ns, " ".join(filter(None, parts)), is_good)
+            case RpcFailed():
+                is_reply_dropped = (
+                    event.why == "dropped" and call.loss is not None and call.loss.lost == "reply"
+                )
+                why = "reply dropped" if is_reply_dropped else safe(event.why)
+                fate = f"✗ {why}, failed after {_duration(event.at_ns - call.sent_ns)}"
+                self._settle(waiting, event.at_ns, fate, False)
 
-    def _replied(self, event: RpcReplied) -> None:
-        if event.copy:
-            if call := self._duplicates.pop(event.call, None):
-                answer, is_good = reply_text(call.kind, event.reply, call.line.term)
-                fate = f"{'✓' if is_good else '✗'} {answer or 'handled'}, reply not sent"
-                self._settle(call, event.at_ns, fate, is_good)
-        elif call := self._calls.get(event.call):
-            call.answer, call.is_good = reply_text(call.kind, event.reply, call.line.term)
-            if call.is_good and call.line.topic == HEARTBEAT_TOPIC:
-                call.answer = ""  # as expected
-            call.stage = f"{call.answer}, reply on its way".removeprefix(", ")
+    def _note_copy(self, event: Event, handling: Handling) -> None:
+        """A copy of a request has a line of its own, where it arrives."""
+        if type(event) is RpcDelivered:
+            line = replace(_request_line(handling.call), at_ns=event.at_ns, text=copy_text(handling.call))
+            self._begin(handling, line, "handler runs")
+        elif waiting := self._open.get(handling):
+            answer, is_good = brief_reply(handling)
+            fate = f"{'✓' if is_good else '✗'} {answer or 'handled'}, reply not sent"
+            self._settle(waiting, event.at_ns, fate, is_good)
 
-    def _dropped(self, event: RpcDropped) -> None:
-        if call := self._calls.get(event.call):
-            call.stage = safe(f"{event.lost} lost")
+    def _begin(self, about: Call | Handling, line: Line, stage: str) -> None:
+        self._open[about] = waiting = _OpenLine(line)
+        line.is_settled = line.is_good = False
+        _show_stage(waiting, stage)
+        self._hold(line, waiting)
 
-    def _answered(self, event: RpcAnswered) -> None:
-        if call := self._calls.pop(event.call, None):
-            took = duration(event.at_ns - call.line.at_ns)
-            mark = "✓" if call.is_good else "✗"
-            self._settle(call, event.at_ns, f"{mark} {call.answer} {took}".replace("  ", " "), call.is_good)
-
-    def _failed(self, event: RpcFailed) -> None:
-        if call := self._calls.pop(event.call, None):
-            took = duration(event.at_ns - call.line.at_ns)
-            why = "reply dropped" if (call.stage, event.why) == ("reply lost", "dropped") else safe(event.why)
-            self._settle(call, event.at_ns, f"✗ {why}, failed after {took}", False)
-            if event.why == "timed out" and event.call not in self._originals:
-                call.is_late = True
-                remember(self._originals, event.call, call)
-
-    def _settle(self, call: _Call, at_ns: int, fate: str, is_good: bool) -> None:
-        line = call.line
-        if call.was_shown:
+    def _settle(self, waiting: _OpenLine, at_ns: int, fate: str, is_good: bool) -> None:
+        line = waiting.line
+        if waiting.was_shown:
             line = Line(at_ns, line.topic, line.text, LineStyle.PLAIN, line.server, line.target, line.term)
             self._hold(line)
         line.fate, line.is_good, line.is_settled = fate, is_good, True
@@ -206,39 +183,49 @@ class _Story:
 
     def all(self) -> Iterator[Line]:
         """Take out every line; RPCs under way are shown as such."""
-        for line in self._held:
-            self._show_under_way(line)
-            yield line
-        self._held.clear()
+        while self._held:
+            yield self._take_first()
 
     def _ready(self) -> Iterator[Line]:
         held = self._held
         while held:
-            line = held[0]
-            if not line.is_settled and held[-1].at_ns - line.at_ns < HELD_NS and len(held) < HELD_LINES:
+            line = held[0][0]
+            may_wait = held[-1][0].at_ns - line.at_ns < HELD_NS and len(held) < HELD_LINES
+            if (not line.is_settled and may_wait) or (len(held) == 1 and may_grow(line)):
                 return
-            if len(held) == 1 and may_grow(line):
-                return
-            self._show_under_way(line)
-            yield held.popleft()
+            yield self._take_first()
 
-    def _show_under_way(self, line: Line) -> None:
-        if line.is_settled:
-            return
-        line.is_settled = True
-        line.fate, line.is_good = "… on its way", False
-        for call in (self._calls.get(line.call), self._duplicates.get(line.call)):
-            if call is not None and call.line is line:
-                line.fate = f"… {call.stage}"
-                call.was_shown = True
+    def _take_first(self) -> Line:
+        line, waiting = self._held.popleft()
+        if waiting is not None and not line.is_settled:
+            line.is_settled = waiting.was_shown = True
+        return line
 
 
-_RPC_EVENTS: dict[type[Event], Callable[[_Story, Any], None]] = {
-    RpcSent: _Story._sent,
-    RpcDuplicated: _Story._duplicated,
-    RpcDelivered: _Story._delivered,
-    RpcReplied: _Story._replied,
-    RpcDropped: _Story._dropped,
-    RpcAnswered: _Story._answered,
-    RpcFailed: _Story._failed,
-}
+def _request_line(call: Call) -> Line:
+    is_heartbeat = call.is_append and call.term is not None and call.entry_count == 0
+    topic = _HEARTBEAT_TOPIC if is_heartbeat else _TOPICS[call.kind]
+    line = Line(
+        call.sent_ns, topic, brief_request(call), LineStyle.PLAIN, call.source, call.target, call.term
+    )
+    line.call = call.request.call
+    return line
+
+
+def _show_stage(waiting: _OpenLine, stage: str) -> None:
+    """Say how far a call has come, in case its line cannot wait for more."""
+    if not waiting.line.is_settled:
+        waiting.line.fate = f"… {stage}"
+
+
+def _answer(line: Line, handling: Handling | None) -> tuple[str, bool]:
+    """What was answered, and whether that is good. A heartbeat's success goes without saying."""
+    answer, is_good = brief_reply(handling) if handling else ("", True)
+    return "" if is_good and line.topic == _HEARTBEAT_TOPIC else answer, is_good
+
+
+def _duration(ns: int) -> str:
+    """``0.4 ms``, ``35 ms``, ``3.1 s``."""
+    if ns < 10 * MS:
+        return f"{ns / MS:.1f} ms"
+    return f"{ns / MS:.0f} ms" if ns < SECOND else f"{ns / SECOND:.1f} s"

@@ -11,8 +11,9 @@ else is in the log (what the Go tester prints, a panic) stays as it is.
 import re
 from collections.abc import Iterable, Iterator
 
+from raftkit.explain.wording import LONGEST_TEXT, safe
 from raftkit.model import US
-from raftkit.report.log_view.line import LONGEST_TEXT, Line, LineStyle, safe
+from raftkit.report.log_view.line import Line, LineStyle
 from raftkit.support.text import sanitize_lines
 from raftkit.trace import TraceError
 

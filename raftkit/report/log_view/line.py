@@ -4,10 +4,6 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 
 from raftkit.model import machine_name
-from raftkit.support.text import sanitize_line
-
-LONGEST_TEXT = 4000
-"""Characters; what is longer is cut, and says so."""
 
 
 class LineStyle(Enum):
@@ -108,13 +104,6 @@ class Line:
             return f"S{self.server} {self.text}  " + " ".join(command for _, command in self.run)
         who = self.name(self.server) + ("" if self.target is None else f" → S{self.target}")
         return f"{who} {self.text}  {self.fate}" if self.fate else f"{who} {self.text}"
-
-
-def safe(text: str) -> str:
-    """Return untrusted text as one line that is safe to print, of bounded length."""
-    if len(text) > LONGEST_TEXT:
-        text = f"{text[:LONGEST_TEXT]}… ({len(text)} characters)"
-    return text if text.isprintable() else sanitize_line(text)
 
 
 # -- Merging similar lines

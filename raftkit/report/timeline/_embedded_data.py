@@ -1,10 +1,10 @@
-"""What a page carries, compressed and in characters that HTML leaves alone: trace, failure's past, servers' states."""
+"""What a page carries, compressed and in characters that HTML leaves alone: the trace, and what is read from it."""
 
 import base64
 import json
 import re
 import zlib
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +12,8 @@ import msgspec
 
 from raftkit.explain.watched.states import read_states
 from raftkit.report.server_logs import with_crashes
-from raftkit.trace import TestBegan, TraceError, TraceReader, open_lines, read_trace
+from raftkit.report.timeline._reading import read_for_page
+from raftkit.trace import Event, TestBegan, TraceError, TraceReader, open_lines
 from raftkit.trace.causality import past
 
 # -- The embedded trace
@@ -74,27 +75,21 @@ def _exact(line: bytes) -> bytes:
     return json.dumps(event, ensure_ascii=False, separators=(",", ":")).encode("utf-8", "replace")
 
 
-def packed_past(trace: Path, shown: Mapping[str, Any]) -> str:
-    """Return which events could have influenced the failure, as base64 of gzip; empty when the result does not say.
+def packed_reading(events: Sequence[Event]) -> str:
+    """Return the words for events and the states that messages show, as base64 of gzip of JSON."""
+    return _pack(json.dumps(read_for_page(events), separators=(",", ":")).encode())
 
-    Raises:
-        TraceError: The trace is missing or damaged.
-    """
+
+def packed_past(events: Sequence[Event], shown: Mapping[str, Any]) -> str:
+    """Return which events could have influenced the failure, as base64 of gzip; empty when the result does not say."""
     evidence = _evidence(shown)
-    if not evidence:
-        return ""
-    events = list(read_trace(trace))
-    return _pack(past(events, [line - 1 for line in evidence if line <= len(events)]))
+    return _pack(past(events, [line - 1 for line in evidence if line <= len(events)])) if evidence else ""
 
 
-def packed_states(trace: Path) -> str:
-    """Return the servers' states as base64 of gzip of a JSON list; empty if the run was not watched.
-
-    Raises:
-        TraceError: The trace is missing or damaged.
-    """
+def packed_states(trace: Path, events: Sequence[Event]) -> str:
+    """Return the servers' own fields as base64 of gzip of a JSON list; empty if the run was not watched."""
     states = read_states(trace)
-    return _pack(msgspec.json.encode(with_crashes(states, read_trace(trace)))) if states else ""
+    return _pack(msgspec.json.encode(with_crashes(states, events))) if states else ""
 
 
 def _pack(data: bytes | bytearray) -> str:

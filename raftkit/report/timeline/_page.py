@@ -28,10 +28,10 @@ from raftkit.report.reported_result import repeat_stored
 from raftkit.report.short_failure import NO_CAUSE, cause_of, code_of, lacks_cause, other_line_in_stack
 from raftkit.report.source_listing import code_place, listing
 from raftkit.report.timeline._bundle_js import one_script
-from raftkit.report.timeline._embedded_data import packed, packed_past, packed_states
+from raftkit.report.timeline._embedded_data import packed, packed_past, packed_reading, packed_states
 from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import cut_lines, sanitize_line
-from raftkit.trace import TraceError
+from raftkit.trace import TraceError, read_trace
 
 _SHOWN = ("id", "part", "title", "verdict", "reason", "seed", "drawn", "repeat", "warnings", "failure")
 """What the page needs of a result. Wall times stay out: one seed gives one page, byte for byte."""
@@ -58,7 +58,10 @@ def write_report(trace: Path, result: Mapping[str, Any] | Path | None, out: Path
             "steps": msgspec.to_builtins(steps(decided)),
             "note": note,
         }
-    head, tail = _around_the_trace(shown, packed_past(trace, shown), packed_states(trace))
+    events = list(read_trace(trace))
+    head, tail = _around_the_trace(
+        shown, packed_past(events, shown), packed_states(trace, events), packed_reading(events)
+    )
     temporary = out.with_name(f".{out.name}.{os.getpid()}.tmp")
     try:
         with temporary.open("wb") as file:
@@ -139,7 +142,7 @@ def _answer(known: Failure) -> dict[str, Any]:
     }
 
 
-def _around_the_trace(shown: Mapping[str, Any], past: str, states: str) -> tuple[str, str]:
+def _around_the_trace(shown: Mapping[str, Any], past: str, states: str, reading: str) -> tuple[str, str]:
     """Return the page before the trace and behind it."""
     template, style, script = _sources()
     page = template.replace("{{style_hash}}", policy_hash(style)).replace(
@@ -151,7 +154,7 @@ def _around_the_trace(shown: Mapping[str, Any], past: str, states: str) -> tuple
     middle, rest = rest.split("{{result}}")
     before, rest = rest.split("{{past}}")
     between, rest = rest.split("{{states}}")
-    behind, tail = rest.split("{{trace}}")
+    behind, tail = rest.replace("{{reading}}", reading).split("{{trace}}")
     title = html.escape(sanitize_line(f"{shown.get('id', 'trace')} {shown.get('verdict', '')}"))
     return f"{head}{title}{middle}{_in_script(shown)}{before}{past}{between}{states}{behind}", tail
 

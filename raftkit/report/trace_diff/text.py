@@ -10,8 +10,8 @@ from dataclasses import dataclass
 import msgspec
 
 from raftkit.explain.value_text import format_value
+from raftkit.explain.wording import Sentence
 from raftkit.model import MS, seconds
-from raftkit.report.log_view.event_texts import Sentence
 from raftkit.report.trace_diff.compare import FirstDifference
 from raftkit.report.trace_diff.describe import describe_event
 from raftkit.trace import Event, Logged, Persisted, RpcReplied, RpcSent

@@ -9,5 +9,15 @@ names that implementations give their methods and fields are in ``raftkit/trace/
 from raftkit.trace.calls._call import Call, Handling, SentEntry
 from raftkit.trace.calls._paper_call import PaperCall, as_paper_call
 from raftkit.trace.calls._reader import MOST_CALLS, CallReader
+from raftkit.trace.calls._request import read_request
 
-__all__ = ["MOST_CALLS", "Call", "CallReader", "Handling", "PaperCall", "SentEntry", "as_paper_call"]
+__all__ = [
+    "MOST_CALLS",
+    "Call",
+    "CallReader",
+    "Handling",
+    "PaperCall",
+    "SentEntry",
+    "as_paper_call",
+    "read_request",
+]

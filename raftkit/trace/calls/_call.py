@@ -128,6 +128,11 @@ class Call(msgspec.Struct, eq=False, weakref=True):
         return messages.number(self.request.args, "prev_term")
 
     @property
+    def entry_count(self) -> int | None:
+        """How many entries an AppendEntries carries, even if it does not say where they begin."""
+        return messages.entry_count(self.request.args)
+
+    @property
     def leader_commit(self) -> int | None:
         return messages.number(self.request.args, "commit")
 

@@ -3,7 +3,6 @@
 It knows events alone, and neither why one looks for causes nor how they are shown.
 """
 
-from raftkit.trace.causality.calls import InFlight, remember
 from raftkit.trace.causality.clocks import TESTER, Clock, VectorClocks, host_of, server_of
 from raftkit.trace.causality.past import Causes, past
 
@@ -11,10 +10,8 @@ __all__ = [
     "TESTER",
     "Causes",
     "Clock",
-    "InFlight",
     "VectorClocks",
     "host_of",
     "past",
-    "remember",
     "server_of",
 ]

@@ -5,6 +5,7 @@ sender knew when it sent it: a request's arrival merges the caller's clock, an a
 """
 
 import sys
+from weakref import WeakKeyDictionary
 
 from raftkit.model import machine_name
 from raftkit.trace import (
@@ -17,7 +18,7 @@ from raftkit.trace import (
     RpcSent,
     TestBegan,
 )
-from raftkit.trace.causality.calls import InFlight
+from raftkit.trace.calls import Call, CallReader
 
 # -- The host of an event
 
@@ -52,7 +53,10 @@ class VectorClocks:
 
     def __init__(self) -> None:
         self._clocks: dict[str, Clock] = {}
-        self._messages: InFlight[Clock] = InFlight()
+        self._calls = CallReader()
+        # The clock that each message carries, for as long as the reader knows its call.
+        self._requests: WeakKeyDictionary[Call, Clock] = WeakKeyDictionary()
+        self._replies: WeakKeyDictionary[Call, Clock] = WeakKeyDictionary()
         self._servers = sys.maxsize
 
     def tick(self, event: Event) -> tuple[str, Clock]:
@@ -61,9 +65,14 @@ class VectorClocks:
             self._servers = event.servers if event.clerks else sys.maxsize
         host = host_of(event, self._servers)
         clock = self._clocks.setdefault(host, {host: 0})
-        for other, count in (self._messages.receive(event) or {}).items():
-            if count > clock.get(other, 0):
-                clock[other] = count
+        call = self._calls.read(event)
+        if call is not None and isinstance(event, RpcDelivered | RpcAnswered):
+            arrived = self._requests if type(event) is RpcDelivered else self._replies
+            for other, count in arrived.get(call, {}).items():
+                clock[other] = max(count, clock.get(other, 0))
         clock[host] += 1
-        self._messages.send(event, clock.copy())
+        if call is not None and type(event) is RpcSent:
+            self._requests[call] = clock.copy()
+        elif call is not None and event is call.reply:
+            self._replies[call] = clock.copy()
         return host, clock

@@ -13,6 +13,8 @@ its caller nothing of the other side.
 """
 
 from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from weakref import WeakKeyDictionary
 
 from raftkit.trace import (
     Applied,
@@ -25,6 +27,7 @@ from raftkit.trace import (
     Raised,
     RpcAnswered,
     RpcDelayed,
+    RpcDelivered,
     RpcDropped,
     RpcDuplicated,
     RpcFailed,
@@ -35,7 +38,7 @@ from raftkit.trace import (
     StateRead,
     TestEnded,
 )
-from raftkit.trace.causality.calls import InFlight, remember
+from raftkit.trace.calls import Call, CallReader
 from raftkit.trace.causality.clocks import server_of
 
 _SHOWN = (Applied, SnapshotApplied, StateRead, Started, Raised)
@@ -45,6 +48,15 @@ _ASIDE = (RpcDropped, RpcDelayed, RpcDuplicated, *_WEATHER)
 """Fates of messages, and changes of the network and faults. They cause nothing, but explain what did not happen."""
 
 
+@dataclass(slots=True)
+class _Journey:
+    """The events at which the messages of a call left, by their numbers, and which life of the caller waits."""
+
+    callers_life: int
+    request: tuple[int, ...]
+    reply: tuple[int, ...] = ()
+
+
 class Causes:
     """Follows the events of a run, from its first on."""
 
@@ -52,34 +64,29 @@ class Causes:
         self._next: dict[int, tuple[int, ...]] = {}  # what the next event of each server follows from
         self._saved: dict[int, int] = {}
         self._life: dict[int, int] = {}
-        self._callers: dict[int, int] = {}  # by call: which life of the caller waits for the answer
-        self._messages: InFlight[int] = InFlight()
+        self._calls = CallReader()
+        self._journeys: WeakKeyDictionary[Call, _Journey] = WeakKeyDictionary()
         self._shown: dict[tuple[int, int], int] = {}
 
     def note(self, number: int, event: Event) -> tuple[int, ...]:
         """Take in the next event, of this number; return the numbers of those that it follows from directly."""
         if type(event) is TestEnded:
             return tuple(self._shown.values())
+        journey = self._follow(number, event)
         if isinstance(event, _ASIDE):
-            self._messages.send(event, number)
-            return self._about(event)
+            return _message_of(event, journey)
         server = server_of(event)
         if server is None:
             return ()
         if type(event) is ServerCrashed:
             self._crash(number, server)
             return ()
-        message = self._messages.receive(event)
-        causes: tuple[int, ...] = () if message is None else (message,)
-        if type(event) is RpcSent:
-            remember(self._callers, event.call, self._life.get(server, 0))
-        if type(event) in (RpcAnswered, RpcFailed):
-            life = self._callers.pop(event.call, 0)  # type: ignore[attr-defined]
-            if life != self._life.get(server, 0):
-                return causes  # the caller has crashed since, so the answer reaches no thread
+        causes = _message_of(event, journey)
+        ends_call = isinstance(event, RpcAnswered | RpcFailed)
+        if ends_call and journey is not None and journey.callers_life != self._life.get(server, 0):
+            return causes  # the caller has crashed since, so the answer reaches no thread
         causes += self._next.get(server, ())
         self._next[server] = (number,)
-        self._messages.send(event, number)
         if type(event) is Persisted:
             self._saved[server] = number
         elif isinstance(event, _SHOWN):
@@ -91,16 +98,29 @@ class Causes:
         saved = (self._saved[server],) if server in self._saved else ()
         self._next[server] = (number, *saved)
 
-    def _about(self, event: Event) -> tuple[int, ...]:
-        """The message that was lost or held back."""
-        call = getattr(event, "call", -1)
-        is_request = (
-            type(event) is RpcDuplicated
-            or (type(event) is RpcDropped and event.lost == "request")
-            or (type(event) is RpcDelayed and event.held == "request")
-        )
-        message = (self._messages.requests if is_request else self._messages.replies).get(call)
-        return () if message is None else (message,)
+    def _follow(self, number: int, event: Event) -> _Journey | None:
+        """Note a message that leaves at this event; return the journey of the event's call."""
+        call = self._calls.read(event)
+        if call is None:
+            return None
+        if type(event) is RpcSent:
+            self._journeys[call] = _Journey(self._life.get(call.source, 0), (number,))
+        journey = self._journeys[call]
+        if event is call.reply:
+            journey.reply = (number,)
+        return journey
+
+
+def _message_of(event: Event, journey: _Journey | None) -> tuple[int, ...]:
+    """Return where the message left that arrives, is lost, held back or duplicated at an event."""
+    if journey is None:
+        return ()
+    match event:
+        case RpcDelivered() | RpcDuplicated() | RpcDropped(lost="request") | RpcDelayed(held="request"):
+            return journey.request
+        case RpcAnswered() | RpcDropped() | RpcDelayed():
+            return journey.reply
+    return ()
 
 
 def past(events: Sequence[Event], ends: Iterable[int]) -> bytearray:

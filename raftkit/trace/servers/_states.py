@@ -190,7 +190,6 @@ def _tell_tester(state: ShownState, event: StateRead | Started) -> None:
     if leads:
         state.lead(event.term)
     elif type(event) is StateRead:  # a refused start() may return any term
-        if event.term > 0:
-            state.enter(event.term, ShownRole.FOLLOWER)
+        state.enter(event.term, ShownRole.FOLLOWER if event.term > 0 else ShownRole.UNKNOWN)
         if state.is_in(ShownRole.LEADER, event.term):
             state.role = ShownRole.FOLLOWER

@@ -5,7 +5,7 @@ from weather import leaders_cut_off, run
 
 from raftkit.cluster.clients import WorkloadOptions
 from raftkit.explain.failure import from_trace
-from raftkit.report.log_view.event_texts import event_texts
+from raftkit.report.log_view.step_lines import step_line
 from raftkit.trace import Event, OperationCalled, OperationReturned
 
 
@@ -20,9 +20,7 @@ from raftkit.trace import Event, OperationCalled, OperationReturned
 )  # fmt: skip
 def test_operations_stand_across_the_page(event: Event, text: str) -> None:
     """They belong to no server's column."""
-    texts = event_texts(event)
-    assert texts is not None
-    line = texts[0]
+    line = step_line(event)
     assert (line.text, line.server, line.look.is_wide) == (text, None, True)
 
 

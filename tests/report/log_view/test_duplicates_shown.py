@@ -39,7 +39,7 @@ def test_a_request_that_outlives_its_call_is_shown_as_late_and_not_as_a_duplicat
     assert [line.words for line in events_to_lines(events) if line.call][-1] == (
         "S0 → S1 late AppendEntries T4 +1 entry (sent at t=0.001s)  ✓ success, reply not sent"
     )
-    assert "0.090s  from S0 late append_entries" in shiviz_log(events)
+    assert "0.090s  from S0 late AppendEntries T4 +1 entry (sent at t=0.001s)" in shiviz_log(events)
 
 
 def test_exports_name_a_duplicate_and_draw_its_request_but_no_reply() -> None:
@@ -66,6 +66,6 @@ def test_a_difference_between_runs_names_a_duplicate() -> None:
     known = TraceContext()
     for event in EVENTS[:5]:
         known.note(event)
-    assert "a duplicate of append_entries from S0 to S1 (sent at t=0.001s)" in repr(
+    assert "a duplicate of AppendEntries from S0 to S1 (sent at t=0.001s)" in repr(
         describe_event(EVENTS[5], known)
     )

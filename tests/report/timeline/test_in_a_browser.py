@@ -277,13 +277,13 @@ def test_a_click_shows_an_event(open_page, report):
 
 
 def test_what_an_event_changed(open_page, report):
-    """The log line with which server 0 leads makes it leader, with the vote that was answered."""
-    page = open_page(report, "#line=16")
+    """The command that server 0 accepts shows that it leads, with the vote that was answered."""
+    page = open_page(report, "#line=22")
     text = page.inner_text("#page-event")
-    assert "S0 LEAD leads" in text
+    assert "S0 accepts 9223372036854775807 at index 1, term 1" in text
     assert re.search(r"S0 role candidate\s*→\s*leader", text)
     row = page.inner_text(".states tbody tr:first-child")
-    assert row.split() == ["S0", "leader", "1", "S0", "S1", "–", "0", "0"]
+    assert row.split() == ["S0", "leader", "1", "S0", "S1", "1", "·", "T1", "0", "0"]
 
 
 def test_states_along_the_wire(open_page, report):
@@ -293,7 +293,7 @@ def test_states_along_the_wire(open_page, report):
     assert [state["role"] for state in states] == ["leader", "follower", "leader"]
     assert [state["lastIndex"] for state in states] == [1, 1, 0]
     assert [state["commit"] for state in states] == [1, 0, 0]
-    assert states[0]["tail"] == [{"index": 1, "term": 1, "command": str(2**63 - 1)}]
+    assert states[0]["tail"] == [[1, 1, str(2**63 - 1)]]
     assert states[1]["incarnation"] == 2
     assert not states[2]["connected"]
 

@@ -49,14 +49,14 @@ def test_a_result_may_be_a_file_or_missing(example, report, tmp_path):
     assert json.loads(element((tmp_path / "page.html").read_text(), "result")) == {}
 
 
-@pytest.mark.parametrize("mark", ["{{trace}}", "{{result}}", "{{script}}", HOSTILE])
+@pytest.mark.parametrize("mark", ["{{trace}}", "{{reading}}", "{{result}}", "{{script}}", HOSTILE])
 def test_nothing_in_a_result_breaks_out_of_its_place(example, tmp_path, mark):
     """Neither marks of our template nor of HTML."""
     page = tmp_path / "page.html"
     write_report(example, FAILED | {"id": mark, "reason": mark}, page)
     text = page.read_text()
     assert json.loads(element(text, "result"))["id"] == mark
-    assert text.count("</script>") == 5
+    assert text.count("</script>") == 6
     assert "<img" not in text
 
 
@@ -115,7 +115,7 @@ def test_events_of_a_later_raftkit_are_carried(tmp_path):
     assert carried.endswith(b'{"event":"moon_rose","at_ns":5,"server":1}\n')
 
 
-def test_every_event_has_a_sentence():
+def test_every_event_has_a_family_and_a_lane():
     """The page's vocabulary is that of raftkit.trace: a new event needs a line in events.js."""
     script = (PAGE / "events.js").read_text()
     known = set(re.findall(r"^  (\w+): \{ family:", script, re.MULTILINE))

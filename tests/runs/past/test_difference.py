@@ -61,7 +61,7 @@ BASIC, BACKUP = "TestBasicAgree2B", "TestBackup2B"
         ),
         pytest.param(
             "self.voted_for = args.candidate_id\n                self._save()", "self.voted_for = args.candidate_id", BASIC,
-            r"S(\d) used to save a state of \d+ bytes; now it grants its vote for term 1 to S\d without that",
+            r"S(\d) used to save its state, \d+ bytes; now it grants its vote for term 1 to S\d without that",
             id="not-persisted",
         ),
         pytest.param(
@@ -91,7 +91,7 @@ BASIC, BACKUP = "TestBasicAgree2B", "TestBackup2B"
         ),
         pytest.param(
             '"grants its vote" if', '"says yes" if', BASIC,
-            r"only log lines differ: S\d used to log 'VOTE grants its vote candidate=.*'; now it logs 'VOTE says yes candidate=.*'",
+            r"only log lines differ: S\d used to log VOTE: grants its vote candidate=.*; now it logs VOTE: says yes candidate=.*",
             id="another-log-line",
         ),
         pytest.param(
@@ -146,8 +146,8 @@ def write(tmp_path: Path) -> Callable[..., Path]:
     [
         pytest.param(
             [ASK], [ARRIVES], [RpcDropped(20, 1, 1, 2, "request_vote", "request", "unreliable")],
-            "the network used to deliver request_vote from S1 to S2; "
-            "now it loses the request of request_vote from S1 to S2",
+            "the network used to deliver RequestVote from S1 to S2; "
+            "now it loses the request of RequestVote from S1 to S2",
             id="message-lost",
         ),
         pytest.param(
@@ -173,17 +173,17 @@ def write(tmp_path: Path) -> Callable[..., Path]:
         ),
         pytest.param(
             [], [Applied(50, 1, 1, 3, 300)], [Persisted(50, 1, 9, None), Applied(50, 1, 1, 3, 300)],
-            "S1 saves a state of 9 bytes, which did not happen before",
+            "S1 saves its state, 9 bytes, which did not happen before",
             id="something-new",
         ),
         pytest.param(
             [], [StateRead(50, 1, 4, True)], [StateRead(50, 1, 4, False)],
-            "S1 used to say that it leads in term 4; now it says that it does not lead in term 4",
+            "S1 used to say that it leads term 4; now it says that it is in term 4, and does not lead",
             id="another-answer-to-the-tester",
         ),
         pytest.param(
             [ASK], [ARRIVES], [],
-            "the network delivers request_vote from S1 to S2 only in the first run: the trace of the second run ends here",
+            "the network delivers RequestVote from S1 to S2 only in the first run: the trace of the second run ends here",
             id="one-ends",
         ),
         pytest.param(
@@ -193,7 +193,7 @@ def write(tmp_path: Path) -> Callable[..., Path]:
         ),
         pytest.param(
             [], [Applied(5, 0, 1, 1, "\x1b[31mred")], [Applied(5, 0, 1, 1, "blue")],
-            "S0 used to apply red at index 1; now it applies blue at index 1",
+            r"S0 used to apply '\x1b[31mred' at index 1; now it applies 'blue' at index 1",
             id="nothing-moves-the-cursor",
         ),
     ],
@@ -278,7 +278,7 @@ def test_what_both_have_done_is_the_context(write) -> None:
 
     assert parting is not None
     told = describe_difference(parting)
-    assert told.common[-1] == "     0.000s  the network delivers request_vote from S1 to S2"
+    assert told.common[-1] == "     0.000s  the network delivers RequestVote from S1 to S2"
     assert (told.before, told.now) == (
         ["     0.000s  S1 applies 300 at index 3"],
         ["     0.000s  S1 applies 200 at index 3"],

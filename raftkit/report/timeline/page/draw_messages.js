@@ -6,7 +6,6 @@
  */
 
 import { lowerBound } from "./columns.js";
-import { gist, messageName, plain } from "./events.js";
 import { BAR } from "./layout.js";
 import { DIM } from "./past.js";
 import { font, widthOf } from "./pen.js";
@@ -126,7 +125,7 @@ function drawGroup(scene, group, full) {
 
 /** @param {Scene} scene @param {number} method */
 export function methodColour({ theme, model }, method) {
-  return theme.method(plain(model.methods.list[method] ?? ""), method);
+  return theme.method(model.methods.list[method] ?? "", method);
 }
 
 /**
@@ -197,8 +196,7 @@ function label(scene, arrow, taken) {
   const { fromX, fromY, toX, toY } = pathOf(scene, arrow);
   const length = Math.hypot(toX - fromX, toY - fromY);
   if (length < 60 || arrow.isDelayed || Math.abs(toX - fromX) < 26) return;
-  const e = model.record(arrow.event);
-  const text = arrow.isReply ? gist(e.reply).trim() : `${messageName(e.method)}${gist(e.args)}`;
+  const text = model.label(arrow.event);
   font(scene, 10.5);
   const share = widthOf(ink, text) / length;
   if (!text || share > 1 - 16 / length) return;

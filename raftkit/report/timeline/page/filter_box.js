@@ -3,7 +3,6 @@
  */
 
 import { byId, el } from "./dom.js";
-import { messageName } from "./events.js";
 import { nameOf } from "./names.js";
 import { visible } from "./text.js";
 
@@ -17,7 +16,7 @@ export function setUpFilter(app) {
   const { model } = app;
   const groups = [
     group(app, "servers", model.clerks ? "Servers and clerks" : "Servers", Array.from({ length: model.servers + model.clerks }, (_, machine) => nameOf(machine)), model.lane),
-    group(app, "methods", "RPC methods", model.methods.list.map(messageName), model.method),
+    group(app, "methods", "RPC methods", model.methods.list, model.method),
     group(app, "families", "Events", model.families.list, model.family),
     group(app, "topics", "Log topics", model.topics.list, model.topic),
   ];

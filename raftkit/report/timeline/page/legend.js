@@ -3,7 +3,6 @@
  */
 
 import { byId, el } from "./dom.js";
-import { messageName, plain } from "./events.js";
 
 /** @typedef {import("./app.js").App} App */
 
@@ -22,10 +21,10 @@ export function setUpLegend(app) {
   const swatches = [...ROLES, ...faults].map((name) => item(el("i", { class: `swatch ${name}` }), name));
   const lines = methods.list.slice(0, MOST_METHODS).map((name, number) => {
     const line = el("i", { class: "line" });
-    const paint = () => void (line.style.color = app.theme.method(plain(name), number));
+    const paint = () => void (line.style.color = app.theme.method(name, number));
     paint();
     matchMedia("(prefers-color-scheme: dark)").addEventListener("change", paint);
-    return item(line, messageName(name));
+    return item(line, name);
   });
   const marks = [["▼", "start()"], ["▽", "start() refused"], ["○", "state read"], ["▪", "log line"], ["•", "applied"], ["✕", "lost"]];
   const signs = marks.map(([sign, name]) => item(el("i", { class: name === "lost" ? "sign lost" : "sign" }, sign), name));

@@ -63,6 +63,21 @@
  * @property {{finding: string, steps: {text: string, at_ns: number | null, line: number}[], note: string}} [decided]  When chance decided it.
  */
 
+/**
+ * What raftkit has read from the trace, in ``raftkit/report/timeline/_reading.py``.
+ * @typedef {object} Reading
+ * @property {string[]} texts
+ * @property {number[]} sentences  For each event, the number of its text.
+ * @property {number[]} labels  The same for the arrow that leaves at an event.
+ * @property {[string, string][]} methods  Each handler's name, with the name of its message.
+ * @property {[number, number, Partial<import("./states.js").ServerState>][]} changes  Event, server and new values.
+ */
+
+/** @returns {Promise<Reading>} */
+export async function readReading() {
+  return (await unpacked("reading")).json();
+}
+
 /** @returns {Result} */
 export function readResult() {
   return JSON.parse(content("result"));

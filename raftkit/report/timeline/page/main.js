@@ -9,7 +9,7 @@ import { byId, el } from "./dom.js";
 import { setUpFilter } from "./filter_box.js";
 import { keysHelp, listenToKeys, showAll, zoom } from "./keys.js";
 import { setUpLegend } from "./legend.js";
-import { readPast, readResult, readStates, readTrace } from "./load.js";
+import { readPast, readReading, readResult, readStates, readTrace } from "./load.js";
 import { Logs } from "./logs.js";
 import { Model } from "./model.js";
 import { Panel } from "./panel.js";
@@ -22,9 +22,8 @@ const ADDRESS_WAIT_MS = 250;
 
 async function start() {
   const result = readResult();
-  const model = new Model(await readTrace());
+  const model = new Model(await readTrace(), await readReading());
   placeWrongStep(model, result);
-  model.testName = result.id;
   const app = new App(model, result, await readPast());
   head(app);
   const states = await readStates();

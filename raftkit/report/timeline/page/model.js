@@ -4,24 +4,25 @@
  */
 
 import { Names } from "./columns.js";
-import { kindOf, sentence } from "./events.js";
+import { kindOf } from "./events.js";
 import { eventsOf, Messages } from "./messages.js";
 import { nameClerksAfter } from "./names.js";
 import { Spans } from "./spans.js";
-import { reduce, unborn } from "./states.js";
+import { States } from "./states.js";
+import { visible } from "./text.js";
 
 /** @typedef {import("./events.js").Event} Event */
 /** @typedef {import("./states.js").ServerState} ServerState */
-/** @typedef {import("./states.js").Call} Call */
 
-/** States are kept at every so many events; between them they are worked out again. */
-const CHECKPOINT_EVERY = 512;
 const MOST_SERVERS = 64;
 
 export class Model {
-  /** @param {string} text  JSON lines. */
-  constructor(text) {
+  /** @param {string} text  JSON lines. @param {import("./load.js").Reading} reading */
+  constructor(text, reading) {
     this.text = text;
+    this.reading = reading;
+    /** @private What each handler's message is called. */
+    this.messageNames = new Map(reading.methods);
     /** Where each line begins, and where the last one ends. */
     this.starts = lineStarts(text);
     this.count = this.starts.length - 1;
@@ -42,17 +43,14 @@ export class Model {
     this.topics = new Names();
     this.methods = new Names();
     this.messages = new Messages();
-    /** @type {ServerState[][]} */
-    this.checkpoints = [];
     /** @type {number[]} Events that deserve a flag. */
     this.flagged = [];
 
     this.began = this.record(0);
-    /** The test's name in the lab's edition; the trace has raftkit's own. @type {string | undefined} */
-    this.testName = undefined;
     this.servers = Math.min(Math.max(Number(this.began.servers) || 0, 1), MOST_SERVERS);
     this.clerks = Math.min(Math.max(Number(this.began.clerks) || 0, 0), MOST_SERVERS);
     if (this.clerks) nameClerksAfter(this.servers);
+    this.states = new States(this.servers, reading.changes);
     this.spans = new Spans(this.servers, this.clerks);
     this.read();
     this.end = this.count ? this.at[this.count - 1] : 0;
@@ -71,14 +69,17 @@ export class Model {
 
   /** An event as one line for people. @param {number} number @returns {string} */
   sentence(number) {
-    const event = this.record(number);
-    return sentence(number === 0 && this.testName ? { ...event, test: this.testName } : event, this.original(number));
+    return visible(this.reading.texts[this.reading.sentences[number]]);
   }
 
-  /** For an event of a duplicate, the sending of its original. @param {number} number @returns {Event | undefined} */
-  original(number) {
-    const message = this.messages.list[this.message[number]];
-    return message?.duplicated >= 0 ? this.record(message.sent) : undefined;
+  /** What stands at the arrow that leaves at an event. @param {number} number @returns {string} */
+  label(number) {
+    return visible(this.reading.texts[this.reading.labels[number]]);
+  }
+
+  /** @param {number} number */
+  isOfDuplicate(number) {
+    return this.messages.list[this.message[number]]?.duplicated >= 0;
   }
 
   /** @param {number} number @returns {string} */
@@ -92,12 +93,7 @@ export class Model {
    * @returns {ServerState[]}
    */
   statesAt(number) {
-    const checkpoint = Math.floor((number + 1) / CHECKPOINT_EVERY);
-    const states = this.checkpoints[checkpoint].map((state) => ({ ...state }));
-    for (let i = checkpoint * CHECKPOINT_EVERY; i <= number; i += 1) {
-      reduce(states, this.record(i), (call) => this.callOf(i, call));
-    }
-    return states;
+    return this.states.at(number);
   }
 
   /**
@@ -110,35 +106,17 @@ export class Model {
     return message < 0 ? [] : eventsOf(this.messages.list[message]);
   }
 
-  /** @private @param {number} number @param {number} call @returns {Call | undefined} */
-  callOf(number, call) {
-    const message = this.messages.list[this.message[number]];
-    if (!message || message.duplicated >= 0 || call === undefined) return undefined;
-    return {
-      args: this.record(message.sent).args,
-      reply: message.replied >= 0 ? this.record(message.replied).reply : undefined,
-    };
-  }
-
   /** The one pass over all events. @private */
   read() {
-    const states = Array.from({ length: this.servers }, unborn);
-    /** @type {Map<number, Call>} */
-    const underWay = new Map();
-    /** @param {number} call */
-    const callOf = (call) => underWay.get(call);
+    const changing = new Set(this.reading.changes.map(([event]) => event));
+    let states = this.statesAt(-1);
     for (let i = 0; i < this.count; i += 1) {
-      if (i % CHECKPOINT_EVERY === 0) this.checkpoints.push(states.map((state) => ({ ...state })));
       const e = this.record(i);
       this.fill(i, e, isCut(e, states));
-      if (e.event === "rpc_sent") underWay.set(e.call, { args: e.args, reply: undefined });
-      else if (e.event === "rpc_replied") Object.assign(underWay.get(e.call) ?? {}, { reply: e.reply });
-      reduce(states, e, callOf);
-      if (e.event === "rpc_answered" || e.event === "rpc_failed") underWay.delete(e.call);
+      if (changing.has(i)) states = this.statesAt(i);
       this.spans.take(e, i, states);
       if (e.event === "warned" || e.event === "raised") this.flagged.push(i);
     }
-    this.checkpoints.push(states);
   }
 
   /** @private @param {number} i @param {Event} e @param {boolean} cut */
@@ -149,7 +127,7 @@ export class Model {
     this.family[i] = this.families.number(kind.family);
     if (e.event === "started" && !e.accepted) this.isRefused[i] = 1;
     if (e.event === "logged") this.topic[i] = this.topics.number(String(e.topic));
-    if (typeof e.method === "string") this.method[i] = this.methods.number(e.method);
+    if (typeof e.method === "string") this.method[i] = this.methods.number(visible(this.messageNames.get(e.method) ?? e.method));
     const message = this.messages.take(e, i, this.method[i], cut);
     this.message[i] = message;
     if (message >= 0) this.method[i] = this.messages.list[message].method;

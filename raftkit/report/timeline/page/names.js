@@ -14,11 +14,6 @@ export function nameOf(machine) {
   return machine >= firstClerk ? `C${machine - firstClerk}` : `S${machine}`;
 }
 
-/** @param {number} client  Of an operation. @returns {string} */
-export function clientName(client) {
-  return firstClerk === Infinity ? `client ${client}` : `C${client}`;
-}
-
 /**
  * The name of a server's Raft group, without the word that the course's tester puts first; empty if there is one group.
  * @param {import("./events.js").Event} began @param {number} server @returns {string}

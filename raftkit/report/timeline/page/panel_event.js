@@ -6,7 +6,7 @@
 import { lowerBound } from "./columns.js";
 import { el } from "./dom.js";
 import { changes, roleName } from "./states.js";
-import { brief, duration, micros, moment, visible, visibleLines } from "./text.js";
+import { duration, micros, moment, visible, visibleLines } from "./text.js";
 
 /** @typedef {import("./app.js").App} App */
 /** @typedef {import("./states.js").ServerState} ServerState */
@@ -60,7 +60,7 @@ function journey(app) {
     const stage = name === "rpc_replied" && model.record(event).copy ? "handled; the reply is not sent" : STAGES[name] ?? name;
     return el("li", {}, link(app, event, stage, after));
   });
-  return section(model.original(selected) ? "duplicated message" : "message", el("ol", { class: "journey" }, ...steps));
+  return section(model.isOfDuplicate(selected) ? "duplicated message" : "message", el("ol", { class: "journey" }, ...steps));
 }
 
 /** @param {App} app */
@@ -80,7 +80,7 @@ function servers({ model, states, selected }) {
     el("thead", {}, el("tr", {}, ...heads.map((head) => el("th", { scope: "col" }, head)))),
     el("tbody", {}, ...rows));
   const log = states[own]?.tail.length
-    ? el("p", { class: "tail" }, el("b", {}, `S${own}’s log ends with `), logText(states[own]))
+    ? el("p", { class: "tail" }, el("b", {}, `the last entries that S${own} has shown: `), logText(states[own]))
     : null;
   const uses = [...new Set(states.map((state) => state.members).filter(Boolean))].map((members) => {
     const users = states.flatMap((state, server) => (state.members === members ? [`S${server}`] : []));
@@ -97,13 +97,13 @@ function votes(state) {
 
 /** @param {ServerState} state */
 function lastTerm(state) {
-  const term = state.tail.at(-1)?.term;
-  return term === null || term === undefined ? "" : ` · T${brief(term, 8)}`;
+  const term = state.tail.at(-1)?.[1];
+  return term === undefined ? "" : ` · T${term}`;
 }
 
 /** @param {ServerState} state */
 function logText(state) {
-  return state.tail.map(({ index, term, command }) => `${index}:${term === null ? "?" : `T${brief(term, 8)}`} ${brief(command, 16)}`).join("   ");
+  return state.tail.map(([index, term, command]) => `${index}:T${term} ${visible(command)}`.trim()).join("   ");
 }
 
 /** @param {App} app */

@@ -8,7 +8,7 @@ const NAMES = /** @type {const} */ ([
 ]);
 
 /** Methods that every Raft has keep their colours; others take the rest in turn. */
-const METHOD_COLOURS = { requestvote: "vote", appendentries: "append", installsnapshot: "install" };
+const METHOD_COLOURS = { RequestVote: "vote", AppendEntries: "append", InstallSnapshot: "install" };
 const OTHER_COLOURS = ["other-1", "other-2", "other-3"];
 
 /** @typedef {Record<typeof NAMES[number], string>} Colours */
@@ -25,10 +25,10 @@ export class Theme {
     this.patterns = new Map();
   }
 
-  /** @param {string} plainName  Lower case, no underscores. @param {number} number */
-  method(plainName, number) {
-    const name = Object.hasOwn(METHOD_COLOURS, plainName)
-      ? METHOD_COLOURS[/** @type {keyof typeof METHOD_COLOURS} */ (plainName)]
+  /** @param {string} message  Its name in the paper, if it has one. @param {number} number */
+  method(message, number) {
+    const name = Object.hasOwn(METHOD_COLOURS, message)
+      ? METHOD_COLOURS[/** @type {keyof typeof METHOD_COLOURS} */ (message)]
       : OTHER_COLOURS[number % OTHER_COLOURS.length];
     return this.read(name);
   }

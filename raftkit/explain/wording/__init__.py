@@ -1,0 +1,28 @@
+"""The one place where an event is put into words, for ``logs``, ``why``, ``diff``, the exports and the page.
+
+An event has two lengths. ``event_text`` is the whole line: ``S1 applies 200 at index 3``. The brief form is for a
+server's own column or track, where room is short and the subject is known: ``applies 3: 200``. ``sentence_of`` gives
+the parts of a sentence, for those who compare two events. Every text is one line that is safe to print.
+"""
+
+from raftkit.explain.wording._brief_calls import brief_reply, brief_request, copy_text
+from raftkit.explain.wording._calls import duplicate_text, name_of, outcome_text, reply_text, request_text
+from raftkit.explain.wording._events import brief_text, event_text, sentence_of
+from raftkit.explain.wording._sentence import LONGEST_TEXT, Sentence, safe
+
+__all__ = [
+    "LONGEST_TEXT",
+    "Sentence",
+    "brief_reply",
+    "brief_request",
+    "brief_text",
+    "copy_text",
+    "duplicate_text",
+    "event_text",
+    "name_of",
+    "outcome_text",
+    "reply_text",
+    "request_text",
+    "safe",
+    "sentence_of",
+]
