@@ -122,7 +122,7 @@ def call_event_text(event: CallEvent, call: Call, handling: Handling | None, ser
             handling = handling or call.original
             return f"{back}the answer to {name_of(call)} arrives{reply_text(handling) if handling else ''}"
         case RpcFailed():
-            return f"{source}: {name_of(call)} to {target} failed ({safe(event.why)}), so call() returns None"
+            return f"{source}: {name_of(call)} to {target} failed ({safe(event.why)})"
         case RpcDuplicated():
             return f"{there}{name_of(call)}: a duplicate will arrive at t={seconds(event.until_ns)}"
         case RpcDelayed():

@@ -5,7 +5,7 @@ import sys
 from raftkit.explain.wording._calls import CallEvent, call_event_text, call_sentence
 from raftkit.explain.wording._sentence import Sentence
 from raftkit.explain.wording._steps import word_step
-from raftkit.trace import Event, OperationCalled, OperationReturned
+from raftkit.trace import Event, OperationCalled, OperationReturned, RpcFailed
 from raftkit.trace.calls import Call, Handling
 
 NO_CLERKS = sys.maxsize
@@ -28,7 +28,9 @@ def event_text(
         servers: How many servers there are, if the machines after them are those of clerks.
     """
     if call is not None and isinstance(event, CallEvent):
-        return call_event_text(event, call, handling, servers)
+        text = call_event_text(event, call, handling, servers)
+        # Only explanations, which are in the past, are put into Go's words later. A page cannot name Python's value.
+        return f"{text}, so call() returns None" if is_past and type(event) is RpcFailed else text
     sentence = sentence_of(event, call)
     if isinstance(event, OperationCalled | OperationReturned):
         sentence = sentence._replace(who=_client(event, servers))

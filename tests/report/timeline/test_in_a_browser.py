@@ -616,7 +616,7 @@ def test_hostile_strings_stay_text(open_page, tmp_path):
     page.press("#search", "Enter")
     text = page.inner_text("#page-event")
     assert "</script><img" in text
-    assert "␛[31m" in text
+    assert "\\u001b[31m" in text
     assert "⟨U+202E⟩" in text
     assert "\x1b" not in text
     assert "\u202e" not in text
@@ -629,7 +629,7 @@ def test_numbers_beyond_javascript_are_exact(open_page, report):
     page = open_page(report)
     page.fill("#search", "started")
     page.press("#search", "Enter")
-    assert f"start({2**63 - 1})" in page.inner_text("#page-event")
+    assert f"S0 accepts {2**63 - 1}" in page.inner_text("#page-event")
 
 
 def test_a_damaged_page_says_so(browser, report, tmp_path):
