@@ -36,8 +36,8 @@ def request_text(call: Call) -> str:
     name = name_of(call) + ("" if call.term is None else f", term {call.term}")
     if call.is_vote_request:
         return name + mark_text(call, ", ") + _candidate_log(call)
-    if call.is_snapshot and call.last_index is not None:
-        return f"{name}: a snapshot up to index {call.last_index} of term {call.snapshot_term}"
+    if call.is_snapshot and call.snapshot_index is not None:
+        return f"{name}: a snapshot up to index {call.snapshot_index} of term {call.snapshot_term}"
     if call.prev_index is None:
         return name
     prev_index, prev_term, commit = call.prev_index, call.prev_term, call.leader_commit
@@ -197,8 +197,8 @@ def _vote(call: Call) -> str:
 
 def _contents(call: Call) -> str:
     """What a leader's request brings: ``entries 8 to 9 in term 4``."""
-    if call.is_snapshot and call.last_index is not None:
-        return f"a snapshot up to index {call.last_index} in term {call.term}"
+    if call.is_snapshot and call.snapshot_index is not None:
+        return f"a snapshot up to index {call.snapshot_index} in term {call.term}"
     if call.is_append and (call.is_heartbeat or call.entry_count == 0):
         return f"a heartbeat of term {call.term}"
     return f"{name_of(call) if call.prev_index is None else _entries(call)} in term {call.term}"
