@@ -65,3 +65,13 @@ def test_an_accepted_conflict_replaces_the_end_of_a_log():
 def test_a_late_request_does_not_shorten_a_log():
     history = History().append(0, 1, 1, (0, 0), [(1, "a"), (1, "b")])
     assert known_terms(history.append(0, 1, 1, (0, 0), [(1, "a")]), 1) == {1: 1, 2: 1}
+
+
+@pytest.mark.parametrize(("entries", "max_length", "carries"), [([], 9, False), ([{"Term": 1}], None, None)])
+def test_a_snapshot_that_comes_with_entries_does_not_bound_the_log(entries, max_length, carries):
+    history = History()
+    args = {"LeaderTerm": 1, "LastIncludedIndex": 9, "LastIncludedTerm": 1, "LogEntries": entries}
+    history.reply(history.deliver(history.send(0, 1, "Raft.InstallSnapshot", **args)), Term=1)
+    run = TraceHistory(history.add(StateRead(history.now, 1, 1, False)).events)
+    log, (call,) = log_before(run, 1, run.events[-1]), run.calls
+    assert (call.snapshot_index, call.carries(10), log.max_length) == (9, carries, max_length)
