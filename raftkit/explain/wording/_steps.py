@@ -253,12 +253,19 @@ def _operation_called(event: OperationCalled) -> Wording:
     if event.kind == "put" and event.expected:
         values = f"{value} at version {event.expected}"
     wanted = f"{event.kind} {key} {values}".rstrip()
-    return _by(f"client {event.client}", "ask", f"for {wanted} (#{event.operation})", f"#{event.operation} {wanted}")
+    return _by(
+        f"client {event.client}", "ask", f"for {wanted} (#{event.operation})", f"#{event.operation} {wanted}"
+    )
 
 
 def _operation_returned(event: OperationReturned) -> Wording:
     answer = event.outcome + ("" if event.result is None else f" {format_value(event.result)}")
-    return _by(f"client {event.client}", "get", f"its answer to #{event.operation}: {answer}", f"#{event.operation} {answer}")
+    return _by(
+        f"client {event.client}",
+        "get",
+        f"its answer to #{event.operation}: {answer}",
+        f"#{event.operation} {answer}",
+    )
 
 
 # --- the test ---
@@ -269,7 +276,9 @@ def _test_began(event: TestBegan) -> Wording:
     test = f"{rename_tests(event.test)}  part {shown_part(event.part)}"
     brief = f"{test}  seed {event.seed}  {event.servers} servers, {weather}"
     brief += f"; drawn: {event.drawn}" if event.drawn else ""
-    return _by(safe(rename_tests(event.test)), "begin", f"with seed {event.seed} and {event.servers} servers", brief)
+    return _by(
+        safe(rename_tests(event.test)), "begin", f"with seed {event.seed} and {event.servers} servers", brief
+    )
 
 
 def _parts_declared(event: PartsDeclared) -> Wording:

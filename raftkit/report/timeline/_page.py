@@ -31,7 +31,7 @@ from raftkit.report.timeline._bundle_js import one_script
 from raftkit.report.timeline._embedded_data import packed, packed_past, packed_reading, packed_states
 from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import cut_lines, sanitize_line
-from raftkit.trace import TraceError, read_trace
+from raftkit.trace import TestBegan, TraceError, read_trace
 
 _SHOWN = ("id", "part", "title", "verdict", "reason", "seed", "drawn", "repeat", "warnings", "failure")
 """What the page needs of a result. Wall times stay out: one seed gives one page, byte for byte."""
@@ -59,6 +59,10 @@ def write_report(trace: Path, result: Mapping[str, Any] | Path | None, out: Path
             "note": note,
         }
     events = list(read_trace(trace))
+    if (
+        events and type(events[0]) is TestBegan and "id" in shown
+    ):  # the result has the name of the lab's edition
+        events[0] = msgspec.structs.replace(events[0], test=shown["id"])
     head, tail = _around_the_trace(
         shown, packed_past(events, shown), packed_states(trace, events), packed_reading(events)
     )

@@ -98,7 +98,7 @@ def test_a_duplicate_has_an_arrow_and_names_its_original(open_page, tmp_path):
     write(trace := tmp_path / "trace.jsonl", events)
     write_report(trace, None, tmp_path / "page.html")
     page = open_page(tmp_path / "page.html", "#line=8")
-    assert "S1 handles a duplicate of the AppendEntries sent at 0.001000 s" in page.inner_text(
+    assert "accepted; a duplicate of the request that arrived at t=0.002s" in page.inner_text(
         "#page-event h2"
     )
     arrows = (
