@@ -70,6 +70,6 @@ def test_a_run_that_a_full_disk_ends_has_not_passed(
     monkeypatch.setattr(Journal, "append", append_once)
     assert run(["gotest", *runs, "--impl", GO, "-j", "1", "-o", "out"]) == 3
     lines = capsys.readouterr().out.splitlines()
-    assert "error: [Errno 28] No space left on device" in lines
+    assert "error: out of system resources: [Errno 28] No space left on device" in lines
     assert lines[-1].startswith("INCONCLUSIVE  1 ")
     assert json.loads((folder / "out/run.json").read_text())["verdict"] == "inconclusive"
