@@ -28,11 +28,13 @@ class Raft(Adapter):
 
 
 @pytest.fixture
-def outputs_of(tmp_path: Path) -> Callable[[str], list[Any]]:
+def outputs_of(tmp_path: Path) -> Callable[..., list[Any]]:
     """Run some lines in the ``open`` of an adapter, and return what its world says."""
 
-    def run(code: str) -> list[Any]:
-        (tmp_path / "raft.py").write_text(ADAPTER + indent(dedent(code), " " * 8))
+    def run(code: str, methods: str = "") -> list[Any]:
+        (tmp_path / "raft.py").write_text(
+            f"{ADAPTER}{indent(dedent(code), ' ' * 8)}\n{indent(methods, ' ' * 4)}"
+        )
         world, outputs = InlineWorld(locate(str(tmp_path / "raft.py")), "1"), []
         world.send(CreateServer(1, 0, 1, 1, b"", b""))
         try:

@@ -177,6 +177,11 @@ def test_only_an_adapter_without_files_reads_the_current_folder(
     assert [each.text for each in outputs if type(each) is LogLine] == [is_seen]
 
 
+def test_an_adapter_may_have_a_method_named_folder(outputs_of: Run) -> None:
+    outputs = outputs_of("print(self.folder())", methods="def folder(self): return 'its own'")
+    assert [each.text for each in outputs if type(each) is LogLine] == ["its own"]
+
+
 @pytest.mark.slow
 def test_python_can_exit_with_a_connection_of_a_crashed_server(outputs_of: Run, tmp_path: Path) -> None:
     outputs_of("self.db = sqlite3.connect('db'); self.db.execute('CREATE TABLE t (v)')")

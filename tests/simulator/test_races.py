@@ -348,6 +348,22 @@ QUIET = {
             server = Server()
             run(server.look, server.end)
     """,
+    "a-field-declared-to-be-atomic": """
+        class Server:
+            dead: bool = False  # atomic: set once
+            names = {}
+            names["first"]: str = "no attribute"  # atomic
+            def end(self):
+                self.dead = True
+            def look(self):
+                while not self.dead:
+                    time.sleep(0.001)
+                print("dead")
+
+        def main():
+            server = Server()
+            run(server.look, server.end)
+    """,
     "event-loop-and-a-thread-of-its-own": """
         import asyncio
 

@@ -287,6 +287,7 @@ HANDED_IN = {
     "an-empty-file-beside-it": ({"raft.py": "", "final.py": RAFT, "x.py": ""}, "final.py", ""),
     "capitals": ({"Raft.PY": RAFT, "x.py": ""}, "Raft.py", "Raft.PY was renamed to Raft.py"),
     "text": ({"raft.txt": RAFT, "notes.txt": ""}, "raft.py", "raft.txt was renamed to raft.py"),
+    "a-copy-as-text": ({"raft.py": RAFT, "raft.py.txt": OTHER}, "raft.py", ""),
     "notes-with-code": ({"raft.py": RAFT, "notes.txt": RAFT}, "raft.py", ""),
 }
 
