@@ -9,6 +9,7 @@ from raftkit.explain.from_trace import (
     commits,
     elections,
     logs,
+    member_progress,
     members,
     reads,
     repairs,
@@ -28,64 +29,64 @@ MOST_PROPOSALS = 20
 
 NO_CAUSE = Cause("", (), "")
 
-_OLD_TERMS = (terms.obeyed_old_leader, terms.hidden_term, terms.ignored_term)
+_OLD_TERMS = (terms.old_term_accepted, terms.wrong_reply_term, terms.term_ignored)
 _NO_LEADER = (
     timers.short_timeout,
-    timers.early_candidates,
-    timers.waiting_for_old_leader,
+    timers.early_elections,
+    timers.timer_restarted_by_old_leader,
     elections.leader_refuses,
     elections.stuck_election,
-    elections.kept_leader,
+    elections.leader_kept_without_majority,
 )
 _NO_PROGRESS = (
     threads.lock_over_call,
-    applying.applied_elsewhere,
-    threads.ended_threads,
-    elections.kept_leader,
+    applying.applied_at_other_index,
+    threads.threads_ended,
+    elections.leader_kept_without_majority,
     timers.short_timeout,
-    timers.early_candidates,
+    timers.early_elections,
     *_OLD_TERMS,
     repairs.lagging_follower,
     requests.missing_stage,
     timers.silent_leader,
-    elections.refused_votes,
+    elections.vote_refused,
     elections.split_votes,
 )
-_MISPLACED = (applying.numbered_twice, applying.applied_again, applying.applied_elsewhere)
-_WRONG_ENTRY = (logs.contradicted_entry, terms.obeyed_old_leader)
-_TWO_LEADERS = (votes.leader_without_votes, votes.second_vote)
+_MISPLACED = (applying.index_returned_twice, applying.command_appended_twice, applying.applied_at_other_index)
+_WRONG_ENTRY = (logs.contradicted_entry, terms.old_term_accepted)
+_TWO_LEADERS = (votes.leader_without_votes, votes.voted_twice)
 
 BY_KIND: dict[str, tuple[Finder, ...]] = {
     "NoLeader": (threads.lock_over_call, *_NO_LEADER),
     "ElectionSafetyViolated": _TWO_LEADERS,
     "ElectedWithoutMajority": (*_TWO_LEADERS, threads.last_step),
-    "VotedTwice": (votes.second_vote, threads.last_step),
+    "VotedTwice": (votes.voted_twice, threads.last_step),
     "VotedForOutdatedLog": (logs.contradicted_step, threads.last_step),
     "VoteNotKept": (votes.vote_not_kept,),
     "VoteNotSaved": (votes.vote_not_kept,),
     "TermWentBack": (terms.term_went_back, threads.last_step),
-    "TermNotSaved": (saving.unsaved_term,),
+    "TermNotSaved": (saving.term_not_saved,),
     "TermsDiffer": (timers.short_timeout,),
-    "EarlyElection": (timers.short_timeout, timers.early_candidate, threads.last_step),
-    "AnsweredBeforeSaving": (saving.unsaved_answer, threads.last_step),
-    "AcknowledgedEntryLost": (terms.hidden_term, logs.contradicted_step),
+    "EarlyElection": (timers.short_timeout, timers.early_election, threads.last_step),
+    "AnsweredBeforeSaving": (saving.answered_before_saving, threads.last_step),
+    "AcknowledgedEntryLost": (terms.wrong_reply_term, logs.contradicted_step),
     "LogMatchingViolated": _WRONG_ENTRY,
     "ImpossibleLog": (logs.contradicted_entry,),
     "AcceptedOnAnotherLog": (logs.contradicted_entry,),
     "LeaderCompletenessViolated": _WRONG_ENTRY,
-    "StateMachineSafetyViolated": (commits.applied_unannounced, *_WRONG_ENTRY, applying.other_command),
-    "CommittedWithoutMajority": (commits.too_few_copies,),
-    "CommittedOldTerm": (commits.old_term,),
-    "AppliedUncommitted": (commits.applied_unannounced,),
-    "AppliedOutOfOrder": (saving.wrong_first_index, applying.out_of_order),
+    "StateMachineSafetyViolated": (commits.follower_committed, *_WRONG_ENTRY, applying.other_command),
+    "CommittedWithoutMajority": (commits.committed_without_majority,),
+    "CommittedOldTerm": (commits.committed_old_term,),
+    "AppliedUncommitted": (commits.follower_committed,),
+    "AppliedOutOfOrder": (saving.wrong_index_after_restart, applying.out_of_order),
     "SnapshotMismatch": (applying.mixed_snapshot,),
-    "SnapshotWentBack": (applying.old_snapshot,),
+    "SnapshotWentBack": (applying.snapshot_went_back,),
     "CommandLost": (*_MISPLACED, applying.never_applied),
     "CheckFailed": (*_MISPLACED, timers.needless_term, elections.no_acceptor),
     "StaleRead": (reads.stale_read, threads.last_step),
     "ReadNotServed": (reads.index_of_entry, reads.no_entry_in_term),
-    "ReadNeverEnds": (threads.lock_over_call, reads.no_entry_in_term, reads.open_read),
-    "RpcFlood": (terms.hidden_term, repairs.flood),
+    "ReadNeverEnds": (threads.lock_over_call, reads.no_entry_in_term, reads.read_never_ends),
+    "RpcFlood": (terms.wrong_reply_term, repairs.flood),
     "TestLimitExceeded": (threads.lock_over_call,),
     "Deadlock": (threads.deadlock,),
 }
@@ -101,14 +102,14 @@ BY_TRAIT: dict[Trait, tuple[Finder, ...]] = {
 
 _NO_MEMBERS_PROGRESS = (
     threads.lock_over_call,
-    members.non_voter_blocks_election,
-    members.voter_does_not_stand,
-    members.leader_out_of_step,
-    members.majority_not_counted,
+    member_progress.non_voter_blocks_election,
+    member_progress.voter_does_not_stand,
+    member_progress.leader_out_of_step,
+    member_progress.majority_ignored,
     repairs.lagging_follower,
 )
 WHEN_MEMBERS_CHANGE: dict[str, tuple[Finder, ...]] = {
-    "ElectionSafetyViolated": (votes.second_vote, members.disjoint_majorities),
+    "ElectionSafetyViolated": (votes.voted_twice, members.disjoint_majorities),
     "ElectedWithoutMajority": (members.miscounted_members,),
     "CommittedWithoutMajority": (members.miscounted_members,),
     "ChangeWhileOpen": (members.wrong_change,),
@@ -116,8 +117,8 @@ WHEN_MEMBERS_CHANGE: dict[str, tuple[Finder, ...]] = {
     "ChangeBeforeCommit": (members.wrong_change,),
     "CommittedTooEarly": (members.changes_without_answers,),
     "WrongMembers": (members.wrong_members,),
-    "MembersDiffer": (members.leader_out_of_step,),
-    "CheckFailed": (members.leader_out_of_step, members.deposed_by_non_member),
+    "MembersDiffer": (member_progress.leader_out_of_step,),
+    "CheckFailed": (member_progress.leader_out_of_step, member_progress.deposed_by_non_member),
     "NoAttemptSucceeded": _NO_MEMBERS_PROGRESS,
     "NoLeader": _NO_MEMBERS_PROGRESS,
 }

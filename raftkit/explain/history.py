@@ -1,5 +1,6 @@
 """A run as explanations read it: the trace's own history, and the questions that several finders ask of it."""
 
+from collections.abc import Iterable
 from functools import cached_property
 from typing import TypeVar
 
@@ -7,17 +8,20 @@ from raftkit.model import Quorum
 from raftkit.trace import (
     Applied,
     Event,
+    FaultBegan,
+    MembersRead,
     Persisted,
     Restored,
     RpcAnswered,
     RpcDelivered,
     RpcReplied,
+    RpcSent,
     ServerCrashed,
     ServerCreated,
     SnapshotApplied,
     Started,
 )
-from raftkit.trace.calls import Handling
+from raftkit.trace.calls import Call, Handling
 from raftkit.trace.history import TraceHistory
 from raftkit.trace.messages import MessageKind
 
@@ -33,6 +37,22 @@ class RunHistory(TraceHistory):
     def quorum(self) -> Quorum:
         """All servers. Finders that read it are not asked if members change."""
         return Quorum.of_size(self.size)
+
+    def completing_majority(self, answers: Iterable[Event]) -> Event:
+        """Return the answer with which a candidate or a leader has a majority, given one from each of enough peers.
+
+        It counts itself, so of five servers this is the second answer.
+        """
+        peers_needed = self.quorum.majority - 1
+        return sorted(answers, key=self.line)[peers_needed - 1]
+
+    def is_before(self, first: Event, second: Event) -> bool:
+        """Whether one event comes before another in the trace. Both may have the same time."""
+        return self.line(first) < self.line(second)
+
+    def is_recent(self, event: Event, span_ns: int) -> bool:
+        """Whether an event lies within so much time before the end of the run."""
+        return event.at_ns >= self.end_ns - span_ns
 
     def wipes(self, server: int) -> list[int]:
         """Return the lines at which a server has lost its disk."""
@@ -60,12 +80,57 @@ class RunHistory(TraceHistory):
         replies = (event for event in self.of(server, after, before) if type(event) is RpcReplied)
         return [handling for event in replies if (handling := self.handling_of(event))]
 
+    def sent_by(self, server: int, after: Event | None = None, before: Event | None = None) -> list[Call]:
+        """Return the calls that a server began between two events."""
+        requests = (event for event in self.of(server, after, before) if type(event) is RpcSent)
+        return [call for event in requests if (call := self.call_of(event))]
+
+    @cached_property
+    def appends(self) -> list[Call]:
+        """All calls of AppendEntries."""
+        return [call for call in self.calls if call.is_append]
+
+    def appends_of(self, leader: int, term: int | None) -> list[Call]:
+        """Return the AppendEntries that a server has sent in a term; none if it did not lead that term."""
+        return [call for call in self.appends if (call.source, call.term) == (leader, term)]
+
+    @property
+    def last_leader(self) -> int | None:
+        """The sender of the run's last AppendEntries."""
+        return self.appends[-1].source if self.appends else None
+
+    def delivered_call(self, event: Event) -> Call | None:
+        """Return the call whose request arrives with an event; None for an event of any other type."""
+        return self.call_of(event) if type(event) is RpcDelivered else None
+
+    def ended_handling(self, event: Event) -> Handling | None:
+        """Return the handling that replies with an event; None for an event of any other type."""
+        return self.handling_of(event) if type(event) is RpcReplied else None
+
+    def reports_of(self, server: int) -> list[MembersRead]:
+        """Return each answer of a server to the question which members it uses."""
+        return [each for each in self.all(MembersRead) if each.server == server]
+
+    def last_term(self, server: int) -> int | None:
+        """Return the term that a server has shown last; None if it has shown none."""
+        shown = self.terms[server]
+        return shown[-1].term if shown else None
+
+    def highest_term(self, server: int) -> int:
+        """Return the highest term that a server has ever shown; 0 if it has shown none."""
+        return max((shown.term for shown in self.terms[server]), default=0)
+
     def term_heard(self, event: Event) -> int | None:
         """Return the term of the request or the answer that arrives with an event."""
         call = self.call_of(event)
         if call is not None and type(event) is RpcDelivered:
             return call.term
         return call.reply_term if call and type(event) is RpcAnswered else None
+
+    @cached_property
+    def has_clock_faults(self) -> bool:
+        """Whether the test has changed the clocks. Then a timeout in the trace is not what the server chose."""
+        return any(fault.kind == "clock" for fault in self.all(FaultBegan))
 
     @cached_property
     def has_files(self) -> bool:
@@ -116,3 +181,7 @@ class RunHistory(TraceHistory):
                 case Applied() | SnapshotApplied() | Restored():
                     reached[event.server] = event.index, event
         return reached
+
+    def applied_index(self, server: int) -> int:
+        """Return the last index that a server's service has at the end of the run; 0 if the server is down."""
+        return self.reached[server][0] if server in self.reached else 0

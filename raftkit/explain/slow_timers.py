@@ -6,7 +6,7 @@ apart. The first measures the timeouts, and the second repeats the test with clo
 
 from raftkit.explain.cause import Cause
 from raftkit.explain.failed_run import FailedRun
-from raftkit.explain.from_trace.elections import has_long_pause
+from raftkit.explain.from_trace.candidacies import find_long_pause
 from raftkit.model import LARGEST_CLOCK_FACTOR, MS, SECOND
 from raftkit.model.failure_kinds import is_overdue
 
@@ -20,7 +20,7 @@ FACTORS = (3, 5, 10, 20, 50, LARGEST_CLOCK_FACTOR)
 def slow_timers(run: FailedRun) -> Cause | None:
     """Return slow timers as the cause, if the test gets further with faster clocks."""
     failure, variations = run.failure, run.variations
-    if variations is None or not (is_overdue(failure.kind) and has_long_pause(run.history)):
+    if variations is None or not (is_overdue(failure.kind) and find_long_pause(run.history)):
         return None
     measured = variations.first_timeouts()
     if max(measured, default=0) < SLOW_NS:

@@ -62,7 +62,7 @@ class Explanation:
         copy_reply: The wrong step, where only a copy of a server took it. Then ``cause_line`` is the event from which
             the copy was made.
         bare_cause: The server and the moment, where ``broken_by`` says no more than these.
-        cause: A short name for the kind of cause, such as ``second_vote``. Failures are grouped by it. It is empty if
+        cause: A short name for the kind of cause, such as ``voted_twice``. Failures are grouped by it. It is empty if
             no cause is known, and in results of older versions.
         servers: The servers that the cause is about, the one to look at first; none if it is about the whole cluster.
         also_seen: A sentence for each other kind of wrong step in the run. They are not known to lead to this failure.

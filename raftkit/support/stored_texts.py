@@ -25,6 +25,36 @@ _EXCEPTION = {
     r" raised \w+ in ": "",
     "(.*)": r"\1",
 }
+RENAMED_CAUSES = {
+    "accepted_on_other_log": "accepted_on_another_log",
+    "answer_before_save": "answered_before_saving",
+    "commit_not_announced": "follower_committed",
+    "committed_by_few": "committed_without_majority",
+    "early_candidate": "early_election",
+    "elected_by_few": "elected_without_majority",
+    "later_term_ignored": "term_ignored",
+    "leader_without_election": "acted_as_leader",
+    "majority_not_counted": "majority_ignored",
+    "mismatch_accepted": "accepted_on_another_log",
+    "no_candidate": "no_election",
+    "not_committed": "majority_ignored",
+    "old_leader_obeyed": "old_term_accepted",
+    "old_snapshot_applied": "snapshot_went_back",
+    "old_term_committed": "committed_old_term",
+    "refused_own_entry": "entries_refused",
+    "second_vote": "voted_twice",
+    "silence": "silent_leader",
+    "snapshot_not_installed": "snapshot_ignored",
+    "stayed_candidate": "candidate_went_on",
+    "term_lowered": "term_went_back",
+    "term_not_in_reply": "wrong_reply_term",
+    "too_few_copies": "committed_without_majority",
+    "too_few_votes": "elected_without_majority",
+    "vote_for_old_log": "voted_for_outdated_log",
+    "vote_for_outdated_log": "voted_for_outdated_log",
+    "winner_does_not_lead": "win_ignored",
+}
+"""Today's name for each cause that older versions called otherwise, so that failures with one bug are grouped."""
 _VARIANTS = {
     "AnsweredBeforeSaving": {"granted its vote": "vote", "acknowledged": "entry"},
     "AppliedOutOfOrder": {"again": "again", "gap": "gap"},
@@ -55,8 +85,10 @@ def read_failure(stored: Any) -> Failure | None:
         failure = msgspec.convert(stored, Failure)
     except msgspec.ValidationError:
         return None
-    if (known := failure.explanation) and known.cause.startswith(_FINAL_CAUSES):
-        failure = replace(failure, explanation=replace(known, is_final=True))
+    if known := failure.explanation:
+        cause = RENAMED_CAUSES.get(known.cause, known.cause)
+        is_final = known.is_final or cause.startswith(_FINAL_CAUSES)
+        failure = replace(failure, explanation=replace(known, cause=cause, is_final=is_final))
     if "thread_lines" in stored:
         return failure
     lines = enumerate(failure.details.splitlines())

@@ -30,7 +30,7 @@ CAUSES = [
     ("counts_itself_after_its_removal", "RemovedLeader", "non_voter_counted"),
     ("leads_after_its_removal", "RemovedLeader", "removed_leader_stays"),
     ("stands_only_as_a_voter", "RemovedServerStands", "removed_server_does_not_stand"),
-    ("waits_for_a_removed_voter", "LastVoter", "majority_not_counted"),
+    ("waits_for_a_removed_voter", "LastVoter", "majority_ignored"),
     ("changes_while_a_change_is_open", "CutOffLeader", "change_while_open"),
     ("changes_several_voters_at_once", "SeveralAtOnce", "unsafe_change"),
     ("counts_old_and_new_voters_together", "SeveralAtOnce", "too_few_voters"),
@@ -206,7 +206,7 @@ def test_a_majority_that_is_not_counted_is_the_cause(
     design: str, methods: str, test: str, tmp_path: Path
 ) -> None:
     result = run(changed(tmp_path, design, methods), f"Test{test}Members", tmp_path / "trace.jsonl")
-    assert cause_of(result) == "majority_not_counted"
+    assert cause_of(result) == "majority_ignored"
 
 
 @pytest.mark.slow

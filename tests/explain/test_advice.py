@@ -159,7 +159,7 @@ def test_a_vote_is_called_the_mistake_only_if_nothing_may_have_changed_the_log(r
     call = story.send(2, 1, "request_vote", term=3, last_log_index=0, last_log_term=0)
     story.reply(story.deliver(call), term=3, vote_granted=True)
     failure = story.explained("VotedForOutdatedLog", index=2)
-    assert failure.explanation.cause == "vote_for_outdated_log"
+    assert failure.explanation.cause == "voted_for_outdated_log"
     assert failure.advice.partition(" whose")[0] == ("" if restarts else "refuse a candidate")
 
 

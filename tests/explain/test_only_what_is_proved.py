@@ -41,7 +41,7 @@ def test_a_read_that_never_ends_has_its_beginning_as_the_step(entries, cause) ->
     assert story.events[told.cause_line - 1] is began
 
 
-@pytest.mark.parametrize(("voter", "cause"), [(4, "disjoint_majorities"), (1, "second_vote")])
+@pytest.mark.parametrize(("voter", "cause"), [(4, "disjoint_majorities"), (1, "voted_twice")])
 def test_two_leaders_without_a_common_voter_are_no_matter_of_votes(voter: int, cause: str) -> None:
     story = Story(5)
     story.events[0] = structs.replace(story.events[0], voters=(0, 1, 2))

@@ -13,7 +13,7 @@ from raftkit.trace import RpcAnswered, RpcReplied, Started
 def test_no_candidate_is_claimed_only_if_all_requests_can_be_read() -> None:
     story = Story().wait(5000).in_term(0, 0)
     told = story.cause("NoLeader")
-    assert (told.cause, told.servers) == ("no_candidate", ())
+    assert (told.cause, told.servers) == ("no_election", ())
     assert told.broken_by.startswith("From t=0.000s to t=5.004s")
     assert story.explained("NoLeader").advice.startswith("begin an election")
     assert (
@@ -29,7 +29,7 @@ def test_a_candidate_that_has_asked_only_one_server_is_named() -> None:
     assert failure.explanation.broken_by.endswith("In term 4, S1 had asked only S0, and got no answer")
 
 
-@pytest.mark.parametrize(("wait_ms", "name"), [(500, "winner_does_not_lead"), (0, "")])
+@pytest.mark.parametrize(("wait_ms", "name"), [(500, "win_ignored"), (0, "")])
 def test_a_winner_leads_unless_it_has_left_the_term_at_once(wait_ms: int, name: str) -> None:
     assert Story().ask(0, 1, 1, vote_granted=True).wait(wait_ms).in_term(0, 2).cause("NoLeader").cause == name
 
@@ -109,10 +109,10 @@ def test_a_candidate_just_after_a_heartbeat_is_early(gap_ms: int, is_early: bool
     for term in (1, 3, 5):
         heartbeats(story, term).wait(gap_ms).ask(1, 2, term + 1)
     for kind in ("NoLeader", "EarlyElection"):
-        assert (story.cause(kind).cause == "early_candidate") is is_early
+        assert (story.cause(kind).cause == "early_election") is is_early
 
 
-@pytest.mark.parametrize(("gap_ms", "name"), [(250, "early_candidate"), (700, "")])
+@pytest.mark.parametrize(("gap_ms", "name"), [(250, "early_election"), (700, "")])
 def test_a_check_of_terms_is_about_the_first_candidate_after_them(gap_ms: int, name: str) -> None:
     story = Story().wait(gap_ms).ask(1, 2, 2)
     assert story.cause("CheckFailed", evidence=Evidence(compared_terms=(2, 1))).cause == name
@@ -174,7 +174,7 @@ def test_a_leader_steps_down_after_a_reply_with_a_later_term(count: int, is_told
         story.answer(
             story.reply(story.deliver(story.send_append(0, 1, 1, (0, 0), ())), term=2, success=False)
         )
-    assert (story.cause("NotCommitted").cause == "later_term_ignored") is is_told
+    assert (story.cause("NotCommitted").cause == "term_ignored") is is_told
 
 
 # -- The way of an entry
@@ -196,7 +196,7 @@ def test_each_missing_stage_of_an_entry_is_found() -> None:
 
     assert cause(Story().start(0, 11, 0, 1)) == ("index_below_one", (0,))
     assert cause(idle(Story().start(0, 11, 1, 1), (0, 0))) == ("entry_not_sent", (0,))
-    assert cause(idle(replicated(), (2, 1))) == ("not_committed", (0,))
+    assert cause(idle(replicated(), (2, 1))) == ("majority_ignored", (0,))
     assert cause(idle(replicated(5), (2, 1))) == ("", ())
     assert cause(idle(committed(), (2, 1))) == ("commit_not_sent", (0, 1))
     assert cause(idle(committed(), (2, 1), 2)) == ("not_applied", (1,))
@@ -275,7 +275,7 @@ def test_a_repeated_exchange_that_contradicts_a_log_names_that_side() -> None:
     assert refusing(replicated(), (2, 7)).cause("NotCaughtUp").servers == (0,)
 
 
-@pytest.mark.parametrize(("installs", "name", "server"), [(False, "snapshot_not_installed", 1), (True, "stuck_after_snapshot", 0)])  # fmt: skip
+@pytest.mark.parametrize(("installs", "name", "server"), [(False, "snapshot_ignored", 1), (True, "stuck_after_snapshot", 0)])  # fmt: skip
 def test_a_repeated_snapshot_is_ignored_by_one_side(installs: bool, name: str, server: int) -> None:
     story = Story().apply(0, 12, 0).apply(2, 12, 0)
     if installs:

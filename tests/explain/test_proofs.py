@@ -55,7 +55,7 @@ def test_a_duplicate_has_its_own_reply_and_is_called_a_duplicate() -> None:
         (call,) = RunHistory(story.events).calls
         assert [each.is_accepted for each in call.handlings] == [True, accepts_copy]
         told = story.cause("NotCaughtUp")
-        assert (told.cause == "old_leader_obeyed") is accepts_copy
+        assert (told.cause == "old_term_accepted") is accepts_copy
     assert told.broken_by.endswith("was a duplicate of the request that arrived at t=0.007s")
     assert "a duplicate of the request that arrived at t=0.007s" in told.moments[-1].text
 
@@ -125,7 +125,7 @@ def test_failures_are_grouped_by_the_name_of_their_cause() -> None:
     assert key("A", "x", cause="c", servers=(1,)) == key("A", "y", cause="c", servers=(2,))
     assert key("A", "x", cause="c", servers=(1,)) != key("A", "x", cause="d", servers=(1,))
     assert key("A", "x", cause="c", servers=(1,)) == key("B", "x", cause="c", servers=(1,))
-    assert key("A", "x", cause="no_candidate") == key("B", "y", cause="no_candidate")
+    assert key("A", "x", cause="no_election") == key("B", "y", cause="no_election")
 
 
 def test_failures_without_a_named_cause_are_grouped_by_their_variants() -> None:

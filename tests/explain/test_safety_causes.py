@@ -10,7 +10,7 @@ from raftkit.trace import Applied, Restored, SaveFailed, SnapshotApplied
 
 
 @pytest.mark.parametrize(
-    ("said", "name"), [(0, "term_not_in_reply"), (1, "term_not_in_reply"), (2, "own_step")]
+    ("said", "name"), [(0, "wrong_reply_term"), (1, "wrong_reply_term"), (2, "own_step")]
 )
 def test_a_refusal_says_its_senders_term(said: int, name: str) -> None:
     story = Story().in_term(1, 2).refuse(0, 1, 1, (5, 1))
@@ -48,14 +48,14 @@ def test_a_second_vote_is_not_blamed_on_a_reply_without_a_term() -> None:
 
 def test_a_second_vote_after_a_restart_is_about_saving_and_a_repeated_vote_is_none() -> None:
     story = Story().ask(0, 1, 2, vote_granted=True).restart(1).ask(0, 1, 2, vote_granted=True)
-    assert story.cause("VotedTwice", term=2).cause != "second_vote"
+    assert story.cause("VotedTwice", term=2).cause != "voted_twice"
     assert "It restarted" in story.ask(2, 1, 2, vote_granted=True).cause("VotedTwice", term=2).broken_by
 
 
 def test_a_leader_that_only_heard_of_its_term_had_no_election() -> None:
     story = Story().ask(1, 0, 2, vote_granted=False).append(0, 2, 2)
     failure = story.explained("ElectionSafetyViolated", term=2)
-    assert failure.explanation.cause == "leader_without_election"
+    assert failure.explanation.cause == "acted_as_leader"
     assert "A message with term 2 had arrived" in failure.explanation.broken_by
     assert "had arrived" not in Story().append(0, 2, 2).cause("ElectionSafetyViolated", term=2).broken_by
 
@@ -74,7 +74,7 @@ def test_a_leader_needs_votes_of_its_own_term(term: int, granted: bool, fact: st
     call = story.reply(story.deliver(story.stand(0, 1, term)), term=term, vote_granted=granted)
     story.ask(0, 2, 2).answer(call).append(0, 2, 2)
     told = story.cause("ElectionSafetyViolated", term=2)
-    assert told.cause == ("too_few_votes" if fact else "")
+    assert told.cause == ("elected_without_majority" if fact else "")
     assert fact in told.broken_by
 
 
@@ -91,7 +91,7 @@ def lost(story: Story) -> tuple[str, str, str]:
 
 def test_an_entry_that_is_lost_without_any_event_may_never_have_been_appended() -> None:
     name, text, advice = lost(replicated())
-    assert name == "refused_own_entry"
+    assert name == "entries_refused"
     assert text.endswith("But S1 had acknowledged index 2 of term 1 at t=0.009s")
     assert advice == ""
 
@@ -146,13 +146,13 @@ def test_a_snapshot_has_the_term_of_its_last_entry(term: int, name: str) -> None
     assert story.cause("LogMatchingViolated", index=2).cause == name
 
 
-@pytest.mark.parametrize(("prev", "name"), [((2, 2), "accepted_on_other_log"), ((5, 2), "accepted_on_other_log"), ((2, 1), "own_step")])  # fmt: skip
+@pytest.mark.parametrize(("prev", "name"), [((2, 2), "accepted_on_another_log"), ((5, 2), "accepted_on_another_log"), ((2, 1), "own_step")])  # fmt: skip
 def test_a_follower_accepts_only_what_matches_its_log(prev: tuple[int, int], name: str) -> None:
     story = replicated().append(2, 1, 2, prev, answered=False)
     assert story.cause("AcceptedOnAnotherLog", index=prev[0]).cause == name
 
 
-@pytest.mark.parametrize(("last", "name"), [((9, 0), "vote_for_outdated_log"), ((1, 2), "own_step")])
+@pytest.mark.parametrize(("last", "name"), [((9, 0), "voted_for_outdated_log"), ((1, 2), "own_step")])
 def test_a_voter_compares_terms_first(last: tuple[int, int], name: str) -> None:
     story = replicated()
     story.reply(story.deliver(story.send(0, 2, "unreadable")))  # nothing is known of the candidate's log
@@ -197,7 +197,7 @@ def test_a_follower_commits_only_what_an_accepted_request_covers(
         .apply(1, 2, 12)
         .cause("AppliedUncommitted", index=2)
     )
-    assert told.cause == ("commit_not_announced" if fact else "own_step")
+    assert told.cause == ("follower_committed" if fact else "own_step")
     assert fact in told.broken_by
 
 
@@ -212,7 +212,7 @@ def test_an_answer_is_called_unsaved_only_without_a_save(saves: bool) -> None:
         .append(0, 1, 1, (0, 0), [(1, 11)], saves=saves)
         .explained("AnsweredBeforeSaving", servers=(1,), index=1)
     )
-    assert (vote.cause == "answer_before_save") is not saves
+    assert (vote.cause == "answered_before_saving") is not saves
     assert entry.advice.startswith("save the log") is not saves
 
 

@@ -44,3 +44,12 @@ def test_other_json_is_no_failure() -> None:
 def test_an_old_refusal_says_whether_a_module_was_missing() -> None:
     assert lacked_module("ContractError: raft.py cannot be imported: No module named 'numpy'")
     assert not lacked_module("ContractError: raft.py does not compile: invalid syntax")
+
+
+def test_both_old_names_of_a_cause_get_todays_name() -> None:
+    """The trace and the watched run of older versions had a name each for this bug."""
+    for old_name in ("too_few_votes", "elected_by_few"):
+        failure = read_failure({**RAISED, "explanation": {**RAISED["explanation"], "cause": old_name}})
+        assert failure is not None
+        assert failure.explanation is not None
+        assert failure.explanation.cause == "elected_without_majority"

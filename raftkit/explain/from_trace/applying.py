@@ -3,15 +3,8 @@
 from collections import Counter
 from collections.abc import Iterator
 
-from raftkit.explain.cause import (
-    Absence,
-    Cause,
-    FailureContext,
-    Suspect,
-    at,
-    who,
-    with_suspects,
-)
+from raftkit.explain.cause import Absence, Cause, FailureContext, Suspect, at, who, with_suspects
+from raftkit.explain.from_trace._calls import reaches
 from raftkit.explain.from_trace.commits import commit_beyond_request
 from raftkit.explain.history import RunHistory
 from raftkit.model import MS
@@ -21,195 +14,287 @@ from raftkit.trace import (
     Applied,
     Event,
     Restored,
-    RpcDelivered,
     SaveFailed,
     ServerCreated,
     SnapshotApplied,
     SnapshotTaken,
     Started,
 )
+from raftkit.trace.calls import Call
+
+LISTED_CHARACTERS = 37
+"""Of a command that is a long text, a failure lists only so much."""
+
+_Given = Applied | SnapshotApplied | Restored
+"""The events by which a service gets the log up to an index."""
 
 
-def _before(history: RunHistory, step: Applied | SnapshotApplied) -> tuple[int, Event | None]:
-    """The last index that a service had before a step, and the event that gave it."""
+def _last_given(history: RunHistory, step: Applied | SnapshotApplied) -> _Given | None:
+    """Return the last entry or snapshot that a service got before a step; None if it got none since its start."""
     for event in reversed(history.of(step.server, before=step)):
-        if isinstance(event, Applied | SnapshotApplied | Restored) and event.incarnation == step.incarnation:
-            return event.index, event
-    return 0, None
+        if isinstance(event, _Given) and event.incarnation == step.incarnation:
+            return event
+    return None
+
+
+# -- the order of indexes ----------------------------------------------------------
 
 
 def out_of_order(context: FailureContext) -> Iterator[Cause]:
-    """A server left a gap in what it applied, or went back."""
+    """Tell apart three ways to apply a wrong index: an old one again, the next two swapped, or one left out."""
     history, step, late = context.history, context.last, context.failure.findings.late_index
     if type(step) is not Applied:
         return
-    reached, previous = _before(history, step)
-    proofs = [previous] if previous else []
-    if step.index <= reached and previous is not None:
-        text = f"it applied index {step.index} again, though its service had got index {reached} at {at(previous)}"
-        advice = (
-            "apply only the entry at last_applied + 1, and never lower last_applied"
-            if type(previous) is Applied
-            else "after a snapshot, apply only entries beyond its index, and drop those that were still waiting"
-        )
-        yield with_suspects("applied_again", step, text, (), advice, proofs)
-        return
-    missing = reached + 1
-    if late is not None and late.delay_ns is not None:
-        text = f"it applied index {step.index} before index {missing}, which came {late.delay_ns / MS:.2g} ms later"
-        advice = "apply an entry only after the one before it, for example by applying from a single thread"
-        yield with_suspects("applied_too_early", step, text, (), advice, proofs)
-        return
-    suspects, advice = [], ""
-    for event in reversed(history.of(step.server, history.latest(ServerCreated, step.server), step)):
-        call = history.call_of(event) if type(event) is RpcDelivered else None
-        if call and call.is_snapshot and (call.last_index or 0) >= missing:
-            text = f"At {at(event)}, it got a snapshot up to index {call.last_index}, which its service has not got"
-            suspects.append(Suspect(event, text))
-            if call.last_index == step.index - 1:
-                advice = "give the service a snapshot before any entry that follows it"
-            break
-    if not suspects and (
-        beyond := commit_beyond_request(history, step.server, step.index - 1, previous, step)
-    ):
-        suspects.append(beyond)
-    text = f"it applied index {step.index} after index {reached}, and left out index {missing}"
-    yield with_suspects("index_skipped", step, text, suspects, advice, proofs)
+    previous = _last_given(history, step)
+    if previous is not None and step.index <= previous.index:
+        yield _applied_again_cause(step, previous)
+    elif late is not None and late.delay_ns is not None:  # the check has waited, and the missing index came
+        yield _applied_too_early_cause(step, previous, late.delay_ns)
+    else:
+        yield _index_skipped_cause(history, step, previous)
+
+
+def _undelivered_snapshot(
+    history: RunHistory, step: Applied, missing_index: int
+) -> tuple[Event, Call] | None:
+    """Return the last snapshot with a missing index that a server got since its start: its arrival, and the call."""
+    created = history.latest(ServerCreated, step.server)
+    for event in reversed(history.of(step.server, created, step)):
+        call = history.delivered_call(event)
+        if call and call.is_snapshot and reaches(call, missing_index):
+            return event, call
+    return None
+
+
+# -- the place of a command --------------------------------------------------------
 
 
 def other_command(context: FailureContext) -> Iterator[Cause]:
-    """What was seen: two servers applied different commands at one index."""
+    """Say only what was seen, where no finder knows why: two servers applied different commands at one index."""
     step = context.last
     if type(step) is Applied:
-        first = next(event for event in context.history.all(Applied) if event.index == step.index)
-        yield Cause(
-            "other_command",
-            (step.server, first.server),
+        first = context.history.first_applied[step.index]
+        text = (
             f"{who(step)}: it applied {short_repr(step.command)} at index {step.index}, where S{first.server} had "
-            f"applied {short_repr(first.command)} at {at(first)}",
-            step=step,
-            proofs=[first],
+            f"applied {short_repr(first.command)} at {at(first)}"
         )
+        yield Cause("other_command", (step.server, first.server), text, step=step, proofs=[first])
 
 
-def numbered_twice(context: FailureContext) -> Iterator[Cause]:
-    """A leader gave one index to two commands of its term."""
-    taken: dict[tuple[int, int, int], Started] = {}
-    for event in context.history.starts:
-        first = taken.setdefault((event.server, event.term, event.index), event)
-        if first is not event:
-            yield Cause(
-                "index_returned_twice",
-                (event.server,),
-                f"{who(event)}: start() returned index {event.index} for {short_repr(event.command)}, but had already "
-                f"returned it for {short_repr(first.command)}",
-                "let start() append the command to the log, and return the index of that new entry",
-                event,
-                [first],
-            )
-
-
-def applied_again(context: FailureContext) -> Iterator[Cause]:
-    """A command is in the log twice, though start() accepted it once."""
-    taken = Counter(repr(event.command) for event in context.history.starts)
-    places: dict[tuple[int, str], Applied] = {}
-    for event in context.history.all(Applied):
-        first = places.setdefault((event.server, repr(event.command)), event)
-        if first.index != event.index and taken[repr(event.command)] == 1:
-            yield Cause(
-                "command_appended_twice",
-                (event.server,),
-                f"{who(event)}: it applied {short_repr(event.command)} at index {event.index}. It had already applied "
-                f"this command at index {first.index}, though start() accepted the command only once",
-                step=event,
-                proofs=[first],
-            )
-
-
-def applied_elsewhere(context: FailureContext) -> Iterator[Cause]:
-    """A command was applied at an index that start() had not returned for it."""
-    told: dict[str, dict[int, Started]] = {}
+def index_returned_twice(context: FailureContext) -> Iterator[Cause]:
+    """A leader's start() returned one index for two commands of one term. A leader only appends (Figure 3)."""
+    first_starts: dict[tuple[int, int, int], Started] = {}
     for start in context.history.starts:
-        told.setdefault(repr(start.command), {})[start.index] = start
+        first = first_starts.setdefault((start.server, start.term, start.index), start)
+        if first is not start:
+            yield _index_returned_twice_cause(first, start)
+
+
+def command_appended_twice(context: FailureContext) -> Iterator[Cause]:
+    """A server applied one command at two indexes, though start() accepted it only once.
+
+    A command that the tester has offered again may rightly be in the log twice.
+    """
+    history = context.history
+    times_accepted = Counter(repr(start.command) for start in history.starts)
+    first_applied: dict[tuple[int, str], Applied] = {}
+    for event in history.all(Applied):
+        command = repr(event.command)
+        first = first_applied.setdefault((event.server, command), event)
+        if first.index != event.index and times_accepted[command] == 1:
+            yield _command_appended_twice_cause(first, event)
+
+
+def applied_at_other_index(context: FailureContext) -> Iterator[Cause]:
+    """A command was applied at an index that no call of start() had returned for it."""
+    promised: dict[str, dict[int, Started]] = {}  # by command and index
+    for start in context.history.starts:
+        promised.setdefault(repr(start.command), {})[start.index] = start
     for event in context.history.all(Applied):
-        places = told.get(repr(event.command), {})
-        if places and event.index not in places:
-            start = list(places.values())[-1]
-            yield Cause(
-                "applied_at_other_index",
-                (start.server, event.server),
-                f"{who(start)}: start() returned index {start.index} for {short_repr(start.command)}, but "
-                f"S{event.server} applied this command at index {event.index}",
-                "number the entries in the same way in start(), in the log and on apply_ch",
-                start,
-                [event],
-            )
+        starts = promised.get(repr(event.command))
+        if starts and event.index not in starts:
+            yield _applied_at_other_index_cause(list(starts.values())[-1], event)
 
 
 def never_applied(context: FailureContext) -> Iterator[Cause]:
-    """No server has ever applied the commands that a suite misses. Raft may lose such commands."""
+    """Claim that no server ever applied the commands that a suite misses. Then the suite is wrong to expect them.
+
+    Raft may lose a command that a leader has accepted, but not committed.
+    """
     missing = context.failure.findings.missing_commands
 
-    def is_missed(event: Event) -> bool:
-        if type(event) is not Applied:
-            return False
-        command = event.command  # the failure lists only the beginning of a long text
-        return (
-            f'"{command[:37]}' if type(command) is str and command.isprintable() else repr(command)
-        ) in missing
+    def applies_one_of_them(event: Event) -> bool:
+        return type(event) is Applied and _as_listed(event.command) in missing
 
+    appliers = {each.server for each in context.history.all(Applied)}
     yield Cause(
         "never_applied",
         (),
         f"no server ever applied {missing}",
         "expect only commands that were committed: Raft may lose the others",
-        absences=[
-            Absence(server, is_missed) for server in {each.server for each in context.history.all(Applied)}
-        ],
+        absences=[Absence(server, applies_one_of_them) for server in appliers],
     )
 
 
-def old_snapshot(context: FailureContext) -> Iterator[Cause]:
-    """A service got a snapshot that ends before what it had."""
+def _as_listed(command: object) -> str:
+    """Return how a command begins in a failure's list of missing commands."""
+    is_plain_text = type(command) is str and command.isprintable()
+    return f'"{str(command)[:LISTED_CHARACTERS]}' if is_plain_text else repr(command)
+
+
+# -- snapshots ---------------------------------------------------------------------
+
+
+def snapshot_went_back(context: FailureContext) -> Iterator[Cause]:
+    """A service got a snapshot that ends before what it had. Say how far it had come, and whose snapshot that was."""
     history, step = context.history, context.last
-    if type(step) is not SnapshotApplied or (before := _before(history, step))[1] is None:
-        return
-    suspects: list[Suspect] = []
-    for event in history.of(step.server, before=step):
-        call = history.call_of(event) if type(event) is RpcDelivered else None
+    if type(step) is SnapshotApplied and (previous := _last_given(history, step)):
+        yield _snapshot_went_back_cause(step, previous, _origin_of_snapshot(history, step))
+
+
+def _origin_of_snapshot(history: RunHistory, step: SnapshotApplied) -> Suspect | None:
+    """Return the last InstallSnapshot that can have brought an applied snapshot, or else the service's own one."""
+    before = history.of(step.server, before=step)
+    for event in reversed(before):
+        call = history.delivered_call(event)
         if call and call.is_snapshot and call.last_index in (None, step.index):
-            suspects = [Suspect(event, f"S{call.source}'s snapshot had arrived at {at(event)}")]
-        elif type(event) is SnapshotTaken and event.index == step.index and not suspects:
-            suspects = [Suspect(event, f"Its own service had made such a snapshot at {at(event)}")]
-    text = f"it gave its service a snapshot up to index {step.index}, though the service had got index {before[0]}"
-    advice = "just before a snapshot goes to the service, drop it unless it ends after the last applied index"
-    yield with_suspects("old_snapshot_applied", step, text, suspects, advice, [before[1]])
+            return Suspect(event, f"S{call.source}'s snapshot had arrived at {at(event)}")
+    for event in before:
+        if type(event) is SnapshotTaken and event.index == step.index:
+            return Suspect(event, f"Its own service had made such a snapshot at {at(event)}")
+    return None
 
 
 def mixed_snapshot(context: FailureContext) -> Iterator[Cause]:
-    """A leader sent a snapshot's index with bytes that have the size of another snapshot."""
+    """A leader sent the index of one snapshot with the bytes of another, so that a service got a wrong snapshot.
+
+    The trace has only the sizes of snapshots, so a snapshot is recognised by its size.
+    """
     history, step = context.history, context.last
     if type(step) is not SnapshotApplied:
         return
-    sent = {
+    installs = {
         call.last_index: call for call in history.calls if call.is_snapshot and call.target == step.server
     }
-    made = [event for event in history.all(SnapshotTaken) if event.bytes == step.bytes]
-    call = sent.get(step.index)
-    if call is None or call.request.bytes < step.bytes:
-        return
-    if any(each.index in sent or each.server == step.server for each in made):
-        return  # the receiver may have mixed them up
-    for other in (each for each in made if each.server == call.source):
-        failed = history.latest(SaveFailed, call.source, other, call.request)
-        yield Cause(
-            "mixed_snapshot",
-            (call.source, step.server),
-            f"{who(call.request)}: it sent S{step.server} a snapshot with last index {step.index}, but the bytes have "
-            f"the size of its snapshot up to index {other.index}"
-            + (f". A save had failed at {at(failed)}" if failed else ""),
-            "change a snapshot's bytes and its last_included_index together, and read them together",
-            call.request,
-            [other, step, *([failed] if failed else [])],
-            rule=SNAPSHOT,
+    install = installs.get(step.index)
+    if install is None or install.request.bytes < step.bytes:
+        return  # these bytes did not come in that request
+    same_size = [each for each in history.all(SnapshotTaken) if each.bytes == step.bytes]
+    if _may_have_had_bytes(step.server, same_size, installs):
+        return  # then the receiver itself may have mixed them up
+    for other in same_size:
+        if other.server == install.source:
+            yield _mixed_snapshot_cause(history, install, other, step)
+
+
+def _may_have_had_bytes(
+    server: int, snapshots: list[SnapshotTaken], installs: dict[int | None, Call]
+) -> bool:
+    """Whether a server has made one of these snapshots itself, or was sent one under its right index."""
+    return any(each.server == server or each.index in installs for each in snapshots)
+
+
+# -- wording -----------------------------------------------------------------------
+
+
+def _applied_again_cause(step: Applied, previous: _Given) -> Cause:
+    """Say that a server applied an index that its service had already, from an entry or from a snapshot."""
+    text = f"it applied index {step.index} again, though its service had got index {previous.index} at {at(previous)}"
+    if type(previous) is Applied:
+        advice = "apply only the entry at last_applied + 1, and never lower last_applied"
+    else:
+        advice = (
+            "after a snapshot, apply only entries beyond its index, and drop those that were still waiting"
         )
+    return with_suspects("applied_again", step, text, (), advice, [previous])
+
+
+def _applied_too_early_cause(step: Applied, previous: _Given | None, delay_ns: int) -> Cause:
+    """Say that an entry has overtaken the one that was due."""
+    due_index = previous.index + 1 if previous else 1
+    text = f"it applied index {step.index} before index {due_index}, which came {delay_ns / MS:.2g} ms later"
+    advice = "apply an entry only after the one before it, for example by applying from a single thread"
+    return with_suspects("applied_too_early", step, text, (), advice, [previous] if previous else [])
+
+
+def _index_skipped_cause(history: RunHistory, step: Applied, previous: _Given | None) -> Cause:
+    """Say that a server left an index out, and name the request that may have moved last_applied past it.
+
+    That is a snapshot which the service never got, or else a leader_commit beyond what the request vouches for.
+    """
+    applied_index = previous.index if previous else 0
+    text = (
+        f"it applied index {step.index} after index {applied_index}, and left out index {applied_index + 1}"
+    )
+    suspects, advice = [], ""
+    if snapshot := _undelivered_snapshot(history, step, applied_index + 1):
+        arrival, call = snapshot
+        fact = f"At {at(arrival)}, it got a snapshot up to index {call.last_index}, which its service has not got"
+        suspects.append(Suspect(arrival, fact))
+        if call.last_index == step.index - 1:  # with that snapshot before it, the step would be right
+            advice = "give the service a snapshot before any entry that follows it"
+    elif beyond := commit_beyond_request(history, step.server, step.index - 1, previous, step):
+        suspects.append(beyond)
+    return with_suspects("index_skipped", step, text, suspects, advice, [previous] if previous else [])
+
+
+def _index_returned_twice_cause(first: Started, second: Started) -> Cause:
+    """Say that start() returned the same index for two commands."""
+    return Cause(
+        "index_returned_twice",
+        (second.server,),
+        f"{who(second)}: start() returned index {second.index} for {short_repr(second.command)}, but had already "
+        f"returned it for {short_repr(first.command)}",
+        "let start() append the command to the log, and return the index of that new entry",
+        step=second,
+        proofs=[first],
+    )
+
+
+def _command_appended_twice_cause(first: Applied, second: Applied) -> Cause:
+    """Say at which two indexes a server applied a command that was accepted once."""
+    return Cause(
+        "command_appended_twice",
+        (second.server,),
+        f"{who(second)}: it applied {short_repr(second.command)} at index {second.index}. It had already applied "
+        f"this command at index {first.index}, though start() accepted the command only once",
+        step=second,
+        proofs=[first],
+    )
+
+
+def _applied_at_other_index_cause(start: Started, applied: Applied) -> Cause:
+    """Say which index start() promised for a command, and at which it was applied."""
+    return Cause(
+        "applied_at_other_index",
+        (start.server, applied.server),
+        f"{who(start)}: start() returned index {start.index} for {short_repr(start.command)}, but "
+        f"S{applied.server} applied this command at index {applied.index}",
+        "number the entries in the same way in start(), in the log and on apply_ch",
+        step=start,
+        proofs=[applied],
+    )
+
+
+def _snapshot_went_back_cause(step: SnapshotApplied, previous: _Given, origin: Suspect | None) -> Cause:
+    """Say that a server gave its service an older snapshot than what the service had."""
+    text = f"it gave its service a snapshot up to index {step.index}, though the service had got index {previous.index}"
+    advice = "just before a snapshot goes to the service, drop it unless it ends after the last applied index"
+    return with_suspects("snapshot_went_back", step, text, [origin] if origin else [], advice, [previous])
+
+
+def _mixed_snapshot_cause(
+    history: RunHistory, install: Call, other: SnapshotTaken, step: SnapshotApplied
+) -> Cause:
+    """Say that a leader sent the bytes of its ``other`` snapshot, and whether a save had failed in between."""
+    text = (
+        f"{who(install.request)}: it sent S{step.server} a snapshot with last index {step.index}, but the bytes "
+        f"have the size of its snapshot up to index {other.index}"
+    )
+    proofs: list[Event] = [other, step]
+    if failed := history.latest(SaveFailed, install.source, other, install.request):
+        text += f". A save had failed at {at(failed)}"
+        proofs.append(failed)
+    advice = "change a snapshot's bytes and its last_included_index together, and read them together"
+    servers = install.source, step.server
+    return Cause("mixed_snapshot", servers, text, advice, install.request, proofs, rule=SNAPSHOT)

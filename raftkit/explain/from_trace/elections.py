@@ -3,347 +3,420 @@
 A server asks for votes, the others answer and grant them, a majority makes it the leader, and it accepts commands.
 """
 
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
-from itertools import pairwise
+from collections.abc import Iterator
+from typing import NamedTuple
 
 from raftkit.explain._messages import log_text
-from raftkit.explain.cause import (
-    MANY,
-    Absence,
-    Cause,
-    FailureContext,
-    at,
-    no_event,
-    no_request,
-    who,
+from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, no_event, no_request, who
+from raftkit.explain.from_trace._calls import last_answers
+from raftkit.explain.from_trace.candidacies import (
+    TOO_LONG_NS,
+    Candidacy,
+    candidacies,
+    find_long_pause,
+    recent_candidacies,
+    recent_since,
 )
-from raftkit.explain.from_trace.terms import obeyed_old_leader
-from raftkit.explain.from_trace.timers import TOO_LONG_NS, waiting_for_old_leader
+from raftkit.explain.from_trace.terms import old_term_accepted
+from raftkit.explain.from_trace.timers import timer_restarted_by_old_leader
 from raftkit.explain.from_trace.votes import claims, first_claims
 from raftkit.explain.history import RunHistory
 from raftkit.model import MS, SECOND, seconds
 from raftkit.model.paper_rules import ELECTION, STEP_DOWN, UP_TO_DATE
 from raftkit.support.text import listed
-from raftkit.trace import Event, FaultBegan, RpcReplied, RpcSent, ServerCrashed, Started
+from raftkit.trace import Event, ServerCrashed, Started
 from raftkit.trace.calls import Call, Handling
 from raftkit.trace.causality import server_of
-from raftkit.trace.messages import number
-from raftkit.trace.servers import follow_log
+from raftkit.trace.servers import KnownEntry, KnownLog, follow_log
 
-WINDOW_NS = 6 * SECOND
-"""How far before the failure elections count: a little more than the tester waits for a leader."""
 TRYING_NS = 10 * SECOND
 """How long the tester offers a command to all servers."""
 CLOSE_NS = 30 * MS
-"""Elections that begin within this time of each other begin at the same moment."""
+"""Two events within this time of each other happen at the same moment: neither can be a reaction to the other."""
 HEARS_NS = SECOND // 2
 """A server that heard from a leader within this time has no reason to begin an election."""
+LATE_SENDING_NS = 50 * MS
+"""A thread may send a request so long after it was made, when its server no longer leads."""
+SETTLING_NS = SECOND // 2
+"""For so long after an election begins, its own requests may still be sent."""
+FEWEST_REFUSALS = 2
+"""A single refused vote costs one timeout at most, which does not fail a test."""
 
 
-@dataclass(slots=True)
-class Candidacy:
-    """The requests with which a server asked for votes in a term."""
+class _Refusal(NamedTuple):
+    """A refused vote, with the term and the index at which each of the two logs ends, and the voter's last entry."""
 
-    server: int
-    term: int
-    calls: list[Call] = field(default_factory=list)
-
-    @property
-    def request(self) -> RpcSent:
-        return self.calls[0].request
-
-
-def candidacies(history: RunHistory) -> list[Candidacy]:
-    """Return all candidacies, in the order in which they began."""
-    found: dict[tuple[int, int], Candidacy] = {}
-    for call in history.calls:
-        if (
-            call.is_vote_request
-            and call.term is not None
-            and (call.is_ballot or number(call.request.args, "candidate") != call.source)
-        ):
-            found.setdefault((call.source, call.term), Candidacy(call.source, call.term)).calls.append(call)
-    return list(found.values())
-
-
-def recent_since(history: RunHistory) -> int:
-    """Return the time from which elections count."""
-    return max(history.end_ns - WINDOW_NS, 0)
-
-
-def _recent(history: RunHistory) -> list[Candidacy]:
-    return [each for each in candidacies(history) if each.request.at_ns >= recent_since(history)]
-
-
-def _longest_pause(history: RunHistory) -> tuple[int, int]:
-    """The start and the end of the longest recent time without a new candidate."""
-    moments = [recent_since(history), *(each.request.at_ns for each in _recent(history)), history.end_ns]
-    return max(pairwise(moments), key=lambda pause: pause[1] - pause[0])
-
-
-def has_long_pause(history: RunHistory) -> bool:
-    """Whether no server became a candidate for too long, in the seconds before the end."""
-    start, end = _longest_pause(history)
-    return end - start >= TOO_LONG_NS
+    handling: Handling
+    candidate_end: tuple[int, int]
+    voter_end: tuple[int, int]
+    voter_entry: KnownEntry | None
 
 
 def is_refused_everywhere(context: FailureContext) -> bool:
-    """Whether a command was not agreed on since no server accepted it."""
-    starts = context.history.starts
-    is_accepted = bool(starts) and starts[-1].at_ns >= context.history.end_ns - TRYING_NS
-    return context.failure.kind == "AgreementFailed" and not is_accepted
+    """Whether a command was not agreed on because no server accepted it. Then the trouble is a missing leader."""
+    history = context.history
+    was_accepted = bool(history.starts) and history.is_recent(history.starts[-1], TRYING_NS)
+    return context.failure.kind == "AgreementFailed" and not was_accepted
 
 
 def no_acceptor(context: FailureContext) -> Iterator[Cause]:
-    """Why no server accepted the command that a suite's check is about."""
+    """If a suite's check has failed because no server accepted a command, look for an old leader that is in the way."""
     if context.failure.findings.no_acceptor:
-        yield from obeyed_old_leader(context)
-        yield from waiting_for_old_leader(context)
+        yield from old_term_accepted(context)
+        yield from timer_restarted_by_old_leader(context)
 
 
 def leader_refuses(context: FailureContext) -> Iterator[Cause]:
-    """A leader refused a command between two of its own AppendEntries."""
+    """The last leader's start() refused a command, though it led its term both before and after that."""
     history = context.history
-    last = next((call for call in reversed(history.calls) if call.is_append), None)
-    if last is None or last.term is None:
+    if not history.appends or (last := history.appends[-1]).term is None:
         return
-    first, refusal = (
-        first_claims(history, last.term)[last.source],
-        history.latest(Started, last.source, before=last.request),
-    )
-    if refusal and not refusal.accepted and first.at_ns < refusal.at_ns < last.request.at_ns - HEARS_NS / 10:
-        yield Cause(
-            "leader_refuses",
-            (last.source,),
-            f"{who(refusal)}: its start() answered that it is not the leader, but it sent AppendEntries in term "
-            f"{last.term} before and after that",
-            "let start() accept the command and return true whenever the server is the leader",
-            refusal,
-            [first, last.request],
-            [Absence(last.source, lambda event: type(event) is Started and event.accepted, first)],
-        )
+    first_claim = first_claims(history, last.term)[last.source]
+    start = history.latest(Started, last.source, before=last.request)
+    if start is None or start.accepted:
+        return
+    has_led_before = first_claim.at_ns < start.at_ns
+    has_led_after = start.at_ns < last.request.at_ns - LATE_SENDING_NS
+    if has_led_before and has_led_after:
+        yield _leader_refuses_cause(start, first_claim, last)
 
 
 def stuck_election(context: FailureContext) -> Iterator[Cause]:
-    """The stage at which the last elections stopped."""
-    yield from _winner_does_not_lead(context)
-    yield from refused_votes(context)
-    yield from _unanswered(context)
-    yield from _no_candidate(context)
+    """Find the stage at which the last elections stopped, from the latest stage to the earliest."""
+    yield from _win_ignored(context.history)
+    yield from vote_refused(context)
+    yield from _vote_not_answered(context.history)
+    yield from _no_election(context)
     yield from split_votes(context)
 
 
-def _winner_does_not_lead(context: FailureContext) -> Iterator[Cause]:
-    history = context.history
+# -- a majority makes a leader -----------------------------------------------------
+
+
+def _win_ignored(history: RunHistory) -> Iterator[Cause]:
+    """A candidate got the votes of a majority, and had time to act as leader, but never did."""
     leaders = {(term, server_of(claim)) for term, claim in claims(history)}
-    for each in reversed(_recent(history) or candidacies(history)[-1:]):
-        votes = {call.target: call.answer for call in each.calls if call.is_accepted and call.answer}
-        voters = {each.server, *votes}
-        if not votes or not history.quorum.is_majority(voters) or (each.term, each.server) in leaders:
+    for candidacy in reversed(recent_candidacies(history) or candidacies(history)[-1:]):
+        votes = last_answers(call for call in candidacy.calls if call.is_accepted)
+        has_won = bool(votes) and history.quorum.is_majority({candidacy.server, *votes})
+        if not has_won or (candidacy.term, candidacy.server) in leaders:
             continue
-        won = sorted(votes.values(), key=history.line)[history.quorum.majority - 2]
-        later = (
-            event
-            for event in history.of(each.server, each.request)
-            if (history.term_heard(event) or 0) > each.term
-        )
-        ended = next(later, None) or next(
-            (s.by for s in history.terms[each.server] if s.term > each.term), None
-        )
-        if (ended.at_ns if ended else history.end_ns) - won.at_ns < CLOSE_NS:
-            continue  # it may have left the term before it could act
-        yield Cause(
-            "winner_does_not_lead",
-            (each.server,),
-            f"{who(won)}: it had {len(voters)} of {history.size} votes in term {each.term}, its own included, but "
-            "never acted as leader of that term",
-            f"become leader at {history.quorum.majority} votes, the server's own included, and send heartbeats at once",
-            won,
-            [vote for vote in votes.values() if vote is not won],
-            [
-                no_request(history, each.server, _leads(each.term), won),
-                no_event(ServerCrashed, each.server, each.request, ended),
-            ],
-            ELECTION,
-        )
+        deciding_vote = history.completing_majority(votes.values())
+        left = _end_of_term(history, candidacy)
+        left_ns = left.at_ns if left else history.end_ns
+        if left_ns - deciding_vote.at_ns >= CLOSE_NS:  # else it may have left the term before it could act
+            yield _win_ignored_cause(history, candidacy, votes, deciding_vote, left)
 
 
-def _leads(term: int) -> Callable[[Call], bool | None]:
-    return lambda call: (
-        False if call.is_vote_request or call.is_probe else None if call.term is None else call.term == term
-    )
+def _end_of_term(history: RunHistory, candidacy: Candidacy) -> Event | None:
+    """Return the first event at which a candidate heard of a later term, or else the first at which it showed one."""
+    for event in history.of(candidacy.server, after=candidacy.request):
+        if (history.term_heard(event) or 0) > candidacy.term:
+            return event
+    return next((shown.by for shown in history.terms[candidacy.server] if shown.term > candidacy.term), None)
 
 
-def refused_votes(context: FailureContext) -> Iterator[Cause]:
-    """Voters refused candidates, though they had not voted in that term and their own logs were not more up-to-date."""
-    history, refusals = context.history, []
-    voted = {(each.server, each.term) for each in candidacies(history)}
-    voted |= {
-        (each.call.target, each.call.term or 0)
-        for each in history.replies
-        if each.call.is_vote_request and each.is_accepted is not False
-    }
-    for voter in range(history.size):
-        heard_ns = -TOO_LONG_NS  # some Rafts refuse every candidate for a while after a leader's message
-        for event, log in follow_log(history, voter):
-            handling = history.handling_of(event) if type(event) is RpcReplied else None
-            if handling is None or (call := handling.call).is_vote_request is False:
-                heard_ns = event.at_ns if handling and not handling.is_outdated else heard_ns
-            elif (
-                call.is_ballot
-                and handling.reply_term in (None, call.term)
-                and (voter, call.term) not in voted
-            ):
-                is_recent = event.at_ns >= max(history.end_ns - TRYING_NS, heard_ns + TOO_LONG_NS)
-                if (
-                    is_recent
-                    and log.is_settled(event)
-                    and log.end
-                    and call.candidate_log_end
-                    and call.candidate_log_end >= log.end
-                ):
-                    refusals.append((handling, call.candidate_log_end, log.end, log.highest))
-    if len(refusals) < MANY - 1:
-        return
-    for handling, theirs, own, entry in sorted(refusals, key=lambda each: -each[0].delivery.at_ns):
-        call, reply = handling.call, handling.last_event
-        yield Cause(
-            "vote_refused",
-            (call.target, call.source),
-            f"{who(reply)}: it refused S{call.source} its vote in term {call.term}, and voted for no other server in "
-            f"that term. S{call.source} has {log_text(theirs)}, and S{call.target} has "
-            f"{'the same' if own == theirs else log_text(own)}. There were {len(refusals)} such refusals",
-            "clear voted_for in each new term, and vote for a candidate whose log is at least as up-to-date",
-            reply,
-            [entry.last_shown_by] if entry else [],
-            [no_request(history, call.target, _is_unreadable)],
-            UP_TO_DATE,
-        )
+def _is_sent_as_leader(call: Call, term: int) -> bool | None:
+    """Whether a request may show that its sender leads a term: it has that term, and does not ask for a vote."""
+    if call.is_vote_request or call.is_probe:
+        return False
+    return None if call.term is None else call.term == term
 
 
-def _unanswered(context: FailureContext) -> Iterator[Cause]:
-    arrived = [call.original for each in _recent(context.history) for call in each.calls if call.original]
+# -- voters grant their votes ------------------------------------------------------
+
+
+def vote_refused(context: FailureContext) -> Iterator[Cause]:
+    """Voters refused candidates, though they had not voted in that term and their own logs were not more up to date."""
+    history = context.history
+    spent = _spent_votes(history)
+    refusals = [each for voter in range(history.size) for each in _groundless_refusals(history, voter, spent)]
+    if len(refusals) >= FEWEST_REFUSALS:
+        for refusal in sorted(refusals, key=lambda each: -each.handling.delivery.at_ns):
+            yield _vote_refused_cause(history, refusal, len(refusals))
+
+
+def _spent_votes(history: RunHistory) -> set[tuple[int, int]]:
+    """Return each server and term in which it may have voted: for itself, or in any reply that is no clear refusal."""
+    spent = {(each.server, each.term) for each in candidacies(history)}
+    for each in history.replies:
+        if each.call.is_vote_request and each.is_accepted is not False:
+            spent.add((each.call.target, each.call.term or 0))
+    return spent
+
+
+def _groundless_refusals(history: RunHistory, voter: int, spent: set[tuple[int, int]]) -> Iterator[_Refusal]:
+    """Yield a voter's recent refusals for which neither its term, its vote, its log nor a leader gives a reason."""
+    heard_leader_ns = -TOO_LONG_NS
+    for event, log in follow_log(history, voter):
+        handling = history.ended_handling(event)
+        if handling is None:
+            continue
+        if not handling.call.is_vote_request:
+            if not handling.is_outdated:
+                heard_leader_ns = event.at_ns
+            continue
+        # A sound Raft may refuse every candidate for a while after a leader's message (dissertation §4.2.3).
+        may_follow_a_leader = event.at_ns < heard_leader_ns + TOO_LONG_NS
+        if may_follow_a_leader or not history.is_recent(event, TRYING_NS):
+            continue
+        if refusal := _due_vote(handling, log, spent):
+            yield refusal
+
+
+def _due_vote(handling: Handling, log: KnownLog, spent: set[tuple[int, int]]) -> _Refusal | None:
+    """Return a reply as a wrong refusal, if Figure 2 makes the voter grant this vote.
+
+    It does so in the candidate's term, if it has not voted yet, and the candidate's log is at least as up to date.
+    """
+    call = handling.call
+    is_same_term = handling.reply_term in (None, call.term)
+    has_free_vote = (call.target, call.term) not in spent
+    if not (call.is_ballot and is_same_term and has_free_vote):
+        return None
+    candidate_end, voter_end = call.candidate_log_end, log.end
+    if candidate_end is None or voter_end is None or not log.is_settled(handling.last_event):
+        return None  # one of the two logs is not known
+    return _Refusal(handling, candidate_end, voter_end, log.highest) if candidate_end >= voter_end else None
+
+
+def _vote_not_answered(history: RunHistory) -> Iterator[Cause]:
+    """Many requests for votes have arrived lately, and no handler has returned."""
+    calls = (call for candidacy in recent_candidacies(history) for call in candidacy.calls)
+    arrived = [call.original for call in calls if call.original]
     if len(arrived) >= MANY and not any(handling.reply for handling in arrived):
         first = arrived[0]
-        yield Cause(
-            "vote_not_answered",
-            (first.call.target,),
-            f"Since {at(first.delivery)}, {len(arrived)} requests for votes have arrived, and none was answered",
-            proofs=[first.delivery],
-        )
+        text = f"Since {at(first.delivery)}, {len(arrived)} requests for votes have arrived, and none was answered"
+        yield Cause("vote_not_answered", (first.call.target,), text, proofs=[first.delivery])
 
 
-def _no_candidate(context: FailureContext) -> Iterator[Cause]:
-    history, idle = context.history, context.failure.findings.idle_servers
-    if not has_long_pause(history):
+def leader_kept_without_majority(context: FailureContext) -> Iterator[Cause]:
+    """Voters refuse candidates because they still hear a leader, though no majority answers that leader any more.
+
+    Such voters are right only if a leader steps down when it loses its majority (dissertation §4.2.3 and §6.2).
+    For example, of five servers the leader reaches one follower, whose vote the other connected ones need.
+    """
+    history = context.history
+    refusals = list(_refusals_for_a_leader(history))
+    if len(refusals) < FEWEST_REFUSALS:
         return
-    start, end = _longest_pause(history)
-    earlier = [each for each in candidacies(history) if each.request.at_ns <= start]
-    during = [call for call in history.calls if start + SECOND // 2 < call.request.at_ns < end]
-    start = earlier[-1].request.at_ns if earlier else 0
-    text = f"From t={seconds(start)} to t={seconds(end)}, no server became a candidate in a new term"
-    advice = "begin an election in a new term after at most about 1 s without a leader, also as a candidate"
-    if any(event.kind == "clock" for event in history.all(FaultBegan)):
-        text, advice = f"{text}. The test had changed the clocks", ""
-    elif sum(call.is_pre_vote for call in during) >= MANY:
-        text, advice = f"{text}, though servers asked for PreVotes", ""
-    elif sum(call.is_ballot for call in during) >= MANY:
-        text += ", though servers still asked for votes in old terms"
-    elif idle is not None and idle.until_ns is not None:
-        text += f": threads sleep until t={seconds(idle.until_ns)} or later"
-    elif idle is not None:
-        text += ": no thread waits for an election timeout"
-    elif earlier and len((last := earlier[-1]).calls) < history.size - 1 and last.calls[-1].answer is None:
-        asked = listed(f"S{call.target}" for call in last.calls)
-        text += f". In term {last.term}, S{last.server} had asked only {asked}, and got no answer"
-    elif earlier:
-        text += f". The last one was S{earlier[-1].server}, in term {earlier[-1].term}"
-    began, ended = (
-        (earlier[-1].request if earlier else None),
-        next((e for e in history.events if e.at_ns >= end), None),
-    )
-    readable = [no_request(history, server, _is_unreadable, began, ended) for server in range(history.size)]
-    yield Cause(
-        "no_candidate",
-        (),
-        text,
-        "" if any(call.is_append for call in during) else advice,
-        proofs=[each.request for each in earlier[-1:]],
-        absences=readable,
-    )
+    refusal, heard = refusals[-1]
+    if not history.is_recent(refusal.last_event, TRYING_NS):
+        return
+    if _has_lost_its_majority(history, heard.call.source, heard.reply_term, refusal.last_event.at_ns):
+        yield _leader_kept_cause(refusal, heard)
 
 
-def _is_unreadable(call: Call) -> bool | None:
-    """None for a request that may ask for a vote in a way that cannot be read."""
-    is_read = (
-        call.is_append
-        or call.is_probe
-        or call.is_snapshot
-        or call.is_pre_vote
-        or (call.is_vote_request and call.term is not None)
-    )
-    return False if is_read else None
+def _refusals_for_a_leader(history: RunHistory) -> Iterator[tuple[Handling, Handling]]:
+    """Yield each refused vote whose voter stays in the term of a leader that it just heard, with that last request."""
+    last_heard: dict[int, Handling] = {}
+    for handling in history.replies:
+        call = handling.call
+        if call.is_append and handling.reply_term == call.term:
+            last_heard[call.target] = handling
+        elif (heard := last_heard.get(call.target)) and _is_refused_for(handling, heard):
+            yield handling, heard
+
+
+def _is_refused_for(vote: Handling, heard: Handling) -> bool:
+    """Whether a voter refuses a candidate of a later term, and keeps the term of a leader that it has just heard."""
+    is_refused = vote.call.is_ballot and vote.is_accepted is False and not vote.is_outdated
+    keeps_leaders_term = vote.reply_term == heard.reply_term and vote.reply_term != vote.call.term
+    has_just_heard = vote.last_event.at_ns - heard.last_event.at_ns < HEARS_NS
+    return is_refused and keeps_leaders_term and has_just_heard
+
+
+def _has_lost_its_majority(history: RunHistory, leader: int, term: int | None, until_ns: int) -> bool:
+    """Whether a server has led its term for longer than any timeout before a moment, and no majority has answered."""
+    since_ns = until_ns - TOO_LONG_NS
+    sent = [call for call in history.sent_by(leader) if call.term == term]
+    answering = {call.target for call in sent if call.answer and since_ns <= call.answer.at_ns <= until_ns}
+    return sent[0].sent_ns <= since_ns and not history.quorum.is_majority({leader, *answering})
+
+
+# -- a server asks for votes -------------------------------------------------------
+
+
+def _no_election(context: FailureContext) -> Iterator[Cause]:
+    """For longer than any election timeout, no server became a candidate in a new term."""
+    history = context.history
+    pause = find_long_pause(history)
+    if pause is None:
+        return
+    start_ns, end_ns = pause
+    earlier = [each for each in candidacies(history) if each.request.at_ns <= start_ns]
+    during = [call for call in history.calls if start_ns + SETTLING_NS < call.sent_ns < end_ns]
+    yield _no_election_cause(context, earlier[-1] if earlier else None, end_ns, during)
+
+
+def _may_be_hidden_ballot(call: Call) -> bool | None:
+    """Return None for a request that may ask for a vote in a way that cannot be read, and False for all others.
+
+    As the test of an ``Absence``, this lets a single unreadable request defeat a claim about elections.
+    """
+    is_other_kind = call.is_append or call.is_snapshot or call.is_pre_vote or call.is_probe
+    is_readable_vote = call.is_vote_request and call.term is not None
+    return False if is_other_kind or is_readable_vote else None
 
 
 def split_votes(context: FailureContext) -> Iterator[Cause]:
-    """In most terms, several servers became candidates at the same moment, and none won."""
+    """In at least half of the recent terms, two servers became candidates at the same moment, and none won.
+
+    With random timeouts that is rare (Raft §5.2), so the servers' timeouts are too much alike.
+    """
     history = context.history
-    by_term: dict[int, list[Event]] = {}
-    for each in _recent(history):
-        by_term.setdefault(each.term, []).append(each.request)
-    led = {term for term, _ in claims(history)}
+    first_requests: dict[int, list[Event]] = {}  # by term, one for each candidate
+    for candidacy in recent_candidacies(history):
+        first_requests.setdefault(candidacy.term, []).append(candidacy.request)
+    led_terms = {term for term, _ in claims(history)}
     split = [
-        requests
-        for term, requests in by_term.items()
-        if len(requests) > 1 and requests[1].at_ns - requests[0].at_ns < CLOSE_NS and term not in led
+        requests for term, requests in first_requests.items() if term not in led_terms and _is_tie(requests)
     ]
-    if len(split) >= MANY and 2 * len(split) >= len(by_term):
-        yield Cause(
-            "split_votes",
-            (),
-            f"In {len(split)} of {len(by_term)} terms since t={seconds(recent_since(history))}, several servers became "
-            f"candidates within {CLOSE_NS // MS} ms, and none of them won",
-            "draw a new random timeout for each election, on each server, from a range of a few hundred ms",
-            proofs=split[-1],
-            rule=ELECTION,
-        )
+    if len(split) >= MANY and 2 * len(split) >= len(first_requests):
+        yield _split_votes_cause(history, split, len(first_requests))
 
 
-def kept_leader(context: FailureContext) -> Iterator[Cause]:
-    """Voters stay in the term of a leader that they hear, though no majority answers that leader."""
+def _is_tie(first_requests: list[Event]) -> bool:
+    """Whether a term's second candidate began before it could have heard of the first."""
+    return len(first_requests) > 1 and first_requests[1].at_ns - first_requests[0].at_ns < CLOSE_NS
+
+
+# -- wording -----------------------------------------------------------------------
+
+
+def _leader_refuses_cause(start: Started, first_claim: Event, last: Call) -> Cause:
+    """Say that a leader refused a command, and claim that it has accepted none since it began to lead."""
+    return Cause(
+        "leader_refuses",
+        (last.source,),
+        f"{who(start)}: its start() answered that it is not the leader, but it sent AppendEntries in term "
+        f"{last.term} before and after that",
+        "let start() accept the command and return true whenever the server is the leader",
+        step=start,
+        proofs=[first_claim, last.request],
+        absences=[Absence(last.source, lambda event: type(event) is Started and event.accepted, first_claim)],
+    )
+
+
+def _win_ignored_cause(
+    history: RunHistory,
+    candidacy: Candidacy,
+    votes: dict[int, Event],
+    deciding_vote: Event,
+    left: Event | None,
+) -> Cause:
+    """Say that a candidate had won, and claim that it neither sent as a leader nor crashed before its term ended."""
+    server, term = candidacy.server, candidacy.term
+    return Cause(
+        "win_ignored",
+        (server,),
+        f"{who(deciding_vote)}: it had {len({server, *votes})} of {history.size} votes in term {term}, its own "
+        "included, but never acted as leader of that term",
+        f"become leader at {history.quorum.majority} votes, the server's own included, and send heartbeats at once",
+        step=deciding_vote,
+        proofs=[vote for vote in votes.values() if vote is not deciding_vote],
+        absences=[
+            no_request(history, server, lambda call: _is_sent_as_leader(call, term), deciding_vote),
+            no_event(ServerCrashed, server, candidacy.request, left),
+        ],
+        rule=ELECTION,
+    )
+
+
+def _vote_refused_cause(history: RunHistory, refusal: _Refusal, count: int) -> Cause:
+    """Say that a voter refused without a reason, and claim that it sent nothing that may be a candidacy of its own."""
+    call, reply = refusal.handling.call, refusal.handling.last_event
+    voter_log = "the same" if refusal.voter_end == refusal.candidate_end else log_text(refusal.voter_end)
+    return Cause(
+        "vote_refused",
+        (call.target, call.source),
+        f"{who(reply)}: it refused S{call.source} its vote in term {call.term}, and voted for no other server in "
+        f"that term. S{call.source} has {log_text(refusal.candidate_end)}, and S{call.target} has {voter_log}. "
+        f"There were {count} such refusals",
+        "clear voted_for in each new term, and vote for a candidate whose log is at least as up-to-date",
+        step=reply,
+        proofs=[refusal.voter_entry.last_shown_by] if refusal.voter_entry else [],
+        absences=[no_request(history, call.target, _may_be_hidden_ballot)],
+        rule=UP_TO_DATE,
+    )
+
+
+def _leader_kept_cause(refusal: Handling, heard: Handling) -> Cause:
+    """Say that a voter refused a candidate for the sake of a leader that has no majority."""
+    call, leader = refusal.call, heard.call.source
+    return Cause(
+        "leader_kept_without_majority",
+        (call.target, leader),
+        f"{who(refusal.last_event)}: it did not vote for S{call.source} in term {call.term}. It stayed in "
+        f"term {heard.reply_term} and still hears its leader S{leader}, which no majority has answered for 2 s",
+        "let a leader step down when no majority has answered it for an election timeout",
+        step=refusal.last_event,
+        proofs=[heard.last_event],
+        rule=STEP_DOWN,
+    )
+
+
+def _no_election_cause(
+    context: FailureContext, last: Candidacy | None, end_ns: int, during: list[Call]
+) -> Cause:
+    """Say from the last candidacy until when there was no other, and claim that all requests in between can be read."""
     history = context.history
-    heard: dict[int, Handling] = {}
-    refused: list[tuple[Handling, Handling]] = []
-    for handling in history.replies:
-        call, last = handling.call, heard.get(handling.call.target)
-        if call.is_append and handling.reply_term == call.term:
-            heard[call.target] = handling
-        elif call.is_ballot and handling.is_accepted is False and last and not handling.is_outdated:
-            is_near = handling.last_event.at_ns - last.last_event.at_ns < HEARS_NS
-            if is_near and handling.reply_term == last.reply_term != call.term:
-                refused.append((handling, last))
-    if len(refused) < MANY - 1:
-        return
-    vote, last = refused[-1]
-    leader, until_ns = last.call.source, vote.last_event.at_ns
-    led = [call for call in history.calls if (call.source, call.term) == (leader, last.reply_term)]
-    answering = {
-        call.target for call in led if call.answer and until_ns - TOO_LONG_NS <= call.answer.at_ns <= until_ns
-    }
-    is_late = until_ns >= history.end_ns - TRYING_NS
-    if (
-        is_late
-        and led[0].request.at_ns <= until_ns - TOO_LONG_NS
-        and not history.quorum.is_majority({leader, *answering})
-    ):
-        yield Cause(
-            "leader_kept_without_majority",
-            (vote.call.target, leader),
-            f"{who(vote.last_event)}: it did not vote for S{vote.call.source} in term {vote.call.term}. It stayed in "
-            f"term {last.reply_term} and still hears its leader S{leader}, which no majority has answered for 2 s",
-            "let a leader step down when no majority has answered it for an election timeout",
-            vote.last_event,
-            [last.last_event],
-            rule=STEP_DOWN,
-        )
+    began = last.request if last else None
+    ended = next((event for event in history.events if event.at_ns >= end_ns), None)
+    start_ns = began.at_ns if began else 0
+    text = f"From t={seconds(start_ns)} to t={seconds(end_ns)}, no server became a candidate in a new term"
+    excuse = _excuse_for_pause(history, during)
+    # With an excuse, or while some leader still sends, the timers may be right.
+    has_advice = not excuse and not any(call.is_append for call in during)
+    advice = "begin an election in a new term after at most about 1 s without a leader, also as a candidate"
+    return Cause(
+        "no_election",
+        (),
+        text + (excuse or _during_pause_text(context, last, during)),
+        advice if has_advice else "",
+        proofs=[began] if began else [],
+        absences=[
+            no_request(history, each, _may_be_hidden_ballot, began, ended) for each in range(history.size)
+        ],
+    )
+
+
+def _excuse_for_pause(history: RunHistory, during: list[Call]) -> str:
+    """Say why servers with sound timers may have begun no election; empty if the trace shows no such reason."""
+    if history.has_clock_faults:
+        return ". The test had changed the clocks"
+    if sum(call.is_pre_vote for call in during) >= MANY:
+        return ", though servers asked for PreVotes"
+    return ""
+
+
+def _during_pause_text(context: FailureContext, last: Candidacy | None, during: list[Call]) -> str:
+    """Say what the servers did instead of beginning an election, as far as the trace or their threads show it."""
+    idle = context.failure.findings.idle_servers
+    if sum(call.is_ballot for call in during) >= MANY:
+        return ", though servers still asked for votes in old terms"
+    if idle is not None:
+        if idle.until_ns is None:
+            return ": no thread waits for an election timeout"
+        return f": threads sleep until t={seconds(idle.until_ns)} or later"
+    if last is None:
+        return ""
+    # A candidate that asks its peers one after the other hangs at the first that does not answer.
+    has_asked_all = len(last.calls) >= context.history.size - 1
+    if not has_asked_all and last.calls[-1].answer is None:
+        asked = listed(f"S{call.target}" for call in last.calls)
+        return f". In term {last.term}, S{last.server} had asked only {asked}, and got no answer"
+    return f". The last one was S{last.server}, in term {last.term}"
+
+
+def _split_votes_cause(history: RunHistory, split: list[list[Event]], term_count: int) -> Cause:
+    """Say in how many of the recent terms the votes were split."""
+    return Cause(
+        "split_votes",
+        (),
+        f"In {len(split)} of {term_count} terms since t={seconds(recent_since(history))}, several servers became "
+        f"candidates within {CLOSE_NS // MS} ms, and none of them won",
+        "draw a new random timeout for each election, on each server, from a range of a few hundred ms",
+        proofs=split[-1],
+        rule=ELECTION,
+    )

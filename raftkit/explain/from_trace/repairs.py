@@ -1,8 +1,10 @@
-"""A standstill between a leader and a follower: the exchange that repeats, and which side breaks a rule in it."""
+"""Raft §5.3: a leader repairs a follower's log. If that stands still, some exchange repeats, and one side is wrong."""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
-from dataclasses import replace
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import NamedTuple
 
 from raftkit.explain._messages import outcome_text
 from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at
@@ -12,211 +14,369 @@ from raftkit.explain.moments._traffic import load_text, streams
 from raftkit.model import SECOND
 from raftkit.model.paper_rules import AFTER_A_SNAPSHOT, GO_BACK
 from raftkit.trace import Applied, Event, Restored, RpcSent, SnapshotApplied, SnapshotTaken
-from raftkit.trace.calls import Handling
+from raftkit.trace.calls import Call, Handling
 from raftkit.trace.messages import places_to_retry
 
 WINDOW_NS = 5 * SECOND
 """How far back from the end one looks."""
 MOST_TOLD = 2
-"""Different exchanges of one loop."""
-_GO_ON = "after a success, set next_index to the index after the last entry of that request"
+"""Different exchanges of one loop: a leader may alternate between a snapshot and a refused AppendEntries."""
+LONG_SEARCH = 4 * MANY
+"""A leader that backs up by whole terms tries no more places than this."""
+NEARLY_ALL = 0.8
+"""The share of all indexes that a leader tries if it backs up one by one. Some of its requests are lost."""
+LATEST_EXCHANGES = 2 * MANY
+"""So many of the last exchanges show whether a leader still lowers next_index."""
+
+
+class _Repeat(NamedTuple):
+    """An exchange that repeats: the last time that it happened, and how often it did."""
+
+    example: Handling
+    times: int
+
+
+@dataclass(frozen=True)
+class _Stall:
+    """The exchanges between a leader and a follower since the follower last took a new entry.
+
+    Attributes:
+        futile: Those that should have brought progress: refusals, snapshots, and entries that were sent again.
+        heartbeats: The accepted heartbeats. They are normal, and never a loop by themselves.
+    """
+
+    futile: list[Handling]
+    heartbeats: list[Handling]
+
+    @cached_property
+    def refusals(self) -> list[Handling]:
+        return [each for each in self.futile if each.call.is_append and not each.is_accepted]
+
+    @cached_property
+    def _counts(self) -> Counter[str]:
+        return Counter(map(_exchange_text, self.futile + self.heartbeats))
+
+    def times(self, handling: Handling) -> int:
+        """Return how often the same request got the same reply. Two exchanges are the same if they read the same."""
+        return self._counts[_exchange_text(handling)]
+
+    @cached_property
+    def repeats(self) -> list[_Repeat]:
+        """The most frequent exchanges, if they happened often enough to be no coincidence."""
+        last_of = {_exchange_text(each): each for each in self.futile + self.heartbeats}
+        frequent = self._counts.most_common(MOST_TOLD)
+        return [_Repeat(last_of[text], times) for text, times in frequent if times >= MANY]
 
 
 def behind(history: RunHistory) -> list[int]:
     """Return the living servers that have applied less than another one, the furthest behind first; else all."""
-    reached = {server: index for server, (index, _) in history.reached.items()}
-    lagging = [server for server in reached if reached[server] < max(reached.values())]
-    return sorted(lagging or reached, key=lambda server: (reached[server], server))
+    applied = {server: index for server, (index, _) in history.reached.items()}
+    lagging = [server for server in applied if applied[server] < max(applied.values())]
+    return sorted(lagging or applied, key=lambda server: (applied[server], server))
 
 
 def last_exchanges(history: RunHistory, follower: int) -> list[Handling]:
     """Return what a follower has answered in the last seconds to its last leader, in that leader's last term."""
-    handled = [each for each in history.handled_by(follower) if not each.is_copy and not each.is_outdated]
-    handled = [each for each in handled if each.call.is_append or each.call.is_snapshot]
-    recent = [each for each in handled if each.call.request.at_ns >= history.end_ns - WINDOW_NS]
-    return [
+    recent = [
         each
-        for each in recent
-        if (each.call.source, each.call.term) == (recent[-1].call.source, recent[-1].call.term)
+        for each in history.handled_by(follower)
+        if _answers_its_leader(each) and history.is_recent(each.call.request, WINDOW_NS)
     ]
+    if not recent:
+        return []
+    last = recent[-1].call
+    return [each for each in recent if (each.call.source, each.call.term) == (last.source, last.term)]
+
+
+def _answers_its_leader(handling: Handling) -> bool:
+    """Whether a follower replies to a leader whose term is not over. The reply to a copy is never sent."""
+    is_from_leader = handling.call.is_append or handling.call.is_snapshot
+    return is_from_leader and not handling.is_copy and not handling.is_outdated
 
 
 def lagging_follower(context: FailureContext) -> Iterator[Cause]:
-    """The exchange that keeps a follower behind."""
+    """Find the repeating exchange that keeps a follower behind."""
     for follower in behind(context.history):
-        yield from _loop(context.history, follower)
+        yield from _loop_with(context.history, follower)
 
 
 def flood(context: FailureContext) -> Iterator[Cause]:
-    """The exchange that a leader repeats without a pause."""
+    """Find the exchange that a leader repeats without a pause, with the follower to which it sent its last request."""
     if type(context.last) is RpcSent:
-        yield from _loop(context.history, context.last.target)
+        yield from _loop_with(context.history, context.last.target)
 
 
 def busiest_sender(context: FailureContext) -> Iterator[Cause]:
-    """What was seen: the messages of which there were most."""
+    """Say only what was seen, where no finder knows why there was too much traffic: who sent most, and to whom."""
     for calls in streams(context.history.calls)[:1]:
         first = calls[0]
         text = f"From {at(first.request)} on, S{first.source} sent S{first.target} {load_text(calls)}"
         yield Cause("too_many_requests", (first.source, first.target), text, proofs=[first.request])
 
 
-def _loop(history: RunHistory, follower: int) -> Iterator[Cause]:
-    stuck: list[Handling] = []
-    matched = -1
-    for each in last_exchanges(history, follower):
-        if each.call.last_index is None or (each.is_accepted is None and each.call.is_append):
-            return
-        if each.call.is_append and each.is_accepted and each.call.last_index > matched:
-            matched, stuck = each.call.last_index, []  # progress
-        else:
-            stuck.append(each)
-    idle = [each for each in stuck if each.is_accepted and each.call.is_heartbeat]
-    stuck = [each for each in stuck if not (each.is_accepted and each.call.is_heartbeat)]
-    if len(stuck) < MANY or stuck[-1].last_event.at_ns < history.end_ns - SECOND:
+# -- is there a loop? --------------------------------------------------------------
+
+
+def _loop_with(history: RunHistory, follower: int) -> Iterator[Cause]:
+    """Yield why a leader's repair of this follower does not get on, the most precise reason first."""
+    stall = _find_stall(history, follower)
+    if stall is None:
         return
-    leader, counts = stuck[0].call.source, Counter(map(_exchange, stuck + idle))
-    since = f"Since {at(stuck[0].call.request)}, S{leader} has sent S{follower}"
-    refusals = [each for each in stuck if each.call.is_append and not each.is_accepted]
-    repeated = [(exchange, count) for exchange, count in counts.most_common(MOST_TOLD) if count >= MANY]
-    yield from _slow_search(since, refusals)
-    if not repeated:
+    if places := _places_tried_one_by_one(stall):
+        yield _slow_backing_up_cause(stall, places)
+    if not stall.repeats:
         return
-    examples = [
-        next(each for each in reversed(stuck + idle) if _exchange(each) == exchange)
-        for exchange, _ in repeated
-    ]
-    loop = f"{since} the same again: " + ", and ".join(f"{what} {count:,} times" for what, count in repeated)
-    proofs = [each.last_event for each in examples]
-    for example in examples:
+    for example, times in stall.repeats:
         for cause in contradicted_exchange(history, example):
-            yield replace(
-                cause,
-                text=f"{cause.text}. This exchange repeats {counts[_exchange(example)]:,} times",
-                rule=GO_BACK,
-            )
-    cause = Cause("repeated_exchange", (leader, follower), loop, proofs=proofs, rule=GO_BACK)
+            yield replace(cause, text=f"{cause.text}. This exchange repeats {times:,} times", rule=GO_BACK)
+    loop = _repeated_exchange_cause(stall)
+    yield from _around_a_snapshot(history, follower, stall, loop)
+    yield _around_entries(history, stall, loop)
+
+
+def _find_stall(history: RunHistory, follower: int) -> _Stall | None:
+    """Return a follower's exchanges since its last progress, if many were futile and they go on to the end."""
+    exchanges = last_exchanges(history, follower)
+    if not all(map(_is_readable, exchanges)):
+        return None  # what cannot be read may have been progress
+    stall = _Stall(futile=[], heartbeats=[])
+    for each in _since_last_progress(exchanges):
+        is_normal = each.is_accepted and each.call.is_heartbeat
+        (stall.heartbeats if is_normal else stall.futile).append(each)
+    is_lasting = len(stall.futile) >= MANY and history.is_recent(stall.futile[-1].last_event, SECOND)
+    return stall if is_lasting else None
+
+
+def _is_readable(handling: Handling) -> bool:
+    """Whether the trace shows how far a request reaches, and for an AppendEntries also whether it was accepted."""
+    has_outcome = handling.is_accepted is not None or not handling.call.is_append
+    return handling.call.last_index is not None and has_outcome
+
+
+def _since_last_progress(exchanges: list[Handling]) -> list[Handling]:
+    """Return the exchanges after the last accepted AppendEntries that reached further than all before it."""
+    match_index, start = -1, 0
+    for position, each in enumerate(exchanges):
+        last_index = each.call.last_index or 0
+        if each.call.is_append and each.is_accepted and last_index > match_index:
+            match_index, start = last_index, position + 1
+    return exchanges[start:]
+
+
+def _places_tried_one_by_one(stall: _Stall) -> list[int]:
+    """Return the refused prev_log_indexes, if the leader has gone back over a long stretch one entry at a time.
+
+    Figure 2 allows that, but it is too slow for the lab's tests.
+    """
+    places = sorted({each.call.prev_index or 0 for each in stall.refusals})
+    is_slow = len(places) > LONG_SEARCH and len(places) > NEARLY_ALL * (places[-1] - places[0])
+    return places if is_slow else []
+
+
+# -- which side is wrong? ----------------------------------------------------------
+
+
+def _around_a_snapshot(history: RunHistory, follower: int, stall: _Stall, loop: Cause) -> Iterator[Cause]:
+    """If the follower's last snapshot is part of the loop: it does not install that, or the leader does not go on."""
     snapshots = [each for each in history.handled_by(follower) if each.call.is_snapshot]
-    for each in snapshots[-1:]:
-        if each in stuck or (
-            each.call.answer and any(other.call.prev_index == each.call.last_index for other in refusals)
-        ):
-            yield from _with_snapshots(history, cause, each, is_repeated=each in stuck)
-    if (
-        refusals
-        and len(idle) >= MANY
-        and (idle[-1].call.last_index or 0) < (refusals[-1].call.prev_index or 0)
-    ):
-        yield replace(
-            cause,
-            text=f"{loop}. The last accepted request ends at index {idle[-1].call.last_index}",
-            advice=_GO_ON,
-        )
-    elif refusals:
-        yield _with_refusals(
-            history,
-            cause,
-            min(refusals, key=lambda each: (-counts[_exchange(each)], each.call.prev_index or 0)),
-        )
-    elif (last := stuck[-1].call).is_append and sum(bool(each.call.answer) for each in stuck) >= MANY:
-        yield replace(
-            cause, text=f"{loop}. The last accepted request ends at index {last.last_index}", advice=_GO_ON
-        )
-    else:
-        yield cause
-
-
-def _exchange(handling: Handling) -> str:
-    call = handling.call
-    what = (
-        f"the snapshot up to index {call.last_index}"
-        if call.is_snapshot
-        else f"AppendEntries with prev_log_index {call.prev_index}"
-    )
-    return f"{what} ({outcome_text(handling) or 'answered'})"
-
-
-def _slow_search(since: str, refusals: Sequence[Handling]) -> Iterator[Cause]:
-    places = sorted({each.call.prev_index or 0 for each in refusals})
-    if len(places) > 4 * MANY and len(places) > 0.8 * (places[-1] - places[0]):
-        call = refusals[0].call
-        yield Cause(
-            "slow_backing_up",
-            (call.source, call.target),
-            f"{since} {len(refusals):,} AppendEntries that were refused, for nearly every prev_log_index "
-            f"from {places[-1]} to {places[0]}",
-            "after a refusal, move next_index back by a whole term at once (Raft §5.3, last paragraphs)",
-            proofs=[each.last_event for each in refusals[-2:]],
-            rule=GO_BACK,
-        )
-
-
-def _with_snapshots(history: RunHistory, loop: Cause, got: Handling, *, is_repeated: bool) -> Iterator[Cause]:
-    """Either the follower does not install the snapshot, or the leader does not go on after it."""
-    leader, follower, index = got.call.source, got.call.target, got.call.last_index or 0
-    if history.has_own_indexes:
+    if not snapshots or history.has_own_indexes:  # the index in the request is compared with the service's
         return
+    snapshot = snapshots[-1]
+    index = snapshot.call.last_index
+    is_sent_again = snapshot in stall.futile
+    # Or the leader has gone on after the snapshot, and the follower refuses as if it had never got it.
+    is_denied = snapshot.call.answer and any(each.call.prev_index == index for each in stall.refusals)
+    if is_sent_again or is_denied:
+        yield _snapshot_ignored_cause(history, loop, snapshot)
+    if is_sent_again and history.applied_index(follower) >= (index or 0):
+        yield _stuck_after_snapshot_cause(history, loop, snapshot)
 
-    def reaches(event: Event) -> bool:
+
+def _around_entries(history: RunHistory, stall: _Stall, loop: Cause) -> Cause:
+    """Add to a loop of AppendEntries what shows that the leader sets next_index wrongly, or that a refusal is wrong."""
+    if stall.refusals:
+        if _sends_beyond_heartbeats(stall):
+            return _not_going_on_cause(loop, stall.heartbeats[-1].call)
+        # The most frequent refusal is looked at; of equally frequent ones, the one that reaches back furthest.
+        refusal = min(stall.refusals, key=lambda each: (-stall.times(each), each.call.prev_index or 0))
+        return _about_a_refusal(history, loop, refusal)
+    # Nothing is refused, so the leader sends again what was accepted. That is right if the replies were lost.
+    last = stall.futile[-1].call
+    has_got_replies = sum(each.call.answer is not None for each in stall.futile) >= MANY
+    return _not_going_on_cause(loop, last) if last.is_append and has_got_replies else loop
+
+
+def _sends_beyond_heartbeats(stall: _Stall) -> bool:
+    """Whether a leader keeps finding where the logs match, and then tries a later place instead of sending entries.
+
+    For example: prev_log_index 7 is refused, a heartbeat at 3 is accepted, and 7 is tried again.
+    """
+    if len(stall.heartbeats) < MANY:
+        return False
+    return (stall.heartbeats[-1].call.last_index or 0) < (stall.refusals[-1].call.prev_index or 0)
+
+
+def _about_a_refusal(history: RunHistory, loop: Cause, refusal: Handling) -> Cause:
+    """Add to a loop what is known of its refusal, and decide whose step is the wrong one.
+
+    It is the follower's reply if that leaves the leader no way on. Otherwise it is the leader's receipt of the reply.
+    """
+    call, prev_index = refusal.call, refusal.call.prev_index or 0
+    leader, follower = call.source, call.target
+    by_follower = replace(loop, servers=(follower, leader), step=refusal.last_event)
+    by_leader = replace(loop, step=call.answer)
+    hints = _hints_in(refusal)
+
+    if snapshot := _snapshot_beyond(history, refusal):
+        # The follower cannot check this place any more. It is its task to send the leader on to the snapshot's end.
+        points_the_way = any(hint >= snapshot.index for hint in hints.values())
+        fact = f"S{follower} has a snapshot up to index {snapshot.index}"
+        return _with_fact(by_leader if points_the_way else by_follower, fact, snapshot)
+    if accepted := _last_acknowledgement_beyond(history, follower, prev_index):
+        fact = (
+            f"But S{follower} has acknowledged index {accepted.call.last_index} at {at(accepted.last_event)}"
+        )
+        advice = "keep next_index above the highest index that the follower has acknowledged in this term"
+        return replace(_with_fact(by_leader, fact, accepted.last_event), advice=advice)
+    if unanswered := _unanswered_snapshot(history, call):
+        # The leader may wait for that answer for ever, instead of sending the snapshot again.
+        fact = f"The last snapshot was sent at {at(unanswered)}, and no answer came"
+        return _with_fact(by_leader, fact, unanswered)
+    if prev_index <= 0:
+        return _with_fact(by_follower, "No request can begin earlier")
+    if hints and min(hints.values()) > prev_index:
+        field = min(hints, key=hints.__getitem__)
+        advice = f"in a refusal, set {field} no higher than the request's prev_log_index"
+        return replace(by_follower, advice=advice)
+    if _has_tried_earlier(history, follower, prev_index):
+        return by_leader
+    return replace(by_leader, advice="after a refusal, lower next_index for that follower")
+
+
+def _hints_in(refusal: Handling) -> dict[str, int]:
+    """Return by name the fields of a refusal that tell the leader where to try next, such as ``conflict_index``."""
+    return places_to_retry(refusal.reply.reply) if refusal.reply else {}
+
+
+def _snapshot_beyond(history: RunHistory, refusal: Handling) -> SnapshotTaken | SnapshotApplied | None:
+    """Return the follower's latest snapshot at a refusal, if it ends after the refused prev_log_index."""
+    before = history.of(refusal.call.target, before=refusal.last_event)
+    snapshots = [each for each in before if isinstance(each, SnapshotTaken | SnapshotApplied)]
+    if not snapshots or history.has_own_indexes:
+        return None
+    return snapshots[-1] if snapshots[-1].index > (refusal.call.prev_index or 0) else None
+
+
+def _last_acknowledgement_beyond(history: RunHistory, follower: int, index: int) -> Handling | None:
+    """Return the last request of its present leader that a follower has accepted, and that ends after an index."""
+    for each in reversed(last_exchanges(history, follower)):
+        if each.is_accepted and (each.call.last_index or 0) > index:
+            return each
+    return None
+
+
+def _unanswered_snapshot(history: RunHistory, refused: Call) -> RpcSent | None:
+    """Return the last InstallSnapshot that this leader has sent this follower in its term, if no answer came."""
+    snapshots = [
+        call
+        for call in history.sent_by(refused.source)
+        if call.is_snapshot and (call.target, call.term) == (refused.target, refused.term)
+    ]
+    return snapshots[-1].request if snapshots and snapshots[-1].answer is None else None
+
+
+def _has_tried_earlier(history: RunHistory, follower: int, prev_index: int) -> bool:
+    """Whether one of the leader's last few requests to a follower begins before this prev_log_index."""
+    latest = last_exchanges(history, follower)[-LATEST_EXCHANGES:]
+    return any((each.call.prev_index or 0) < prev_index for each in latest)
+
+
+# -- wording -----------------------------------------------------------------------
+
+
+def _exchange_text(handling: Handling) -> str:
+    """``AppendEntries with prev_log_index 7 (refused)``."""
+    call = handling.call
+    if call.is_snapshot:
+        request = f"the snapshot up to index {call.last_index}"
+    else:
+        request = f"AppendEntries with prev_log_index {call.prev_index}"
+    return f"{request} ({outcome_text(handling) or 'answered'})"
+
+
+def _since_text(stall: _Stall) -> str:
+    first = stall.futile[0].call
+    return f"Since {at(first.request)}, S{first.source} has sent S{first.target}"
+
+
+def _with_fact(cause: Cause, fact: str, *proofs: Event) -> Cause:
+    """Return a cause with one more sentence, and with the events that prove it."""
+    return replace(cause, text=f"{cause.text}. {fact}", proofs=[*cause.proofs, *proofs])
+
+
+def _slow_backing_up_cause(stall: _Stall, places: list[int]) -> Cause:
+    """Say that a leader has tried nearly every index on its way back."""
+    call = stall.refusals[0].call
+    return Cause(
+        "slow_backing_up",
+        (call.source, call.target),
+        f"{_since_text(stall)} {len(stall.refusals):,} AppendEntries that were refused, for nearly every "
+        f"prev_log_index from {places[-1]} to {places[0]}",
+        "after a refusal, move next_index back by a whole term at once (Raft §5.3, last paragraphs)",
+        proofs=[each.last_event for each in stall.refusals[-2:]],
+        rule=GO_BACK,
+    )
+
+
+def _repeated_exchange_cause(stall: _Stall) -> Cause:
+    """Say which exchanges repeat, and how often. This blames neither side yet."""
+    call = stall.futile[0].call
+    repeats = ", and ".join(f"{_exchange_text(example)} {times:,} times" for example, times in stall.repeats)
+    return Cause(
+        "repeated_exchange",
+        (call.source, call.target),
+        f"{_since_text(stall)} the same again: {repeats}",
+        proofs=[each.example.last_event for each in stall.repeats],
+        rule=GO_BACK,
+    )
+
+
+def _not_going_on_cause(loop: Cause, accepted: Call) -> Cause:
+    """Add to a loop that the leader does not go on from where an accepted request has ended."""
+    cause = _with_fact(loop, f"The last accepted request ends at index {accepted.last_index}")
+    advice = "after a success, set next_index to the index after the last entry of that request"
+    return replace(cause, advice=advice)
+
+
+def _snapshot_ignored_cause(history: RunHistory, loop: Cause, snapshot: Handling) -> Cause:
+    """Blame a loop on the follower, with the claim that its service has never got as far as the snapshot."""
+    leader, follower, index = snapshot.call.source, snapshot.call.target, snapshot.call.last_index or 0
+
+    def gives_index_to_service(event: Event) -> bool:
         return isinstance(event, Applied | SnapshotApplied | Restored) and event.index >= index
 
-    yield replace(
-        loop,
-        name="snapshot_not_installed",
+    fact = (
+        f"S{follower} got a snapshot up to index {index} at {at(snapshot.delivery)}, but its service "
+        "has never got that index"
+    )
+    return replace(
+        _with_fact(loop, fact, snapshot.delivery),
+        name="snapshot_ignored",
         servers=(follower, leader),
-        text=f"{loop.text}. S{follower} got a snapshot up to index {index} at {at(got.delivery)}, but its service "
-        "has never got that index",
-        proofs=[*loop.proofs, got.delivery],
         advice="install a leader's snapshot that ends after last_applied, and send it on apply_ch",
-        absences=[Absence(follower, reaches, history.restart(follower))],
+        absences=[Absence(follower, gives_index_to_service, history.restart(follower))],
         rule=AFTER_A_SNAPSHOT,
     )
-    if not is_repeated or history.reached.get(follower, (0,))[0] < index:
-        return
-    yield replace(
-        loop,
+
+
+def _stuck_after_snapshot_cause(history: RunHistory, loop: Cause, snapshot: Handling) -> Cause:
+    """Blame a loop on the leader, which keeps sending a snapshot that the follower's service has already."""
+    follower = snapshot.call.target
+    _, shown_by = history.reached[follower]
+    fact = f"The service of S{follower} has index {snapshot.call.last_index or 0} already"
+    return replace(
+        _with_fact(loop, fact, shown_by),
         name="stuck_after_snapshot",
-        text=f"{loop.text}. The service of S{follower} has index {index} already",
         advice="after the reply to a snapshot, set next_index to its last_included_index + 1",
-        proofs=[*loop.proofs, history.reached[follower][1]],
         rule=AFTER_A_SNAPSHOT,
     )
-
-
-def _with_refusals(history: RunHistory, loop: Cause, refusal: Handling) -> Cause:
-    """Say what else is known of a refusal that repeats.
-
-    The step is the follower's reply if that leaves the leader no way on. Otherwise it is the leader's receipt of it.
-    """
-    call, prev, reply = refusal.call, refusal.call.prev_index or 0, refusal.last_event
-    by_follower = replace(loop, servers=(call.target, call.source), step=reply)
-    by_leader = replace(loop, step=call.answer)
-    hints = places_to_retry(refusal.reply.reply) if refusal.reply else {}
-    own = [e for e in history.of(call.target, before=reply) if isinstance(e, SnapshotTaken | SnapshotApplied)]
-    if own and own[-1].index > prev and not history.has_own_indexes:
-        text = f"{loop.text}. S{call.target} has a snapshot up to index {own[-1].index}"
-        side = by_leader if hints and max(hints.values()) >= own[-1].index else by_follower
-        return replace(side, text=text, proofs=[*loop.proofs, own[-1]])
-    for each in reversed(last_exchanges(history, call.target)):
-        if each.is_accepted and (each.call.last_index or 0) > prev:
-            text = f"{loop.text}. But S{call.target} has acknowledged index {each.call.last_index}"
-            text += f" at {at(each.last_event)}"
-            advice = "keep next_index above the highest index that the follower has acknowledged in this term"
-            return replace(by_leader, text=text, advice=advice, proofs=[*loop.proofs, each.last_event])
-    way = call.source, call.target, call.term
-    sent = [
-        each for each in history.calls if each.is_snapshot and (each.source, each.target, each.term) == way
-    ]
-    if sent and sent[-1].answer is None:
-        text = f"{loop.text}. The last snapshot was sent at {at(sent[-1].request)}, and no answer came"
-        return replace(by_leader, text=text, proofs=[*loop.proofs, sent[-1].request])
-    if prev <= 0:
-        return replace(by_follower, text=f"{loop.text}. No request can begin earlier")
-    if hints and min(hints.values()) > prev:
-        name = min(hints, key=hints.__getitem__)
-        return replace(
-            by_follower, advice=f"in a refusal, set {name} no higher than the request's prev_log_index"
-        )
-    later = min(each.call.prev_index or 0 for each in last_exchanges(history, call.target)[-2 * MANY :])
-    advice = "after a refusal, lower next_index for that follower" if later >= prev else ""
-    return replace(by_leader, advice=advice)

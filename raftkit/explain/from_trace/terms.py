@@ -4,119 +4,168 @@ from collections.abc import Iterator
 
 from raftkit.explain._messages import name_of
 from raftkit.explain.cause import MANY, Cause, FailureContext, Suspect, at, who, with_suspects
+from raftkit.explain.history import RunHistory
 from raftkit.model.paper_rules import TERMS
-from raftkit.trace import RpcDelivered, RpcSent
+from raftkit.trace import Event
+from raftkit.trace.calls import Call, Handling
 from raftkit.trace.causality import server_of
+from raftkit.trace.servers import TermEvidence
+
+MOST_ALREADY_MADE = 2 * MANY - 1
+"""So many requests of the old term may still leave after a reply with a later one: threads had made them before."""
+
+_SAVE_TERM = "save current_term whenever it changes, and read it back at a restart"
+_NOT_FROM_SNAPSHOT = "never take current_term from last_included_term"
+_ONLY_HIGHER = "adopt the term of a message only if it is above current_term"
 
 
-def obeyed_old_leader(context: FailureContext) -> Iterator[Cause]:
-    """A server accepted entries of a term that it had left behind."""
-    for handling in context.history.replies:
-        call, own, reply = handling.call, context.history.term_before(handling), handling.last_event
-        # A leader reads a later term in the reply as a refusal, so such an answer to a heartbeat does no harm.
-        is_harmless = handling.is_outdated and call.is_heartbeat and context.failure.kind != "CheckFailed"
-        if (
-            call.is_append
-            and handling.is_accepted
-            and not is_harmless
-            and own
-            and (call.term or own.term) < own.term
-        ):
-            yield Cause(
-                "old_leader_obeyed",
-                (call.target, call.source),
-                f"{who(reply)}: it accepted an AppendEntries of term {call.term} from S{call.source}, though it "
-                f"had been in term {own.term} since {at(own.by)}",
-                "refuse a request whose term is below current_term",
-                reply,
-                [own.by],
-                rule=TERMS,
-            )
-
-
-def hidden_term(context: FailureContext) -> Iterator[Cause]:
-    """A server refused a request of an earlier term, but its reply does not say the later one."""
-    history, last = context.history, context.last
-    hidden = [
-        (handling, own)
-        for handling in history.replies
-        if (own := history.term_before(handling)) and handling.is_accepted is False and not handling.is_copy
-        if handling.reply_term is not None and handling.call.term is not None
-        if max(handling.reply_term, handling.call.term) < own.term and not handling.call.is_vote_request
-    ]
-    for handling, own in reversed(hidden):
-        call = handling.call
-        count = sum((each.call.source, each.call.term) == (call.source, call.term) for each, _ in hidden)
-        if handling.reply is last or (count >= MANY and _is_still_sent(context, call.source, call.term)):
-            yield Cause(
-                "term_not_in_reply",
-                (call.target, call.source),
-                f"{who(handling.last_event)}: it refused {name_of(call)} of term {call.term} from S{call.source}. It "
-                f"had been in term {own.term} since {at(own.by)}, but its reply says term {handling.reply_term}",
-                "put current_term into every reply, also into a refusal",
-                handling.last_event,
-                [own.by],
-                rule=TERMS,
-            )
-        return
-
-
-def ignored_term(context: FailureContext) -> Iterator[Cause]:
-    """A leader got replies with a later term, and went on in its own."""
+def old_term_accepted(context: FailureContext) -> Iterator[Cause]:
+    """A server accepted an AppendEntries of a lower term than it had shown before (Figure 2, rule 1)."""
     history = context.history
-    for call in history.calls:
-        if call.is_append and call.answer and call.original and call.original.is_outdated:
-            if not _is_still_sent(context, call.source, call.term):
-                continue
-            later = [
-                event
-                for event in history.of(call.source, call.answer)
-                if type(event) is RpcSent and (again := history.call_of(event)) and again.term == call.term
-                if event.target == call.target
-            ]
-            if len(later) < 2 * MANY:  # a few may have been made before the reply came
-                return
-            yield Cause(
-                "later_term_ignored",
-                (call.source, call.target),
-                f"{who(call.answer)}: it got a reply with term {call.reply_term} from S{call.target}, but has sent "
-                f"it {len(later):,} more requests of term {call.term}",
-                "when a reply has a term above current_term, adopt that term and become a follower",
-                later[0],
-                [call.answer],
-                rule=TERMS,
-            )
+    for handling in history.replies:
+        call, own = handling.call, history.term_before(handling)
+        if not (call.is_append and handling.is_accepted and call.term and own):
+            continue
+        # A leader reads a later term in the reply as a refusal, and a heartbeat changes no log. So together they
+        # cannot break Raft. But a suite's own check may be about just this reply.
+        is_harmless = handling.is_outdated and call.is_heartbeat and context.failure.kind != "CheckFailed"
+        if call.term < own.term and not is_harmless:
+            yield _old_term_accepted_cause(handling, own)
 
 
-def _is_still_sent(context: FailureContext, server: int, term: int | None) -> bool:
-    """Whether a server was still in a term at the end of the run."""
-    shown = context.history.terms[server]
-    return bool(shown) and shown[-1].term == term and server in context.history.reached
+def wrong_reply_term(context: FailureContext) -> Iterator[Cause]:
+    """A server refused an old leader, but left its own later term out of the reply. So that leader goes on.
+
+    Only the last such reply is looked at. It explains the failure if the failure showed at this very reply, or if
+    the old leader got many of them and was still in its term at the end.
+    """
+    history = context.history
+    hiding = [(each, own) for each in history.replies if (own := _hidden_term(history, each))]
+    if not hiding:
+        return
+    handling, own = hiding[-1]
+    leader, term = handling.call.source, handling.call.term
+    count = sum((each.call.source, each.call.term) == (leader, term) for each, _ in hiding)
+    keeps_old_leader = count >= MANY and _ends_in_term(history, leader, term)
+    if handling.reply is context.last or keeps_old_leader:
+        yield _wrong_reply_term_cause(handling, own)
+
+
+def _hidden_term(history: RunHistory, handling: Handling) -> TermEvidence | None:
+    """Return the term that a server had shown, if it refuses a leader of a lower term and replies with a lower one."""
+    call, own = handling.call, history.term_before(handling)
+    refuses_leader = handling.is_accepted is False and not call.is_vote_request
+    if not refuses_leader or handling.is_copy:  # nobody gets the reply to a copy
+        return None
+    if own is None or handling.reply_term is None or call.term is None:
+        return None
+    return own if max(handling.reply_term, call.term) < own.term else None
+
+
+def term_ignored(context: FailureContext) -> Iterator[Cause]:
+    """A leader got a reply with a later term, but went on sending in its own term until the end of the run."""
+    history = context.history
+    for call in history.appends:
+        has_later_term = call.original is not None and call.original.is_outdated
+        if not (call.answer and has_later_term and _ends_in_term(history, call.source, call.term)):
+            continue
+        sent_since = history.sent_by(call.source, after=call.answer)
+        in_old_term = [each for each in sent_since if (each.target, each.term) == (call.target, call.term)]
+        if len(in_old_term) <= MOST_ALREADY_MADE:
+            return
+        yield _term_ignored_cause(call, call.answer, in_old_term)
+
+
+def _ends_in_term(history: RunHistory, server: int, term: int | None) -> bool:
+    """Whether a server was running at the end of the run, and this is the last term that it has shown."""
+    return term is not None and history.last_term(server) == term and server in history.reached
 
 
 def term_went_back(context: FailureContext) -> Iterator[Cause]:
-    """A server showed an earlier term than before."""
-    history, last = context.history, context.last
-    server = None if last is None else server_of(last)
-    if server is None or not (shown := history.terms[server]) or shown[-1].by is not last:
+    """At the event where the failure showed, a server was in a lower term than it had shown before."""
+    history, step = context.history, context.last
+    if step is None or (server := server_of(step)) is None:
         return
-    now, highest = shown[-1], max(reversed(shown), key=lambda each: each.term)
-    if highest.term <= now.term:
+    shown = history.terms[server]
+    if not shown or shown[-1].by is not step:
         return
-    suspects: dict[str, Suspect] = {}  # by the advice that fits each
-    if restart := history.restart(server, highest.by):
-        advice = "save current_term whenever it changes, and read it back at a restart"
-        suspects[advice] = Suspect(restart, f"It restarted at {at(restart)}")
-    for event in reversed(history.of(server, highest.by, last)):
-        call = history.call_of(event) if type(event) is RpcDelivered else None
-        if call and call.snapshot_term == now.term != call.term:
+    now = shown[-1]
+    highest = max(reversed(shown), key=lambda each: each.term)  # the last event of the highest term
+    if now.term < highest.term:
+        yield _term_went_back_cause(now, highest, _sources_of_lower_term(history, now, highest))
+
+
+def _sources_of_lower_term(
+    history: RunHistory, now: TermEvidence, highest: TermEvidence
+) -> dict[str, Suspect]:
+    """Return where a server may have got its lower term from, each by the advice that fits it.
+
+    That may be a restart, and the last message with this term that it got since it was in the higher one.
+    """
+    suspects: dict[str, Suspect] = {}
+    if restart := history.restart(now.server, highest.by):
+        suspects[_SAVE_TERM] = Suspect(restart, f"It restarted at {at(restart)}")
+    for event in reversed(history.of(now.server, highest.by, now.by)):
+        call = history.delivered_call(event)
+        if call and call.snapshot_term == now.term and call.term != now.term:
             text = f"At {at(event)}, it got a snapshot whose last entry has term {now.term}"
-            suspects["never take current_term from last_included_term"] = Suspect(event, text)
+            suspects[_NOT_FROM_SNAPSHOT] = Suspect(event, text)
             break
         if history.term_heard(event) == now.term:
-            text = f"At {at(event)}, it got a message of term {now.term}"
-            suspects["adopt the term of a message only if it is above current_term"] = Suspect(event, text)
+            suspects[_ONLY_HIGHER] = Suspect(event, f"At {at(event)}, it got a message of term {now.term}")
             break
+    return suspects
+
+
+# -- wording -----------------------------------------------------------------------
+
+
+def _old_term_accepted_cause(handling: Handling, own: TermEvidence) -> Cause:
+    """Say that a server has accepted a leader of a term that it had left behind."""
+    call, reply = handling.call, handling.last_event
+    return Cause(
+        "old_term_accepted",
+        (call.target, call.source),
+        f"{who(reply)}: it accepted an AppendEntries of term {call.term} from S{call.source}, though it "
+        f"had been in term {own.term} since {at(own.by)}",
+        "refuse a request whose term is below current_term",
+        step=reply,
+        proofs=[own.by],
+        rule=TERMS,
+    )
+
+
+def _wrong_reply_term_cause(handling: Handling, own: TermEvidence) -> Cause:
+    """Say that a refusal has a lower term than its sender was in."""
+    call, reply = handling.call, handling.last_event
+    return Cause(
+        "wrong_reply_term",
+        (call.target, call.source),
+        f"{who(reply)}: it refused {name_of(call)} of term {call.term} from S{call.source}. It "
+        f"had been in term {own.term} since {at(own.by)}, but its reply says term {handling.reply_term}",
+        "put current_term into every reply, also into a refusal",
+        step=reply,
+        proofs=[own.by],
+        rule=TERMS,
+    )
+
+
+def _term_ignored_cause(call: Call, answer: Event, in_old_term: list[Call]) -> Cause:
+    """Say that a leader has sent further requests of its term after an answer with a later one."""
+    return Cause(
+        "term_ignored",
+        (call.source, call.target),
+        f"{who(answer)}: it got a reply with term {call.reply_term} from S{call.target}, but has sent "
+        f"it {len(in_old_term):,} more requests of term {call.term}",
+        "when a reply has a term above current_term, adopt that term and become a follower",
+        step=in_old_term[0].request,
+        proofs=[answer],
+        rule=TERMS,
+    )
+
+
+def _term_went_back_cause(now: TermEvidence, highest: TermEvidence, suspects: dict[str, Suspect]) -> Cause:
+    """Say that a term went back. There is advice only if a single event can have led to that."""
     text = f"it was in term {now.term}, but had been in term {highest.term} at {at(highest.by)}"
     advice = next(iter(suspects)) if len(suspects) == 1 else ""
-    yield with_suspects("term_went_back", last, text, suspects.values(), advice, [highest.by])
+    return with_suspects("term_went_back", now.by, text, suspects.values(), advice, [highest.by])

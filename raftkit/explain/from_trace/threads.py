@@ -38,14 +38,14 @@ _ON_MISUSE = {
 
 
 def last_step(context: FailureContext) -> Iterator[Cause]:
-    """The server and the moment at which the failure showed. The failure itself says the rest."""
+    """Name only the server and the moment at which the failure showed. The failure itself says the rest."""
     step = context.last
     if step is not None and (server := server_of(step)) is not None:
         yield Cause("own_step", (server,), who(step), step=step, is_bare=True)
 
 
 def exception(context: FailureContext) -> Iterator[Cause]:
-    """The server whose code raised. Only a misused interface has advice: the trace does not show other reasons."""
+    """Name the server whose code raised. Only a misused interface has advice: the trace does not show other reasons."""
     failure, history = context.failure, context.history
     if failure.servers and failure.where is not None:
         server = failure.servers[0]
@@ -55,20 +55,31 @@ def exception(context: FailureContext) -> Iterator[Cause]:
 
 
 def misuse(failure: Failure, history: RunHistory, raised: Event | None) -> str:
-    """Return how the part of raftkit's interface is used that an exception is about; else nothing."""
+    """Return how to use the part of raftkit's interface that an exception is about; empty if it is about none."""
+    if failure.kind == "NeverAwaited":
+        return _AWAIT
     if failure.kind not in ("AttributeError", "TypeError"):
-        return _AWAIT if failure.kind == "NeverAwaited" else ""
-    if raised and "'NoneType'" in failure.summary:
-        for event in reversed(history.events[: history.line(raised)]):
-            if event.at_ns < raised.at_ns - AT_ONCE_NS:
-                break
-            if type(event) is RpcFailed and event.source == server_of(raised):
-                return f"check the result: call() returns None if no reply comes, as for the request to S{event.target}"
-    return next((text for words, text in _ON_MISUSE.items() if words in failure.summary), "")
+        return ""
+    # ``reply.term`` raises such an error if the call has failed, and so has returned None.
+    if raised and "'NoneType'" in failure.summary and (failed := _call_that_just_failed(history, raised)):
+        return (
+            f"check the result: call() returns None if no reply comes, as for the request to S{failed.target}"
+        )
+    return next((advice for words, advice in _ON_MISUSE.items() if words in failure.summary), "")
+
+
+def _call_that_just_failed(history: RunHistory, raised: Event) -> RpcFailed | None:
+    """Return a call of the raising server that failed in the moment before its exception."""
+    for event in reversed(history.events[: history.line(raised)]):
+        if event.at_ns < raised.at_ns - AT_ONCE_NS:
+            break
+        if type(event) is RpcFailed and event.source == server_of(raised):
+            return event
+    return None
 
 
 def deadlock(context: FailureContext) -> Iterator[Cause]:
-    """The last step of the server whose threads wait for ever."""
+    """Point to the last step of a server whose threads wait for ever, or to the lock that an ended thread kept."""
     failure, step = context.failure, context.last
     if step is None or not failure.servers:
         return
@@ -83,7 +94,7 @@ def deadlock(context: FailureContext) -> Iterator[Cause]:
 
 
 def lock_over_call(context: FailureContext) -> Iterator[Cause]:
-    """A thread held a lock for long while it waited for a reply."""
+    """A thread held a lock while it waited for a reply, so long that its server stood still."""
     longest = max(context.history.all(LockOverCall), key=lambda event: event.waited_ns, default=None)
     if longest is not None and longest.waited_ns >= LONG_NS:
         yield Cause(
@@ -99,25 +110,27 @@ def lock_over_call(context: FailureContext) -> Iterator[Cause]:
         )
 
 
-def ended_threads(context: FailureContext) -> Iterator[Cause]:
-    """A follower lacks threads that all other servers have. A leader may have other threads than followers."""
+def threads_ended(context: FailureContext) -> Iterator[Cause]:
+    """A follower lacks threads that all other servers have, though it has not crashed.
+
+    The last leader is never named, because a leader may rightly have other threads than its followers.
+    """
     history, ended = context.history, context.failure.findings.ended_threads
-    leader = next((call.source for call in reversed(history.calls) if call.is_append), None)
-    if ended is None or ended.server == leader:
+    if ended is None or ended.server == history.last_leader:
         return
-    server = ended.server
-    created = history.restart(server)
-    freezes = {
+    server, functions = ended.server, " and ".join(ended.functions)
+    restart = history.restart(server)
+    text = f"S{server}: its threads in {functions} have ended, though kill() was not called"
+    # A pause is worth naming: a ticker that wakes up seconds late may take that for the end of its server.
+    if resumed := _end_of_last_pause(history, server, restart.at_ns if restart else 0):
+        text += f". It was paused until {at(resumed)}"
+    yield Cause("threads_ended", (server,), text, absences=[no_event(ServerCrashed, server, restart)])
+
+
+def _end_of_last_pause(history: RunHistory, server: int, after_ns: int) -> FaultEnded | None:
+    """Return the last event after a time at which the test let a frozen server run again."""
+    pauses = {
         each.fault for each in history.all(FaultBegan) if each.kind == "freeze" and server in each.servers
     }
-    thaws = [
-        each
-        for each in history.all(FaultEnded)
-        if each.fault in freezes and each.at_ns > (created.at_ns if created else 0)
-    ]
-    text = (
-        f"S{server}: its threads in {' and '.join(ended.functions)} have ended, though kill() was not called"
-    )
-    if thaws:
-        text += f". It was paused until {at(thaws[-1])}"
-    yield Cause("threads_ended", (server,), text, absences=[no_event(ServerCrashed, server, created)])
+    ends = [each for each in history.all(FaultEnded) if each.fault in pauses and each.at_ns > after_ns]
+    return ends[-1] if ends else None

@@ -1,273 +1,387 @@
 """Raft §5.2: a server becomes a candidate when it has not heard its leader for an election timeout, and only then."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from itertools import pairwise
 from statistics import median, median_low
+from typing import NamedTuple
 
-from raftkit.explain.cause import (
-    MANY,
-    Absence,
-    Cause,
-    FailureContext,
-    at,
-    in_ms,
-    no_event,
-    no_request,
-    who,
-)
+from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, in_ms, no_event, no_request, who
+from raftkit.explain.from_trace.candidacies import TOO_LONG_NS
 from raftkit.explain.history import RunHistory
 from raftkit.model import MS, SECOND
 from raftkit.model.paper_rules import ELECTION
-from raftkit.trace import (
-    Event,
-    FaultBegan,
-    RpcReplied,
-    RpcSent,
-    ServerCrashed,
-    ServerCreated,
-    Started,
-    StateRead,
-)
+from raftkit.trace import Event, FaultBegan, RpcSent, ServerCrashed, ServerCreated, Started, StateRead
 from raftkit.trace.calls import Call, Handling
 from raftkit.trace.early_elections import TOO_SOON_NS
 
 WINDOW_NS = 10 * SECOND
 """How far back from the end early elections are counted."""
 RARE_NS = 250 * MS
-"""The lab allows ten heartbeats a second, and expects a new leader within 5 s."""
+"""Heartbeats so far apart are too rare: the lab allows ten a second, and expects a new leader within 5 s."""
 SHORT_NS = 400 * MS
-"""The lab's heartbeats are 100 ms apart, and may be late or lost."""
-TOO_LONG_NS = 2 * SECOND
-"""No election timeout is as long, where a new leader has to come within 5 s."""
+"""A shorter timeout is too short for a quiet cluster: heartbeats are 100 ms apart, and may be late or lost."""
 ENDED = 3
 """After so many usual pauses without a heartbeat, heartbeats have ended."""
+STEADY_NS = SECOND // 2
+"""Requests that are closer to each other can keep an election timer from ever running out."""
 
 
-def _interruptions(history: RunHistory) -> Iterator[tuple[Call, Handling]]:
-    """Yield the first request of each term's first candidate, with its last reply to the leader of the term before."""
-    if any((call.kind is None or call.proves_nothing) and not call.is_probe for call in history.calls):
-        return  # a PreVote, or a leader's wish that another server takes over, has rules of its own
-    newest = -1
-    heard: dict[int, Handling] = {}  # by server, unless its timer has begun anew for another reason
+class _Interruption(NamedTuple):
+    """A follower has ended its leader's term by becoming the first candidate of a later one.
+
+    Attributes:
+        ballot: Its first request for a vote.
+        heard: Its handling of the last request from that leader.
+    """
+
+    ballot: Call
+    heard: Handling
+
+    @property
+    def waited_ns(self) -> int:
+        """How long it had heard nothing: its election timeout, if it follows Figure 2."""
+        return self.ballot.sent_ns - self.heard.last_event.at_ns
+
+
+class _NextElection(NamedTuple):
+    """The first requests of two elections in a row by one server."""
+
+    previous: Call
+    ballot: Call
+
+    @property
+    def waited_ns(self) -> int:
+        return self.ballot.sent_ns - self.previous.sent_ns
+
+
+# -- what the trace shows of the timers --------------------------------------------
+
+
+def _interruptions(history: RunHistory) -> Iterator[_Interruption]:
+    """Yield each election that was begun by a follower of the newest leader, in their order."""
+    if any(map(_has_rules_of_its_own, history.calls)):
+        return
+    newest_term = -1  # in which any server has asked for votes
+    last_heard: dict[int, Handling] = {}
     for event in history.events:
-        if type(event) is ServerCreated:
-            heard.pop(event.server, None)
-        elif type(event) is RpcReplied and (handling := history.handling_of(event)):
-            if handling.call.is_vote_request and handling.is_accepted:
-                heard.pop(event.target, None)
-            elif not handling.call.is_vote_request and handling.reply_term == handling.call.term:
-                heard[event.target] = handling
-        elif type(event) is RpcSent and (call := history.call_of(event)) and call.is_ballot:
-            if call.term is None or call.term <= newest:
-                continue
-            if (last := heard.get(call.source)) and newest <= (last.reply_term or 0) < call.term:
-                yield call, last
-            newest = call.term
+        _note_timer_restart(history, event, last_heard)
+        ballot = history.call_of(event) if type(event) is RpcSent else None
+        if ballot is None or ballot.ballot is None or ballot.ballot.term <= newest_term:
+            continue
+        heard = last_heard.get(ballot.source)
+        if heard and newest_term <= (heard.reply_term or 0) < ballot.ballot.term:
+            yield _Interruption(ballot, heard)
+        newest_term = ballot.ballot.term
 
 
-def _usual_pause(history: RunHistory) -> float | None:
-    """The median time between two heartbeats of one leader to one follower."""
-    last: dict[tuple[int, int, int | None], Call] = {}
+def _has_rules_of_its_own(call: Call) -> bool:
+    """Whether a request may be a PreVote, or a leader's wish that another server takes over.
+
+    After either one, a sound server may become a candidate at any moment (dissertation §9.6 and §3.10).
+    """
+    return not call.is_probe and (call.kind is None or call.proves_nothing)
+
+
+def _note_timer_restart(history: RunHistory, event: Event, last_heard: dict[int, Handling]) -> None:
+    """Keep by server its last reply to a leader of its term, for as long as its election timer runs from there.
+
+    The timer also begins anew when a server starts, and when it grants a vote (Figure 2).
+    """
+    if type(event) is ServerCreated:
+        last_heard.pop(event.server, None)
+    elif handling := history.ended_handling(event):
+        call = handling.call
+        if call.is_vote_request:
+            if handling.is_accepted:
+                last_heard.pop(call.target, None)
+        elif handling.reply_term == call.term:
+            last_heard[call.target] = handling
+
+
+def _usual_pause_ns(history: RunHistory) -> float | None:
+    """Return the median time between two heartbeats in a row from one leader to one follower; None without any."""
+    last_sent: dict[tuple[int, int, int | None], Call] = {}
     pauses = []
-    for call in history.calls:
-        if call.is_append:
-            way = call.source, call.target, call.term
-            if way in last and last[way].is_heartbeat and call.is_heartbeat:
-                pauses.append(call.request.at_ns - last[way].request.at_ns)
-            last[way] = call
+    for call in history.appends:
+        link = call.source, call.target, call.term
+        previous, last_sent[link] = last_sent.get(link), call
+        if previous and previous.is_heartbeat and call.is_heartbeat:
+            pauses.append(call.sent_ns - previous.sent_ns)
     return median(pauses) if pauses else None
 
 
-def _gap(ballot: Call, heard: Handling) -> int:
-    return ballot.request.at_ns - heard.last_event.at_ns
+def _too_soon_ns(history: RunHistory) -> float:
+    """Return the time within which no sound election timeout ends, because the next heartbeat is not even due.
+
+    A Raft with faster heartbeats may have shorter timeouts, too.
+    """
+    return min(TOO_SOON_NS, _usual_pause_ns(history) or TOO_SOON_NS)
 
 
-def _candidate_after(ballot: Call, heard: Handling) -> str:
-    what = (
-        "it had refused a request"
-        if heard.is_accepted is False
-        else "a heartbeat"
-        if heard.call.is_heartbeat
-        else "a request"
-    )
+# -- elections that come too early -------------------------------------------------
+
+
+def short_timeout(context: FailureContext) -> Iterator[Cause]:
+    """Candidates begin their next election before a heartbeat could come: mostly, and up to the last seconds."""
+    history = context.history
+    if history.has_clock_faults:
+        return
+    repeated, limit_ns = list(_next_elections(history)), _too_soon_ns(history)
+    short = [each for each in repeated if each.waited_ns < limit_ns]
+    is_habit = len(short) >= MANY and 2 * len(short) >= len(repeated)
+    if is_habit and history.is_recent(short[-1].ballot.request, WINDOW_NS):
+        usual_ns = median_low(each.waited_ns for each in short)
+        example = next(each for each in short if each.waited_ns <= usual_ns)
+        yield _short_timeout_cause(example, len(short), limit_ns)
+
+
+def _next_elections(history: RunHistory) -> Iterator[_NextElection]:
+    """Yield each election that follows one of the same server without a restart.
+
+    A candidate that no server hears disturbs nobody, so its elections are left out.
+    """
+    latest: dict[int, Call] = {}
+    for ballot in (call for call in history.calls if call.is_ballot):
+        previous = latest.get(ballot.source)
+        if previous and (ballot.term or 0) <= (previous.term or 0):
+            continue  # a further request of the same election
+        latest[ballot.source] = ballot
+        if (
+            previous
+            and ballot.handlings
+            and not history.restart(ballot.source, previous.request, ballot.request)
+        ):
+            yield _NextElection(previous, ballot)
+
+
+def _early_interruptions(history: RunHistory) -> list[_Interruption]:
+    """Return the elections of followers that did not even wait until their leader's next heartbeat was due.
+
+    Those after an accepted request come last, as the clearest examples: many servers restart their timer only then.
+    """
+    limit_ns = _too_soon_ns(history)
+    early = [each for each in _interruptions(history) if each.waited_ns < limit_ns]
+    return sorted(early, key=lambda each: bool(each.heard.is_accepted))
+
+
+def early_election(context: FailureContext) -> Iterator[Cause]:
+    """A server became a candidate just after it had heard its leader. One such election is enough."""
+    if early := _early_interruptions(context.history):
+        yield _early_election_cause(early[-1])
+
+
+def early_elections(context: FailureContext) -> Iterator[Cause]:
+    """Servers became candidates just after they had heard their leader, so often lately that nothing could commit."""
+    history = context.history
+    early = [
+        each for each in _early_interruptions(history) if history.is_recent(each.ballot.request, WINDOW_NS)
+    ]
+    if len(early) >= MANY:
+        how_often = f". In the last {WINDOW_NS // SECOND} s, {len(early)} elections began so early"
+        yield _early_election_cause(early[-1], how_often)
+
+
+def needless_term(context: FailureContext) -> Iterator[Cause]:
+    """A suite's check expected the term to stay, and the server that raised it had no time to miss a leader.
+
+    Its election came soon after its leader's last request, or soon after its own start.
+    """
+    history, terms = context.history, context.failure.findings.compared_terms
+    if len(set(terms)) < 2:
+        return  # the check was not about two different terms
+    yield from short_timeout(context)
+    ballot = _first_ballot_after(history, min(terms))
+    if ballot is None:
+        return
+    for each in _interruptions(history):
+        if each.ballot is ballot and each.waited_ns < SHORT_NS:
+            yield _early_election_cause(each)
+    created = history.latest(ServerCreated, ballot.source, before=ballot.request)
+    if created and ballot.sent_ns - created.at_ns < SHORT_NS:
+        yield _election_at_start_cause(ballot, created)
+
+
+def _first_ballot_after(history: RunHistory, term: int) -> Call | None:
+    """Return the run's first request for a vote in a later term than this one."""
+    return next((call for call in history.calls if call.is_ballot and (call.term or 0) > term), None)
+
+
+# -- heartbeats that come too late -------------------------------------------------
+
+
+def silent_leader(context: FailureContext) -> Iterator[Cause]:
+    """A follower became a candidate lately, and its leader, which still had a majority, had sent it nothing."""
+    history = context.history
+    if history.all(FaultBegan):
+        return  # a fault, such as a pause, may have kept the leader from sending
+    usual_ns = _usual_pause_ns(history)
+    for each in reversed(list(_interruptions(history))):
+        if not history.is_recent(each.ballot.request, WINDOW_NS + TOO_LONG_NS):
+            return
+        leader = each.heard.call.source
+        sent = [call for call in history.sent_by(leader) if call.sent_ns < each.ballot.sent_ns]
+        # A sound leader may step down when no majority has answered its last few heartbeats (dissertation §6.2).
+        since_ns = each.heard.call.sent_ns - ENDED * (usual_ns or RARE_NS)
+        if history.quorum.is_majority({leader, *_answering_since(sent, since_ns)}):
+            yield _silent_leader_cause(history, each, usual_ns, sent)
+
+
+def _answering_since(calls: list[Call], since_ns: float) -> set[int]:
+    """Return the receivers of these calls whose answers arrived at a time or later."""
+    return {call.target for call in calls if call.answer and call.answer.at_ns >= since_ns}
+
+
+def _is_leaders_fault(waited_ns: int, usual_pause_ns: float | None) -> bool:
+    """Whether heartbeats were too rare or had ended. Otherwise the follower's timeout was too short for them."""
+    if waited_ns < RARE_NS:
+        return False
+    are_rare = usual_pause_ns is None or usual_pause_ns >= RARE_NS
+    have_ended = usual_pause_ns is not None and waited_ns >= ENDED * usual_pause_ns
+    return are_rare or have_ended
+
+
+def _denies_leading(event: Event) -> bool:
+    """Whether a server tells the tester that it is not the leader, in get_state() or in start()."""
+    return (type(event) is StateRead and not event.leader) or (type(event) is Started and not event.accepted)
+
+
+# -- elections that never come -----------------------------------------------------
+
+
+def timer_restarted_by_old_leader(context: FailureContext) -> Iterator[Cause]:
+    """A server steadily refuses a leader of an old term for longer than any timeout, and never becomes a candidate.
+
+    Only a request of the *current* leader restarts the election timer (Figure 2, Followers).
+    """
+    history = context.history
+    for server in sorted(history.reached):
+        refusals = _last_refusals_of_old_leaders(history, server)
+        moments = [*(each.last_event.at_ns for each in refusals), history.end_ns]
+        is_long = moments[-1] - moments[0] >= TOO_LONG_NS
+        is_steady = all(later - earlier < STEADY_NS for earlier, later in pairwise(moments))
+        if is_long and is_steady:
+            yield _timer_restarted_cause(server, refusals)
+
+
+def _last_refusals_of_old_leaders(history: RunHistory, server: int) -> list[Handling]:
+    """Return a server's refusals of outdated AppendEntries since it last had a reason to restart its timer.
+
+    Such reasons are its start, a request of its own, a granted vote, and any other request of a leader.
+    """
+    refusals: list[Handling] = []
+    for event in reversed(history.of(server)):
+        if isinstance(event, RpcSent | ServerCreated):
+            break
+        if (handling := history.ended_handling(event)) is None:
+            continue
+        if handling.call.is_append and handling.is_outdated and not handling.is_accepted:
+            refusals.append(handling)
+        elif handling.is_accepted or not handling.call.is_vote_request:
+            break
+    return refusals[::-1]
+
+
+# -- wording -----------------------------------------------------------------------
+
+
+def _interruption_text(interruption: _Interruption) -> str:
+    """Say how soon after which request of its leader a server became a candidate."""
+    ballot, heard = interruption
+    if heard.is_accepted is False:
+        what = "it had refused a request"
+    else:
+        what = "a heartbeat" if heard.call.is_heartbeat else "a request"
     return (
-        f"{who(ballot.request)}: it became a candidate in term {ballot.term}, {in_ms(_gap(ballot, heard))} "
+        f"{who(ballot.request)}: it became a candidate in term {ballot.term}, {in_ms(interruption.waited_ns)} "
         f"after {what} from its leader S{heard.call.source}"
     )
 
 
-def _too_early(ballot: Call, heard: Handling, more: str = "") -> Cause:
+def _early_election_cause(interruption: _Interruption, how_often: str = "") -> Cause:
+    """Say that a server became a candidate too soon after it had heard its leader."""
+    ballot, heard = interruption
     return Cause(
-        "early_candidate",
+        "early_election",
         (ballot.source, heard.call.source),
-        _candidate_after(ballot, heard) + more,
+        _interruption_text(interruption) + how_often,
         "restart the election timer at each request from the leader, and let it run for several heartbeats",
-        ballot.request,
-        [heard.last_event],
+        step=ballot.request,
+        proofs=[heard.last_event],
         rule=ELECTION,
     )
 
 
-def _too_soon_ns(history: RunHistory) -> float:
-    """No timeout may end before the next heartbeat is due."""
-    return min(TOO_SOON_NS, _usual_pause(history) or TOO_SOON_NS)
-
-
-def _early(history: RunHistory) -> list[tuple[Call, Handling]]:
-    """The candidates that did not wait until the next heartbeat was due; those after an accepted request last."""
-    limit = _too_soon_ns(history)
-    return sorted(
-        (each for each in _interruptions(history) if _gap(*each) < limit),
-        key=lambda each: bool(each[1].is_accepted),
+def _election_at_start_cause(ballot: Call, created: ServerCreated) -> Cause:
+    """Say that a server became a candidate too soon after its start."""
+    waited = in_ms(ballot.sent_ns - created.at_ns)
+    return Cause(
+        "early_election",
+        (ballot.source,),
+        f"{who(ballot.request)}: it became a candidate only {waited} after its start",
+        "let a server that has just started wait for several heartbeats before its first election",
+        step=ballot.request,
+        proofs=[created],
+        rule=ELECTION,
     )
 
 
-def short_timeout(context: FailureContext) -> Iterator[Cause]:
-    """Most candidates that began another election did not wait as long as a heartbeat takes, up to the last seconds.
-
-    A candidate that no server hears disturbs nobody, so it does not count.
-    """
-    history = context.history
-    if any(fault.kind == "clock" for fault in history.all(FaultBegan)):
-        return
-    latest: dict[int, Call] = {}
-    again: list[tuple[int, Call, Call]] = []
-    for call in history.calls:
-        before = latest.get(call.source)
-        if call.is_ballot and (before is None or (call.term or 0) > (before.term or 0)):
-            latest[call.source] = call
-            if before and call.handlings and not history.restart(call.source, before.request, call.request):
-                again.append((call.request.at_ns - before.request.at_ns, before, call))
-    limit = _too_soon_ns(history)
-    short = [each for each in again if each[0] < limit]
-    if len(short) < max(MANY, len(again) / 2) or short[-1][2].request.at_ns < history.end_ns - WINDOW_NS:
-        return
-    usual_ns = median_low(each[0] for each in short)
-    gap_ns, before, call = next(each for each in short if each[0] <= usual_ns)
-    yield Cause(
+def _short_timeout_cause(example: _NextElection, count: int, limit_ns: float) -> Cause:
+    """Show one election that followed too soon upon the last, and say how many did."""
+    previous, ballot = example
+    return Cause(
         "short_timeout",
-        (call.source,),
-        f"{who(call.request)}: it began an election in term {call.term}, {in_ms(gap_ns)} after its last one. "
-        f"{len(short):,} elections began within {in_ms(limit)} of the same server's last one",
+        (ballot.source,),
+        f"{who(ballot.request)}: it began an election in term {ballot.term}, {in_ms(example.waited_ns)} after its "
+        f"last one. {count:,} elections began within {in_ms(limit_ns)} of the same server's last one",
         "restart the election timer when an election begins, and let it run for several hundred ms",
-        call.request,
-        [before.request],
+        step=ballot.request,
+        proofs=[previous.request],
         rule=ELECTION,
     )
 
 
-def early_candidate(context: FailureContext) -> Iterator[Cause]:
-    """A server became a candidate just after it had heard its leader."""
-    for each in _early(context.history)[-1:]:
-        yield _too_early(*each)
-
-
-def early_candidates(context: FailureContext) -> Iterator[Cause]:
-    """The same, again and again in the last seconds."""
-    history = context.history
-    early = [each for each in _early(history) if each[0].request.at_ns >= history.end_ns - WINDOW_NS]
-    if len(early) >= MANY:
-        yield _too_early(
-            *early[-1], f". In the last {WINDOW_NS // SECOND} s, {len(early)} elections began so early"
-        )
-
-
-def needless_term(context: FailureContext) -> Iterator[Cause]:
-    """The first candidate after the term that a suite's check expects had no time to miss its leader."""
-    history, terms = context.history, context.failure.findings.compared_terms
-    if len(set(terms)) < 2:
-        return
-    yield from short_timeout(context)
-    ballot = next((call for call in history.calls if call.is_ballot and (call.term or 0) > min(terms)), None)
-    if ballot is None:
-        return
-    for first, heard in _interruptions(history):
-        if first is ballot and _gap(ballot, heard) < SHORT_NS:
-            yield _too_early(ballot, heard)
-    created = history.latest(ServerCreated, ballot.source, before=ballot.request)
-    if created and (waited_ns := ballot.request.at_ns - created.at_ns) < SHORT_NS:
-        text = f"{who(ballot.request)}: it became a candidate only {in_ms(waited_ns)} after its start"
-        advice = "let a server that has just started wait for several heartbeats before its first election"
-        yield Cause(
-            "early_candidate", (ballot.source,), text, advice, ballot.request, [created], rule=ELECTION
-        )
-
-
-def silent_leader(context: FailureContext) -> Iterator[Cause]:
-    """A follower became a candidate, and its living leader had sent it nothing since their last exchange."""
-    history = context.history
-    if history.all(FaultBegan):
-        return
-    usual_ns = _usual_pause(history)
-    for ballot, heard in reversed(list(_interruptions(history))):
-        leader, gap_ns = heard.call.source, _gap(ballot, heard)
-        if ballot.request.at_ns < history.end_ns - WINDOW_NS - TOO_LONG_NS:
-            return
-        sent = [
-            call
-            for call in history.calls
-            if call.source == leader and call.request.at_ns < ballot.request.at_ns
-        ]
-        since_ns = heard.call.request.at_ns - ENDED * (usual_ns or RARE_NS)
-        answering = {call.target for call in sent if call.answer and call.answer.at_ns >= since_ns}
-        if not history.quorum.is_majority({leader, *answering}):
-            continue  # a leader may end its heartbeats if no majority answers
-        text = f"{_candidate_after(ballot, heard)}. S{leader} was running, but had sent it nothing since"
-        text += f". Heartbeats come about every {in_ms(usual_ns)}" if usual_ns else ""
+def _silent_leader_cause(
+    history: RunHistory, interruption: _Interruption, usual_pause_ns: float | None, sent: list[Call]
+) -> Cause:
+    """Say that a leader was silent, and claim that it neither sent to this follower, crashed, nor stepped down."""
+    ballot, heard = interruption
+    leader, follower = heard.call.source, ballot.source
+    text = f"{_interruption_text(interruption)}. S{leader} was running, but had sent it nothing since"
+    if usual_pause_ns:
+        text += f". Heartbeats come about every {in_ms(usual_pause_ns)}"
+    if _is_leaders_fault(interruption.waited_ns, usual_pause_ns):
+        advice = "send each follower a heartbeat about every 100 ms, whether or not replies have come"
+        if sent and sent[-1].answer is None:  # it may be waiting for that answer
+            text += f". Its last request, to S{sent[-1].target}, got no answer"
+    else:
         advice = "make the election timeout several times as long as the pause between heartbeats"
-        if gap_ns >= RARE_NS and (usual_ns is None or usual_ns >= RARE_NS or gap_ns >= ENDED * usual_ns):
-            advice = "send each follower a heartbeat about every 100 ms, whether or not replies have come"
-            if waits := [call for call in sent[-1:] if not call.answer]:
-                text += f". Its last request, to S{waits[0].target}, got no answer"
-        span = heard.call.request, ballot.request
-        absences = [
-            no_request(history, leader, _is_to(ballot.source), *span),
-            no_event(ServerCrashed, leader, *span),
-            Absence(leader, _denies_leading, *span),
-        ]
-        yield Cause(
-            "silent_leader",
-            (leader, ballot.source),
-            text,
-            advice,
-            ballot.request,
-            [heard.last_event],
-            absences,
-            ELECTION,
-        )
+    since, until = heard.call.request, ballot.request
+    return Cause(
+        "silent_leader",
+        (leader, follower),
+        text,
+        advice,
+        step=ballot.request,
+        proofs=[heard.last_event],
+        absences=[
+            no_request(history, leader, lambda call: call.target == follower, since, until),
+            no_event(ServerCrashed, leader, since, until),
+            Absence(leader, _denies_leading, since, until),
+        ],
+        rule=ELECTION,
+    )
 
 
-def _is_to(server: int) -> Callable[[Call], bool]:
-    return lambda call: call.target == server
-
-
-def _denies_leading(event: Event) -> bool:
-    return (type(event) is StateRead and not event.leader) or (type(event) is Started and not event.accepted)
-
-
-def waiting_for_old_leader(context: FailureContext) -> Iterator[Cause]:
-    """A server refuses a leader of an earlier term again and again, and does not become a candidate."""
-    history = context.history
-    for server in sorted(history.reached):
-        refusals: list[Handling] = []
-        for event in reversed(history.of(server)):
-            handling = history.handling_of(event) if type(event) is RpcReplied else None
-            if handling and handling.call.is_append and handling.is_outdated and not handling.is_accepted:
-                refusals.insert(0, handling)
-            elif isinstance(event, RpcSent | ServerCreated) or (
-                handling and (handling.is_accepted or not handling.call.is_vote_request)
-            ):
-                break  # its timer has begun anew
-        moments = [*(each.last_event.at_ns for each in refusals), history.end_ns]
-        if moments[-1] - moments[0] >= TOO_LONG_NS and all(b - a < SECOND // 2 for a, b in pairwise(moments)):
-            first = refusals[0]
-            yield Cause(
-                "timer_restarted_by_old_leader",
-                (server, first.call.source),
-                f"Since {at(first.last_event)}, S{server} has refused {len(refusals)} AppendEntries of the old term "
-                f"{first.call.term}. It has heard no other leader, and has not become a candidate",
-                "begin an election when the timeout has passed, and let no request of an old term restart the timer",
-                proofs=[first.last_event, refusals[-1].last_event],
-                absences=[no_event(RpcSent, server, first.last_event)],
-                rule=ELECTION,
-            )
+def _timer_restarted_cause(server: int, refusals: list[Handling]) -> Cause:
+    """Say that a server has only refused an old leader, and claim that it has sent no request since it began to."""
+    first = refusals[0]
+    return Cause(
+        "timer_restarted_by_old_leader",
+        (server, first.call.source),
+        f"Since {at(first.last_event)}, S{server} has refused {len(refusals)} AppendEntries of the old term "
+        f"{first.call.term}. It has heard no other leader, and has not become a candidate",
+        "begin an election when the timeout has passed, and let no request of an old term restart the timer",
+        proofs=[first.last_event, refusals[-1].last_event],
+        absences=[no_event(RpcSent, server, first.last_event)],
+        rule=ELECTION,
+    )

@@ -2,178 +2,251 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
+from typing import NamedTuple
 
-from raftkit.explain.cause import (
-    Cause,
-    FailureContext,
-    Suspect,
-    at,
-    in_ms,
-    no_request,
-    who,
-    with_suspects,
-)
+from raftkit.explain.cause import Cause, FailureContext, Suspect, at, in_ms, no_request, who, with_suspects
 from raftkit.explain.history import RunHistory
 from raftkit.model import CopyReply, Failure
-from raftkit.trace import Event, Persisted, RpcSent, StateRead
+from raftkit.trace import Event, Persisted, StateRead
 from raftkit.trace.calls import Call
 from raftkit.trace.causality import server_of
 
 
-def second_vote(context: FailureContext) -> Iterator[Cause]:
-    """A server voted for two candidates in the failure's term."""
-    history, term = context.history, context.term
-    votes: list[tuple[Event, int, int]] = []  # each with its voter and its candidate
+class _Vote(NamedTuple):
+    """``event`` is the reply that grants the vote, or the request of a candidate, which votes for itself."""
+
+    event: Event
+    voter: int
+    candidate: int
+
+
+class _Claim(NamedTuple):
+    """The first event in which a server acts as the leader of a term."""
+
+    event: Event
+    server: int
+    term: int
+
+
+class _Answer(NamedTuple):
+    """A request for a vote, and the event at which the candidate got the reply."""
+
+    call: Call
+    event: Event
+
+
+# -- one vote in a term ------------------------------------------------------------
+
+
+def voted_twice(context: FailureContext) -> Iterator[Cause]:
+    """A server voted for two different candidates in the failure's term."""
+    history, failure = context.history, context.failure
+    # Another server may have the same bug. The headline names the failure's own, so that one comes first.
+    named = failure.servers[:1] if failure.kind == "VotedTwice" else ()
+    votes = sorted(
+        _votes_in(history, context.term), key=lambda vote: (vote.voter not in named, history.line(vote.event))
+    )
+    first_votes: dict[int, _Vote] = {}
+    for vote in votes:
+        first = first_votes.setdefault(vote.voter, vote)
+        if first.candidate != vote.candidate:
+            yield _voted_twice_cause(history, first, vote, context.term or 0)
+
+
+def _votes_in(history: RunHistory, term: int | None) -> Iterator[_Vote]:
+    """Yield all votes of a term. One that was granted to a duplicate of a request counts, too."""
     for call in history.calls:
         if call.is_ballot and call.term == term:
-            votes.append((call.request, call.source, call.source))
-            votes += [
-                (each.last_event, call.target, call.source) for each in call.handlings if each.is_accepted
-            ]
-    firsts: dict[int, tuple[Event, int]] = {}
-    # Another server may have the same bug. The headline names the failure's own, so that one comes first.
-    named = context.failure.servers[:1] if context.failure.kind == "VotedTwice" else ()
-    for vote, voter, candidate in sorted(
-        votes, key=lambda each: (each[1] not in named, history.line(each[0]))
-    ):
-        first, chosen = firsts.setdefault(voter, (vote, candidate))
-        if chosen != candidate:
-            whom, earlier = ("itself" if each == voter else f"S{each}" for each in (candidate, chosen))
-            text = f"it voted for {whom} in term {term}, but had voted for {earlier} at {at(first)}"
-            suspects = _between_votes(history, voter, first, vote, term or 0)
-            kept = ", also over a restart" if history.restart(voter, first, vote) else ""
-            advice = f"keep voted_for until the term grows{kept}, and refuse every other candidate"
-            yield with_suspects("second_vote", vote, text, suspects, advice, [first])
+            yield _Vote(call.request, voter=call.source, candidate=call.source)
+            for handling in call.handlings:
+                if handling.is_accepted:
+                    yield _Vote(handling.last_event, voter=call.target, candidate=call.source)
 
 
-def _between_votes(
-    history: RunHistory, voter: int, first: Event, second: Event, term: int
-) -> Iterator[Suspect]:
-    between = history.of(voter, first, second)
-    if restart := history.restart(voter, first, second):
+def _why_vote_was_forgotten(history: RunHistory, first: _Vote, second: _Vote, term: int) -> Iterator[Suspect]:
+    """Yield what happened between a server's two votes in a term, and may have made it overlook the first."""
+    between = history.of(first.voter, first.event, second.event)
+    # It may not have saved voted_for.
+    if restart := history.restart(first.voter, first.event, second.event):
         yield Suspect(restart, f"It restarted at {at(restart)}")
-    handling = history.handling_of(second)
-    if handling and history.line(handling.delivery) < history.line(first):
+    # Two handlers may both have found voted_for unset, before either one set it.
+    handling = history.handling_of(second.event)
+    if handling and history.is_before(handling.delivery, first.event):
         yield Suspect(handling.delivery, "The second request had arrived before the first vote")
-    for shown in history.terms[voter]:
-        if shown.term < term and type(shown.by) is StateRead and any(shown.by is event for event in between):
-            yield Suspect(shown.by, f"At {at(shown.by)}, it was in term {shown.term}")
-            break
-    for event in reversed(between):
-        if type(event) is RpcSent and (call := history.call_of(event)) and call.is_pre_vote:
-            yield Suspect(event, f"It began a PreVote at {at(event)}")
-            break
+    # Its term may have gone back, so that it entered this term once more, and cleared its vote.
+    lower_terms = [each for each in between if type(each) is StateRead and each.term < term]
+    if lower_terms:
+        yield Suspect(lower_terms[0], f"At {at(lower_terms[0])}, it was in term {lower_terms[0].term}")
+    # It may clear its vote for a PreVote as for an election, although the term stays (dissertation §9.6).
+    pre_votes = [
+        call.request for call in history.sent_by(first.voter, first.event, second.event) if call.is_pre_vote
+    ]
+    if pre_votes:
+        yield Suspect(pre_votes[-1], f"It began a PreVote at {at(pre_votes[-1])}")
+
+
+def vote_not_kept(context: FailureContext) -> Iterator[Cause]:
+    """Point to the vote in the run that its voter does not remember.
+
+    The check has found this after the run: a copy of the voter also voted for a rival. The failure itself says how.
+    """
+    history, vote = context.history, context.last
+    if vote is None or (handling := history.handling_of(vote)) is None:
+        return
+    voter = handling.call.target
+    save = history.latest(Persisted, voter, handling.delivery, vote)
+    proofs = [save] if save else []
+    yield Cause("vote_not_kept", (voter,), who(vote), context.failure.advice, vote, proofs, is_bare=True)
+
+
+# -- a leader needs a majority -----------------------------------------------------
 
 
 def claims(history: RunHistory) -> Iterator[tuple[int | None, Event]]:
-    """Yield each event in which a server acts as a leader, after its term."""
-    yield from ((call.term, call.request) for call in history.calls if call.is_append)
+    """Yield the term and the event whenever a server acts as a leader.
+
+    It does so when it sends AppendEntries, accepts a command, or tells the tester that it leads.
+    """
+    yield from ((call.term, call.request) for call in history.appends)
     yield from ((event.term, event) for event in history.starts)
     yield from ((event.term, event) for event in history.all(StateRead) if event.leader)
 
 
 def first_claims(history: RunHistory, term: int) -> dict[int, Event]:
     """Return by server the first event in which it acts as the leader of a term."""
+    in_term = [event for claimed_term, event in claims(history) if claimed_term == term]
     first: dict[int, Event] = {}
-    for claim in sorted((claim for led, claim in claims(history) if led == term), key=history.line):
-        first.setdefault(server_of(claim) or 0, claim)
+    for event in sorted(in_term, key=history.line):
+        first.setdefault(server_of(event) or 0, event)
     return first
 
 
 def leader_without_votes(context: FailureContext) -> Iterator[Cause]:
-    """A server acted as the leader of the failure's term before a majority had voted for it."""
+    """A server acted as the leader of the failure's term: without an election, or before a majority had voted."""
     history, term = context.history, context.term
     if term is None:
         return
-    for server, claim in first_claims(history, term).items():
-        ballots = [call for call in history.calls if call.source == server and call.is_ballot]
-        ballots = [call for call in ballots if history.line(call.request) < history.line(claim)]
-        how = "said that it leads" if type(claim) is StateRead else "acted as leader of"
+    for server, event in first_claims(history, term).items():
+        claim = _Claim(event, server, term)
+        ballots = [call for call in history.sent_by(server, before=event) if call.is_ballot]
         if any(call.term == term for call in ballots):
-            yield from _too_few_votes(history, server, term, claim, f"it {how} term {term}", ballots)
+            yield from _elected_without_majority(history, claim, ballots)
         else:
-            yield _never_asked(history, server, term, claim, f"it {how} term {term}")
+            yield _acted_as_leader_cause(history, claim)
 
 
-def _never_asked(history: RunHistory, server: int, term: int, claim: Event, text: str) -> Cause:
-    before = history.of(server, before=claim)
+def _elected_without_majority(history: RunHistory, claim: _Claim, ballots: list[Call]) -> Iterator[Cause]:
+    """The votes that had reached a candidate when it first acted as leader were no majority.
+
+    ``ballots`` has its requests of earlier terms, too: it may have counted a late answer to one of these.
+    """
+    election = next(call.request for call in ballots if call.term == claim.term)
+    answers = _answers_between(history, ballots, election, claim.event)
+    if any(answer.call.is_accepted is None for answer in answers):
+        return  # an answer that cannot be read may be a vote
+    votes = [answer for answer in answers if answer.call.is_accepted and answer.call.term == claim.term]
+    voters = {claim.server, *(vote.call.target for vote in votes)}
+    if not history.quorum.is_majority(voters):
+        proofs = [election, *(vote.event for vote in votes)]
+        suspects = _miscounted_answers(answers, votes, claim.term)
+        yield _elected_without_majority_cause(history, claim, len(voters), suspects, proofs)
+
+
+def _answers_between(history: RunHistory, calls: list[Call], after: Event, before: Event) -> list[_Answer]:
+    """Return the answers to these calls that arrived between two events."""
+    answers = (_Answer(call, call.answer) for call in calls if call.answer)
+    return [each for each in answers if history.line(after) < history.line(each.event) < history.line(before)]
+
+
+def _miscounted_answers(answers: list[_Answer], votes: list[_Answer], term: int) -> list[Suspect]:
+    """Return what a candidate may have counted as a further vote: a refusal, an old vote, or a repeated one.
+
+    Of each of these three sorts, only the last answer is named.
+    """
+    voters = [vote.call.target for vote in votes]
+    by_sort: dict[str, Suspect] = {}
+    for call, event in answers:
+        if not call.is_accepted:
+            by_sort["refusal"] = Suspect(event, f"A refusal from S{call.target} had arrived")
+        elif call.term != term:
+            text = f"The vote of S{call.target} from the earlier term {call.term} had arrived late"
+            by_sort["late"] = Suspect(event, text)
+        elif (times := voters.count(call.target)) > 1:
+            by_sort["repeated"] = Suspect(event, f"The vote of S{call.target} had arrived {times} times")
+    return list(by_sort.values())
+
+
+def _asks_for_votes(call: Call, term: int) -> bool | None:
+    """Whether a request asks for a real vote in a term. One of an unknown kind does so if it has that term."""
+    if call.is_append or call.is_snapshot or call.is_pre_vote or call.is_probe:
+        return False
+    return None if call.term is None else call.term == term
+
+
+# -- wording -----------------------------------------------------------------------
+
+
+def _voted_twice_cause(history: RunHistory, first: _Vote, second: _Vote, term: int) -> Cause:
+    """Say that a server has voted twice in a term, and what may have made it forget the first vote."""
+    text = (
+        f"it voted for {_whom(second)} in term {term}, but had voted for {_whom(first)} at {at(first.event)}"
+    )
+    kept = ", also over a restart" if history.restart(first.voter, first.event, second.event) else ""
+    advice = f"keep voted_for until the term grows{kept}, and refuse every other candidate"
+    suspects = _why_vote_was_forgotten(history, first, second, term)
+    return with_suspects("voted_twice", second.event, text, suspects, advice, [first.event])
+
+
+def _whom(vote: _Vote) -> str:
+    return "itself" if vote.candidate == vote.voter else f"S{vote.candidate}"
+
+
+def _claim_text(claim: _Claim) -> str:
+    how = "said that it leads" if type(claim.event) is StateRead else "acted as leader of"
+    return f"it {how} term {claim.term}"
+
+
+def _acted_as_leader_cause(history: RunHistory, claim: _Claim) -> Cause:
+    """Say that a server leads a term in which it never asked for votes.
+
+    Usually it led an earlier term, adopted this one from a message, and kept its role. So that message is named.
+    """
+    before = history.of(claim.server, before=claim.event)
     suspects = []
-    if news := next((event for event in before if history.term_heard(event) == term), None):
-        gap = in_ms(claim.at_ns - news.at_ns)
-        suspects = [Suspect(news, f"A message with term {term} had arrived {gap} earlier")]
-    text += ", but had not asked for votes in that term"
+    if news := next((event for event in before if history.term_heard(event) == claim.term), None):
+        gap = in_ms(claim.event.at_ns - news.at_ns)
+        suspects = [Suspect(news, f"A message with term {claim.term} had arrived {gap} earlier")]
+    text = f"{_claim_text(claim)}, but had not asked for votes in that term"
     advice = (
         "lead only a term whose election the server has won, and become a follower on adopting a later term"
     )
-    cause = with_suspects("leader_without_election", claim, text, suspects, advice, [])
-
-    def asks(call: Call) -> bool | None:
-        if call.is_append or call.is_snapshot or call.is_pre_vote or call.is_probe:
-            return False
-        return None if call.term is None else call.term == term
-
-    return replace(cause, absences=[no_request(history, server, asks, before=claim)])
+    cause = with_suspects("acted_as_leader", claim.event, text, suspects, advice, [])
+    never_asked = no_request(
+        history, claim.server, lambda call: _asks_for_votes(call, claim.term), before=claim.event
+    )
+    return replace(cause, absences=[never_asked])
 
 
-def _too_few_votes(
-    history: RunHistory, server: int, term: int, claim: Event, text: str, ballots: list[Call]
-) -> Iterator[Cause]:
-    began = next(call.request for call in ballots if call.term == term)
-    came = [
-        (call, call.answer)
-        for call in ballots
-        if call.answer and history.line(began) < history.line(call.answer) < history.line(claim)
-    ]
-    votes = [(call.target, answer) for call, answer in came if call.is_accepted and call.term == term]
-    voters = [voter for voter, _ in votes]
-    if history.quorum.is_majority({server, *voters}) or any(call.is_accepted is None for call, _ in came):
-        return
-    suspects = {}  # the last one of each kind
-    for call, answer in came:
-        if not call.is_accepted:
-            suspects["refusal"] = Suspect(answer, f"A refusal from S{call.target} had arrived")
-        elif call.term != term:
-            fact = f"The vote of S{call.target} from the earlier term {call.term} had arrived late"
-            suspects["late"] = Suspect(answer, fact)
-        elif (times := voters.count(call.target)) > 1:
-            suspects["repeated"] = Suspect(answer, f"The vote of S{call.target} had arrived {times} times")
-    count = len({server, *voters})
-    text += f" with {count} of {history.size} votes, its own included"
+def _elected_without_majority_cause(
+    history: RunHistory, claim: _Claim, vote_count: int, suspects: list[Suspect], proofs: list[Event]
+) -> Cause:
+    """Say that a candidate became the leader with too few votes."""
+    text = f"{_claim_text(claim)} with {vote_count} of {history.size} votes, its own included"
     advice = (
         f"become leader only with the votes of {history.quorum.majority} different servers in current_term"
     )
-    yield with_suspects(
-        "too_few_votes", claim, text, suspects.values(), advice, [began, *(a for _, a in votes)]
-    )
-
-
-def vote_not_kept(context: FailureContext) -> Iterator[Cause]:
-    """A copy of a voter has voted for a rival after the run. The failure says how; this is the vote in the run."""
-    history, vote = context.history, context.last
-    if vote is not None and (handling := history.handling_of(vote)):
-        voter = handling.call.target
-        save = history.latest(Persisted, voter, handling.delivery, vote)
-        yield Cause(
-            "vote_not_kept",
-            (voter,),
-            who(vote),
-            context.failure.advice,
-            vote,
-            [save] if save else [],
-            is_bare=True,
-        )
+    return with_suspects("elected_without_majority", claim.event, text, suspects, advice, proofs)
 
 
 def vote_of_copy(failure: Failure) -> CopyReply | None:
-    """Return the second vote, which a copy of the voter gave after the run; None for other failures."""
+    """Describe the second vote, which a copy of the voter gave after the run; None for other failures."""
     vote = failure.findings.second_vote
     if vote is None:
         return None
     voter, candidate, rival = failure.servers
-    start = (
-        f"S{voter} restarted with its saved state"
-        if vote.after_restart
-        else f"S{voter} voted for S{candidate} again"
-    )
+    if vote.after_restart:
+        start = f"S{voter} restarted with its saved state"
+    else:
+        start = f"S{voter} voted for S{candidate} again"
     text = f"{start}. Then S{rival} asked it for a vote in term {failure.term}, and S{voter} voted for S{rival} too"
     return CopyReply(server=voter, peer=rival, text=text)

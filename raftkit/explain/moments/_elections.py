@@ -1,6 +1,6 @@
 """The last elections before a leader was missed: the candidates, and their votes."""
 
-from raftkit.explain.from_trace.elections import candidacies, recent_since
+from raftkit.explain.from_trace.candidacies import candidacies, recent_since
 from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import step_of
 from raftkit.model import ExplanationStep, seconds
