@@ -13,6 +13,8 @@ def judge(*events: Event) -> list[Remark]:
     """What is remarked on."""
     oracle = NoEarlyElections()
     for event in sorted(events, key=lambda event: event.at_ns):
+        if type(event) in oracle.record.reads:
+            oracle.record(event)
         if type(event) in oracle.reads:
             oracle(event)
     return list(oracle.remarks.made.values())

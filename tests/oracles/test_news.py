@@ -9,7 +9,7 @@ from history import History, show
 
 from raftkit.errors import RunFailed
 from raftkit.oracles import ORACLES
-from raftkit.oracles.shared.record import Reign
+from raftkit.oracles.shared.reign import Reign
 from raftkit.trace import Applied
 from raftkit.trace.messages import AppendRequest
 

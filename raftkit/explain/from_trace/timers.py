@@ -10,9 +10,9 @@ from raftkit.explain.from_trace.candidacies import TOO_LONG_NS
 from raftkit.explain.history import RunHistory
 from raftkit.model import MS, SECOND
 from raftkit.model.paper_rules import ELECTION
+from raftkit.oracles.early_elections import TOO_SOON_NS
 from raftkit.trace import Event, FaultBegan, RpcSent, ServerCrashed, ServerCreated, Started, StateRead
 from raftkit.trace.calls import Call, Handling
-from raftkit.trace.early_elections import TOO_SOON_NS
 
 WINDOW_NS = 10 * SECOND
 """How far back from the end early elections are counted."""

@@ -30,7 +30,7 @@ from raftkit.trace import (
     Started,
     StateRead,
 )
-from raftkit.trace.terms import term_evidence
+from raftkit.trace.calls import read_request
 
 
 class RunState:
@@ -76,11 +76,23 @@ class RunState:
             case RpcAnswered():
                 self._heard.setdefault(event.source, {event.source}).add(event.target)
             case RpcSent():
-                shown = None if self._has_heard_a_majority(event.source) else term_evidence(event)
-                if shown is not None and shown.is_promise:
-                    self._self_made.add((shown.server, shown.term))
+                self._note_request(event)
             case RpcReplied():
                 pass
+            case Connected() | Disconnected() | FaultBegan() | FaultEnded():
+                self._note_network(event)
+            case _:
+                self._note_servers(event)
+
+    def _note_request(self, event: RpcSent) -> None:
+        """Note a server that acts as leader before it has heard from a majority, and so was never elected."""
+        if not self._has_heard_a_majority(event.source) and (leadership := read_request(event).leadership):
+            is_probe = event.source == event.target and leadership[1] <= 0
+            if not is_probe:
+                self._self_made.add(leadership)
+
+    def _note_servers(self, event: Event) -> None:
+        match event:
             case StateRead() if event.leader and event.term >= self.leader_term:
                 self.leader, self.leader_term = event.server, event.term
             case Started() if event.accepted:
@@ -95,6 +107,11 @@ class RunState:
                 self.filed_snapshots.pop(event.server, None)
                 self.applied.setdefault(event.index, event.command)
                 self.appliers.setdefault(event.index, set()).add(event.server)
+            case OperationCalled() | OperationReturned():
+                self.open_calls += 1 if type(event) is OperationCalled else -1
+
+    def _note_network(self, event: Connected | Disconnected | FaultBegan | FaultEnded) -> None:
+        match event:
             case Disconnected():
                 self.connected.discard(event.server)
                 self._leave_behind(event.server)
@@ -105,8 +122,6 @@ class RunState:
                         self._leave_behind(server)
             case FaultEnded():
                 self._cuts.pop(event.fault, None)
-            case OperationCalled() | OperationReturned():
-                self.open_calls += 1 if type(event) is OperationCalled else -1
             case Connected():
                 self.connected.add(event.server)
 

@@ -8,12 +8,12 @@ from collections.abc import Mapping
 
 from raftkit.model import MS, SECOND
 from raftkit.trace import ChangeAsked, Event, RpcDelivered, RpcReplied, RpcSent, ServerCreated
+from raftkit.trace.calls import read_request
 from raftkit.trace.messages import (
     AppendRequest,
     MessageKind,
     field,
     flag,
-    is_pre_vote,
     kind_of,
     names_a_pre_vote,
     number,
@@ -60,7 +60,7 @@ class TermsOpened:
                     self._openings.setdefault((event.source, term), (event.at_ns, command))
                 self._reads_commands = self._reads_commands or _is_offered(command, accepted)
             self._count(event.at_ns, append)
-        if not self._reads_commands:
+        if not self._reads_commands:  # commands are encoded, so the entries of a term can only be counted
             return any(
                 event.at_ns > at_ns + SECOND and last - first + 1 > accepted_in.get(term, 0) > 0
                 for term, (first, last, at_ns) in self._entries.items()
@@ -112,13 +112,20 @@ class UnsentChanges:
         leader = event.source, number(event.args, "term")
         if leader not in self._asked or event.at_ns < self._asked[leader][0] + UNSENT_NS:
             return False
-        _, old = self._asked.pop(leader)
+        _, sent_before = self._asked.pop(leader)
+        return not self._has_strange_entries and not self._may_have_sent_change(sent_before, accepted)
+
+    def _may_have_sent_change(self, sent_before: int, accepted: Mapping[int, list[object]]) -> bool:
+        """Whether an entry may be the change: it is no client's command, and it is new or not committed."""
         others = [
-            place >= old or index > self._commit
+            (place, index)
             for place, ((index, _), command) in enumerate(self._commands.items())
             if not _is_offered(command, accepted)
         ]
-        return len(others) < len(self._commands) and not any(others) and not self._has_strange_entries
+        can_tell_commands = len(others) < len(self._commands)
+        return not can_tell_commands or any(
+            place >= sent_before or index > self._commit for place, index in others
+        )
 
 
 class PreVotes:
@@ -130,7 +137,7 @@ class PreVotes:
 
     def shows(self, event: Event) -> bool:
         """Whether too few would vote for it: one says no, or it has to ask again in the same term."""
-        if type(event) is RpcSent and is_pre_vote(event):
+        if type(event) is RpcSent and _asks_without_standing(event):
             self._calls.add(event.call)
             pair, term = (event.source, event.target), number(event.args, "term")
             before = self._rounds.get(pair)
@@ -139,6 +146,14 @@ class PreVotes:
         return (
             type(event) is RpcReplied and event.call in self._calls and flag(event.reply, "granted") is False
         )
+
+
+def _asks_without_standing(event: RpcSent) -> bool:
+    """Whether a request is a PreVote by its name, or a RequestVote with a term that is not surely a ballot."""
+    if kind_of(event.method) is MessageKind.APPEND_ENTRIES:
+        return False
+    call = read_request(event)
+    return call.term is not None and call.proves_nothing if call.is_vote_request else call.is_pre_vote
 
 
 class Transfers:
@@ -151,11 +166,8 @@ class Transfers:
     def shows(self, event: Event, leader: int | None) -> bool:
         """Whether a server stands that was told to, by a message that does not come all the time."""
         if type(event) is RpcDelivered:
-            if (
-                event.source == leader
-                and kind_of(event.method) is None
-                and not names_a_pre_vote(event.method)
-            ):
+            has_unknown_name = kind_of(event.method) is None and not names_a_pre_vote(event.method)
+            if event.source == leader and has_unknown_name:  # such as TimeoutNow
                 before = self._told.get((event.target, event.method), -SECOND)
                 self._told[event.target, event.method] = event.at_ns
                 if event.at_ns >= before + SECOND:

@@ -10,7 +10,7 @@ from raftkit.trace import Event, RpcReplied, RpcSent
 class TakesByKind:
     """A listener with a method for each kind of event."""
 
-    def __init__(self, takers: dict[type[Event], Callable[[Any], None]]) -> None:
+    def __init__(self, takers: dict[type[Event], Callable[[Any], Any]]) -> None:
         self.takers = takers
         self.reads = tuple(takers)
 

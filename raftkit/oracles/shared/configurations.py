@@ -17,7 +17,7 @@ from typing import NamedTuple
 from raftkit.model import Configuration, InForce
 from raftkit.model.evidence import ChangeEntry, Count, Evidence
 from raftkit.oracles.shared.by_kind import TakesByKind
-from raftkit.oracles.shared.record import OpenCall, Record
+from raftkit.oracles.shared.record import Record
 from raftkit.trace import (
     Applied,
     ChangeAnswered,
@@ -28,7 +28,7 @@ from raftkit.trace import (
     RpcSent,
     ServerCrashed,
 )
-from raftkit.trace.messages import AppendRequest, MessageKind, configuration_in, number
+from raftkit.trace.messages import AppendRequest, configuration_in, number
 
 _ALL = 1 << 62
 
@@ -88,14 +88,12 @@ class Configurations(TakesByKind):
         self._latest: dict[EntryId, EntryId] = {}
         self._calls: dict[EntryId, int] = {}  # the request that first had a configuration entry
         self._places: dict[object, int] = {}  # the lowest index at which a command was sent
-        self._applied_before: dict[
-            EntryId, int
-        ] = {}  # how far its leader had applied when it first sent an entry
+        # How far its leader had applied when it first sent an entry.
+        self._applied_before: dict[EntryId, int] = {}
         self._leader_ends: dict[int, EntryId] = {}  # by term
         self._snapshots: dict[int, EntryId | None] = {}  # by call
-        self._ballots: dict[
-            tuple[int, int], tuple[EntryId, int]
-        ] = {}  # a candidate's last entry, and `applied`
+        # By candidate and term: its last entry, and how far it had applied.
+        self._ballots: dict[tuple[int, int], tuple[EntryId, int]] = {}
         self._servers: dict[int, _Server] = defaultdict(_Server)
         self._has_strange_entries = False
         self._begun = 0  # requests for a change that were not refused
@@ -171,7 +169,8 @@ class Configurations(TakesByKind):
     def of_server(self, server: int, since_ns: int = _ALL) -> list[EntryId] | None:
         """Return the entries that may be in force at a server, the latest first; None if it changed after a moment."""
         state = self._servers[server]
-        if state.asked or state.changed_ns >= since_ns or (found := self._sent_changes(state)) is None:
+        may_have_unsent_change, has_just_changed = bool(state.asked), state.changed_ns >= since_ns
+        if may_have_unsent_change or has_just_changed or (found := self._sent_changes(state)) is None:
             return None
         if state.led and any(self.members[change].old_voters for change in found):
             return None  # a leader ends a joint configuration by itself
@@ -202,28 +201,43 @@ class Configurations(TakesByKind):
             return None
         changes.reverse()
         found = [self.members[changes[0]]]
-        # A single voter commits an entry while it appends it, so perhaps just before a change comes into force.
-        is_at_once = self.in_force is InForce.APPLIED or index == changes[0].log_index
-        # A later leader may not have applied the change that the entry's leader had. It may lag by one change,
-        # so only if its log had no further one.
-        _, own = self._ballots.get((reign.leader, term), (None, 0))
-        may_lag = reign.terms[index] < term and self._passed(own) < changes[0].log_index
-        may_lag = may_lag and all(each.term == term for each in changes[1:])
-        if may_lag or (is_at_once and self.members[before].is_majority([reign.leader])):
+        if self._may_have_used(before, changes, term, index):
             found.append(self.members[before])
-
-        # Each later configuration comes into force only after a commit: its own, or that of the one before it.
-        steps = [(change, self.members[change]) for change in changes[1:]]
-        if self.in_force is InForce.APPENDED:
-            steps = [(earlier, self.members[change]) for earlier, change in pairwise(changes)]
-            unsent = [*self._servers[reign.leader].asked, Configuration(self.members[changes[-1]].voters)]
-            steps += [(changes[-1], members) for members in unsent]
-        for needed, members in steps:
-            if needed.term == term and not any(each.is_majority(holders(needed.log_index)) for each in found):
+        for needed, members in self._later_configurations(changes, reign.leader):
+            is_committable = any(each.is_majority(holders(needed.log_index)) for each in found)
+            if needed.term == term and not is_committable:
                 break
             if all(each.voter_sets != members.voter_sets for each in found):
                 found.append(members)
         return found
+
+    def _may_have_used(self, before: EntryId, changes: list[EntryId], term: int, index: int) -> bool:
+        """Whether the leader of a term may have committed an index by the configuration before ``changes[0]``."""
+        reign, first = self._record.reigns[term], changes[0]
+        # A single voter commits an entry while it appends it, so perhaps just before a change comes into force.
+        changes_at_once = self.in_force is InForce.APPLIED or index == first.log_index
+        if changes_at_once and self.members[before].is_majority([reign.leader]):
+            return True
+        # A later leader may not have applied the change that the entry's leader had. It may lag by one change,
+        # so only if its log had no further one.
+        _, applied_as_candidate = self._ballots.get((reign.leader, term), (None, 0))
+        is_inherited = reign.terms[index] < term
+        had_not_applied_it = self._passed(applied_as_candidate) < first.log_index
+        return is_inherited and had_not_applied_it and all(each.term == term for each in changes[1:])
+
+    def _later_configurations(
+        self, changes: list[EntryId], leader: int
+    ) -> list[tuple[EntryId, Configuration]]:
+        """Return the configurations after ``changes[0]``, each with the entry that must be committed before it counts.
+
+        That is its own entry if configurations are in force when they are applied. Otherwise it is the one before it
+        (thesis §4.1), and the leader may also use one that it has not sent yet.
+        """
+        if self.in_force is not InForce.APPENDED:
+            return [(change, self.members[change]) for change in changes[1:]]
+        sent = [(earlier, self.members[change]) for earlier, change in pairwise(changes)]
+        end_of_joint = Configuration(self.members[changes[-1]].voters)
+        return sent + [(changes[-1], members) for members in (*self._servers[leader].asked, end_of_joint)]
 
     def last_term(self, server: int) -> int:
         """Return the lowest term that the last entry of a server's log may have."""
@@ -269,21 +283,24 @@ class Configurations(TakesByKind):
     def _on_sent(self, event: RpcSent) -> None:
         call, state = self._record.calls[event.call], self._servers[event.source]
         self.news = []
-        self.committed = max(self.committed, number(event.args, "commit") or 0, call.included or 0)
-        if call.leads is not None:
-            state.led = max(state.led, call.leads[1])
+        self.committed = max(self.committed, call.leader_commit or 0, call.snapshot_index or 0)
+        if call.leadership is not None:
+            state.led = max(state.led, call.leadership[1])
             state.newest_term = max(state.newest_term, state.led)
+        news = self._record.news
         if call.ballot is not None:
             if end := entry_named(event.args, "last_log_index", "last_log_term"):
                 self._ballots.setdefault((event.source, call.ballot.term), (end, state.applied))
-        elif call.kind is MessageKind.INSTALL_SNAPSHOT:
+        elif call.is_snapshot:
             self._snapshots[event.call] = entry_named(event.args, "included_index", "included_term")
-        elif call.news is not None and call.news.terms:
-            self._add_entries(call.news, event, state)
-        elif call.append is None and (call.kind is MessageKind.APPEND_ENTRIES or call.brings_data):
+        elif news is not None:
+            if news.terms:
+                self._add_entries(news, event, state)
+        elif call.is_append or call.may_bring_data:
             self._has_strange_entries = True
 
     def _add_entries(self, append: AppendRequest, event: RpcSent, leader: _Server) -> None:
+        """Add the new entries of a request to the tree, and note those that are configurations."""
         entry = EntryId(append.prev_index, append.prev_term)
         for term, command in zip(append.terms, append.commands, strict=True):
             parent, entry = entry, EntryId(entry.log_index + 1, term)
@@ -294,9 +311,8 @@ class Configurations(TakesByKind):
             if entry.log_index > self.given and (members := configuration_in(command)) is not None:
                 self.members[entry], self._calls[entry] = members, event.call
                 self.news.append(entry)
-                if term < append.term and (
-                    before := self.previous(entry)
-                ):  # its leader knew, and told no server
+                # An earlier leader began this change, so it knew the one before to be committed, and told no server.
+                if term < append.term and (before := self.previous(entry)):
                     self.committed = max(self.committed, before.log_index)
                 if members in leader.asked:
                     del leader.asked[: leader.asked.index(members) + 1]
@@ -317,16 +333,18 @@ class Configurations(TakesByKind):
                 state.asked.clear()
 
     def _on_delivered(self, event: RpcDelivered) -> None:
+        """Note where a server's log may end while it handles a leader's request."""
         call, state = self._record.calls.get(event.call), self._servers[event.target]
-        if call is None or call.leads is None:
+        if call is None or call.leadership is None:
             return
-        if call.leads[1] > state.newest_term:
+        if (term := call.leadership[1]) > state.newest_term:
             # Some Rafts delete a conflicting entry when they refuse a request. Only the last change can be open.
-            state.newest_term = call.leads[1]
+            state.newest_term = term
             state.ends |= {self._parents.get(self.latest(end) or end, end) for end in state.ends}
-        if call.kind is MessageKind.INSTALL_SNAPSHOT:  # its reply does not say whether it is installed
+        if call.is_snapshot:  # its reply does not say whether it is installed
             state.ends.add(self._snapshots[event.call] or EntryId(_ALL, _ALL))
-        elif call.append is not None and (call.append.terms or call.included is not None):
+        elif call.append is not None and (call.append.terms or call.snapshot_index is not None):
+            # It may take any number of the entries. Only the ends and the changes among them make a difference.
             entries = _entries_of(call.append)
             state.arriving[event.call, event.copy] = {
                 entries[0],
@@ -335,12 +353,14 @@ class Configurations(TakesByKind):
             }
 
     def _on_replied(self, event: RpcReplied) -> None:
-        call, state = self._record.calls.get(event.call), self._servers[event.target]
+        """After a refusal the log ends where it did, after a full success at the last entry, and else anywhere."""
+        handling, state = self._record.reader.handling, self._servers[event.target]
         ends = state.arriving.pop((event.call, event.copy), None)
-        if ends is None or (call is not None and call.yes is False):
+        if ends is None or (handling is not None and handling.is_accepted is False):
             return
-        if call is not None and call.append is not None and _vouches_for_all(call):
-            self._show(state, call.append.term, _entries_of(call.append)[-1], event.at_ns)
+        append = handling.call.append if handling is not None else None
+        if handling and append and append.terms and handling.acknowledged_index == append.last_index:
+            self._show(state, append.term, _entries_of(append)[-1], event.at_ns)
         else:
             state.ends |= ends
 
@@ -349,9 +369,8 @@ class Configurations(TakesByKind):
         state.led = max(state.led, event.term)
         state.asked.append(event.members)
         self._begun += 1
-        if self.members[ROOT].voters == (
-            event.server,
-        ):  # it leads without a message, and perhaps without a command
+        is_only_voter = self.members[ROOT].voters == (event.server,)
+        if is_only_voter:  # it leads without a message, and perhaps without a command
             self._record.note_election(event.term)
 
     def _on_answered(self, event: ChangeAnswered) -> None:
@@ -396,7 +415,3 @@ def entry_named(message: object, index_field: str, term_field: str) -> EntryId |
 def _entries_of(append: AppendRequest) -> list[EntryId]:
     """The entry before those of a request, and these."""
     return [EntryId(*each) for each in enumerate((append.prev_term, *append.terms), append.prev_index)]
-
-
-def _vouches_for_all(call: OpenCall) -> bool:
-    return call.append is not None and bool(call.yes) and call.reached == call.append.last_index

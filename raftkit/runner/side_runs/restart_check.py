@@ -76,9 +76,9 @@ class Promises(TakesByKind):
         if call is None or event.copy:
             return
         asked = self._asked.pop(event.call, None)
-        if call.yes and call.ballot is not None and asked is not None:
+        if call.is_accepted and call.ballot is not None and asked is not None:
             self._on_vote(event, call.ballot.term, asked)
-        elif call.yes and call.append is not None and call.told == call.append.term:
+        elif call.is_accepted and call.append is not None and call.reply_term == call.append.term:
             self._on_success(event, call.append)
 
     def _on_append(self, event: RpcDelivered, append: AppendRequest) -> None:
