@@ -90,6 +90,7 @@ BY_KIND: dict[str, tuple[Finder, ...]] = {
     "TestLimitExceeded": (threads.lock_over_call,),
     "Deadlock": (threads.deadlock,),
 }
+"""By the kind of failure, the finders in the order in which they are asked: the most precise one first."""
 
 BY_TRAIT: dict[Trait, tuple[Finder, ...]] = {
     Trait.RAISED: (threads.exception,),
@@ -163,21 +164,18 @@ HARMS = {
 
 
 def harm_of(failure: Failure) -> Harm:
-    """Which wrong steps can have led to a failure."""
+    """Return which sorts of wrong steps can have led to a failure. A wrong vote, for one, cannot explain a flood."""
     kind, rule = failure.kind, rule_of(failure.kind)
     if kind in HARMS:
         return HARMS[kind]
     if has_trait(kind, Trait.TRAFFIC):
-        return Harm.TRAFFIC | Harm.LOGS
-    if has_trait(kind, Trait.SAFETY) and rule in (
-        paper.ONE_LEADER,
-        paper.MAJORITY_OF_VOTES,
-        paper.GROWING_TERM,
-    ):
+        return Harm.TRAFFIC | Harm.LOGS  # a wrong log makes a leader send again and again
+    is_about_safety = has_trait(kind, Trait.SAFETY)
+    if is_about_safety and rule in (paper.ONE_LEADER, paper.MAJORITY_OF_VOTES, paper.GROWING_TERM):
         return Harm.VOTES
     if rule in (paper.ORDER, paper.SNAPSHOT) or has_trait(kind, Trait.RAISED):
         return Harm.LOGS | Harm.APPLYING
-    return Harm.LOGS if has_trait(kind, Trait.SAFETY) else SAFETY | Harm.PROGRESS
+    return Harm.LOGS if is_about_safety else SAFETY | Harm.PROGRESS
 
 
 def find_cause(context: FailureContext) -> Cause:
@@ -190,11 +188,18 @@ def find_cause(context: FailureContext) -> Cause:
 
 
 def _finders_for(context: FailureContext) -> list[Finder]:
-    kind = context.failure.kind
+    """Return the finders for a failure: those of its kind, and then those of its traits.
+
+    A command that no server accepted counts as a missing leader. Tests that change members have their own finders.
+    """
+    kind, has_no_leader = context.failure.kind, elections.is_refused_everywhere(context)
     if context.history.changes_members:
         if kind in WHEN_MEMBERS_CHANGE:
             return [*WHEN_MEMBERS_CHANGE[kind]]
-        if has_trait(kind, Trait.PROGRESS) or elections.is_refused_everywhere(context):
+        if has_trait(kind, Trait.PROGRESS) or has_no_leader:
             return [*_NO_MEMBERS_PROGRESS]
-    finders = BY_KIND.get("NoLeader" if elections.is_refused_everywhere(context) else kind, ())
-    return [*finders, *(each for trait, more in BY_TRAIT.items() if has_trait(kind, trait) for each in more)]
+    finders = [*BY_KIND.get("NoLeader" if has_no_leader else kind, ())]
+    for trait, of_trait in BY_TRAIT.items():
+        if has_trait(kind, trait):
+            finders += of_trait
+    return finders

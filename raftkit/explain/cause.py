@@ -48,7 +48,7 @@ def no_request(
     after: Event | None = None,
     before: Event | None = None,
 ) -> Absence:
-    """Claim that a server has sent no request of some kind."""
+    """Claim that a server has sent no request that ``matches``. One for which that returns None defeats the claim."""
 
     def is_such(event: Event) -> bool | None:
         call = history.call_of(event) if type(event) is RpcSent else None
@@ -108,23 +108,26 @@ class Cause:
 
         What a server had before its disk was replaced proves nothing about it afterwards.
         """
-        events = self.events
-        lines = [history.line(event) for event in events]
-        wipes = history.wipes(self.servers[0]) if self.servers else []
-        if any(min(lines, default=0) < wipe < max(lines, default=0) for wipe in wipes):
-            return False
-        involved = {absence.server for absence in self.absences} | {
-            server for event in events for server in (server_of(event), *_ends_of_call(event))
-        }
+        lines = [history.line(event) for event in self.events]
         return (
-            all(lines)
-            and involved.issuperset(self.servers)
+            0 not in lines
+            and not self._spans_a_wipe(history, lines)
+            and self._involved_servers().issuperset(self.servers)
             and all(absence.holds(history) for absence in self.absences)
         )
 
+    def _spans_a_wipe(self, history: RunHistory, lines: list[int]) -> bool:
+        """Whether the blamed server has lost its disk between the first and the last of these lines."""
+        if not self.servers or not lines:
+            return False
+        return any(min(lines) < wipe < max(lines) for wipe in history.wipes(self.servers[0]))
 
-def _ends_of_call(event: Event) -> tuple[int | None, int | None]:
-    return getattr(event, "source", None), getattr(event, "target", None)
+    def _involved_servers(self) -> set[int | None]:
+        """Return the servers that the absences and the events are about. Both ends of a call count."""
+        involved: set[int | None] = {absence.server for absence in self.absences}
+        for event in self.events:
+            involved |= {server_of(event), getattr(event, "source", None), getattr(event, "target", None)}
+        return involved
 
 
 @dataclass(frozen=True, slots=True)

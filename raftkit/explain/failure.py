@@ -70,18 +70,24 @@ def explain(
             watched = History(recording, events)
             states = states_of(watched)
         history = watched.trace if watched else RunHistory(events)
-        run = FailedRun(result, result.failure, history, watched, go_package, variations)
-        for finder in FINDERS:
-            is_final = run.failure.explanation and run.failure.explanation.is_final
-            if not is_final and (cause := finder(run)):
-                run = replace(run, failure=_with_cause(run.failure, history, cause))
-        result = replace(result, failure=run.failure)
-        if run.failure.explanation and run.failure.explanation.cause == UNSENT_FIELD:
-            # The advice on declaring the field's name cannot help.
-            result = replace(
-                result, not_judged=tuple(replace(each, missing=()) for each in result.not_judged)
-            )
-    return result_in_go(result, fork_of(go_package[0].path.parent)) if go_package else result, states
+        result = _explained(FailedRun(result, result.failure, history, watched, go_package, variations))
+    if go_package:
+        result = result_in_go(result, fork_of(go_package[0].path.parent))
+    return result, states
+
+
+def _explained(run: FailedRun) -> Result:
+    """Ask the finders in their order, until one has a final cause."""
+    for finder in FINDERS:
+        if run.failure.explanation and run.failure.explanation.is_final:
+            break
+        if cause := finder(run):
+            run = replace(run, failure=_with_cause(run.failure, run.history, cause))
+    result = replace(run.result, failure=run.failure)
+    if run.failure.explanation and run.failure.explanation.cause == UNSENT_FIELD:
+        # The usual advice for a field that messages lack is to declare its name. That cannot help here.
+        result = replace(result, not_judged=tuple(replace(each, missing=()) for each in result.not_judged))
+    return result
 
 
 def from_trace(failure: Failure, events: Sequence[Event]) -> Failure:
@@ -92,25 +98,38 @@ def from_trace(failure: Failure, events: Sequence[Event]) -> Failure:
 
 
 def _with_cause(failure: Failure, history: RunHistory, cause: Cause) -> Failure:
-    """The summary begins with what went wrong, where the check has seen only that nothing happens."""
+    """Return a failure with a finder's cause. One with a name replaces an earlier cause; one without adds to it."""
     known = failure.explanation
-    if known and not cause.name:
-        text = ". ".join(filter(None, (known.broken_by, cause.text))) if cause.text else known.broken_by
-        known = replace(known, broken_by=text, also_seen=tuple(cause.also_seen))
-        return replace(failure, code=cause.code, advice=cause.advice or failure.advice, explanation=known)
-    rule, step = cause.rule or rule_of(failure.kind), cause.step
     if known is None:
-        known = Explanation(source="", rule="", copy_reply=vote_of_copy(failure) if step else None)
-        look = "" if cause.advice else rule.look  # two that differ send the reader to two places
-        cause = replace(cause, advice=cause.advice or failure.advice)
-        if follows_service(failure):
-            summary, details = (
-                with_clerks(text, history.size) for text in (failure.summary, failure.details)
-            )
-            failure = replace(failure, summary=summary, details=details)
-    else:
-        look = ""
-    where = failure.where if has_trait(failure.kind, Trait.RAISED) else None
+        return _with_first_cause(failure, history, cause)
+    if cause.name:
+        return _with_new_cause(failure, history, cause, known, look="")
+    text = ". ".join(filter(None, (known.broken_by, cause.text)))
+    known = replace(known, broken_by=text, also_seen=tuple(cause.also_seen))
+    return replace(failure, code=cause.code, advice=cause.advice or failure.advice, explanation=known)
+
+
+def _with_first_cause(failure: Failure, history: RunHistory, cause: Cause) -> Failure:
+    """Return a failure with its first explanation. Where the cause has no advice, that of the check stays."""
+    blank = Explanation(source="", rule="", copy_reply=vote_of_copy(failure) if cause.step else None)
+    # The rule's general hint where to look is left out beside advice: the two may point to different places.
+    look = "" if cause.advice else (cause.rule or rule_of(failure.kind)).look
+    if follows_service(failure):
+        summary, details = (
+            with_clerks(failure.summary, history.size),
+            with_clerks(failure.details, history.size),
+        )
+        failure = replace(failure, summary=summary, details=details)
+    return _with_new_cause(
+        failure, history, replace(cause, advice=cause.advice or failure.advice), blank, look
+    )
+
+
+def _with_new_cause(
+    failure: Failure, history: RunHistory, cause: Cause, known: Explanation, look: str
+) -> Failure:
+    """Write a cause into a failure. The story and the key lines stay as they are known, unless it has its own."""
+    rule = cause.rule or rule_of(failure.kind)
     explanation = Explanation(
         source=rule.source,
         rule=rule.text,
@@ -118,11 +137,11 @@ def _with_cause(failure: Failure, history: RunHistory, cause: Cause) -> Failure:
         moments=known.moments if cause.moments is None else tuple(cause.moments),
         evidence=tuple(sorted({*known.evidence, *cause.evidence})),
         look=look,
-        cause_line=history.line(step) if step else 0,
+        cause_line=history.line(cause.step) if cause.step else 0,
         cause_ns=cause.step_ns,
         key_lines=known.key_lines if cause.key_lines is None else tuple(cause.key_lines),
         copy_reply=None if cause.is_final else known.copy_reply,
-        bare_cause=BareCause(cause.servers[0], (where or step).at_ns) if cause.is_bare and step else None,
+        bare_cause=_bare_cause(failure, cause),
         cause=cause.name,
         servers=cause.servers,
         also_seen=tuple(cause.also_seen),
@@ -130,9 +149,18 @@ def _with_cause(failure: Failure, history: RunHistory, cause: Cause) -> Failure:
     )
     return replace(
         failure,
+        # Where the check has seen only that nothing happens, the summary begins with what went wrong.
         summary="; ".join(filter(None, (cause.headline, failure.summary))),
         advice=cause.advice,
         details="\n".join(filter(None, (cause.thread, failure.details))),
         explanation=explanation,
         code=cause.code,
     )
+
+
+def _bare_cause(failure: Failure, cause: Cause) -> BareCause | None:
+    """Return the server and the moment of a cause that names no more. An exception's moment is when it was raised."""
+    if not cause.is_bare or cause.step is None:
+        return None
+    raised = failure.where if has_trait(failure.kind, Trait.RAISED) else None
+    return BareCause(cause.servers[0], (raised or cause.step).at_ns)

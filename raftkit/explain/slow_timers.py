@@ -7,7 +7,7 @@ apart. The first measures the timeouts, and the second repeats the test with clo
 from raftkit.explain.cause import Cause
 from raftkit.explain.failed_run import FailedRun
 from raftkit.explain.from_trace.candidacies import find_long_pause
-from raftkit.model import LARGEST_CLOCK_FACTOR, MS, SECOND
+from raftkit.model import LARGEST_CLOCK_FACTOR, MS, SECOND, Failure, Result
 from raftkit.model.failure_kinds import is_overdue
 
 SLOW_NS = 2 * SECOND
@@ -18,23 +18,37 @@ FACTORS = (3, 5, 10, 20, 50, LARGEST_CLOCK_FACTOR)
 
 
 def slow_timers(run: FailedRun) -> Cause | None:
-    """Return slow timers as the cause, if the test gets further with faster clocks."""
+    """Return slow timers as the cause, if the timeouts are long and the test gets further with faster clocks."""
     failure, variations = run.failure, run.variations
-    if variations is None or not (is_overdue(failure.kind) and find_long_pause(run.history)):
+    if variations is None or not is_overdue(failure.kind) or find_long_pause(run.history) is None:
         return None
-    measured = variations.first_timeouts()
-    if max(measured, default=0) < SLOW_NS:
+    measured_ns = variations.first_timeouts()
+    if max(measured_ns, default=0) < SLOW_NS:
         return None
-    waits = [ns * variations.clock_factor for ns in measured]  # by the servers' own clocks
-    factor = next((each for each in FACTORS if max(waits) <= each * FITTING_NS), None)
+    timeouts_ns = [ns * variations.clock_factor for ns in measured_ns]  # by the servers' own clocks
+    factor = _fitting_factor(max(timeouts_ns))
     if factor is None:
         return None
     faster = variations.with_clock_factor(factor)
-    if faster.failure is not None and (
-        failure.kind != "NoLeader" or faster.failure.kind == "NoLeader" or faster.verdict.is_inconclusive
-    ):
-        return None
-    shortest, longest = (f"{ns / SECOND:.1f}" for ns in (min(waits), max(waits)))
+    return _slow_timers_cause(timeouts_ns, factor, faster) if _gets_further(failure, faster) else None
+
+
+def _fitting_factor(timeout_ns: int) -> int | None:
+    """Return the smallest usual factor for clocks that brings a timeout down to about a second; None if none does."""
+    return next((factor for factor in FACTORS if timeout_ns <= factor * FITTING_NS), None)
+
+
+def _gets_further(failure: Failure, faster: Result) -> bool:
+    """Whether the run with faster clocks passes, or at least finds the leader that the first run has missed."""
+    if faster.failure is None:
+        return True
+    has_found_leader = failure.kind == "NoLeader" and faster.failure.kind != "NoLeader"
+    return has_found_leader and not faster.verdict.is_inconclusive
+
+
+def _slow_timers_cause(timeouts_ns: list[int], factor: int, faster: Result) -> Cause:
+    """Say how long the timeouts are, and how the test ends with faster clocks."""
+    shortest, longest = (f"{ns / SECOND:.1f}" for ns in (min(timeouts_ns), max(timeouts_ns)))
     span = longest if shortest == longest else f"{shortest} to {longest}"
     outcome = "passes" if faster.failure is None else f"ends with {faster.failure.kind} instead"
     text = (

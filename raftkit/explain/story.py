@@ -3,7 +3,6 @@
 from dataclasses import replace
 from heapq import merge
 
-from raftkit.explain._messages import duplicate_text
 from raftkit.explain._subject import context_of
 from raftkit.explain.by_kind import find_cause
 from raftkit.explain.cause import Cause, FailureContext, at
@@ -24,6 +23,7 @@ from raftkit.explain.moments._standstill import standstill
 from raftkit.explain.moments._traffic import busiest, followers
 from raftkit.explain.service import follow
 from raftkit.explain.unwritten import PLACEHOLDER, RESTORE, unmet_requirements
+from raftkit.explain.wording import duplicate_text
 from raftkit.model import ExplanationStep, Failure, Layer
 from raftkit.model.failure_kinds import Trait, has_trait
 
@@ -32,7 +32,7 @@ def cause_in_trace(run: FailedRun) -> Cause | None:
     """Return what the events prove, with their story. It has no name if they prove no cause."""
     failure, history = run.failure, run.history
     if failure.explanation or not history.events:
-        return None
+        return None  # it was explained before it was watched, or has no trace
     context = context_of(failure, history)
     if follows_service(failure):
         cause, moments = follow(context)
@@ -41,12 +41,11 @@ def cause_in_trace(run: FailedRun) -> Cause | None:
         cause = _cause_of(context)
         moments = [*who_uses_what(history), *_moments(context, cause)]
         keys = key_lines(context, cause, moments)
-    call = failure.findings.unreturned_call if failure.kind == "TestLimitExceeded" else ""
-    duplicates = _duplicates(history, cause)
+    duplicates = _duplicates_text(history, cause)
     return replace(
         cause,
         text=cause.text + duplicates,
-        headline=cause.headline or (call and f"{call} has not returned"),
+        headline=cause.headline or _hung_call_text(failure),
         is_bare=cause.is_bare and not duplicates,
         moments=moments,
         key_lines=keys,
@@ -57,63 +56,89 @@ def cause_in_trace(run: FailedRun) -> Cause | None:
 def follows_service(failure: Failure) -> bool:
     """Whether the explanation is about a key/value service. What is said of Raft might be false there."""
     if failure.blame is None:
-        return False
-    is_code = failure.kind == "Deadlock" or has_trait(failure.kind, Trait.RAISED)
+        return False  # the test has no service
     if failure.blame.layer is Layer.SERVICE or has_trait(failure.kind, Trait.SERVICE):
         return True
-    return is_code and failure.blame.layer is Layer.UNDECIDED
+    return _is_about_code(failure) and failure.blame.layer is Layer.UNDECIDED
+
+
+def _is_about_code(failure: Failure) -> bool:
+    """Whether a failure is a deadlock or an exception, and not a breach of one of Raft's rules."""
+    return failure.kind == "Deadlock" or has_trait(failure.kind, Trait.RAISED)
 
 
 def _cause_of(context: FailureContext) -> Cause:
-    """What a finder proves; or else what has never happened, which says less about a function that is written."""
-    cause = find_cause(context)
-    missed = (
-        each
-        for requirement, each in unmet_requirements(context.history, context.failure)
-        if requirement.name != RESTORE
-    )
-    is_placeholder = any(each.term == PLACEHOLDER for each in context.history.starts[:1])
-    return cause if cause.name and not is_placeholder else next(missed, cause)
+    """Return what a finder proves; or else the first thing that every Raft does, and that has never happened.
+
+    The second says less about a function that is written. But while start() returns the handout's placeholder, any
+    finding is only a result of that.
+    """
+    history, cause = context.history, find_cause(context)
+    has_placeholder = bool(history.starts) and history.starts[0].term == PLACEHOLDER
+    if cause.name and not has_placeholder:
+        return cause
+    for requirement, unmet in unmet_requirements(history, context.failure):
+        if requirement.name != RESTORE:  # only the source shows whether that one is met
+            return unmet
+    return cause
 
 
-def _duplicates(history: RunHistory, cause: Cause) -> str:
-    """A sentence for each duplicated request that a cause rests on."""
-    copies = {
-        id(each): each for event in cause.events if (each := history.handling_of(event)) and each.is_copy
-    }
+def _hung_call_text(failure: Failure) -> str:
+    """Say which call of the tester has not returned, if that is why the test ran out of time."""
+    call = failure.findings.unreturned_call
+    return f"{call} has not returned" if call and failure.kind == "TestLimitExceeded" else ""
+
+
+def _duplicates_text(history: RunHistory, cause: Cause) -> str:
+    """Return a sentence for each duplicated or late request that a cause rests on."""
+    handlings = dict.fromkeys(map(history.handling_of, cause.events))
     return "".join(
         f". What S{each.call.target} got at {at(each.delivery)} was {duplicate_text(each)}"
-        for each in copies.values()
+        for each in handlings
+        if each and each.is_copy
     )
 
 
 def _moments(context: FailureContext, cause: Cause) -> list[ExplanationStep]:
-    """The events that prove the cause; among the check's story, unless the cause is about another rule."""
+    """Return the events that prove the cause. Unless that is about a rule of its own, add the check's story."""
     history = context.history
     proofs = [] if cause.is_bare else steps_of(history, with_requests(history, cause.events))
     if proofs and cause.rule is not None:
         return proofs
     story = _story(context)
-    told = {moment.line for moment in story}
-    return [*merge(story, (step for step in proofs if step.line not in told), key=lambda moment: moment.line)]
+    told_lines = {moment.line for moment in story}
+    return _merged(story, [step for step in proofs if step.line not in told_lines])
+
+
+def _merged(first: list[ExplanationStep], second: list[ExplanationStep]) -> list[ExplanationStep]:
+    """Return two lists of moments, which are each in the order of the trace, as one."""
+    return list(merge(first, second, key=lambda moment: moment.line))
 
 
 def _story(context: FailureContext) -> list[ExplanationStep]:
+    """Choose the story that fits a kind of failure: the elections, the traffic, one server, or an index and a term."""
     failure, history = context.failure, context.history
-    kind, server = failure.kind, failure.servers[0] if failure.servers else None
-    if kind == "NoLeader" or is_refused_everywhere(context):
+    if failure.kind == "NoLeader" or is_refused_everywhere(context):
         return last_elections(history)
-    if has_trait(kind, Trait.TRAFFIC):
+    if has_trait(failure.kind, Trait.TRAFFIC):
         return busiest(history)
-    if server is not None:
-        if kind == "Deadlock" or has_trait(kind, Trait.RAISED):
-            return standstill(history, server, context.last if kind == "Deadlock" else None)
-        if has_trait(kind, Trait.SNAPSHOTS):
+    if failure.servers:
+        server = failure.servers[0]
+        if _is_about_code(failure):
+            return standstill(history, server, context.last if failure.kind == "Deadlock" else None)
+        if has_trait(failure.kind, Trait.SNAPSHOTS):
             return snapshots_of(history, server)
-        if kind == "TermWentBack":
+        if failure.kind == "TermWentBack":
             return terms_of(history, server)
-    told = causal_chain(context) if context.index is not None or has_trait(kind, Trait.TERM) else []
-    if has_trait(kind, Trait.FOLLOWERS):
-        sent = followers(history, context.index, server if kind == "NotCaughtUp" else None)
-        told = [*merge(told, sent, key=lambda moment: moment.line)]
-    return [*who_lacks_what(history), *told] if has_trait(kind, Trait.PROGRESS) else told
+    return _story_of_index_and_term(context)
+
+
+def _story_of_index_and_term(context: FailureContext) -> list[ExplanationStep]:
+    """Tell what decided the failure's index and term. For a standstill, add who lacks what, and what they were sent."""
+    failure, history = context.failure, context.history
+    has_subject = context.index is not None or has_trait(failure.kind, Trait.TERM)
+    told = causal_chain(context) if has_subject else []
+    if has_trait(failure.kind, Trait.FOLLOWERS):
+        lagging = failure.servers[0] if failure.kind == "NotCaughtUp" and failure.servers else None
+        told = _merged(told, followers(history, context.index, lagging))
+    return [*who_lacks_what(history), *told] if has_trait(failure.kind, Trait.PROGRESS) else told

@@ -7,8 +7,10 @@ watched rules explain it.
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from typing import Any
 
 from raftkit.explain.cause import Cause, at
+from raftkit.explain.from_trace.votes import claims_to_lead
 from raftkit.explain.history import RunHistory
 from raftkit.model import SECOND, Failure
 from raftkit.model import paper_rules as paper
@@ -23,6 +25,8 @@ from raftkit.trace import (
     Started,
     StateRead,
 )
+from raftkit.trace.calls import Handling
+from raftkit.trace.causality import server_of
 
 PATIENCE_NS = SECOND
 """A requirement is due after this time. The lab's election timeouts and heartbeats are all shorter."""
@@ -57,170 +61,189 @@ class Requirement:
     statement: str = ""
 
 
-def _stands_still(history: RunHistory, failure: Failure, since: Event | None) -> bool:
+def _stands_still(history: RunHistory, failure: Failure, since: Event) -> bool:
     """Whether a test has waited in vain, for long after an event. A crash, breach or hung call has another cause."""
     has_waited = has_trait(failure.kind, Trait.BY_STEP) or failure.kind in ("TooFewRPCs", "TooFewBytes")
-    is_wrong = has_trait(failure.kind, Trait.SAFETY | Trait.RAISED) or failure.findings.unreturned_call
-    return has_waited and not is_wrong and since is not None and history.end_ns - since.at_ns > PATIENCE_NS
+    has_other_cause = has_trait(failure.kind, Trait.SAFETY | Trait.RAISED) or failure.findings.unreturned_call
+    return has_waited and not has_other_cause and history.end_ns - since.at_ns > PATIENCE_NS
 
 
 def _no_request(history: RunHistory, failure: Failure) -> _Miss:
-    first = next(iter(history.all(ServerCreated)), None)
-    if first and history.size > 1 and not history.calls and _stands_still(history, failure, first):
-        return first, f"No server has sent a request by {at(history.events[-1])}"
+    """There are several servers, and none has ever sent a request: nothing starts an election."""
+    created = history.all(ServerCreated)
+    is_silent = history.size > 1 and not history.calls
+    if created and is_silent and _stands_still(history, failure, created[0]):
+        return created[0], f"No server has sent a request by {at(history.events[-1])}"
     return None
 
 
 def _no_vote(history: RunHistory, failure: Failure) -> _Miss:
-    replies = [each for each in history.replies if each.call.is_vote_request]
-    first = replies[0].last_event if replies else None
-    is_empty = all(
-        not any(fields.values())
-        for each in replies
-        if type(fields := each.reply and each.reply.reply) is dict
-    )
-    if first and is_empty and len(replies) == len(history.replies) and _stands_still(history, failure, first):
-        return (
-            first,
-            f"Servers have answered RequestVote {len(replies):,} times, and no reply had a value in any field",
-        )
-    return None
+    """All replies of the run are to RequestVote, and none has a value in any field: that handler is empty."""
+    replies = history.replies
+    if not replies or not all(each.call.is_vote_request and _is_blank(each) for each in replies):
+        return None
+    first = replies[0].last_event
+    text = f"Servers have answered RequestVote {len(replies):,} times, and no reply had a value in any field"
+    return (first, text) if _stands_still(history, failure, first) else None
+
+
+def _is_blank(handling: Handling) -> bool:
+    """Whether a reply has no fields, or only zero values in them."""
+    fields = handling.reply.reply if handling.reply else None
+    return type(fields) is not dict or not any(fields.values())
 
 
 def _no_state(history: RunHistory, failure: Failure) -> _Miss:
-    reads = history.all(StateRead)
+    """get_state() has always returned term 0 and no leadership, even after its server had sent a later term."""
     sent = next((call for call in history.calls if call.term), None)
-    later = sent and history.latest(StateRead, sent.source, after=sent.request)
-    if sent and later and not any(each.term or each.leader for each in reads):
-        return (
-            sent.request,
-            f"get_state() has always returned term 0, although S{sent.source} sent term {sent.term}",
-        )
-    return None
+    if sent is None or any(each.term or each.leader for each in history.all(StateRead)):
+        return None
+    was_asked_since = history.latest(StateRead, sent.source, after=sent.request) is not None
+    text = f"get_state() has always returned term 0, although S{sent.source} sent term {sent.term}"
+    return (sent.request, text) if was_asked_since else None
 
 
 def _no_heartbeat(history: RunHistory, failure: Failure) -> _Miss:
-    claims: list[StateRead | Started] = [
-        *(each for each in history.all(StateRead) if each.leader),
-        *history.starts,
-    ]
-    won = min(claims, key=history.line, default=None)
-    is_silent = history.calls and all(call.is_vote_request for call in history.calls)
-    if won and won.term > 0 and is_silent and _stands_still(history, failure, history.events[0]):
+    """A server has told the tester that it leads, but all requests of the run are RequestVote."""
+    claims: list[StateRead | Started] = [each for each in history.all(StateRead) if each.leader]
+    first = min([*claims, *history.starts], key=history.line, default=None)
+    if first is None or first.term <= 0:  # the handout's start() calls every server the leader of term -1
+        return None
+    has_only_elections = bool(history.calls) and all(call.is_vote_request for call in history.calls)
+    if has_only_elections and _stands_still(history, failure, history.events[0]):
         return (
-            won,
-            f"S{won.server} said at {at(won)} that it leads, but no server has ever sent AppendEntries",
+            first,
+            f"S{first.server} said at {at(first)} that it leads, but no server has ever sent AppendEntries",
         )
     return None
 
 
 def _no_start(history: RunHistory, failure: Failure) -> _Miss:
-    starts = history.starts
-    if starts and all(each.index == each.term == PLACEHOLDER for each in starts):
-        return starts[0], f"start() has always returned index -1 and term -1, first on S{starts[0].server}"
-    leads = {(each.server, each.term) for each in history.all(StateRead) if each.leader}
-    leads |= {(call.source, call.term or 0) for call in history.calls if call.is_append}
-    refused = next(
-        (each for each in history.all(Started) if any(each.server == one for one, _ in leads)), None
-    )
-    if refused and not starts and _stands_still(history, failure, refused):
-        return refused, "start() has never accepted a command, not even on a leader"
+    """start() has only returned the handout's placeholders, or has refused every command, also on a leader."""
+    if accepted := history.starts:
+        is_placeholder = all(each.index == each.term == PLACEHOLDER for each in accepted)
+        text = f"start() has always returned index -1 and term -1, first on S{accepted[0].server}"
+        return (accepted[0], text) if is_placeholder else None
+    leaders = {server_of(claim) for _, claim in claims_to_lead(history)}
+    refusal = next((each for each in history.all(Started) if each.server in leaders), None)
+    if refusal and _stands_still(history, failure, refusal):
+        return refusal, "start() has never accepted a command, not even on a leader"
     return None
 
 
 def _no_entries(history: RunHistory, failure: Failure) -> _Miss:
-    first = next(iter(history.starts), None)
+    """A leader has accepted a command, and there are requests other than RequestVote, but none can hold an entry."""
     requests = [call.request.args for call in history.calls if not call.is_vote_request]
-    # Entries may travel in any form, also as bytes, so only numbers and empty values show that there are none.
-    values = (value for args in requests for value in (args.values() if type(args) is dict else [args]))
-    has_list = any(value and type(value) not in (int, bool) for value in values)
-    if first and requests and not has_list and _stands_still(history, failure, first):
-        return (
-            first,
-            f"S{first.server} accepted a command at {at(first)}, but no request has ever carried an entry",
-        )
-    return None
+    if not history.starts or not requests or any(map(_may_hold_entries, requests)):
+        return None
+    first = history.starts[0]
+    text = f"S{first.server} accepted a command at {at(first)}, but no request has ever carried an entry"
+    return (first, text) if _stands_still(history, failure, first) else None
+
+
+def _may_hold_entries(args: Any) -> bool:
+    """Whether a request has more than numbers and empty values. Entries may travel in any form, also as bytes."""
+    values = args.values() if type(args) is dict else [args]
+    return any(value and type(value) not in (int, bool) for value in values)
 
 
 def _no_apply(history: RunHistory, failure: Failure) -> _Miss:
-    if history.all(Applied) or history.changes_members or not history.starts:
+    """A majority has long had entries, and their leader knew it, but no server has ever applied one."""
+    if history.all(Applied) or not history.starts:
         return None
-    holders = set()
-    for call in history.calls:
-        if call.is_append and call.is_accepted and call.answer and call.last_index:
-            holders |= {call.source, call.target}
-            if history.quorum.is_majority(holders) and _stands_still(history, failure, call.answer):
-                return (
-                    call.answer,
-                    f"A majority had entries at {at(call.answer)}, but no service has ever got one",
-                )
+    if history.changes_members:
+        return None  # a majority of all servers need not be one of the voters
+    holders: set[int] = set()
+    for call in history.appends:
+        if not (call.is_accepted and call.answer and call.last_index):
+            continue
+        holders |= {call.source, call.target}
+        if history.quorum.is_majority(holders) and _stands_still(history, failure, call.answer):
+            return (
+                call.answer,
+                f"A majority had entries at {at(call.answer)}, but no service has ever got one",
+            )
     return None
 
 
-def _restart(history: RunHistory) -> ServerCreated | None:
+def _first_restart(history: RunHistory) -> ServerCreated | None:
     return next((each for each in history.all(ServerCreated) if each.incarnation > 1), None)
 
 
 def _no_save(history: RunHistory, failure: Failure) -> _Miss:
-    if history.all(Persisted) or not (calls := history.calls):
+    """No server has ever saved, and that mattered: one has restarted, or the failure is about saving."""
+    if history.all(Persisted) or not history.calls:
         return None
-    if restart := _restart(history):
+    if restart := _first_restart(history):
         return restart, f"S{restart.server} restarted at {at(restart)} with nothing: no server has ever saved"
     if rule_of(failure.kind) in (paper.PERSISTENCE, paper.SAVED_TERM):
-        return history.events[
-            -1
-        ], f"S{calls[0].source} began a term at {at(calls[0].request)}, but no server has ever saved"
+        first = history.calls[0]
+        text = f"S{first.source} began a term at {at(first.request)}, but no server has ever saved"
+        return history.events[-1], text
     return None
 
 
 def _no_restore(history: RunHistory, failure: Failure) -> _Miss:
-    """The trace cannot show what a server has read, so only the source tells whether this one is met."""
-    restart = _restart(history)
+    """A server has restarted with a saved state, so restoring was due.
+
+    The trace cannot show what a server has read. Only the source tells whether this requirement is met.
+    """
+    restart = _first_restart(history)
     if restart and restart.state_bytes:
         return restart, f"S{restart.server} restarted at {at(restart)} with {restart.state_bytes} saved bytes"
     return None
 
 
 def _no_snapshot(history: RunHistory, failure: Failure) -> _Miss:
+    """A test needs snapshots and the services have made some, but no server has saved, sent or applied one."""
     taken = history.all(SnapshotTaken)
     is_needed = failure.kind == "Vacuous" or rule_of(failure.kind) in (paper.SNAPSHOT, paper.FREED_ENTRIES)
-    has_effect = any(each.snapshot_bytes for each in history.all(Persisted)) or history.all(SnapshotApplied)
-    if (
-        taken
-        and is_needed
-        and not (has_effect or history.has_files)
-        and not any(call.is_snapshot for call in history.calls)
-    ):
-        return taken[
-            0
-        ], f"The services have called snapshot() {len(taken):,} times, and no server has saved or sent one"
-    return None
+    if not taken or not is_needed:
+        return None
+    may_have_saved = (
+        _has_saved_a_snapshot(history) or history.has_files
+    )  # the trace does not show what files hold
+    has_passed_on = history.all(SnapshotApplied) or any(call.is_snapshot for call in history.calls)
+    if may_have_saved or has_passed_on:
+        return None
+    return taken[
+        0
+    ], f"The services have called snapshot() {len(taken):,} times, and no server has saved or sent one"
+
+
+def _has_saved_a_snapshot(history: RunHistory) -> bool:
+    return any(each.snapshot_bytes for each in history.all(Persisted))
 
 
 def _no_install(history: RunHistory, failure: Failure) -> _Miss:
-    if not history.calls or not all(call.is_vote_request or call.is_append for call in history.calls):
+    """A follower lacks an entry that the last leader has only in its snapshot, and nobody ever sent InstallSnapshot."""
+    leader = history.last_leader
+    if leader is None or not _compacts_but_never_installs(history):
         return None
-    leader = next((call.source for call in reversed(history.calls) if call.is_append), -1)
     taken = history.latest(SnapshotTaken, leader)
-    if (
-        taken is None
-        or history.has_own_indexes
-        or not any(each.snapshot_bytes for each in history.all(Persisted))
-    ):
+    if taken is None:
         return None
-    for server, (index, _) in history.reached.items():
-        has = max(
-            (each.call.last_index or 0 for each in history.handled_by(server) if each.is_accepted), default=0
-        )
-        is_stopped = has_trait(failure.kind, Trait.RAISED) and failure.servers[:1] == (leader,)
-        if (
-            server != leader
-            and max(has, index) < taken.index
-            and (is_stopped or _stands_still(history, failure, taken))
-        ):
-            text = f"S{server} lacks index {max(has, index) + 1}, which only the snapshot of S{leader} has"
+    # Such a leader either stands still, or raises when it looks for the entry that it has discarded.
+    has_raised = has_trait(failure.kind, Trait.RAISED) and failure.servers[:1] == (leader,)
+    if not (has_raised or _stands_still(history, failure, taken)):
+        return None
+    for follower in history.reached:
+        if follower != leader and (last_index := _last_index_had(history, follower)) < taken.index:
+            text = f"S{follower} lacks index {last_index + 1}, which only the snapshot of S{leader} has"
             return taken, f"{text}, but no server has ever sent InstallSnapshot"
     return None
+
+
+def _compacts_but_never_installs(history: RunHistory) -> bool:
+    """Whether servers save snapshots, and send only RequestVote and AppendEntries, with the service's own indexes."""
+    has_only_these = all(call.is_vote_request or call.is_append for call in history.calls)
+    return has_only_these and _has_saved_a_snapshot(history) and not history.has_own_indexes
+
+
+def _last_index_had(history: RunHistory, server: int) -> int:
+    """Return the highest index that a server has acknowledged in any request, or has applied."""
+    acknowledged = (each.call.last_index or 0 for each in history.handled_by(server) if each.is_accepted)
+    return max([history.applied_index(server), *acknowledged])
 
 
 SAVING_FUNCTIONS = (
@@ -336,7 +359,8 @@ def unmet_requirements(history: RunHistory, failure: Failure) -> Iterator[tuple[
     """Yield the requirements that no server has met, and whose absence can explain a failure."""
     for requirement in REQUIREMENTS:
         if miss := requirement.missed(history, failure):
+            due_since, text = miss
             yield (
                 requirement,
-                Cause(requirement.name, (), miss[1], requirement.task, miss[0], rule=requirement.rule),
+                Cause(requirement.name, (), text, requirement.task, due_since, rule=requirement.rule),
             )

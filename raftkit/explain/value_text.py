@@ -18,14 +18,21 @@ def format_value(value: Any) -> str:
 
 
 def difference(one: Any, other: Any, name: str = "") -> str:
-    """Return the first field in which two values differ, as ``seq is 4, then 5``."""
+    """Return the first field in which two values differ, as ``seq is 4, then 5``. ``name`` is that of these values."""
+    for part_name, part, counterpart in _corresponding_parts(one, other, name):
+        if part != counterpart:
+            return difference(part, counterpart, part_name)
+    values = f"{format_value(one)}, then {format_value(other)}"
+    return f"{name} is {values}" if name else values
+
+
+def _corresponding_parts(one: Any, other: Any, name: str) -> list[tuple[str, Any, Any]]:
+    """Return the fields that two structures have in common, or the elements of two lists of one length, with names."""
     if type(one) is dict and type(other) is dict:
-        for key in [key for key in one if one[key] != other.get(key, one[key])]:
-            return difference(one[key], other[key], format_value(key))
+        return [(format_value(key), one[key], other[key]) for key in one if key in other]
     if type(one) is list and type(other) is list and len(one) == len(other):
-        for part, counterpart in (pair for pair in zip(one, other, strict=True) if pair[0] != pair[1]):
-            return difference(part, counterpart, name)
-    return f"{name + ' is ' if name else ''}{format_value(one)}, then {format_value(other)}"
+        return [(name, part, counterpart) for part, counterpart in zip(one, other, strict=True)]
+    return []
 
 
 def pairs(fields: dict[str, Any]) -> str:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftkit.explain._messages import entry_text
+from raftkit.explain._log_texts import entry_text
 from raftkit.explain.failure import from_trace
 from raftkit.explain.history import RunHistory
 from raftkit.model import MS, SECOND, Failure

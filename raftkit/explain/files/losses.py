@@ -30,29 +30,60 @@ class LostChange(NamedTuple):
 
 def classify(history: RunHistory, crash: CrashedFolder, made: MadeChange) -> LostChange:
     """Return the first kind of loss that fits a change."""
-    change = made.change
-    kept = [each for each in crash.files.changes if crash.left.get(each.line, True)]
-    earlier = [each for each in kept if each.line < made.line and promise(history, crash, each) is None]
-    is_cut_off = made.line > crash.files.line
-    if is_cut_off:
-        earlier = interrupted_update(history, crash, made, earlier)
-    emptied = [each for each in earlier if is_same_file(each.change, change) and not each.change.data][-1:]
-    later = [each for each in kept if each.line > made.line]
-    renamed = [each for each in later if each.change.node == change.node and each.change.old_path][:1]
-    if is_cut_off:
-        destroying = [each for each in earlier if destroys(each.change)]
-        return LostChange(Loss.CUT_OFF, emptied or destroying[-1:] or earlier[-1:])
+    earlier = _unsent_survivors_before(history, crash, made)
+    if made.line > crash.files.line:
+        return LostChange(Loss.CUT_OFF, _begun_with(interrupted_update(history, crash, made, earlier), made))
     if made.sync_has_failed:
         return LostChange(Loss.FAILED_SYNC, [])
-    if renamed and not change.names:
-        return LostChange(Loss.RENAME_BEFORE_SYNC, renamed)
+    later = [each for each in _survivors(crash) if each.line > made.line]
+    if rename := _rename_of_contents(made, later):
+        return LostChange(Loss.RENAME_BEFORE_SYNC, [rename])
     if promise(history, crash, made) is not None:
         return LostChange(Loss.UNSYNCED, [])
-    if emptied and destroys(emptied[0].change):
-        return LostChange(Loss.EMPTIED, emptied)
-    if crash.left[made.line]:
+    emptying = _last_emptying(earlier, made)
+    if emptying and destroys(emptying.change):
+        return LostChange(Loss.EMPTIED, [emptying])
+    if crash.left[made.line]:  # a part of it has survived
         return LostChange(Loss.TORN, [])
     return LostChange(Loss.WRONG_ORDER, later[:1] or earlier[-1:])
+
+
+def _survivors(crash: CrashedFolder) -> list[MadeChange]:
+    """Return the changes of which a crash has left all or a part."""
+    return [each for each in crash.files.changes if crash.left.get(each.line, True)]
+
+
+def _unsent_survivors_before(history: RunHistory, crash: CrashedFolder, made: MadeChange) -> list[MadeChange]:
+    """Return the surviving changes before this one, after which the server had sent no message until the crash."""
+    return [
+        each for each in _survivors(crash) if each.line < made.line and promise(history, crash, each) is None
+    ]
+
+
+def _last_emptying(earlier: list[MadeChange], made: MadeChange) -> MadeChange | None:
+    """Return the last earlier change of the same file that wrote no data, such as its truncation or its creation."""
+    found = [each for each in earlier if is_same_file(each.change, made.change) and not each.change.data]
+    return found[-1] if found else None
+
+
+def _rename_of_contents(made: MadeChange, later: list[MadeChange]) -> MadeChange | None:
+    """Return the first later rename of the file, if this change is one of its contents and not of a name."""
+    if made.change.names:
+        return None
+    return next(
+        (each for each in later if each.change.node == made.change.node and each.change.old_path), None
+    )
+
+
+def _begun_with(update: list[MadeChange], cut_off: MadeChange) -> list[MadeChange]:
+    """Return the one change of an interrupted update that makes the interruption harmful, if it has any change.
+
+    That is the last one that emptied the same file, or else that destroyed anything, or else just the last one.
+    """
+    if emptying := _last_emptying(update, cut_off):
+        return [emptying]
+    destroying = [each for each in update if destroys(each.change)]
+    return destroying[-1:] or update[-1:]
 
 
 def interrupted_update(

@@ -64,29 +64,41 @@ class _Search:
         self._events = 0
 
     def find(self) -> Cause | None:
-        """Return the first change that is proved."""
-        folders = self._variations.folders
-        for place, (server, unflushed) in list(folders.buffered.items())[-TRIED_BUFFERS:]:
+        """Return the first change that is proved: one left in a buffer, a failed write, or one that a crash harmed."""
+        return self._among_buffers() or self._among_failed_writes() or self._among_crashes()
+
+    def _among_buffers(self) -> Cause | None:
+        """Blame one of the last writes that stayed in a buffer, if the whole test passes when that is flushed."""
+        for place, (server, unflushed) in list(self._variations.folders.buffered.items())[-TRIED_BUFFERS:]:
             repair = Repair(flushed=place)
             if not self.stays(repair) and self._passes(replace(repair, harmless_from_ns=0)):
                 return causes.not_flushed(self._history, server, unflushed)
-        for server, failed in reversed([each for each in folders.failed_writes if self._may_blame(each[0])]):
-            if (sent := self._ignores(server, failed)) is not None and self._passes(
-                Repair(spares_disks=True)
-            ):
+        return None
+
+    def _among_failed_writes(self) -> Cause | None:
+        """Blame a failed write, the last first: the server took it for done, or cannot live with the part it left."""
+        for server, failed in reversed(self._variations.folders.failed_writes):
+            if not self._may_blame(server):
+                continue
+            sent = self._ignores(server, failed)
+            if sent is not None and self._passes(Repair(spares_disks=True)):
                 return causes.failed_write(self._history, server, failed, sent)
             if (begun := self._leaves_half(server, failed)) is not None:
                 return causes.half_written(self._history, server, failed, begun)
             if (append := self._appends_behind(server, failed)) is not None:
                 return causes.appended_behind(self._history, server, failed, append)
-        for crash in sorted(folders.crashes, key=self._is_suspect)[::-1]:
+        return None
+
+    def _among_crashes(self) -> Cause | None:
+        """Blame a change that a crash has harmed. Suspect crashes are tried first, and later ones before earlier."""
+        crashes = list(self._variations.folders.crashes)
+        for crash in sorted(crashes, key=self._is_suspect)[::-1]:
             if self._may_blame(crash.server) and (made := self._culprit(crash)) is not None:
                 self._variations.keep_folder(crash)
                 return causes.lost(self._history, crash, made)
-        for crash in list(folders.crashes)[-1:]:
-            if self._prevents_start(crash):
-                self._variations.keep_folder(crash)
-                return causes.lost(self._history, crash, crash.cut_off[0], is_undone=True)
+        if crashes and self._prevents_start(crashes[-1]):
+            self._variations.keep_folder(crashes[-1])
+            return causes.lost(self._history, crashes[-1], crashes[-1].cut_off[0], is_undone=True)
         return None
 
     def stays(self, repair: Repair) -> bool:
@@ -96,29 +108,44 @@ class _Search:
             again.reason == self._result.reason and abs(again.lab_ns - self._result.lab_ns) < SAME_MOMENT_NS
         )
 
+    def _is_about(self, server: int) -> bool:
+        """Whether the failure names this server first."""
+        return self._failure.servers[:1] == (server,)
+
     def _may_blame(self, server: int) -> bool:
-        return self._failure.kind not in OWN_PROMISES or self._failure.servers[:1] == (server,)
+        """Whether this server's files can be the cause. For a broken promise, only those of its maker can."""
+        return self._failure.kind not in OWN_PROMISES or self._is_about(server)
 
     def _culprit(self, crash: CrashedFolder) -> MadeChange | None:
+        """Return the change of this crash that meets the three conditions in this file's opening, if one does."""
+        made = self._first_that_helps(crash)
+        if made is None:
+            return None
+        whole = Repair(server=crash.server, incarnation=crash.incarnation, restored=NEVER)
+        harmless = replace(whole, harmless_from_ns=crash.at_ns)
+        if losses.promise(self._history, crash, made) is None:
+            # Nobody relied on the change, so its loss is a bug only if the state before the update would have done.
+            first = self._update_begun(crash, made)
+            if not first or self.stays(replace(whole, restored=0, dropped=first)):
+                return None
+            other = self._again(harmless).failure
+            if other and other.kind != self._failure.kind and self._is_about(crash.server):
+                return made
+        return made if self._passes(harmless) else None
+
+    def _first_that_helps(self, crash: CrashedFolder) -> MadeChange | None:
+        """Return the first harmed change such that the failure is gone if all up to it are restored."""
         harmed = [each for each in crash.files.changes if each.line in crash.left] + crash.cut_off
         whole = Repair(server=crash.server, incarnation=crash.incarnation, restored=NEVER)
-        if not (self._is_suspect(crash) or self._update_begun(crash, harmed[0])) or self.stays(whole):
+        is_worth_runs = self._is_suspect(crash) or self._update_begun(crash, harmed[0])
+        if not is_worth_runs or self.stays(whole):
             return None
 
         def helps(made: MadeChange) -> bool:
             return made is harmed[-1] or not self.stays(replace(whole, restored=made.line))
 
         # The first is tried first: a file that is rewritten twice is whole, empty, and whole again.
-        made = harmed[0 if helps(harmed[0]) else bisect_left(harmed, True, key=helps)]
-        harmless = replace(whole, harmless_from_ns=crash.at_ns)
-        if losses.promise(self._history, crash, made) is None:
-            first = self._update_begun(crash, made)
-            if not first or self.stays(replace(whole, restored=0, dropped=first)):
-                return None
-            other = self._again(harmless).failure
-            if other and other.kind != self._failure.kind and self._failure.servers[:1] == (crash.server,):
-                return made
-        return made if self._passes(harmless) else None
+        return harmed[0 if helps(harmed[0]) else bisect_left(harmed, True, key=helps)]
 
     def _prevents_start(self, crash: CrashedFolder) -> bool:
         """Whether a server has raised while it started, because of the update that this crash has interrupted."""
@@ -130,20 +157,28 @@ class _Search:
 
     def _leaves_half(self, server: int, failed: MadeChange) -> Persisted | None:
         """Return the first change of an update that a failed write has ended, if the server cannot start from it."""
-        history, begun = self._history, None
+        history = self._history
         if not self._raises_at_start(server, failed.line):
             return None
-        for event in history.of(server, None, history.events[failed.line]):
+        begun = self._start_of_update(server, failed)
+        crash = next((each for each in history.of(server, begun) if type(each) is ServerCrashed), None)
+        if begun is None or crash is None:
+            return None
+        other = self._again(Repair(spares_disks=True)).failure
+        if other and other.kind == self._failure.kind:
+            return None  # it raises at any restart, also if no write fails
+        without = Repair(server=server, incarnation=crash.incarnation, dropped=history.line(begun))
+        return None if self.stays(without) else begun
+
+    def _start_of_update(self, server: int, failed: MadeChange) -> Persisted | None:
+        """Return the first change that a server made up to a failed write, since its last message, sync or crash."""
+        begun = None
+        for event in self._history.of(server, before=self._history.events[failed.line]):
             if type(event) is Persisted:
                 begun = begun or event
             elif type(event) in (RpcSent, RpcReplied, FileSynced, ServerCrashed):
                 begun = None
-        crashes = (each for each in history.of(server, begun) if type(each) is ServerCrashed)
-        if begun is None or (crash := next(crashes, None)) is None:
-            return None
-        without = Repair(server=server, incarnation=crash.incarnation, dropped=history.line(begun))
-        other = self._again(Repair(spares_disks=True)).failure  # a server may raise at any restart
-        return None if (other and other.kind == self._failure.kind) or self.stays(without) else begun
+        return begun
 
     def _appends_behind(self, server: int, failed: MadeChange) -> Persisted | None:
         """Return what a restarted server has appended behind a part of a write, if the failure needs that part."""
@@ -160,7 +195,7 @@ class _Search:
 
     def _raises_at_start(self, server: int, line: int) -> bool:
         """Whether the failure is an exception of this server, which has sent nothing since a line of the trace."""
-        if not has_trait(self._failure.kind, Trait.RAISED) or self._failure.servers[:1] != (server,):
+        if not has_trait(self._failure.kind, Trait.RAISED) or not self._is_about(server):
             return False
         since = self._history.of(server, self._history.events[line - 1])
         return not any(type(event) in (RpcSent, RpcReplied) for event in since)
@@ -191,27 +226,33 @@ class _Search:
         """
         if _is_disorderly(crash, made):
             return made.line
-        unsent = [
-            each
-            for each in crash.files.changes
-            if each.line < made.line and losses.promise(self._history, crash, each) is None
+        unsent, last_sync = self._unsent_before(crash, made), self._line_of_last_sync(crash)
+        update = [
+            each for each in unsent if losses.is_same_file(each.change, made.change) and each.line > last_sync
         ]
-        if made.line > crash.files.line:
-            unsent = losses.interrupted_update(self._history, crash, made, unsent)
-        syncs = [each for each in self._history.all(FileSynced) if each.server == crash.server]
-        synced = max((self._history.line(each) for each in syncs if each.at_ns <= crash.at_ns), default=0)
-        own = [
-            each for each in unsent if losses.is_same_file(each.change, made.change) and each.line > synced
-        ]
-        if not own and self._failure.servers[:1] == (crash.server,):
-            own = [each for each in unsent if losses.destroys(each.change)]
-        return own[0].line if own else 0
+        if not update and self._is_about(crash.server):
+            update = [each for each in unsent if losses.destroys(each.change)]
+        return update[0].line if update else 0
+
+    def _unsent_before(self, crash: CrashedFolder, made: MadeChange) -> list[MadeChange]:
+        """Return the changes before this one since the server's last message. For a cut-off one, only of its update."""
+        earlier = (each for each in crash.files.changes if each.line < made.line)
+        unsent = [each for each in earlier if losses.promise(self._history, crash, each) is None]
+        is_cut_off = made.line > crash.files.line
+        return losses.interrupted_update(self._history, crash, made, unsent) if is_cut_off else unsent
+
+    def _line_of_last_sync(self, crash: CrashedFolder) -> int:
+        """Return the line at which a server last synced any file before a crash; 0 if it never did."""
+        syncs = (each for each in self._history.all(FileSynced) if each.server == crash.server)
+        return max((self._history.line(each) for each in syncs if each.at_ns <= crash.at_ns), default=0)
 
     def _passes(self, repair: Repair) -> bool:
+        """Whether the test finds nothing wrong with this repair. It may then not even reach its situation."""
         verdict = self._again(repair).verdict
         return verdict.is_fine or verdict is verdict.VACUOUS
 
     def _again(self, repair: Repair) -> Result:
+        """Run the seed with a repair, unless that was done before. Raise if the search has used up its runs."""
         if repair not in self._results:
             runs = len(self._results)
             if runs >= MOST_RUNS or (runs >= FEWEST_RUNS and self._events > MOST_EVENTS):

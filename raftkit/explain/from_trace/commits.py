@@ -4,7 +4,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from raftkit.explain._messages import name_of
 from raftkit.explain.cause import (
     Absence,
     Cause,
@@ -18,6 +17,7 @@ from raftkit.explain.cause import (
 )
 from raftkit.explain.from_trace._calls import acknowledges, announces_commit, first_answers
 from raftkit.explain.history import RunHistory
+from raftkit.explain.wording import name_of
 from raftkit.model.paper_rules import FOLLOWER_COMMIT
 from raftkit.trace import Applied, Event, RpcDelivered, RpcSent, ServerCreated
 from raftkit.trace.calls import Call

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from raftkit.explain._messages import log_text
+from raftkit.explain._log_texts import log_text
 from raftkit.explain.history import RunHistory
 from raftkit.support.text import short_repr
 from raftkit.trace import Applied, Event, RpcReplied, RpcSent, Started

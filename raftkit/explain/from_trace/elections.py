@@ -6,7 +6,7 @@ A server asks for votes, the others answer and grant them, a majority makes it t
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from raftkit.explain._messages import log_text
+from raftkit.explain._log_texts import log_text
 from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at, no_event, no_request, who
 from raftkit.explain.from_trace._calls import last_answers
 from raftkit.explain.from_trace.candidacies import (
@@ -19,7 +19,7 @@ from raftkit.explain.from_trace.candidacies import (
 )
 from raftkit.explain.from_trace.terms import old_term_accepted
 from raftkit.explain.from_trace.timers import timer_restarted_by_old_leader
-from raftkit.explain.from_trace.votes import claims, first_claims
+from raftkit.explain.from_trace.votes import claims_to_lead, first_claims
 from raftkit.explain.history import RunHistory
 from raftkit.model import MS, SECOND, seconds
 from raftkit.model.paper_rules import ELECTION, STEP_DOWN, UP_TO_DATE
@@ -95,7 +95,7 @@ def stuck_election(context: FailureContext) -> Iterator[Cause]:
 
 def _win_ignored(history: RunHistory) -> Iterator[Cause]:
     """A candidate got the votes of a majority, and had time to act as leader, but never did."""
-    leaders = {(term, server_of(claim)) for term, claim in claims(history)}
+    leaders = {(term, server_of(claim)) for term, claim in claims_to_lead(history)}
     for candidacy in reversed(recent_candidacies(history) or candidacies(history)[-1:]):
         votes = last_answers(call for call in candidacy.calls if call.is_accepted)
         has_won = bool(votes) and history.quorum.is_majority({candidacy.server, *votes})
@@ -268,7 +268,7 @@ def split_votes(context: FailureContext) -> Iterator[Cause]:
     first_requests: dict[int, list[Event]] = {}  # by term, one for each candidate
     for candidacy in recent_candidacies(history):
         first_requests.setdefault(candidacy.term, []).append(candidacy.request)
-    led_terms = {term for term, _ in claims(history)}
+    led_terms = {term for term, _ in claims_to_lead(history)}
     split = [
         requests for term, requests in first_requests.items() if term not in led_terms and _is_tie(requests)
     ]

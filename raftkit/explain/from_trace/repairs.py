@@ -6,11 +6,11 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import NamedTuple
 
-from raftkit.explain._messages import outcome_text
 from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at
 from raftkit.explain.from_trace.logs import contradicted_exchange
 from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._traffic import load_text, streams
+from raftkit.explain.wording import outcome_text
 from raftkit.model import SECOND
 from raftkit.model.paper_rules import AFTER_A_SNAPSHOT, GO_BACK
 from raftkit.trace import Applied, Event, Restored, RpcSent, SnapshotApplied, SnapshotTaken

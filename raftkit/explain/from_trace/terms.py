@@ -2,9 +2,9 @@
 
 from collections.abc import Iterator
 
-from raftkit.explain._messages import name_of
 from raftkit.explain.cause import MANY, Cause, FailureContext, Suspect, at, who, with_suspects
 from raftkit.explain.history import RunHistory
+from raftkit.explain.wording import name_of
 from raftkit.model.paper_rules import TERMS
 from raftkit.trace import Event
 from raftkit.trace.calls import Call, Handling

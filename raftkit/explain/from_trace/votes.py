@@ -102,7 +102,7 @@ def vote_not_kept(context: FailureContext) -> Iterator[Cause]:
 # -- a leader needs a majority -----------------------------------------------------
 
 
-def claims(history: RunHistory) -> Iterator[tuple[int | None, Event]]:
+def claims_to_lead(history: RunHistory) -> Iterator[tuple[int | None, Event]]:
     """Yield the term and the event whenever a server acts as a leader.
 
     It does so when it sends AppendEntries, accepts a command, or tells the tester that it leads.
@@ -114,7 +114,7 @@ def claims(history: RunHistory) -> Iterator[tuple[int | None, Event]]:
 
 def first_claims(history: RunHistory, term: int) -> dict[int, Event]:
     """Return by server the first event in which it acts as the leader of a term."""
-    in_term = [event for claimed_term, event in claims(history) if claimed_term == term]
+    in_term = [event for claimed_term, event in claims_to_lead(history) if claimed_term == term]
     first: dict[int, Event] = {}
     for event in sorted(in_term, key=history.line):
         first.setdefault(server_of(event) or 0, event)

@@ -4,9 +4,10 @@ These are the fate of one index (who accepted a command there, who acknowledged 
 one term (who stood with which log, who voted and who led), and the crashes of servers that had a part in either.
 """
 
-from raftkit.explain._messages import duplicate_text, entry_text, own_log
+from raftkit.explain._log_texts import entry_text
 from raftkit.explain.cause import FailureContext, at
 from raftkit.explain.moments._servers import step_of
+from raftkit.explain.wording import candidate_log_text, duplicate_text
 from raftkit.model import ExplanationStep
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.trace import (
@@ -42,92 +43,137 @@ def causal_chain(context: FailureContext) -> list[ExplanationStep]:
 
 
 class _Chain:
+    """Is shown the events of a failure's past in their order, and keeps those that are worth telling.
+
+    Attributes:
+        moments: These events with their texts, by line.
+    """
+
     def __init__(self, context: FailureContext) -> None:
-        self.moments: dict[int, ExplanationStep] = {}  # by line
+        self.moments: dict[int, ExplanationStep] = {}
         self._history, self._index, self._term = context.history, context.index, context.term
         self._is_about_saving = has_trait(context.failure.kind, Trait.UNSAVED)
         self._ends = {id(end) for end in context.ends}
-        self._told: set[object] = set()
-        self._involved: set[int | None] = set()
+        self._told_facts: set[object] = set()
+        self._involved: set[int | None] = set()  # the servers that have a moment so far
         self._announced: dict[int, Call] = {}  # by server, the last request that said the index is committed
-        self._crashes: dict[int, ServerCrashed] = {}
-
-    def _say(
-        self, event: Event, text: str = "", once: object = None, way: tuple[int, int] | None = None
-    ) -> None:
-        """Tell an event. Of those with the same ``once``, only the first is told, and those that show the failure."""
-        if once is not None and once in self._told and id(event) not in self._ends:
-            return
-        self._told.add(once)
-        self._involved.add(server_of(event))
-        self.moments[self._history.line(event)] = step_of(self._history, event, text, way)
+        self._crashes: dict[int, ServerCrashed] = {}  # by server, until it restarts
 
     def see(self, event: Event) -> None:
         """Take in the next event of the failure's past."""
-        call, handling = self._history.call_of(event), self._history.handling_of(event)
-        match event:
-            case RpcSent() if call:
-                self._sent(call)
-            case RpcDelivered() if call:
-                if self._index is not None and (call.leader_commit or 0) >= self._index:
-                    self._announced[event.target] = call
-            case _ if handling and handling.is_accepted:
-                self._accepted(handling)
-            case Started() if event.accepted and event.index == self._index:
-                self._say(event)
-            case Applied() if event.index == self._index or id(event) in self._ends:
-                if id(event) in self._ends and event.server in self._announced:
-                    self._say(self._announced[event.server].request)
-                self._say(event)
-            case StateRead() if event.leader and event.term == self._term:
-                self._say(event, once=("led", event.server))
-            case ServerCrashed() if event.server in self._involved:
-                self._crashes[event.server] = event
-                self._say(event, f"S{event.server} crashed; {self._last_save(event)}")
-            case ServerCreated() if crash := self._crashes.pop(event.server, None):
-                del self.moments[self._history.line(crash)]  # a crash and its restart are one moment
-                self._say(
-                    event,
-                    f"S{event.server} restarted after its crash at {at(crash)}; {self._last_save(crash)}",
-                )
+        if call := self._history.call_of(event):
+            self._see_message(event, call)
+        elif isinstance(event, ServerCrashed | ServerCreated):
+            self._see_crash_or_start(event)
+        elif type(event) is Applied:
+            self._see_applied(event)
+        elif type(event) is Started and event.accepted and event.index == self._index:
+            self._say(event)
+        elif type(event) is StateRead and event.leader and event.term == self._term:
+            self._say(event, fact=("led", event.server))
 
-    def _sent(self, call: Call) -> None:
-        request, sender, index = call.request, f"S{call.source}", self._index
-        if call.term is not None and call.term == self._term:
-            if call.is_ballot:
-                text = f"{sender} became a candidate in term {call.term}{own_log(call)}"
-                self._say(request, text, ("stood", call.source))
-            elif call.is_append:
-                self._say(request, f"{sender} acted as leader of term {call.term}", ("led", call.source))
-        if index is not None and call.is_append:
-            if id(request) in self._ends and call.carries(index):
-                self._tell_entry(call, index)
-            if (call.leader_commit or 0) >= index and "committed" not in self._told:
-                text = f"{sender}, leader of term {call.term}, says that index {index} is committed"
-                self._say(request, text, "committed")
+    def _say(
+        self, event: Event, text: str = "", fact: object = None, way: tuple[int, int] | None = None
+    ) -> None:
+        """Tell an event. Of those that show one ``fact``, only the first is told, and those that show the failure."""
+        is_old_news = fact is not None and fact in self._told_facts
+        if is_old_news and not self._shows_failure(event):
+            return
+        self._told_facts.add(fact)
+        self._involved.add(server_of(event))
+        self.moments[self._history.line(event)] = step_of(self._history, event, text, way)
+
+    def _shows_failure(self, event: Event) -> bool:
+        return id(event) in self._ends
+
+    def _see_applied(self, event: Applied) -> None:
+        """Tell who applied the index. Where that is the failure, also tell which request called it committed."""
+        if self._shows_failure(event) and event.server in self._announced:
+            self._say(self._announced[event.server].request)
+        if self._shows_failure(event) or event.index == self._index:
+            self._say(event)
+
+    def _see_crash_or_start(self, event: ServerCrashed | ServerCreated) -> None:
+        """Tell the crash of a server that has had a part so far. A crash and its restart become one moment."""
+        if isinstance(event, ServerCrashed):
+            if event.server in self._involved:
+                self._crashes[event.server] = event
+                self._say(event, f"S{event.server} crashed; {self._last_save_text(event)}")
+        elif crash := self._crashes.pop(event.server, None):
+            del self.moments[self._history.line(crash)]
+            text = f"S{event.server} restarted after its crash at {at(crash)}; {self._last_save_text(crash)}"
+            self._say(event, text)
+
+    def _see_message(self, event: Event, call: Call) -> None:
+        """Take in a request that is sent or arrives, or a reply that says yes. Refusals decide nothing."""
+        if type(event) is RpcSent:
+            self._see_request_in_term(call)
+            self._see_request_about_index(call)
+        elif type(event) is RpcDelivered:
+            if self._index is not None and (call.leader_commit or 0) >= self._index:
+                self._announced[event.target] = call
+        elif (handling := self._history.handling_of(event)) and handling.is_accepted:
+            self._see_vote(handling)
+            self._see_acknowledgement(handling)
+
+    def _see_request_in_term(self, call: Call) -> None:
+        """Tell once for each server that it stood, and that it led, in the term that the story follows."""
+        if self._term is None or call.term != self._term:
+            return
+        if call.is_ballot:
+            text = f"S{call.source} became a candidate in term {call.term}{candidate_log_text(call)}"
+            self._say(call.request, text, ("stood", call.source))
+        elif call.is_append:
+            self._say(
+                call.request, f"S{call.source} acted as leader of term {call.term}", ("led", call.source)
+            )
+
+    def _see_request_about_index(self, call: Call) -> None:
+        """Tell the first request that calls the index committed, and one with its entry at which the failure shows."""
+        index = self._index
+        if index is None or not call.is_append:
+            return
+        if self._shows_failure(call.request) and call.carries(index):
+            self._tell_entry(call, index)
+        if (call.leader_commit or 0) >= index and "committed" not in self._told_facts:
+            text = f"S{call.source}, leader of term {call.term}, says that index {index} is committed"
+            self._say(call.request, text, "committed")
+
+    def _see_vote(self, handling: Handling) -> None:
+        """Tell a granted vote of the term that the story follows, once for each voter and candidate."""
+        call = handling.call
+        if call.is_ballot and call.term == self._term:
+            way, text = (
+                (call.target, call.source),
+                f"granted the vote, term {call.term}{_copy_text(handling)}",
+            )
+            self._say(handling.last_event, text, ("voted", *way), way)
+
+    def _see_acknowledgement(self, handling: Handling) -> None:
+        """Tell for each follower and term the first accepted request with the entry at the index, and its reply."""
+        call, reply, index = handling.call, handling.last_event, self._index
+        fact = "acknowledged", call.target, call.term
+        if index is None or not (call.is_append and call.carries(index)) or fact in self._told_facts:
+            return
+        text = f"acknowledged index {index}, term {call.term}"
+        if self._is_about_saving and not self._history.latest(
+            Persisted, call.target, handling.delivery, reply
+        ):
+            text += ", but saved nothing before this answer"
+        self._tell_entry(call, index)
+        self._say(reply, text + _copy_text(handling), fact, (call.target, call.source))
 
     def _tell_entry(self, call: Call, index: int) -> None:
         text = f"AppendEntries, term {call.term}: {entry_text(call, index)}"
         self._say(call.request, text, way=(call.source, call.target))
 
-    def _accepted(self, handling: Handling) -> None:
-        call, reply, index = handling.call, handling.last_event, self._index
-        way, copy = (call.target, call.source), f"; {duplicate_text(handling)}" if handling.is_copy else ""
-        if call.is_ballot and call.term == self._term:
-            self._say(reply, f"granted the vote, term {call.term}{copy}", ("voted", *way), way)
-        once = "acknowledged", call.target, call.term
-        if index is not None and call.is_append and call.carries(index) and once not in self._told:
-            is_unsaved = self._is_about_saving and not self._history.latest(
-                Persisted, call.target, handling.delivery, reply
-            )
-            unsaved = ", but saved nothing before this answer" if is_unsaved else ""
-            self._tell_entry(call, index)
-            self._say(reply, f"acknowledged index {index}, term {call.term}{unsaved}{copy}", once, way)
-
-    def _last_save(self, crash: ServerCrashed) -> str:
+    def _last_save_text(self, crash: ServerCrashed) -> str:
         save = self._history.latest(Persisted, crash.server, before=crash)
-        return (
-            f"its last save was at {at(save)} ({save.state_bytes} bytes)"
-            if save
-            else "it had never saved anything"
-        )
+        if save is None:
+            return "it had never saved anything"
+        return f"its last save was at {at(save)} ({save.state_bytes} bytes)"
+
+
+def _copy_text(handling: Handling) -> str:
+    """Return the remark that a reply is to a duplicate or to a late request; empty if it is not."""
+    return f"; {duplicate_text(handling)}" if handling.is_copy else ""

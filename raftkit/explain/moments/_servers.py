@@ -2,68 +2,93 @@
 
 from collections.abc import Iterable
 
-from raftkit.explain._messages import event_text
 from raftkit.explain.cause import at
 from raftkit.explain.history import RunHistory
 from raftkit.explain.server_names import short_server_names
+from raftkit.explain.wording import event_text
 from raftkit.model import Configuration, ExplanationStep
 from raftkit.support.text import listed
 from raftkit.trace import (
     Applied,
+    Connected,
+    Disconnected,
     Event,
+    FileSynced,
     MembersRead,
+    RanOn,
     Restored,
-    RpcDelivered,
     RpcFailed,
     ServerCrashed,
     ServerCreated,
     SnapshotApplied,
     SnapshotTaken,
+    TimeoutDrawn,
 )
+from raftkit.trace.causality import server_of
 
 MOST = 8
-"""The last moments of a server are told."""
+"""So many of a server's last moments are told."""
+_UNTOLD = (Connected, Disconnected, FileSynced, RanOn, TimeoutDrawn)
+"""Events that belong to a server, but say nothing of what it did as a part of Raft."""
 
 
 def step_of(
     history: RunHistory, event: Event, text: str = "", way: tuple[int, int] | None = None
 ) -> ExplanationStep:
-    """Return an event as a moment of the story. A text about its message has a ``way``: sender and receiver."""
-    is_message = history.call_of(event) is not None and type(event) is not RpcFailed
+    """Return an event as a moment of the story, in the usual words or with a text of its own.
+
+    A text about the event's message comes with a ``way``: the sender and the receiver, which are put in front of it.
+    """
+    call = history.call_of(event)
+    if way:
+        text, is_about_message = f"S{way[0]} → S{way[1]}  {text}", True
+    elif text:
+        is_about_message = False
+    else:
+        text = event_text(event, call, history.handling_of(event), is_past=True)
+        is_about_message = call is not None and type(event) is not RpcFailed
     return ExplanationStep(
-        text=f"S{way[0]} → S{way[1]}  {text}" if way else text or event_text(history, event),
-        at_ns=event.at_ns,
-        line=history.line(event),
-        is_about_message=bool(way) if text else is_message,
+        text=text, at_ns=event.at_ns, line=history.line(event), is_about_message=is_about_message
     )
+
+
+def is_told(history: RunHistory, event: Event) -> bool:
+    """Whether an event is worth a moment: it is a step of a server, and not of the test or of a clerk's call."""
+    is_of_clerks_call = hasattr(event, "call") and history.call_of(event) is None
+    return server_of(event) is not None and not is_of_clerks_call and not isinstance(event, _UNTOLD)
 
 
 def steps_of(history: RunHistory, events: Iterable[Event]) -> list[ExplanationStep]:
-    """Return events as moments, each once, in their order."""
-    steps = {history.line(event): step_of(history, event) for event in events}
-    return [steps[line] for line in sorted(steps) if steps[line].text]
+    """Return the servers' steps among these events as moments, each once, in their order."""
+    by_line = {history.line(event): event for event in events if is_told(history, event)}
+    return [step_of(history, by_line[line]) for line in sorted(by_line)]
 
 
 def who_lacks_what(history: RunHistory) -> list[ExplanationStep]:
-    """Return a sentence on the living servers; nothing if there is none."""
+    """Return a sentence on how far the running servers have applied the log; nothing if none runs."""
+    return [ExplanationStep(text=_progress_text(history))] if history.reached else []
+
+
+def _progress_text(history: RunHistory) -> str:
+    """Say which servers are behind the one that has applied most; or else since when all stand at the same index."""
     reached = history.reached
-    if not reached:
-        return []
-    most = max(index for index, _ in reached.values())
-    behind = {server: place for server, place in sorted(reached.items()) if place[0] < most}
-    if not most:
-        if any(type(event) is Applied for event in history.events):
-            return [ExplanationStep(text="no running server has applied anything since it started")]
-        return [ExplanationStep(text="no server has applied anything")]
-    if not behind:
-        last = max((event for _, event in reached.values()), key=history.line)
-        return [ExplanationStep(text=f"since {at(last)}, no server has applied anything after index {most}")]
-    lacking = "; ".join(
-        f"S{server} has applied nothing after index {index}, which it reached at {at(event)}"
-        for server, (index, event) in behind.items()
-    )
-    others = ", ".join(f"S{server}" for server in sorted(reached.keys() - behind.keys()))
-    return [ExplanationStep(text=f"{lacking}; {others} applied index {most}")]
+    highest = max(index for index, _ in reached.values())
+    if highest == 0:
+        if history.all(Applied):
+            return "no running server has applied anything since it started"
+        return "no server has applied anything"
+    lacking, others = [], []
+    for server, (index, event) in sorted(reached.items()):
+        if index < highest:
+            lacking.append(
+                f"S{server} has applied nothing after index {index}, which it reached at {at(event)}"
+            )
+        else:
+            others.append(f"S{server}")
+    if lacking:
+        return f"{'; '.join(lacking)}; {', '.join(others)} applied index {highest}"
+    last = max((event for _, event in reached.values()), key=history.line)
+    return f"since {at(last)}, no server has applied anything after index {highest}"
 
 
 def who_uses_what(history: RunHistory) -> list[ExplanationStep]:
@@ -79,7 +104,7 @@ def who_uses_what(history: RunHistory) -> list[ExplanationStep]:
 
 
 def terms_of(history: RunHistory, server: int) -> list[ExplanationStep]:
-    """Tell how a server came from term to term."""
+    """Tell a server's last changes of term, with its crashes and restarts in between."""
     told = steps_of(history, filter(_is_crash_or_restart, history.of(server)))
     term = -1
     for shown in history.terms[server]:
@@ -92,22 +117,23 @@ def terms_of(history: RunHistory, server: int) -> list[ExplanationStep]:
 
 
 def snapshots_of(history: RunHistory, server: int) -> list[ExplanationStep]:
-    """Tell what became of the snapshots of a server."""
+    """Tell the last snapshots that a server made, got, applied or restored, with its crashes in between."""
     told: list[Event] = []
-    applied: list[Event] = []
+    last_applied: list[Event] = []
     for event in history.of(server):
-        call = history.call_of(event) if type(event) is RpcDelivered else None
         if type(event) is Applied:
-            applied = [event]
+            last_applied = [event]
         elif type(event) is SnapshotApplied:
-            told += [*applied, event]  # how far the service had come before
-        elif (
-            isinstance(event, SnapshotTaken | Restored)
-            or _is_crash_or_restart(event)
-            or (call and call.is_snapshot)
-        ):
+            told += [*last_applied, event]  # with how far the service had come before
+        elif _makes_or_gets_snapshot(history, event) or _is_crash_or_restart(event):
             told.append(event)
     return steps_of(history, told[-MOST:])
+
+
+def _makes_or_gets_snapshot(history: RunHistory, event: Event) -> bool:
+    """Whether a service makes a snapshot or starts from one, or an InstallSnapshot arrives."""
+    call = history.delivered_call(event)
+    return isinstance(event, SnapshotTaken | Restored) or (call is not None and call.is_snapshot)
 
 
 def _is_crash_or_restart(event: Event) -> bool:

@@ -1,20 +1,22 @@
 """The story of a server that stands still or broke: what it did last, and which messages it left unanswered."""
 
-from raftkit.explain._messages import duplicate_text, request_text
 from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import step_of
+from raftkit.explain.wording import duplicate_text, request_text
 from raftkit.model import SECOND, ExplanationStep
 from raftkit.trace import (
     Applied,
     Event,
     Logged,
     Raised,
-    RpcDelivered,
+    RpcAnswered,
+    RpcFailed,
     RpcReplied,
     RpcSent,
     SnapshotTaken,
     Started,
 )
+from raftkit.trace.calls import Handling
 
 ACTIONS = (Applied, SnapshotTaken, RpcReplied, RpcSent, Logged)
 """What a server does by itself."""
@@ -28,39 +30,52 @@ def standstill(history: RunHistory, server: int, end: Event | None) -> list[Expl
     own = [event for event in history.of(server) if type(event) is not Raised]
     if not own:
         return []
-    end = end or own[-1]
-    told: list[ExplanationStep] = []
-    for event in own:
-        if (
-            event.at_ns >= end.at_ns - RECENT_NS
-            and (step := _step(history, event, event is end))
-            and step.text
-        ):
-            if told and told[-1].text == step.text:
-                told.pop()  # what it says again and again is told once
-            told.append(step)
-    waiting = [each for event in own if (each := history.handling_of(event)) and each.reply is None]
-    told = told[-MOST:]
-    if waiting:
-        first, call = waiting[0], waiting[0].call
-        text = f"{request_text(call)}; it arrived, but was never answered"
-        text += f"; {duplicate_text(first)}" if first.is_copy else ""
-        text += f"; {len(waiting) - 1} later messages were not answered either" if len(waiting) > 1 else ""
-        told.append(step_of(history, first.delivery, text, (call.source, server)))
+    told = _last_steps(history, own, end or own[-1])
+    unanswered = [each for event in own if (each := history.handling_of(event)) and each.reply is None]
+    if unanswered:
+        told.append(_unanswered_step(history, unanswered))
     return sorted(told, key=lambda moment: moment.line)
 
 
-def _step(history: RunHistory, event: Event, is_last: bool) -> ExplanationStep | None:
+def _last_steps(history: RunHistory, own: list[Event], end: Event) -> list[ExplanationStep]:
+    """Return a server's last few steps from a second before ``end`` on. What it repeats is told once."""
+    told: list[ExplanationStep] = []
+    for event in own:
+        if event.at_ns < end.at_ns - RECENT_NS or not _is_worth_telling(history, event, is_end=event is end):
+            continue
+        step = _step(history, event)
+        if told and told[-1].text == step.text:
+            told.pop()
+        told.append(step)
+    return told[-MOST:]
+
+
+def _is_worth_telling(history: RunHistory, event: Event, *, is_end: bool) -> bool:
+    """Whether an event is an action of a server, or else the very answer or failed call after which it stopped."""
     call = history.call_of(event)
-    if type(event) is SnapshotTaken:
-        called = f"its service called snapshot({event.index}, ...)"
-        return step_of(
-            history,
-            event,
-            f"S{event.server}: {called}, and takes nothing from apply_ch until this call returns",
-        )
     if type(event) is RpcSent and call and not call.handlings:
-        return None  # a lost message led to nothing
-    is_news = is_last and call is not None and type(event) is not RpcDelivered
-    is_action = isinstance(event, ACTIONS) or (type(event) is Started and event.accepted)
-    return step_of(history, event) if is_action or is_news else None
+        return False  # a lost message led to nothing
+    if type(event) is Started:
+        return event.accepted
+    ends_a_call = call is not None and isinstance(event, RpcAnswered | RpcFailed)
+    return isinstance(event, ACTIONS) or (is_end and ends_a_call)
+
+
+def _step(history: RunHistory, event: Event) -> ExplanationStep:
+    """Return an event as a moment. For snapshot(), add what makes it a usual part of a deadlock."""
+    if type(event) is not SnapshotTaken:
+        return step_of(history, event)
+    called = f"its service called snapshot({event.index}, ...)"
+    text = f"S{event.server}: {called}, and takes nothing from apply_ch until this call returns"
+    return step_of(history, event, text)
+
+
+def _unanswered_step(history: RunHistory, unanswered: list[Handling]) -> ExplanationStep:
+    """Tell the first request whose handler never returned, and how many more there were."""
+    first, call = unanswered[0], unanswered[0].call
+    text = f"{request_text(call)}; it arrived, but was never answered"
+    if first.is_copy:
+        text += f"; {duplicate_text(first)}"
+    if len(unanswered) > 1:
+        text += f"; {len(unanswered) - 1} later messages were not answered either"
+    return step_of(history, first.delivery, text, (call.source, call.target))

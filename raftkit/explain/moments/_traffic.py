@@ -1,12 +1,12 @@
 """Describes the traffic: which server sent what, how often, and what became of it."""
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 
-from raftkit.explain._messages import name_of
 from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import step_of
+from raftkit.explain.wording import name_of
 from raftkit.model import MS, SECOND, ExplanationStep
 from raftkit.trace import RpcFailed
 from raftkit.trace.calls import Call
@@ -36,12 +36,13 @@ def busiest(history: RunHistory) -> list[ExplanationStep]:
 
 def followers(history: RunHistory, index: int | None, follower: int | None) -> list[ExplanationStep]:
     """Tell what was sent to a follower, or to all of them, in the last seconds."""
-    recent = (call for call in history.calls if call.request.at_ns >= history.end_ns - WINDOW_NS)
-    top = streams(call for call in recent if call.is_append and follower in (None, call.target))
-    return _steps(history, [(calls, _outcome_text(calls, index)) for calls in top])
+    recent = (call for call in history.appends if history.is_recent(call.request, WINDOW_NS))
+    top = streams(call for call in recent if follower in (None, call.target))
+    return _steps(history, [(calls, _appends_text(calls, index)) for calls in top])
 
 
 def _steps(history: RunHistory, texts: Iterable[tuple[Sequence[Call], str]]) -> list[ExplanationStep]:
+    """Return one moment for each group of calls, at its first request."""
     steps = (
         step_of(history, calls[0].request, f"until the end: {text}", (calls[0].source, calls[0].target))
         for calls, text in texts
@@ -50,49 +51,69 @@ def _steps(history: RunHistory, texts: Iterable[tuple[Sequence[Call], str]]) -> 
 
 
 def load_text(calls: Sequence[Call]) -> str:
-    """Say how many calls of one kind there were, how large, and how fast."""
+    """Say how many calls of one kind there were, how large, and how fast; and what suggests that they were needless."""
     count, first = len(calls), calls[0]
     parts = [f"{count:,} {name_of(first)}, {sum(call.request.bytes for call in calls):,} bytes"]
     if count > 1:
-        parts.append(f"one every {(calls[-1].request.at_ns - first.request.at_ns) / (count - 1) / MS:.1f} ms")
+        parts.append(f"one every {(calls[-1].sent_ns - first.sent_ns) / (count - 1) / MS:.1f} ms")
     if empty := sum(call.is_heartbeat for call in calls):
         parts.append("all without entries" if empty == count else f"{empty:,} without entries")
-    ends = sorted(call.end.at_ns for call in calls if call.end)
-    sent = (call.request.at_ns for call in calls)
-    at_once = sum(bisect_right(ends, at_ns) > bisect_right(ends, at_ns - SOON_NS - 1) for at_ns in sent)
-    if 2 * at_once > count:
+    if 2 * (at_once := _count_without_pause(calls)) > count:
         parts.append(f"{at_once:,} of them immediately after the previous call had ended")
-    if again := _sent_again(calls):
+    if again := _count_sent_again(calls):
         parts.append(f"{again:,} with entries that S{first.target} had already acknowledged")
     return "; ".join(parts)
 
 
-def _sent_again(calls: Sequence[Call]) -> int:
-    moments = [(call.request.at_ns, False, call) for call in calls if not call.is_heartbeat]
-    moments += [(call.answer.at_ns, True, call) for call in calls if call.answer and call.is_accepted]
-    acknowledged = again = 0
-    for _, is_answer, call in sorted(moments, key=lambda moment: moment[:2]):
+def _count_without_pause(calls: Sequence[Call]) -> int:
+    """Count the calls that began in the moment after another of them had ended, as in a loop that never sleeps."""
+    ends_ns = sorted(call.end.at_ns for call in calls if call.end)
+
+    def follows_an_end(call: Call) -> bool:
+        return bisect_left(ends_ns, call.sent_ns - SOON_NS) < bisect_right(ends_ns, call.sent_ns)
+
+    return sum(map(follows_an_end, calls))
+
+
+def _count_sent_again(calls: Sequence[Call]) -> int:
+    """Count the requests with entries that began before an index whose acknowledgement had reached the sender."""
+    sendings = [(call.sent_ns, False, call) for call in calls if not call.is_heartbeat]
+    answers = [(call.answer.at_ns, True, call) for call in calls if call.answer and call.is_accepted]
+    acknowledged_index = count = 0
+    # At the same time, a request comes first: it may have been made before that answer was read.
+    for _, is_answer, call in sorted(sendings + answers, key=lambda moment: moment[:2]):
         if is_answer:
-            acknowledged = max(acknowledged, call.last_index or 0)
+            acknowledged_index = max(acknowledged_index, call.last_index or 0)
         elif call.prev_index is not None:
-            again += call.prev_index < acknowledged
-    return again
+            count += call.prev_index < acknowledged_index
+    return count
 
 
-def _outcome_text(calls: Sequence[Call], index: int | None) -> str:
-    parts = [f"{len(calls):,} {name_of(calls[0])}"]
-    if places := sorted({call.prev_index for call in calls if call.prev_index is not None}):
-        parts.append(f"after index {places[0]}" + (f" to {places[-1]}" if len(places) > 1 else ""))
-        parts.append(f"{sum(call.is_heartbeat for call in calls):,} without entries")
-        if index is not None:
-            parts.append(f"{sum(bool(call.carries(index)) for call in calls) or 'none'} with index {index}")
-    ends = {
+def _appends_text(calls: Sequence[Call], index: int | None) -> str:
+    """Say how many AppendEntries there were, what they carried, and how they ended."""
+    parts = [f"{len(calls):,} {name_of(calls[0])}", *_contents_texts(calls, index), _outcomes_text(calls)]
+    return "; ".join(filter(None, parts))
+
+
+def _contents_texts(calls: Sequence[Call], index: int | None) -> list[str]:
+    """Say where in the log these requests began, how many were heartbeats, and how many had the entry at an index."""
+    places = sorted({call.prev_index for call in calls if call.prev_index is not None})
+    if not places:
+        return []
+    span = f"{places[0]} to {places[-1]}" if len(places) > 1 else f"{places[0]}"
+    texts = [f"after index {span}", f"{sum(call.is_heartbeat for call in calls):,} without entries"]
+    if index is not None:
+        texts.append(f"{sum(bool(call.carries(index)) for call in calls) or 'none'} with index {index}")
+    return texts
+
+
+def _outcomes_text(calls: Sequence[Call]) -> str:
+    """``3 accepted, 1 failed``; empty if there were answers, but none can be read."""
+    counts = {
         "accepted": sum(call.is_accepted is True for call in calls),
         "refused": sum(call.is_accepted is False for call in calls),
         "failed": sum(type(call.end) is RpcFailed for call in calls),
     }
-    if outcomes := ", ".join(f"{count:,} {how}" for how, count in ends.items() if count):
-        parts.append(outcomes)
-    elif not any(call.answer for call in calls):
-        parts.append("none answered")
-    return "; ".join(parts)
+    if outcomes := ", ".join(f"{count:,} {how}" for how, count in counts.items() if count):
+        return outcomes
+    return "" if any(call.answer for call in calls) else "none answered"

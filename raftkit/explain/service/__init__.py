@@ -1,11 +1,13 @@
 """Explains the failure of a key/value service. It follows one call of a clerk, or else one server's service."""
 
+from collections.abc import Sequence
 from dataclasses import replace
 
 from raftkit.explain.by_kind import NO_CAUSE, find_cause
 from raftkit.explain.cause import Cause, FailureContext, at
 from raftkit.explain.from_trace.threads import misuse
-from raftkit.explain.moments._servers import step_of
+from raftkit.explain.history import RunHistory
+from raftkit.explain.moments._servers import is_told, step_of
 from raftkit.explain.service._operations import KEY_CALLS, ClerkOperation, operations_of, reached
 from raftkit.explain.service._waiting import stuck_call
 from raftkit.explain.service._wrong_answers import wrong_answer
@@ -62,17 +64,30 @@ def follow(context: FailureContext) -> tuple[Cause, list[ExplanationStep]]:
 def _story(
     context: FailureContext, cause: Cause, followed: list[ClerkOperation], every: list[ClerkOperation]
 ) -> list[ExplanationStep]:
+    """Tell the events of the cause, and the calls that it is about. Without such calls, follow the failure's server."""
     history, servers = context.history, context.failure.servers
-    events = cause.events
+    steps = _told(history, cause.events)
+    for operation in followed:
+        steps += operation.story()
     if not followed and servers:
-        own = [each for each in history.of(servers[0]) if isinstance(each, _SERVICE_EVENTS)]
-        events += own[-1:] if cause.proofs else own[-LAST_STEPS:]
-    steps = {history.line(event): step_of(history, event, _text(event)) for event in events}
-    steps = {line: step for line, step in steps.items() if step.text}
-    steps |= {step.line: step for operation in followed for step in operation.story()}
-    if not followed and servers and not cause.proofs:
-        steps |= {step.line: step for step in _last_arrivals(every, servers[0])}
-    return [*(operation.summary() for operation in followed[:1]), *(steps[line] for line in sorted(steps))]
+        steps += _server_story(history, servers[0], cause, every)
+    by_line = {step.line: step for step in steps}
+    summary = [operation.summary() for operation in followed[:1]]
+    return [*summary, *(by_line[line] for line in sorted(by_line))]
+
+
+def _server_story(
+    history: RunHistory, server: int, cause: Cause, every: list[ClerkOperation]
+) -> list[ExplanationStep]:
+    """Tell what a server's service did and got last. Beside a cause with proofs, its very last step is enough."""
+    own = [each for each in history.of(server) if isinstance(each, _SERVICE_EVENTS)]
+    if cause.proofs:
+        return _told(history, own[-1:])
+    return [*_told(history, own[-LAST_STEPS:]), *_last_arrivals(every, server)]
+
+
+def _told(history: RunHistory, events: Sequence[Event]) -> list[ExplanationStep]:
+    return [step_of(history, event, _text(event)) for event in events if is_told(history, event)]
 
 
 def _last_arrivals(operations: list[ClerkOperation], server: int) -> list[ExplanationStep]:
@@ -92,7 +107,7 @@ def _last_arrivals(operations: list[ClerkOperation], server: int) -> list[Explan
 
 
 def _text(event: Event) -> str:
-    """Commands of a service are long, and differ late."""
+    """Show more of a command than the usual words do: those of a service are long, and differ late. Else empty."""
     if type(event) is Started:
         return f"S{event.server} started a command at index {event.index}: {format_value(event.command)}"
     if type(event) is Applied:
@@ -101,7 +116,10 @@ def _text(event: Event) -> str:
 
 
 def _in_raft(context: FailureContext, cause: Cause) -> Cause:
-    """Advice about the service would mislead. If nothing was committed any more, Raft's own causes apply."""
+    """Adapt a cause to a failure that is Raft's fault, where advice about the service would mislead.
+
+    If a call never returned, the finders for a Raft without a leader or without commits are asked.
+    """
     if context.failure.kind == "CallNeverReturned":
         kind = "NoLeader" if cause.name == "nothing_started" else "NothingCommits"
         found = find_cause(replace(context, failure=replace(context.failure, kind=kind)))
@@ -111,6 +129,7 @@ def _in_raft(context: FailureContext, cause: Cause) -> Cause:
 
 
 def _of_server(context: FailureContext) -> Cause:
+    """Return the cause of a failure that is about no call: a misused Raft, too large a state, or an exception."""
     failure, history = context.failure, context.history
     if has_trait(failure.kind, Trait.SAFETY):
         text = "the service has made a correct Raft break this rule"
@@ -127,6 +146,7 @@ def _of_server(context: FailureContext) -> Cause:
 
 
 def _state_too_large(context: FailureContext, server: int) -> Cause:
+    """Say how far a service with too large a saved state has got the log, and when it last made a snapshot."""
     history = context.history
     saved, taken = history.latest(Persisted, server), history.latest(SnapshotTaken, server)
     last = reached(history, server)

@@ -5,7 +5,7 @@ never called wrong. Some wrong answers are missed, such as those of two Puts tha
 """
 
 from collections.abc import Iterator, Sequence
-from itertools import permutations
+from itertools import combinations, permutations
 from math import inf
 from typing import NamedTuple
 
@@ -18,8 +18,12 @@ MOST_TOLD = 3
 NO_KEY, WRONG_VERSION = "ErrNoKey", "ErrVersion"
 MISSING = "did not exist"
 
-_Allowed = tuple[str, list[object]]
-"""What is known of the key, in words, and the results that this allows."""
+
+class _Allowed(NamedTuple):
+    """What is known of the key, in words, and the results that this allows."""
+
+    key_text: str
+    results: list[object]
 
 
 class WrongAnswer(NamedTuple):
@@ -31,33 +35,38 @@ class WrongAnswer(NamedTuple):
 
 def first_wrong_answer(on_key: Sequence[ClerkOperation]) -> WrongAnswer | None:
     """Return the first call to return whose answer fits no state that the key can have had."""
-    for call in sorted((each for each in on_key if each.returned), key=_end):
+    for call in sorted(filter(_has_definite_answer, on_key), key=_end):
         assert call.returned is not None
-        result, kind = call.returned.result, call.called.kind
-        if result is None or result == MAYBE or "…" in str(result):  # the trace cuts long values
-            continue
+        result = call.returned.result
         others = [each for each in on_key if each is not call and _begin(each) < _end(call)]
         has_versions = isinstance(result, list) or bool(call.called.expected)
-        known = _with_versions(call, others) if has_versions else _without_versions(call, others)
-        if isinstance(result, list) and result[-1] != OK:
-            result = result[-1]  # the value and the version beside an error mean nothing
-        if known is None or not known[1] or result in known[1]:
-            continue
-        answers = list(dict.fromkeys(map(_text, known[1])))
-        right = " or ".join(answers[:MOST_TOLD]) + (" or the like" if len(answers) > MOST_TOLD else "")
-        text = f"{call} returned {_text(result)}. {call.called.key} {known[0]}"
-        text += f", so this {kind.title()} must return {right}"
-        return WrongAnswer(call, text)
+        allowed = _with_versions(call, others) if has_versions else _without_versions(call, others)
+        answer = _without_idle_fields(result)
+        if allowed and allowed.results and answer not in allowed.results:
+            return WrongAnswer(call, _wrong_answer_text(call, answer, allowed))
     return None
 
 
+def _has_definite_answer(call: ClerkOperation) -> bool:
+    """Whether a call has returned something that can be wrong, and the trace has not cut that as too long."""
+    result = call.returned.result if call.returned else None
+    return result is not None and result != MAYBE and "…" not in str(result)
+
+
+def _without_idle_fields(result: object) -> object:
+    """Return only the error of a Get that has failed: the value and the version beside it mean nothing."""
+    return result[-1] if isinstance(result, list) and result[-1] != OK else result
+
+
+# -- keys with versions: a Put names the version that it expects, and makes the next one ---------
+
+
 def _with_versions(call: ClerkOperation, others: Sequence[ClerkOperation]) -> _Allowed:
-    """The version is at least what earlier answers have shown, and at most what the other Puts can have made."""
-    makers: dict[int, list[ClerkOperation]] = {}
-    for put in others:
-        is_refused = put.returned and _end(put) < _end(call) and put.returned.result not in (OK, MAYBE)
-        if put.called.expected and not is_refused:
-            makers.setdefault(int(put.called.expected) + 1, []).append(put)
+    """Return the answers that a call may get at any version that its key can have had.
+
+    That version is at least what earlier answers have shown, and at most what the other Puts can have made.
+    """
+    makers = _makers_by_version(call, others)
     earlier = [each for each in others if each.ended_before(call.called)]
     lowest = highest = max(map(_shown_version, earlier), default=0)
     while highest + 1 in makers:
@@ -65,21 +74,45 @@ def _with_versions(call: ClerkOperation, others: Sequence[ClerkOperation]) -> _A
     results: list[object] = []
     for version in range(lowest, highest + 1):
         if call.called.expected:
-            results.append(
-                OK if int(call.called.expected) == version else WRONG_VERSION if version else NO_KEY
-            )
-        elif version == 0:
-            results.append(NO_KEY)
+            results.append(_answer_to_put(int(call.called.expected), version))
         else:
-            puts = makers.get(version, [])
-            done = [put for put in puts if put in earlier and _shown_version(put)]
-            results += [[put.called.value, str(version), OK] for put in done or puts]
+            results += _answers_to_get(version, makers.get(version, []), earlier)
     if lowest < highest:
-        return f"had a version from {lowest} to {highest}", results
-    return f"had version {lowest}" if lowest else MISSING, results
+        return _Allowed(f"had a version from {lowest} to {highest}", results)
+    return _Allowed(f"had version {lowest}" if lowest else MISSING, results)
+
+
+def _makers_by_version(
+    call: ClerkOperation, others: Sequence[ClerkOperation]
+) -> dict[int, list[ClerkOperation]]:
+    """Return the Puts that may have made each version: all that were not known to be refused when a call returned."""
+    makers: dict[int, list[ClerkOperation]] = {}
+    for put in others:
+        is_refused = put.returned and _end(put) < _end(call) and put.returned.result not in (OK, MAYBE)
+        if put.called.expected and not is_refused:
+            makers.setdefault(int(put.called.expected) + 1, []).append(put)
+    return makers
+
+
+def _answer_to_put(expected: int, version: int) -> str:
+    """Return what a Put must answer if its key has this version. A key that does not exist has version 0."""
+    if expected == version:
+        return OK
+    return WRONG_VERSION if version else NO_KEY
+
+
+def _answers_to_get(
+    version: int, makers: list[ClerkOperation], earlier: list[ClerkOperation]
+) -> list[object]:
+    """Return what a Get may answer at a version: the value of the Put that is known to have made it, or else of any."""
+    if version == 0:
+        return [NO_KEY]
+    known = [put for put in makers if put in earlier and _shown_version(put)]
+    return [[put.called.value, str(version), OK] for put in known or makers]
 
 
 def _shown_version(call: ClerkOperation) -> int:
+    """Return the version that a successful Put has made, or that a Get has read; 0 for any other answer."""
     match call.returned and call.returned.result:
         case "OK":
             return int(call.called.expected) + 1
@@ -88,36 +121,74 @@ def _shown_version(call: ClerkOperation) -> int:
     return 0
 
 
+# -- keys without versions: Put replaces the value, and Append adds to it -----------------------
+
+
 def _without_versions(read: ClerkOperation, others: Sequence[ClerkOperation]) -> _Allowed | None:
-    """The value is that of the last Get or Put beside which no write ran, after the later writes in any order."""
+    """Return the values that a Get may read: the last certain one, changed by the later writes in any possible order.
+
+    Return None if there are too many such writes to try, or if the trace has cut one of the values.
+    """
     writes = [each for each in others if each.called.value]
-    value, since, text = "", 0.0, "had never been written"
-    for each in reversed(others):
-        beside = (write for write in writes if _begin(write) < _end(each) and _begin(each) < _end(write))
-        if each.called.kind != "append" and each.ended_before(read.called) and set(beside) <= {each}:
-            value, since = each.called.value or each.value_read, _end(each)
-            text = f"was {value_text(value)} after {each}"
-            break
-    later = [each for each in writes if _begin(each) > since]
-    if len(later) > MOST_UNORDERED or any("…" in text for text in (value, *(e.called.value for e in later))):
+    certain = _last_certain_call(read, others, writes)
+    value = (certain.called.value or certain.value_read) if certain else ""
+    later = [each for each in writes if certain is None or _begin(each) > _end(certain)]
+    is_cut = "…" in value + "".join(each.called.value for each in later)
+    if len(later) > MOST_UNORDERED or is_cut:
         return None
-    if later:
-        text = f"{text if since else 'was empty at first'}, and got {' and '.join(each.call for each in later)} since"
-    return text, [*_values(value, later, {each for each in later if each.ended_before(read.called)})]
+    done = {each for each in later if each.ended_before(read.called)}
+    return _Allowed(_key_text(certain, value, later), list(_values(value, later, done)))
+
+
+def _last_certain_call(
+    read: ClerkOperation, others: Sequence[ClerkOperation], writes: Sequence[ClerkOperation]
+) -> ClerkOperation | None:
+    """Return the last Get or Put before a read beside which no other write ran. After it, the value is certain."""
+    for call in reversed(others):
+        if call.called.kind == "append" or not call.ended_before(read.called):
+            continue
+        if not any(write is not call and _overlap(write, call) for write in writes):
+            return call
+    return None
+
+
+def _overlap(one: ClerkOperation, other: ClerkOperation) -> bool:
+    return _begin(one) < _end(other) and _begin(other) < _end(one)
 
 
 def _values(first: str, writes: Sequence[ClerkOperation], done: set[ClerkOperation]) -> Iterator[str]:
     """Yield the value after each possible order of writes. Only those that are not ``done`` may be left out."""
     for count in range(len(done), len(writes) + 1):
         for order in permutations(writes, count):
-            is_possible = not any(
-                b.ended_before(a.called) for at, a in enumerate(order) for b in order[at + 1 :]
+            breaks_real_time = any(
+                later.ended_before(earlier.called) for earlier, later in combinations(order, 2)
             )
-            if is_possible and done.issubset(order):
+            if done.issubset(order) and not breaks_real_time:
                 value = first
                 for write in order:
                     value = write.called.value if write.called.kind == "put" else value + write.called.value
                 yield value
+
+
+# -- wording -----------------------------------------------------------------------
+
+
+def _key_text(certain: ClerkOperation | None, value: str, later: Sequence[ClerkOperation]) -> str:
+    """Say what a key's last certain value was, and which writes it got since."""
+    if certain is None and not later:
+        return "had never been written"
+    text = f"was {value_text(value)} after {certain}" if certain else "was empty at first"
+    return f"{text}, and got {' and '.join(each.call for each in later)} since" if later else text
+
+
+def _wrong_answer_text(call: ClerkOperation, result: object, allowed: _Allowed) -> str:
+    """Say what a call returned, what is known of its key, and the first few answers that would be right."""
+    answers = list(dict.fromkeys(map(_text, allowed.results)))
+    right = " or ".join(answers[:MOST_TOLD]) + (" or the like" if len(answers) > MOST_TOLD else "")
+    return (
+        f"{call} returned {_text(result)}. {call.called.key} {allowed.key_text}, "
+        f"so this {call.called.kind.title()} must return {right}"
+    )
 
 
 def _text(result: object) -> str:

@@ -6,7 +6,7 @@ such value, so only its requests and their answers are known. In a lab's own tes
 """
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
@@ -106,6 +106,12 @@ class ClerkOperation:
         ]
         return max(got, key=lambda each: self.history.line(each.end or each.sent)).answer if got else None
 
+    def add(self, request: ClerkRequest) -> None:
+        """Note a request of its clerk. In a sharded service, one without the call's key is a lookup."""
+        is_sharded = self.called.kind in KEY_CALLS and bool(self.history.group_of(0))
+        is_lookup = is_sharded and repr(self.called.key) not in str(request.sent.args)
+        (self.lookups if is_lookup else self.requests).append(request)
+
     def count_in(self, text: str) -> int:
         """Return how often a text has the value of this write."""
         value = self.called.value.rstrip("-")  # the trace may have cut the padding
@@ -136,6 +142,7 @@ class ClerkOperation:
         return {each.index: each for each in self.deliveries}
 
     def _is_in(self, event: Started | Applied) -> bool:
+        """Whether a command has this write's value, and is not older than the call."""
         return event.at_ns >= self.called.at_ns and bool(self.count_in(str(event.command)))
 
     @property
@@ -171,43 +178,57 @@ class ClerkOperation:
         return ExplanationStep(text=text)
 
     def story(self) -> list[ExplanationStep]:
-        """Tell its call, the attempts that reached a log, its last answer and its return."""
-        history = self.history
-        told: dict[int, tuple[Event, str]] = {}
-
-        def say(event: Event, text: str) -> None:
-            told[history.line(event)] = event, text
-
-        say(self.called, f"{self.clerk} called {self.call}")
+        """Tell its call, the attempts that reached a log, their commits, its last answer and its return."""
+        moments: list[tuple[Event, str]] = [(self.called, f"{self.clerk} called {self.call}")]
         for start in first_and_last(self.starts):
-            group = f" of {name}" if (name := history.group_of(start.server)) else ""
-            say(start, f"S{start.server}{group} started it at index {start.index}, term {start.term}")
-            if (taken := history.applied_for(start)) and taken not in self.deliveries:
-                say(taken, f"S{taken.server} got another command at index {start.index}")
-            if (request := self._request_of(start)) and request.delivery:
-                if request.end and history.line(request.end) < history.line(request.delivery):
-                    say(request.delivery, self.arrival_text(request))
-                elif request.reply:
-                    say(request.reply, self._reply_text(request))
-        for taken in first_and_last(self.deliveries):
-            say(taken, f"index {taken.index} is committed: Raft gave it to S{taken.server}'s service")
-        for request in self.requests:
-            if request.reply and request.reply is self.last_answer:
-                say(request.reply, self._reply_text(request))
-        if not self.returned and self.requests and (last := self.requests[-1]).delivery and not last.reply:
-            say(last.delivery, f"{self.clerk} → S{last.server}  its last request arrived, and has no reply")
-        if self.returned:
-            say(self.returned, f"{self} returned {result_text(self.returned.result)}".rstrip())
+            moments += self._attempt_moments(start)
+        for applied in first_and_last(self.deliveries):
+            text = f"index {applied.index} is committed: Raft gave it to S{applied.server}'s service"
+            moments.append((applied, text))
+        moments += self._last_moments()
+        by_line = {self.history.line(event): (event, text) for event, text in moments}
         return [
             ExplanationStep(text=text, at_ns=event.at_ns, line=line, is_about_message=hasattr(event, "call"))
-            for line, (event, text) in sorted(told.items())
+            for line, (event, text) in sorted(by_line.items())
         ]
+
+    def _attempt_moments(self, start: Started) -> Iterator[tuple[Event, str]]:
+        """Tell that a leader accepted its command, whether that lost its index, and what became of the request."""
+        history = self.history
+        group = f" of {name}" if (name := history.group_of(start.server)) else ""
+        yield start, f"S{start.server}{group} started it at index {start.index}, term {start.term}"
+        applied = history.applied_for(start)
+        if applied and applied not in self.deliveries:
+            yield applied, f"S{applied.server} got another command at index {start.index}"
+        request = self._request_of(start)
+        if request is None or request.delivery is None:
+            return
+        if self._came_too_late(request):
+            yield request.delivery, self.arrival_text(request)
+        elif request.reply:
+            yield request.reply, self._reply_text(request)
+
+    def _last_moments(self) -> Iterator[tuple[Event, str]]:
+        """Tell the last answer that the clerk got; then its return, or else the request that is still unanswered."""
+        last_answer = self.last_answer
+        for request in self.requests:
+            if request.reply and request.reply is last_answer:
+                yield request.reply, self._reply_text(request)
+        if self.returned:
+            yield self.returned, f"{self} returned {result_text(self.returned.result)}".rstrip()
+        elif self.requests and (last := self.requests[-1]).delivery and not last.reply:
+            yield last.delivery, f"{self.clerk} → S{last.server}  its last request arrived, and has no reply"
+
+    def _came_too_late(self, request: ClerkRequest) -> bool:
+        """Whether a request arrived after the clerk had given up on it."""
+        return bool(
+            request.end and request.delivery and self.history.is_before(request.end, request.delivery)
+        )
 
     def arrival_text(self, request: ClerkRequest) -> str:
         """Say that one of its requests has arrived, and whether the clerk still waited for it."""
-        assert request.delivery is not None
         text = f"{self.clerk} → S{request.server}  {self.call} arrived"
-        if request.end and self.history.line(request.end) < self.history.line(request.delivery):
+        if self._came_too_late(request):
             text += f" late: it was sent at {at(request.sent)}, and the clerk had given up on it"
         return text
 
@@ -230,7 +251,7 @@ class ClerkOperation:
 def operations_of(history: RunHistory) -> dict[int, ClerkOperation]:
     """Return the calls of the clerks by their numbers. A clerk makes one call at a time."""
     operations: dict[int, ClerkOperation] = {}
-    current: dict[int, ClerkOperation] = {}
+    current: dict[int, ClerkOperation] = {}  # by the clerk's machine, which is numbered after the servers
     requests: dict[int, ClerkRequest] = {}
     for event in history.events:
         request = requests.get(getattr(event, "call", -1))
@@ -244,10 +265,7 @@ def operations_of(history: RunHistory) -> dict[int, ClerkOperation]:
                 current.pop(history.size + event.client, None)
             case RpcSent() if event.source in current:
                 requests[event.call] = ClerkRequest(event)
-                operation = current[event.source]
-                is_keyed = operation.called.kind in KEY_CALLS and history.group_of(0)
-                is_lookup = is_keyed and repr(operation.called.key) not in str(event.args)
-                (operation.lookups if is_lookup else operation.requests).append(requests[event.call])
+                current[event.source].add(requests[event.call])
             case RpcDelivered() if request and not request.delivery:
                 request.delivery = event
             case RpcReplied() if request and not request.reply:

@@ -12,7 +12,7 @@ from raftkit.explain.history import RunHistory
 from raftkit.explain.service._due_answers import WrongAnswer, first_wrong_answer
 from raftkit.explain.service._operations import ClerkOperation, indexes_text, reached
 from raftkit.explain.value_text import difference
-from raftkit.trace import Applied, Event, Restored, ServerCreated, SnapshotApplied
+from raftkit.trace import Applied, Event, Restored, RpcReplied, ServerCreated, SnapshotApplied
 
 Found = tuple[Cause, ClerkOperation]
 """A cause, and the write that it is about."""
@@ -24,13 +24,14 @@ _MOVE_REQUESTS = (
 def wrong_answer(
     blocked: ClerkOperation, shown: Sequence[ClerkOperation], every: Sequence[ClerkOperation]
 ) -> tuple[Cause, list[ClerkOperation]]:
-    """Return the cause, and the calls that it is about. No order explains ``shown``; ``blocked`` made it impossible."""
+    """Return the cause, and the calls that it is about. No order explains ``shown``; ``blocked`` made it impossible.
+
+    Best is a write that the answer has twice, denies or lacks. Next best is what the answer should have been.
+    """
     on_key = [each for each in every if each.called.key == blocked.called.key]
     wrong = first_wrong_answer(on_key)
     call = wrong.call if wrong else blocked
-    writes = [each for each in on_key if each.called.value]
-    if call.history.names_operations or len({each.called.value for each in writes}) < len(writes):
-        writes = _distinct(call, on_key)
+    writes = _recognisable_writes(call, on_key)
     if call.history.group_of(0):
         return _across_groups(call, writes, wrong)
     for cause, write in _reasons(call, shown if call in shown else [], writes, every):
@@ -39,48 +40,90 @@ def wrong_answer(
         answer = call.last_answer
         servers = (answer.target,) if answer else ()
         return Cause("wrong_answer", servers, wrong.text, step=answer or call.returned), [call]
-    others = [each for each in shown if each is not blocked and each.called.value]
-    return NO_CAUSE, [*([] if blocked.called.value else others[-1:]), blocked]
+    return NO_CAUSE, _with_last_write(blocked, shown)
 
 
-def _distinct(read: ClerkOperation, on_key: Sequence[ClerkOperation]) -> list[ClerkOperation]:
-    """The writes that a read may show, unless a value is part of another: the course's tests repeat values."""
-    puts = [each for each in on_key if each.called.kind == "put" and each.ended_before(read.called)]
-    puts = list(filter(_says_done, puts))
-    writes = [
-        each
-        for each in on_key
-        if each.called.value
-        and not (puts and each.ended_before(puts[-1].called))
-        and not read.ended_before(each.called)
-    ]
-    return [each for each in writes if sum(each.count_in(other.called.value) for other in writes) == 1]
+def _with_last_write(call: ClerkOperation, shown: Sequence[ClerkOperation]) -> list[ClerkOperation]:
+    """Return the calls to tell where no cause is known: a write alone, and a read with the last write beside it."""
+    writes = [each for each in shown if each.called.value]
+    return [call] if call.called.value else [*writes[-1:], call]
+
+
+def _recognisable_writes(read: ClerkOperation, on_key: Sequence[ClerkOperation]) -> list[ClerkOperation]:
+    """Return the writes of a key that can be told apart by their values in what a read has returned.
+
+    raftkit's own clerks write unique values. The course's tests repeat theirs, so there only those writes count that
+    the read can show, and whose value is no part of another such write.
+    """
+    writes = [each for each in on_key if each.called.value]
+    has_unique_values = len({each.called.value for each in writes}) == len(writes)
+    if has_unique_values and not read.history.names_operations:
+        return writes
+    visible = _visible_to(read, on_key)
+    return [each for each in visible if sum(each.count_in(other.called.value) for other in visible) == 1]
+
+
+def _visible_to(read: ClerkOperation, on_key: Sequence[ClerkOperation]) -> list[ClerkOperation]:
+    """Return the writes that a read may show: they began before it ended, and no earlier Put has replaced them."""
+    earlier = [each for each in on_key if each.ended_before(read.called)]
+    puts = [each for each in earlier if each.called.kind == "put" and _says_done(each)]
+
+    def is_visible(write: ClerkOperation) -> bool:
+        is_replaced = bool(puts) and write.ended_before(puts[-1].called)
+        return not is_replaced and not read.ended_before(write.called)
+
+    return [each for each in on_key if each.called.value and is_visible(each)]
+
+
+def _says_done(write: ClerkOperation) -> bool:
+    """Whether a write has returned, and without an error."""
+    return write.returned is not None and write.returned.result in (None, "OK")
+
+
+def _lacks(read: ClerkOperation, write: ClerkOperation) -> bool:
+    """Whether a Get lacks the value of a write that was committed, and had returned as done before the Get began."""
+    is_due = _says_done(write) and bool(write.commits) and write.ended_before(read.called)
+    return read.called.kind == "get" and is_due and not write.count_in(read.value_read)
+
+
+def _puts_in(read: ClerkOperation, writes: Sequence[ClerkOperation]) -> list[ClerkOperation]:
+    """Return the Puts whose values a read has returned. Such a Put has rightly replaced all writes before it."""
+    return [each for each in writes if each.called.kind == "put" and each.count_in(read.value_read)]
 
 
 def _across_groups(
     call: ClerkOperation, writes: Sequence[ClerkOperation], wrong: WrongAnswer | None
 ) -> tuple[Cause, list[ClerkOperation]]:
-    """A key moves between groups, whose indexes cannot be compared. So this only says where a write was committed."""
-    answer, value, group_of = call.last_answer, call.value_read, call.history.group_of
+    """In a sharded service, find a write that an answer has twice or lacks, and say where that was committed.
+
+    No more is known: a key moves between groups, whose indexes cannot be compared.
+    """
+    answer = call.last_answer
     if answer is None:
         return NO_CAUSE, [call]
-    gave = f"S{answer.target} of {group_of(answer.target)} gave this answer at {at(answer)}"
-    for write in (each for each in writes if each.count_in(value) > 1):
-        text = f"{write} took effect more than once: {call} has its value {write.count_in(value)} times"
-        text += f". It was committed at {write.commits_text}" * bool(write.commits)
-        advice = _MOVE_REQUESTS if len({group_of(each.server) for each in write.deliveries}) > 1 else ""
-        return Cause("executed_again", (answer.target,), text, advice, answer), [write, call]
-    puts = [each for each in writes if each.called.kind == "put" and each.count_in(value)]
-    for write in reversed(writes if call.called.kind == "get" else ()):
-        is_due = _says_done(write) and write.ended_before(call.called) and write.commits
-        if is_due and not write.count_in(value) and all(each.ended_before(write.called) for each in puts):
+    for write in writes:
+        if write.count_in(call.value_read) > 1:
+            return _executed_again_in_groups(write, call, answer), [write, call]
+    gave = f"S{answer.target} of {call.history.group_of(answer.target)} gave this answer at {at(answer)}"
+    puts = _puts_in(call, writes)
+    for write in reversed(writes):
+        if _lacks(call, write) and all(put.ended_before(write.called) for put in puts):
             text = (
                 f"{call} lacks {write}, which was committed at {write.commits_text} and had returned. {gave}"
             )
             return Cause("write_missing", (answer.target,), text, step=answer), [write, call]
-    return Cause(
-        "wrong_answer", (answer.target,), f"{wrong.text}. {gave}", step=answer
-    ) if wrong else NO_CAUSE, [call]
+    if wrong is None:
+        return NO_CAUSE, [call]
+    return Cause("wrong_answer", (answer.target,), f"{wrong.text}. {gave}", step=answer), [call]
+
+
+def _executed_again_in_groups(write: ClerkOperation, read: ClerkOperation, answer: RpcReplied) -> Cause:
+    """Say that a read has a write twice. If two groups committed it, the new one did not know the request."""
+    text = f"{write} took effect more than once: {read} has its value {write.count_in(read.value_read)} times"
+    if write.commits:
+        text += f". It was committed at {write.commits_text}"
+    groups = {write.history.group_of(each.server) for each in write.deliveries}
+    return Cause("executed_again", (answer.target,), text, _MOVE_REQUESTS if len(groups) > 1 else "", answer)
 
 
 def _reasons(
@@ -90,59 +133,76 @@ def _reasons(
     every: Sequence[ClerkOperation],
 ) -> Iterator[Found]:
     """Yield what the trace shows of a write that an answer has twice, denies or lacks, the best first."""
-    acknowledged = [each for each in shown if each.called.value and _says_done(each)]
     for write in writes:
         if write.count_in(blocked.value_read) > 1:
             yield _executed_again(write, blocked, every)
-    for write in shown:
-        reader = next((each for each in shown if write.count_in(each.value_read)), None)
-        if reader and write.returned and write.returned.result == "ErrVersion":
-            yield _denied(write, reader)
-    for write in acknowledged:
-        if write.starts and not write.commits:
+    yield from _denied_writes(shown)
+    shown_writes = [each for each in shown if each.called.value]
+    for write in shown_writes:
+        if _says_done(write) and write.starts and not write.commits:
             yield _never_committed(write)
-    for write in reversed(acknowledged):
-        is_missing = blocked.called.kind == "get" and not write.count_in(blocked.value_read)
-        if is_missing and write.commits and write.ended_before(blocked.called):
+    for write in reversed(shown_writes):
+        if _lacks(blocked, write):
             yield from _missing(write, blocked, writes)
 
 
-def _says_done(write: ClerkOperation) -> bool:
-    return write.returned is not None and write.returned.result in (None, "OK")
+def _denied_writes(calls: Sequence[ClerkOperation]) -> Iterator[Found]:
+    """Yield each Put that returned ErrVersion, though another of these calls has read its value."""
+    for write in calls:
+        reader = next((each for each in calls if write.count_in(each.value_read)), None)
+        if reader and write.returned and write.returned.result == "ErrVersion":
+            yield _denied(write, reader)
 
 
 def _executed_again(write: ClerkOperation, read: ClerkOperation, every: Sequence[ClerkOperation]) -> Found:
+    """Say that a read has a write twice, and how that may have come about: at several indexes, or at a single one."""
     history, indexes, answer = write.history, list(write.commits), read.last_answer
     text = f"{write} took effect more than once: {read} has its value {write.count_in(read.value_read)} times"
-    proofs: list[Event] = []
     if len(indexes) > 1:
-        text += f". Raft delivered it at {indexes_text(indexes)}, which is legal for a repeated request"
-        first, *others = (each.command for each in write.commits.values())
-        for other in [each for each in others if str(each) != str(first)][:1]:
-            text += f". These commands differ: {difference(first, other)}"
-        own = [each for each in every if each.called.client == write.called.client and each.called.value]
-        later = own[own.index(write) + 1 :][:1]
-        if later and later[0].commits and min(later[0].commits) < indexes[-1]:
-            text += f". Before the last of them is the clerk's next write, at index {min(later[0].commits)}"
-        loads: list[SnapshotApplied | Restored] = [*history.all(SnapshotApplied), *history.all(Restored)]
-        if load := next((each for each in loads if indexes[0] <= each.index < indexes[-1]), None):
-            text += f". S{load.server} loaded a snapshot that ends between them"
-            proofs = [load]
-    elif indexes:
+        return _executed_at_each_index(write, every, text), write
+    proofs = []
+    if indexes:
         text += f". Only index {indexes[0]} has it"
-        if answer and (last := _last_load(history, answer.target, write.commits[indexes[0]], answer)):
-            text += f". S{answer.target} loaded a snapshot at {at(last)}"
-            proofs = [last]
-    step = write.commits[indexes[-1]] if len(indexes) == 2 else None
-    advice = (
-        "when a command is applied, skip it if that request of its clerk has been executed before"
-        if len(indexes) > 1
-        else ""
-    )
-    return Cause("executed_again", (), text, advice, step, proofs), write
+        # The snapshot may have had the write already, and the service then got its entry, too.
+        if answer and (load := _last_load(history, answer.target, write.commits[indexes[0]], answer)):
+            text += f". S{answer.target} loaded a snapshot at {at(load)}"
+            proofs = [load]
+    return Cause("executed_again", (), text, proofs=proofs), write
+
+
+def _executed_at_each_index(write: ClerkOperation, every: Sequence[ClerkOperation], text: str) -> Cause:
+    """A write is in the log several times, as a retry may be. Add what can have kept the service from noticing that."""
+    history, indexes = write.history, list(write.commits)
+    text += f". Raft delivered it at {indexes_text(indexes)}, which is legal for a repeated request"
+    # The clerk may have given each try a new number.
+    first, *others = (each.command for each in write.commits.values())
+    if differing := [each for each in others if str(each) != str(first)]:
+        text += f". These commands differ: {difference(first, differing[0])}"
+    # The service may compare a request only with the clerk's latest one.
+    next_index = _index_of_next_write(write, every)
+    if next_index is not None and next_index < indexes[-1]:
+        text += f". Before the last of them is the clerk's next write, at index {next_index}"
+    # Its snapshots may lack the table of executed requests.
+    loads: list[SnapshotApplied | Restored] = [*history.all(SnapshotApplied), *history.all(Restored)]
+    between = [each for each in loads if indexes[0] <= each.index < indexes[-1]]
+    if between:
+        text += f". S{between[0].server} loaded a snapshot that ends between them"
+    step = (
+        write.commits[indexes[-1]] if len(indexes) == 2 else None
+    )  # of more, any may be the one that counted
+    advice = "when a command is applied, skip it if that request of its clerk has been executed before"
+    return Cause("executed_again", (), text, advice, step, between[:1])
+
+
+def _index_of_next_write(write: ClerkOperation, every: Sequence[ClerkOperation]) -> int | None:
+    """Return the first index at which the same clerk's next write was committed; None if there is none."""
+    own = [each for each in every if each.called.client == write.called.client and each.called.value]
+    later = own[own.index(write) + 1 :]
+    return min(later[0].commits, default=None) if later else None
 
 
 def _denied(write: ClerkOperation, read: ClerkOperation) -> Found:
+    """Say that a Put took effect in spite of ErrVersion. Usually its first try did, and its retry got the error."""
     text = f"{write} returned ErrVersion, which promises that it had no effect. But {read} returned its value"
     advice = (
         "let the clerk return ErrMaybe if a Put that it has sent again gets ErrVersion"
@@ -154,6 +214,7 @@ def _denied(write: ClerkOperation, read: ClerkOperation) -> Found:
 
 
 def _never_committed(write: ClerkOperation) -> Found:
+    """Say that a service answered a write as done when start() had accepted it, but Raft never committed it."""
     start = write.starts[-1]
     text = f"{write} returned as done, but Raft never delivered it. S{start.server} started it at index {start.index}"
     if start.index in write.history.first_applied:
@@ -165,12 +226,13 @@ def _never_committed(write: ClerkOperation) -> Found:
 def _missing(
     write: ClerkOperation, read: ClerkOperation, on_key: Sequence[ClerkOperation]
 ) -> Iterator[Found]:
-    """A read that began after a write had returned does not show it."""
+    """A read lacks an earlier write. Its server either had not applied that yet, or had applied it and lost it."""
     history, index, answer = write.history, min(write.commits), read.last_answer
     if answer is None or (last := reached(history, answer.target, answer)) is None:
         return
     server = answer.target
-    puts = [each for each in on_key if each.called.kind == "put" and each.count_in(read.value_read)]
+    puts = _puts_in(read, on_key)
+    is_rightly_replaced = any(index < min(put.commits, default=0) for put in puts)
     text = f"{read} lacks {write}, which was committed at index {index} and had returned"
     if last < index:
         text += (
@@ -178,8 +240,9 @@ def _missing(
         )
         advice = "put a Get into the log like a write, and answer it only when it is applied"
         yield Cause("stale_read", (server,), text, advice, answer), write
-    elif not any(index < min(each.commits, default=0) for each in puts):
+    elif not is_rightly_replaced:
         text += f". S{server} answered, and its service had got the log up to index {last}"
+        # A Put that is in the log both before and after the write may have been executed again.
         for put in (each for each in puts if index < max(each.commits, default=0)):
             text += f". The answer has the value of {put}, which is at {indexes_text(list(put.commits))}"
         if load := _last_load(history, server, None, answer):

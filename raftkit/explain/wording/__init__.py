@@ -6,7 +6,14 @@ the parts of a sentence, for those who compare two events. Every text is one lin
 """
 
 from raftkit.explain.wording._brief_calls import brief_reply, brief_request, copy_text
-from raftkit.explain.wording._calls import duplicate_text, name_of, outcome_text, reply_text, request_text
+from raftkit.explain.wording._calls import (
+    candidate_log_text,
+    duplicate_text,
+    name_of,
+    outcome_text,
+    reply_text,
+    request_text,
+)
 from raftkit.explain.wording._events import brief_text, event_text, sentence_of
 from raftkit.explain.wording._sentence import LONGEST_TEXT, Sentence, safe
 
@@ -16,6 +23,7 @@ __all__ = [
     "brief_reply",
     "brief_request",
     "brief_text",
+    "candidate_log_text",
     "copy_text",
     "duplicate_text",
     "event_text",

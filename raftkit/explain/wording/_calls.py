@@ -35,7 +35,7 @@ def request_text(call: Call) -> str:
     """``AppendEntries, term 2: entry 4 after index 3 of term 1, leader_commit 2``."""
     name = name_of(call) + ("" if call.term is None else f", term {call.term}")
     if call.is_vote_request:
-        return name + mark_text(call, ", ") + _candidate_log(call)
+        return name + mark_text(call, ", ") + candidate_log_text(call)
     if call.is_snapshot and call.snapshot_index is not None:
         return f"{name}: a snapshot up to index {call.snapshot_index} of term {call.snapshot_term}"
     if call.prev_index is None:
@@ -52,7 +52,8 @@ def mark_text(call: Call, separator: str) -> str:
     return "" if key is None else separator + format_value({key: call.request.args[key]})
 
 
-def _candidate_log(call: Call) -> str:
+def candidate_log_text(call: Call) -> str:
+    """What a candidate says of its log: ``, last entry: index 3 of term 1``; empty if that cannot be read."""
     if call.candidate_log_end is None:
         return ""
     term, index = call.candidate_log_end
