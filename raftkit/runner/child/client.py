@@ -259,8 +259,18 @@ class RunnerClient:
                 return self._bury(ending.never_started(trouble))
             return self._wait_for_answer(ending, on_frame, counts_harness=isinstance(frame, WatchCommand))
         except BaseException:
-            self.close()
+            try:
+                self._pass_on_verdict(on_frame)
+            finally:
+                self.close()
             raise
+
+    def _pass_on_verdict(self, on_frame: OnFrame | None) -> None:
+        """At an interruption, pass on a failure that the child has sent and that has not been read yet."""
+        if self._process is not None and self._process.is_open and on_frame is not None:
+            for frame in (*self._inbox, *self._process.listen(0.0)):
+                if isinstance(frame, Judged):
+                    on_frame(frame)
 
     def _wait_until_started(self, frame: ToChild) -> str:
         """Hand over the request; return what went wrong, or nothing."""

@@ -60,6 +60,8 @@ class Injector:
         if self.fault in ("failing write", "full disk"):
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
         if self.fault in ("SIGINT", "SIGTERM"):
+            if os.getpid() != self.command:  # what this child has sent so far counts as said
+                time.sleep(NOTICE_SECONDS)
             os.kill(self.command, signal.Signals[self.fault])
         if self.fault != "killed child":  # the test does that, as soon as there is a child
             time.sleep(NOTICE_SECONDS)

@@ -151,12 +151,9 @@ def objections(ended, truth, fault, point):
     has_run_less = fault == "end of --for" and FAILS not in ended.verdicts and ended.code == Exit.PASSED
     if not (ended.code == truth.code or says_no_verdict or has_run_less):
         yield f"its exit code is {ended.code}"
-    if (
-        ended.code == truth.code
-        and not has_run_less
-        and ended.verdicts != truth.verdicts
-        and fault != "full disk"
-    ):
+    has_no_report = fault == "full disk" or (fault, point) == ("failing write", "write report.json")
+    ends_as_usual = ended.code == truth.code and not has_run_less
+    if ends_as_usual and ended.verdicts != truth.verdicts and not has_no_report:
         yield f"it ends as usual, but its report has only {ended.verdicts}"
     # The failing test is the last one, so work on its failure begins only when all verdicts are known.
     if point in AFTER_VERDICT and fault != "full disk" and ended.verdicts != truth.verdicts:
