@@ -39,6 +39,7 @@ READ_BY = {
     "suites.md": "suite/test_suite_schema.py",
 }
 """Tests that run the other examples of a page, or those that name a lab of its reader's."""
+ONLY_DIAGRAMS = ("design.md",)
 LIGHTER = (
     (r" --watch", ""),  # it never ends by itself; tests/cli/test_watch.py runs it
     ("(test|stress) 3[ABC]", r"\1 TestBasicAgree3B"),
@@ -83,7 +84,9 @@ def test_options_on_the_page_exist(page: str) -> None:
 
 def test_every_page_with_code_is_tested() -> None:
     """No example is left out without a word."""
-    assert {page for page, text in PAGES.items() if "```" in text} == {*RUN_HERE, *READ_BY}
+    with_blocks = {page for page, text in PAGES.items() if "```" in text}
+    assert with_blocks == {*RUN_HERE, *READ_BY, *ONLY_DIAGRAMS}
+    assert {language for page in ONLY_DIAGRAMS for language, _ in CODE.findall(PAGES[page])} == {"text"}
     assert all((ROOT / "tests" / test).exists() for test in READ_BY.values())
 
 
