@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 
 
 def _wrong_step(run: FailedRun) -> Cause | None:
+    """Ask the watched rules, if the run was watched."""
     if run.watched is None:
         return None
     from raftkit.explain.watched.conclusion import wrong_step  # only a watched run needs the rules

@@ -156,3 +156,12 @@ def test_a_reply_may_acknowledge_less_than_its_request_has(match_index: int, end
         match_index=match_index,
     )
     assert end_of_log(story) == end
+
+
+@pytest.mark.parametrize("hidden", [{}, {"pre_vote": True}])
+def test_a_request_with_only_a_term_may_have_asked_for_votes(hidden: dict[str, bool]) -> None:
+    """Only after a marked PreVote is it proved that a leader never asked for votes in its term."""
+    story = Story()
+    story.send(0, 1, "request_vote", term=2, **hidden)
+    story.append(0, 1, 2, (0, 0), [])
+    assert (story.cause("ElectedWithoutMajority", term=2).cause == "acted_as_leader") is bool(hidden)

@@ -1,6 +1,7 @@
 """Says what happened to the change of a file that has made a run fail, and what would have kept it."""
 
 from dataclasses import replace
+from typing import NamedTuple
 
 from raftkit.explain.cause import Cause, at
 from raftkit.explain.file_text import change_done, change_text, path_text
@@ -21,89 +22,119 @@ _ATOMIC = "write a new file, sync it, and rename it over the old one"
 _START_EMPTY = "begin each temporary file empty: open it with the mode 'wb', or remove it first"
 
 
+class _Words(NamedTuple):
+    """The name, the text and the advice of a cause."""
+
+    name: str
+    text: str
+    advice: str
+
+
 def lost(history: RunHistory, crash: CrashedFolder, made: MadeChange, *, is_undone: bool = False) -> Cause:
     """Return the cause for a change that a crash has lost, torn or cut off.
 
     ``is_undone``: the proof has left out the first part of the update, and has restored nothing.
     """
-    sent, (loss, others) = promise(history, crash, made), classify(history, crash, made)
+    sent = promise(history, crash, made)
+    loss, others = classify(history, crash, made)
     name, text, advice = _words(history, crash, made, loss, others)
-    if sent is not None and not history.all(FileSynced):
+    if sent is not None and not history.all(FileSynced):  # then all such failures are one defect
         name = NEVER_SYNCS
         advice = f"no server has ever synced a file. Before each message, {_how_to_sync(made.change)}"
-    proof = "If this update has not begun" if is_undone else "With this change restored"
-    if name == _LEFT_OVER and not is_undone:
-        proof = "If the rename happens before the crash"
-    text += f". {proof}, the failure is gone"
+    text += f". {_proof_text(name, is_undone=is_undone)}, the failure is gone"
     advice += f". {FOLDERS_FILE} in the results has the folder before and after"
+    # A change that the crash has cut off is no event of the trace.
     shown = [history.events[each.line - 1] for each in (made, *others) if each.line <= crash.files.line]
     shown += filter(None, (sent, crash_event(history, crash)))
-    marked = others[0] if name == _HALF_UPDATE and others and not others[0].change.data else made
-    return _cause(history, crash.server, name, text, advice, shown, _code(marked, [made, *others]))
+    # In half an update, the line to look at is the one that removed the old data.
+    has_removed_first = name == _HALF_UPDATE and others and not others[0].change.data
+    code = _code(others[0] if has_removed_first else made, [made, *others])
+    return _cause(history, crash.server, name, text, advice, shown, code)
+
+
+def _proof_text(name: str, *, is_undone: bool) -> str:
+    """Say how the run differed in which the failure was gone."""
+    if is_undone:
+        return "If this update has not begun"
+    return "If the rename happens before the crash" if name == _LEFT_OVER else "With this change restored"
 
 
 def _words(
     history: RunHistory, crash: CrashedFolder, made: MadeChange, loss: Loss, others: list[MadeChange]
-) -> tuple[str, str, str]:
-    """The name, the text and the advice for a kind of loss."""
-    change, sent, server = made.change, promise(history, crash, made), f"S{crash.server}"
-    file, did, fate = path_text(change.path), f"{server} {_done(made)}", _fate(crash, made)
-    name, is_append = f"file_{loss}", change.operation is FolderOperation.APPEND
+) -> _Words:
+    """Put a kind of loss into words. ``others`` has the change that makes it harmful, if there is one."""
+    name, server, file = f"file_{loss}", f"S{crash.server}", path_text(made.change.path)
+    did, fate = f"{server} {_done(made)}", _fate(crash, made)
     match loss:
         case Loss.CUT_OFF:
             return _cut_off_words(history, crash, made, others)
         case Loss.FAILED_SYNC:
+            sent = promise(history, crash, made)
+            went_on = f"It {_promised(history, sent)}. " if sent else ""
             advice = "after a failed sync, stop the server or write the data again: a second sync does not write it"
-            return name, f"{did}, and the sync of {file} failed. {_went_on(history, sent)}{fate}", advice
+            return _Words(name, f"{did}, and the sync of {file} failed. {went_on}{fate}", advice)
         case Loss.RENAME_BEFORE_SYNC:
             text = (
-                f"{did}, and {_done(others[0], '')} without a sync of {file}. {fate}, but the rename survived"
+                f"{did}, and {_undated(others[0])} without a sync of {file}. {fate}, but the rename survived"
             )
-            return name, text, f"sync {file} before the rename: flush(), then os.fsync"
+            return _Words(name, text, f"sync {file} before the rename: flush(), then os.fsync")
         case Loss.UNSYNCED:
-            assert sent is not None
-            what, advice = (
-                f"the folder of {file}" if change.names else file,
-                f"before the next message: {_how_to_sync(change)}",
-            )
-            if history.restart(crash.server, history.events[made.line - 1], sent):
-                did, advice = (
-                    f"{did}, restarted",
-                    "after a restart, too: what a process reads may not be on the disk yet",
-                )
-            text = f"{did}, and {_promised(history, sent)} without a sync of {what}. {fate}"
-            return f"{name}_name" if change.names else name, text, f"sync {what} {advice}"
+            return _unsynced_words(history, crash, made)
         case Loss.EMPTIED:
-            return _HALF_UPDATE, f"{server} {_done(others[0])}, and {_done(made, '')}. {fate}", _ATOMIC
+            return _Words(_HALF_UPDATE, f"{server} {_done(others[0])}, and {_undated(made)}. {fate}", _ATOMIC)
         case Loss.TORN:
-            advice = "after a restart, find a torn last record by its checksum, and cut the file before it"
-            text = f"{did}. {fate}, and the restart did not recover from that"
-            return name, text, advice if is_append else f"do not overwrite saved data: {_ATOMIC}"
-    first, second = sorted((made, others[0]), key=lambda each: each.line)
-    text = f"{server} {_done(first)}, and {_done(second, '')}. {_fate(crash, made, first is made)}"
-    return (
-        name,
-        text,
-        f"sync the first change before the second: {_how_to_sync(change)}" if first is made else _ATOMIC,
-    )
+            if made.change.operation is FolderOperation.APPEND:
+                advice = (
+                    "after a restart, find a torn last record by its checksum, and cut the file before it"
+                )
+            else:
+                advice = f"do not overwrite saved data: {_ATOMIC}"
+            return _Words(name, f"{did}. {fate}, and the restart did not recover from that", advice)
+        case Loss.WRONG_ORDER:
+            return _wrong_order_words(crash, made, others[0])
+
+
+def _unsynced_words(history: RunHistory, crash: CrashedFolder, made: MadeChange) -> _Words:
+    """Say that a server sent a message before it synced a change. A change of a name needs a sync of the folder."""
+    change, sent = made.change, promise(history, crash, made)
+    assert sent is not None
+    name, to_sync = "file_unsynced", path_text(change.path)
+    if change.names:
+        name, to_sync = "file_unsynced_name", f"the folder of {to_sync}"
+    did, when = f"S{crash.server} {_done(made)}", f"before the next message: {_how_to_sync(change)}"
+    if history.restart(crash.server, history.events[made.line - 1], sent):
+        did += ", restarted"
+        when = "after a restart, too: what a process reads may not be on the disk yet"
+    text = f"{did}, and {_promised(history, sent)} without a sync of {to_sync}. {_fate(crash, made)}"
+    return _Words(name, text, f"sync {to_sync} {when}")
+
+
+def _wrong_order_words(crash: CrashedFolder, made: MadeChange, survivor: MadeChange) -> _Words:
+    """Say that a crash has lost one of two changes that belong together, and has kept the other."""
+    first, second = sorted((made, survivor), key=lambda each: each.line)
+    is_first = first is made
+    text = f"S{crash.server} {_done(first)}, and {_undated(second)}. {_fate(crash, made, is_first)}"
+    advice = f"sync the first change before the second: {_how_to_sync(made.change)}" if is_first else _ATOMIC
+    return _Words("file_wrong_order", text, advice)
 
 
 def _cut_off_words(
     history: RunHistory, crash: CrashedFolder, made: MadeChange, others: list[MadeChange]
-) -> tuple[str, str, str]:
-    """The name, the text and the advice for a change that a crash has kept from happening."""
+) -> _Words:
+    """Say that a crash has kept a change from happening: a rename whose file is used again, or half an update."""
     change, begun = made.change, f"{_done(others[0])}, and " if others else ""
     text = f"S{crash.server} {begun}crashed before it could {change.operation} {change_text(_event(made))}"
-    is_rename = change.operation is FolderOperation.RENAME
-    if is_rename and (
-        reuse := next_append(history, crash.server, change.old_path, crash_event(history, crash))
-    ):
-        text += f". After the restart, it {change_done(reuse)} at {at(reuse)}, behind the {reuse.offset} B left there"
-        return _LEFT_OVER, text, _START_EMPTY
-    if others and change.operation is others[0].change.operation is FolderOperation.APPEND:
+    if change.operation is FolderOperation.RENAME:
+        reuse = next_append(history, crash.server, change.old_path, crash_event(history, crash))
+        if reuse is not None:
+            text += f". After the restart, it {change_done(reuse)} at {at(reuse)}"
+            return _Words(_LEFT_OVER, f"{text}, behind the {reuse.offset} B left there", _START_EMPTY)
+    is_record_in_parts = others and change.operation is others[0].change.operation is FolderOperation.APPEND
+    if is_record_in_parts:
         advice = "after a restart, find an incomplete last record by its length and checksum, and cut it off"
-        return _HALF_UPDATE, text, advice
-    return _HALF_UPDATE, text, f"a crash can come between any two calls: {_ATOMIC}, and remove old data last"
+    else:
+        advice = f"a crash can come between any two calls: {_ATOMIC}, and remove old data last"
+    return _Words(_HALF_UPDATE, text, advice)
 
 
 def not_flushed(history: RunHistory, server: int, made: MadeChange) -> Cause:
@@ -176,6 +207,7 @@ def unproved(failure: Failure, history: RunHistory) -> Cause:
 def _cause(
     history: RunHistory, server: int, name: str, text: str, advice: str, shown: list[Event], code: Code | None
 ) -> Cause:
+    """Return a final cause whose whole story is the ``shown`` events. The first of them is the wrong step."""
     lines = sorted(map(history.line, shown))
     moments = [
         ExplanationStep(text=_step(history, server, each), at_ns=each.at_ns, line=history.line(each))
@@ -186,6 +218,7 @@ def _cause(
 
 
 def _step(history: RunHistory, server: int, event: Event) -> str:
+    """Tell a change of a file, a crash or a message as a moment of the story."""
     if type(event) is Persisted:
         return f"S{server} {change_done(event)}"
     return (
@@ -194,6 +227,7 @@ def _step(history: RunHistory, server: int, event: Event) -> str:
 
 
 def _code(marked: MadeChange, also: list[MadeChange]) -> Code | None:
+    """Return the line that made a change, with its callers and the lines of the other changes; None if unknown."""
     if (site := marked.change.site) is None:
         return None
     sites = (site, *(each.change.site for each in also), *site.callers)
@@ -204,17 +238,25 @@ def _code(marked: MadeChange, also: list[MadeChange]) -> Code | None:
 
 
 def _event(made: MadeChange) -> Persisted:
+    """Return a change as an event, only to word it: one that a crash has cut off is not in the trace."""
     change = made.change
     return Persisted(
         0, 0, 0, None, change.operation, change.path, change.old_path, change.offset, len(change.data)
     )
 
 
-def _done(made: MadeChange, when: str | None = None) -> str:
-    return change_done(_event(made)) + (f" at t={seconds(made.at_ns)}" if when is None else when)
+def _undated(made: MadeChange) -> str:
+    """``appended 61 B to log``."""
+    return change_done(_event(made))
+
+
+def _done(made: MadeChange) -> str:
+    """``appended 61 B to log at t=1.250s``."""
+    return f"{_undated(made)} at t={seconds(made.at_ns)}"
 
 
 def _failed(server: int, made: MadeChange) -> str:
+    """Say how a write failed. Its ``offset`` is then how much was written, and its ``length`` the rest."""
     change = made.change
     how = f"wrote only {change.offset} B" if change.offset else "raised an OSError"
     size = change.offset + change.length
@@ -222,6 +264,7 @@ def _failed(server: int, made: MadeChange) -> str:
 
 
 def _fate(crash: CrashedFolder, made: MadeChange, is_first: bool | None = None) -> str:
+    """Say what a power loss did to a change. ``is_first`` says which one it is, if the text names two."""
     left, change = crash.left.get(made.line), made.change
     size = sum(len(each.data) for each in left or ())
     what = "this change" if is_first is None else f"only the {'first' if is_first else 'second'}"
@@ -234,6 +277,7 @@ def _fate(crash: CrashedFolder, made: MadeChange, is_first: bool | None = None) 
 
 
 def _promised(history: RunHistory, sent: Event, *, dated: bool = True) -> str:
+    """Say what a server has let others rely on by a message: a request, a vote or an acknowledgement."""
     assert isinstance(sent, RpcSent | RpcReplied)
     when, handling = f" at {at(sent)}" * dated, history.handling_of(sent)
     if type(sent) is RpcSent:
@@ -245,11 +289,8 @@ def _promised(history: RunHistory, sent: Event, *, dated: bool = True) -> str:
     return f"answered {message_name(sent.method)} from S{sent.source}{when}"
 
 
-def _went_on(history: RunHistory, sent: Event | None) -> str:
-    return "" if sent is None else f"It {_promised(history, sent)}. "
-
-
 def _how_to_sync(change: FileChange) -> str:
+    """Name the call that makes this sort of change durable."""
     if change.by == "sqlite":
         return "use PRAGMA synchronous=FULL"
     if change.names:

@@ -157,7 +157,7 @@ def _next_elections(history: RunHistory) -> Iterator[_NextElection]:
 def _early_interruptions(history: RunHistory) -> list[_Interruption]:
     """Return the elections of followers that did not even wait until their leader's next heartbeat was due.
 
-    Those after an accepted request come last, as the clearest examples: many servers restart their timer only then.
+    Those after an accepted request come last, because the caller shows the last one, and they are the clearest.
     """
     limit_ns = _too_soon_ns(history)
     early = [each for each in _interruptions(history) if each.waited_ns < limit_ns]

@@ -43,12 +43,12 @@ _TEST_RAFT = "test the Raft alone: `raftkit stress 2A 2B 2C 2D` and `raftkit cha
 
 
 def follow(context: FailureContext) -> tuple[Cause, list[ExplanationStep]]:
-    """Return the cause of a failure, and what led to it."""
+    """Return the cause of a failure and what led to it: for a call that hangs, a wrong answer, or else a server."""
     failure, history = context.failure, context.history
     assert failure.blame is not None
     operations = operations_of(history)
     shown = [operations[number] for number in failure.findings.operations if number in operations]
-    blocked = next(iter(shown), None)
+    blocked = next(iter(shown), None)  # the call at which the check has failed, if it is about calls
     cause, followed = NO_CAUSE, [blocked] if blocked else []
     if blocked is None:
         cause = _of_server(context)
@@ -58,7 +58,9 @@ def follow(context: FailureContext) -> tuple[Cause, list[ExplanationStep]]:
         cause, followed = wrong_answer(blocked, shown, list(operations.values()))
         followed = list(dict.fromkeys(followed))
     moments = _story(context, cause, followed, list(operations.values()))
-    return _in_raft(context, cause) if failure.blame.layer is Layer.RAFT else cause, moments
+    if failure.blame.layer is Layer.RAFT:
+        cause = _in_raft(context, cause)
+    return cause, moments
 
 
 def _story(
