@@ -178,6 +178,9 @@ class GradingWorker:
         except (MachineFault, OSError) as error:
             if (fault := fault_of(error)) is None:
                 raise
+            fault.__traceback__ = (
+                None  # it leads back to this frame, a cycle that would keep the failed build alive
+            )
             return as_error(_not_judged(test, task.seed, MACHINE_FAULT, fault.message), fault)
         except ContractError as error:
             if error.refusal is Refusal.UNFINISHED or task.is_first_lab:
