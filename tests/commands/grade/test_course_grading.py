@@ -101,9 +101,11 @@ def test_the_source_of_a_test_reaches_no_output(graded):
 
 def test_the_class_page_names_code_that_could_reach_into_the_tester(graded):
     folder, book, _ = graded
-    (warning,) = (text for text in book["warnings"] if "without earning it" in text)
-    assert "notes" in warning
-    assert "an import of testing in raft/raft.go" in (folder / "grades/index.html").read_text()
+    assert [each["key"] for each in book["students"] if each["suspicions"]] == ["chooses", "notes"]
+    assert any(
+        "notes" in text and "an import of testing in raft/raft.go" in text for text in book["warnings"]
+    )
+    assert "An import of testing in <b>raft/raft.go:" in (folder / "grades/index.html").read_text()
 
 
 def test_what_virtual_time_cannot_judge_runs_in_real_time(graded):
