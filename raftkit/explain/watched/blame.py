@@ -1,14 +1,14 @@
 """Chooses the finding that explains a failure."""
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import chain, islice
 
 from raftkit.explain.by_kind import HARMS, Harm, harm_of
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import STALL_NS, Finding, Omitted, Taken
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import END, TraceMark, Write
+from raftkit.explain.watched.life import END, Place, TraceMark, Write
 from raftkit.explain.watched.program import mentions
 from raftkit.explain.watched.rules import (
     NOT_BELOW_A_SERVICE,
@@ -16,6 +16,7 @@ from raftkit.explain.watched.rules import (
     RULES,
     WHEN_MEMBERS_CHANGE,
     WITHOUT_TERM,
+    Rule,
 )
 from raftkit.explain.watched.variables import OF_THE_LOG, Field
 from raftkit.model import SECOND, Failure
@@ -29,16 +30,27 @@ LATELY_NS = 5 * SECOND
 MOST_FINDINGS = 2000
 """How many findings of one rule are read."""
 _LASTING = frozenset(
-    {Breach.NOT_RESTORED, Breach.NOT_SAVED, Breach.TERM_LOWERED, Breach.WRONG_REPLY_TERM, Breach.WRONG_ANSWER}
+    {
+        Breach.NOT_RESTORED,
+        Breach.NOT_SAVED,
+        Breach.TERM_WENT_BACK,
+        Breach.WRONG_REPLY_TERM,
+        Breach.WRONG_ANSWER,
+    }
 )
 """These can break another term than the one in which they are taken."""
 _OF_ENTRIES = frozenset(
-    {Breach.MISMATCH_ACCEPTED, Breach.ENTRY_DELETED, Breach.ENTRIES_NOT_STORED, Breach.OLD_TERM_COMMITTED}
+    {
+        Breach.ACCEPTED_ON_ANOTHER_LOG,
+        Breach.ENTRY_DELETED,
+        Breach.ENTRIES_NOT_STORED,
+        Breach.COMMITTED_OLD_TERM,
+    }
     | {
-        Breach.COMMITTED_BY_FEW,
-        Breach.VOTE_FOR_OLD_LOG,
+        Breach.COMMITTED_WITHOUT_MAJORITY,
+        Breach.VOTED_FOR_OUTDATED_LOG,
         Breach.OLD_TERM_ACCEPTED,
-        Breach.SECOND_VOTE,
+        Breach.VOTED_TWICE,
         Breach.VOTE_CLEARED,
     }
 )
@@ -57,86 +69,144 @@ def wrong_steps(
     It is the first forbidden step that leads to the failure, or else the step whose delays explain it. ``inputs`` are
     the names that a crash depends on.
     """
-    harm, events = harm_of(failure), history.events
-    rules = RULES if Field.TERM in history.layout.paths else WITHOUT_TERM
+    by_rule = [_harmful_findings(history, failure, rule) for rule in _applicable_rules(history, failure)]
+    forbidden = _forbidden_steps(history, failure, chain.from_iterable(by_rule))
+    since_ns = _lately_ns(history.events)
+    causes = chain(
+        (finding for finding in forbidden if _leads_to(history, finding, failure, inputs, since_ns)),
+        _stalling_steps(failure, by_rule, since_ns),
+        (finding for finding in forbidden if _is_at_traces_cause(finding, failure)),
+    )
+    cause = next(causes, None)
+    first_of_kind = {finding.breach: finding for finding in reversed(forbidden)}
+    if cause:
+        first_of_kind.pop(cause.breach, None)
+    return cause, sorted(first_of_kind.values(), key=lambda finding: finding.at.position)
+
+
+def _applicable_rules(history: History, failure: Failure) -> list[Rule]:
+    """Return the rules whose assumptions hold in this run."""
+    rules: Sequence[Rule] = RULES if Field.TERM in history.layout.paths else WITHOUT_TERM
     if history.trace.changes_members:
         rules = WHEN_MEMBERS_CHANGE
-    if failure.blame:
-        rules = tuple(rule for rule in rules if rule not in NOT_BELOW_A_SERVICE)
+    excluded: list[Rule] = []
+    if failure.blame:  # only a test of a service says which layer is to blame
+        excluded += NOT_BELOW_A_SERVICE
     if history.trace.has_files:
-        rules = tuple(rule for rule in rules if rule not in NOT_WITH_FILES)
+        excluded += NOT_WITH_FILES
+    return [rule for rule in rules if rule not in excluded]
 
-    def counts(each: Finding) -> bool:
+
+def _harmful_findings(history: History, failure: Failure, rule: Rule) -> list[Finding]:
+    """Return the findings of a rule that can do the kind of harm which the failure shows."""
+    harm = harm_of(failure)
+
+    def is_after_wipe(place: Place) -> bool:
         # The rules would blame a server with a new disk for what it has lost.
-        return bool(each.harm & harm) and all(
-            each.at.line <= wipe for wipe in history.trace.wipes(each.at.server)
-        )
+        return any(wipe < place.line for wipe in history.trace.wipes(place.server))
 
-    by_rule = [[*islice(filter(counts, rule(history)), MOST_FINDINGS)] for rule in rules]
-    lines = _last_lines(events, failure)
+    harmful = (finding for finding in rule(history) if finding.harm & harm and not is_after_wipe(finding.at))
+    return [*islice(harmful, MOST_FINDINGS)]
+
+
+def _forbidden_steps(history: History, failure: Failure, findings: Iterable[Finding]) -> list[Finding]:
+    """Return the findings that are more than delays and that can have influenced the failure, the earliest first."""
+    last_lines = _last_lines(history.events, failure)
+    stuck_threads = harm_of(failure) & Harm.THREADS  # for a deadlock, a held lock is more than a delay
     forbidden = [
-        each
-        for findings in by_rule
-        for each in findings
-        if (each.delay_ns is None or each.harm & harm & Harm.THREADS)
-        and each.at.line <= lines.get(each.at.server, -1)
+        finding
+        for finding in findings
+        if (finding.delay_ns is None or finding.harm & stuck_threads)
+        and finding.at.line <= last_lines.get(finding.at.server, -1)
     ]
-    forbidden.sort(key=lambda each: each.at.position)
-    if failure.kind in _OWN_WORD:
-        forbidden.sort(key=lambda each: each.at.server not in failure.servers[:1])
-    step_ns = next((each.at_ns for each in reversed(events) if type(each) is StepBegan), 0)
-    since_ns = min(step_ns, events[-1].at_ns - LATELY_NS)
-    leading = (each for each in forbidden if _leads_to(history, each, failure, inputs, since_ns))
-    lasting = (each for findings in by_rule for each in _lasting(findings, since_ns))
-    if failure.kind == "TermsDiffer":  # one ignored term is enough, if the server still lacks it
-        ignored = (each for findings in by_rule for each in findings if each.breach is Breach.TERM_IGNORED)
-        lasting = (each for each in ignored if each.at.state.term == each.at.life.state_at(END).term)
-    # The trace has taken this message at its word. The sender's fields know better.
-    known = failure.explanation
-    misread = (
-        each
-        for each in forbidden
-        if known
-        and known.cause
-        and each.step.place.line == known.cause_line
-        and isinstance(each.step.place, TraceMark)
-    )
-    first = next(chain(leading, lasting, misread), None)
-    others = {
-        each.breach: each for each in reversed(forbidden) if first is None or each.breach is not first.breach
-    }
-    return first, sorted(others.values(), key=lambda each: each.at.position)
+    forbidden.sort(key=lambda finding: finding.at.position)
+    if failure.kind in _OWN_WORD:  # the steps of the convicted server come first
+        forbidden.sort(key=lambda finding: finding.at.server not in failure.servers[:1])
+    return forbidden
+
+
+def _lately_ns(events: Sequence[Event]) -> int:
+    """Return since when a step counts as recent: in the test's last step, or in the last seconds of the run."""
+    last_step_ns = next((event.at_ns for event in reversed(events) if type(event) is StepBegan), 0)
+    return min(last_step_ns, events[-1].at_ns - LATELY_NS)
+
+
+def _stalling_steps(failure: Failure, by_rule: list[list[Finding]], since_ns: int) -> Iterator[Finding]:
+    """Yield the steps that only delay, but enough to explain the failure, in the order of their rules."""
+    for findings in by_rule:
+        if failure.kind != "TermsDiffer":
+            yield from _adding_up_to_standstill(findings, since_ns)
+            continue
+        for finding in findings:  # one ignored term is enough, if the server still lacks it at the end
+            is_still_in_that_term = finding.at.state.term == finding.at.life.state_at(END).term
+            if finding.breach is Breach.TERM_IGNORED and is_still_in_that_term:
+                yield finding
+
+
+def _is_at_traces_cause(finding: Finding, failure: Failure) -> bool:
+    """Whether a finding is about the very message that the explanation from the trace has blamed.
+
+    The trace has taken that message at its word. The sender's fields know better.
+    """
+    known, place = failure.explanation, finding.step.place
+    return bool(known and known.cause and isinstance(place, TraceMark) and place.line == known.cause_line)
 
 
 def _leads_to(
     history: History, finding: Finding, failure: Failure, inputs: Collection[str], since_ns: int
 ) -> bool:
     """Whether a step in the causal past of a failure concerns what has failed. Almost all of a run is in that past."""
-    place, step = finding.at, finding.step
-    call = place.call if isinstance(place, TraceMark) else None
     if has_trait(failure.kind, Trait.RAISED):
-        receivers = {call.target} if call and finding.breach is Breach.WRONG_REQUEST else set()
-        servers = {place.server, *receivers}
-        return not servers.isdisjoint(failure.servers[:1] or servers) and _is_read(history, step, inputs)
+        return _reaches_crashed_server(finding, failure) and _is_read(history, finding.step, inputs)
     known = failure.explanation
-    is_convicted = known is not None and place.line in known.evidence[-1:]
+    is_convicted = (
+        known is not None and finding.at.line in known.evidence[-1:]
+    )  # an oracle points at this very event
     if not (finding.has_effect or is_convicted):
         return False
     if failure.term is not None and harm_of(failure) is Harm.VOTES:
-        before = place.life.state_at(place.position - 1).term
-        return failure.term in (before, place.state.term, call and call.term) or finding.breach in _LASTING
+        return _concerns_term(finding, failure.term)
+    if has_trait(failure.kind, Trait.SAFETY):
+        return failure.index is None or _concerns_index(
+            history, finding, failure.index, is_convicted=is_convicted
+        )
+    return finding.at.at_ns >= since_ns or _may_still_hold_up(history, finding)
+
+
+def _reaches_crashed_server(finding: Finding, failure: Failure) -> bool:
+    """Whether a step was taken by the server that crashed, or is a wrong request to it."""
+    place = finding.at
+    servers = {place.server}
+    if finding.breach is Breach.WRONG_REQUEST and isinstance(place, TraceMark) and place.call:
+        servers.add(place.call.target)
+    return not failure.servers or failure.servers[0] in servers
+
+
+def _concerns_term(finding: Finding, term: int) -> bool:
+    """Whether a step can have spoiled the election of a term: it is taken in it, or has effects on other terms."""
+    place = finding.at
+    terms = [place.life.state_at(place.position - 1).term, place.state.term]
+    if isinstance(place, TraceMark) and place.call:
+        terms.append(place.call.term)
+    return term in terms or finding.breach in _LASTING
+
+
+def _concerns_index(history: History, finding: Finding, index: int, *, is_convicted: bool) -> bool:
+    """Whether a step can have harmed the entry at an index. A wrong commit of index 3 does not explain index 40."""
     highest = _highest_index(finding)
-    index = failure.index if has_trait(failure.kind, Trait.SAFETY) else None
-    if index is not None and highest is not None and history.layout.counts_commands and not is_convicted:
+    if highest is not None and history.layout.counts_commands and not is_convicted:
         return highest >= index
-    if index is not None and finding.breach in _OF_ENTRIES:
-        states = (life.state_at(place.position) for life in history.lives)
-        return any(each.log is None or each.log.last + 1 >= index for each in states)
-    if has_trait(failure.kind, Trait.SAFETY) or place.at_ns >= since_ns:
-        return True
-    # Entries that every service has got cannot hold up later ones.
-    settled = min((index for index, _ in history.trace.reached.values()), default=0)
-    return finding.breach.rule not in _OF_ELECTIONS and (highest is None or highest > settled)
+    if finding.breach in _OF_ENTRIES:  # some log must have got as far as just before that entry
+        logs = (life.state_at(finding.at.position).log for life in history.lives)
+        return any(log is None or log.last + 1 >= index for log in logs)
+    return True
+
+
+def _may_still_hold_up(history: History, finding: Finding) -> bool:
+    """Whether a step long ago can explain a standstill now: not if it is about elections, or about settled entries."""
+    applied_everywhere = min((index for index, _ in history.trace.reached.values()), default=0)
+    highest = _highest_index(finding)
+    return finding.breach.rule not in _OF_ELECTIONS and (highest is None or highest > applied_everywhere)
 
 
 def _is_read(history: History, step: Taken | Omitted, inputs: Collection[str]) -> bool:
@@ -161,20 +231,27 @@ def _highest_index(finding: Finding) -> int | None:
 
 
 def _last_lines(events: Sequence[Event], failure: Failure) -> dict[int, int]:
-    """By server: the last line of the trace that can have influenced the failure."""
-    if not has_trait(failure.kind, Trait.AT_EVENT | Trait.OWN_STEP) or len(events) < 2:
-        servers = failure.servers if failure.kind in HARMS and failure.servers else map(server_of, events)
-        return {server: len(events) for server in servers if server is not None}
-    evidence = failure.explanation.evidence if failure.explanation else ()
-    marks = past(events, {len(events) - 2, *(line - 1 for line in evidence if 0 < line <= len(events))})
+    """Return by server the last line of the trace that can have influenced the failure."""
+    is_at_one_event = has_trait(failure.kind, Trait.AT_EVENT | Trait.OWN_STEP)
+    if is_at_one_event and len(events) >= 2:
+        return _ends_of_causal_past(events, failure.explanation.evidence if failure.explanation else ())
+    # A standstill has no single event. All that its servers have done may count.
+    servers = failure.servers if failure.kind in HARMS and failure.servers else map(server_of, events)
+    return {server: len(events) for server in servers if server is not None}
+
+
+def _ends_of_causal_past(events: Sequence[Event], evidence: Sequence[int]) -> dict[int, int]:
+    """Return by server its last line that happened before the failing event, or before a line of the evidence."""
+    failing = len(events) - 2  # the last event only ends the test
+    is_in_past = past(events, {failing, *(line - 1 for line in evidence if 0 < line <= len(events))})
     return {
         server: line
         for line, event in enumerate(events, 1)
-        if marks[line - 1] and (server := server_of(event)) is not None
+        if is_in_past[line - 1] and (server := server_of(event)) is not None
     }
 
 
-def _lasting(findings: list[Finding], since_ns: int) -> Iterator[Finding]:
+def _adding_up_to_standstill(findings: list[Finding], since_ns: int) -> Iterator[Finding]:
     """Yield the delays since a moment, if those of their kind add up to a standstill."""
     recent = [each for each in findings if each.delay_ns and each.at.at_ns + each.delay_ns >= since_ns]
     total = Counter[Breach]()

@@ -31,7 +31,7 @@ class Breach(Enum):
         self.harm, self.rule, self.inputs, self.words, self.advice = harm, rule, inputs, words, advice
 
     # fmt: off
-    TERM_LOWERED = SAFETY, paper.GROWING_TERM, _TERM, "lowered its term", (
+    TERM_WENT_BACK = SAFETY, paper.GROWING_TERM, _TERM, "lowered its term", (
         "take a term from a message only if it is above current_term")
     TERM_IGNORED = DELAY, paper.TERMS, _TERM, "did not adopt a term", (
         "when any request or reply has a higher term, set current_term to that term, and become a follower")
@@ -41,15 +41,15 @@ class Breach(Enum):
         "put current_term into the reply on every way out of the handler")
     STAYED_LEADER = SAFETY, paper.TERMS, _TERM, "stayed leader in a new term", (
         "become a follower wherever a higher term is adopted")
-    STAYED_CANDIDATE = DELAY, paper.ELECTION, _TERM, "stayed a candidate under a leader", (
+    CANDIDATE_WENT_ON = DELAY, paper.ELECTION, _TERM, "stayed a candidate under a leader", (
         "become a follower on AppendEntries of the same term, too")
     ACTED_AS_LEADER = SAFETY, paper.ONE_LEADER, (Field.ROLE,), "acted as leader without being it", (
         "check that this server is still the leader, under the same lock under which it reads current_term")
-    ELECTED_BY_FEW = SAFETY, paper.MAJORITY_OF_VOTES, (), "became leader with too few votes", (
+    ELECTED_WITHOUT_MAJORITY = SAFETY, paper.MAJORITY_OF_VOTES, (), "became leader with too few votes", (
         "count each server once, anew in each election, and lead only with more than half of all servers")
     WIN_IGNORED = DELAY, paper.ELECTION, (), "won, and did not become leader", (
         "become the leader as soon as more than half of all servers have voted for this one, itself included")
-    SECOND_VOTE = SAFETY, paper.ONE_VOTE, _VOTE, "voted twice in one term", (
+    VOTED_TWICE = SAFETY, paper.ONE_VOTE, _VOTE, "voted twice in one term", (
         "grant a vote only if voted_for is unset or this candidate")
     VOTE_CLEARED = SAFETY, paper.ONE_VOTE, _TERM, "forgot its vote within a term", (
         "change voted_for only when current_term grows, or while it is unset")
@@ -57,11 +57,11 @@ class Breach(Enum):
         "set voted_for with each vote, also with that of a candidate for itself")
     VOTE_NOT_CLEARED = DELAY, paper.ONE_VOTE, _VOTE, "kept its vote in a new term", (
         "clear voted_for wherever a higher term is adopted")
-    VOTE_FOR_OLD_LOG = LOGS, paper.UP_TO_DATE, ("last_log_index", "last_log_term"), "voted for an outdated log", (
+    VOTED_FOR_OUTDATED_LOG = LOGS, paper.UP_TO_DATE, ("last_log_index", "last_log_term"), "voted for an outdated log", (
         "compare the terms of the last entries first, and their indexes only if the terms are equal")
     VOTE_REFUSED = DELAY, paper.UP_TO_DATE, (), "refused a vote without reason", (
         "grant the vote if voted_for is unset or this candidate, and its log is at least as up to date")
-    SILENCE = DELAY, paper.ELECTION, (), "stopped sending to a server", (
+    SILENT_LEADER = DELAY, paper.ELECTION, (), "stopped sending to a server", (
         "send to every server several times a second, also when there is nothing new")
     EARLY_ELECTION = WASTE, paper.ELECTION, (), "began an election too early", (
         "restart the election timer at every request of the present leader, with a timeout of several heartbeats")
@@ -73,7 +73,7 @@ class Breach(Enum):
     WRONG_REQUEST = LOGS, paper.LOG_MATCHING, (), "sent a request with a wrong field", ""
     NOT_SENT = WASTE, paper.REPLICATION, (), "did not send what a follower lacks", (
         "put commit_index and all entries from next_index on into every AppendEntries")
-    MISMATCH_ACCEPTED = LOGS, paper.LOG_MATCHING, ("prev_term",), "accepted entries after a mismatch", (
+    ACCEPTED_ON_ANOTHER_LOG = LOGS, paper.LOG_MATCHING, ("prev_term",), "accepted entries after a mismatch", (
         "refuse unless the log has an entry at prev_log_index whose term is prev_log_term, in heartbeats too")
     ENTRIES_REFUSED = WASTE, paper.LOG_MATCHING, (), "refused entries that match", (
         "reply with success if the log has an entry at prev_log_index whose term is prev_log_term")
@@ -94,9 +94,9 @@ class Breach(Enum):
         "set match_index only after a success, to prev_log_index plus the number of entries of that request")
     MATCH_NOT_RAISED = DELAY, paper.COMMIT, (), "did not raise a match index", (
         "after a success, set match_index to prev_log_index plus the number of entries of that request")
-    COMMITTED_BY_FEW = LOGS, paper.COMMIT, _MATCH, "committed without a majority", (
+    COMMITTED_WITHOUT_MAJORITY = LOGS, paper.COMMIT, _MATCH, "committed without a majority", (
         "commit an index only if more than half of all servers have it, by match_index; count the leader once")
-    OLD_TERM_COMMITTED = LOGS, paper.COMMIT_OWN_TERM, (Field.LOG,), "committed an entry of an old term", (
+    COMMITTED_OLD_TERM = LOGS, paper.COMMIT_OWN_TERM, (Field.LOG,), "committed an entry of an old term", (
         "count copies only of entries whose term is current_term; earlier entries are committed with them")
     MAJORITY_IGNORED = DELAY, paper.COMMIT, (), "did not commit what a majority has", (
         "after each success, commit the highest index of this term that more than half have, the leader included")
@@ -109,7 +109,7 @@ class Breach(Enum):
         "give the service each committed entry once, with its own index, in order and from one thread")
     SNAPSHOT_NOT_COUNTED = APPLYING, paper.ORDER, (), "applied what its snapshot has", (
         "raise last_applied and commit_index to the snapshot's index, at an install and at a restart")
-    OLD_SNAPSHOT_APPLIED = APPLYING, paper.SNAPSHOT, (Field.APPLIED, Field.COMMIT), "applied an old snapshot", (
+    SNAPSHOT_WENT_BACK = APPLYING, paper.SNAPSHOT, (Field.APPLIED, Field.COMMIT), "applied an old snapshot", (
         "give the service only snapshots beyond last_applied, from the thread that gives it the entries")
     SNAPSHOT_OVERTAKEN = APPLYING, paper.ORDER, (), "mixed up a snapshot and entries", (
         "give the service snapshots and entries from one thread, in the order of their indexes")

@@ -20,7 +20,7 @@ from raftkit.explain.watched.lines import Origin, origin_of
 from raftkit.explain.watched.own_step import SHORT_TIMEOUT, own_step
 from raftkit.explain.watched.stubs import find_stub, next_to_do, to_do_in
 from raftkit.explain.watched.unwritten import never_set, unwritten_function
-from raftkit.model import CodeBasis, Failure
+from raftkit.model import Code, CodeBasis, Failure
 from raftkit.model.failure_kinds import Trait, has_trait
 
 MOST_OTHERS = 3
@@ -30,29 +30,47 @@ MOST_OTHERS = 3
 def wrong_step(failure: Failure, history: History) -> Cause:
     """Return the cause, the line and the advice that a watched run shows."""
     own = own_step(history, failure)
-    shown = origin_of(history, own) if own else None
-    inputs = shown.inputs if shown and has_trait(failure.kind, Trait.RAISED) else ()
-    finding, others = wrong_steps(history, failure, inputs)
+    shown = origin_of(history, own) if own else None  # the statement at which the failure itself has shown
+    crash_inputs = shown.inputs if shown and has_trait(failure.kind, Trait.RAISED) else ()
+    finding, others = wrong_steps(history, failure, crash_inputs)
     if unwritten := _unwritten(failure, history, finding):
         return unwritten
-    known, also_seen = failure.explanation, [each.text for each in others[:MOST_OTHERS]]
-    if shown and shown.basis is CodeBasis.CRASH and (to_do := next_to_do(history, shown)):
-        # A half-written part breaks rules in many places. The crash is certain, and so is the open To do.
-        advice = f"write the To do in {to_do.code.function} (line {to_do.code.line}): {to_do.advice}"
-        return Cause("", (), "", advice, code=shown.code(""), also_seen=also_seen)
-    if finding and finding.delay_ns and known and known.cause == SHORT_TIMEOUT:  # the delays follow from it
-        finding = None
+    uses = (shown,) if shown and crash_inputs else ()
+    cause = _crash_before_to_do(history, shown) or _best_cause(failure, history, finding, shown, uses)
+    return replace(cause, also_seen=[each.text for each in others[:MOST_OTHERS]])
+
+
+def _crash_before_to_do(history: History, shown: Origin | None) -> Cause | None:
+    """Advise to write the skeleton's next To do, if a lab has crashed while one is open.
+
+    A half-written part breaks rules in many places. The crash is certain, and so is the open To do.
+    """
+    if shown is None or shown.basis is not CodeBasis.CRASH or (to_do := next_to_do(history, shown)) is None:
+        return None
+    advice = f"write the To do in {to_do.code.function} (line {to_do.code.line}): {to_do.advice}"
+    return Cause("", (), "", advice, code=shown.code(""))
+
+
+def _best_cause(
+    failure: Failure,
+    history: History,
+    finding: Finding | None,
+    shown: Origin | None,
+    uses: tuple[Origin, ...],
+) -> Cause:
+    """Return the cause for a rule's finding; or else for a wrong input of the failure's own step; or only that line."""
+    has_short_timeout = failure.explanation is not None and failure.explanation.cause == SHORT_TIMEOUT
+    if finding and finding.delay_ns and has_short_timeout:
+        finding = None  # the delays follow from the timeout, which the trace has proved too short
     if finding is None and shown:
         finding = wrong_input(history, shown, failure.kind)
-    if finding is None:
-        cause = Cause("", (), "", code=shown.code("") if shown else None, also_seen=also_seen)
-        return _with_stub(cause, history, shown)
-    return replace(
-        _of_finding(failure, history, finding, (shown,) if shown and inputs else ()), also_seen=also_seen
-    )
+    if finding:
+        return _of_finding(failure, history, finding, uses)
+    return _with_stub(Cause("", (), "", code=shown.code("") if shown else None), history, shown)
 
 
 def _unwritten(failure: Failure, history: History, finding: Finding | None) -> Cause | None:
+    """Return the first function that is not written yet, unless another rule was broken before it was needed."""
     for requirement, cause in unmet_requirements(history.trace, failure):
         line = history.trace.line(cause.step) if cause.step else 0
         is_forbidden = finding and finding.delay_ns is None and finding.breach.rule is not requirement.rule
@@ -69,16 +87,14 @@ def _unwritten(failure: Failure, history: History, finding: Finding | None) -> C
 
 
 def _of_finding(failure: Failure, history: History, finding: Finding, uses: tuple[Origin, ...]) -> Cause:
-    """``uses`` are the statements at which the wrong step has shown."""
+    """Return a finding as the cause, with its line. ``uses`` are the statements at which the wrong step has shown."""
     origin = origin_of(history, finding.step, _inputs(finding))
-    earlier = origin and not uses and wrong_input(history, origin)
-    if origin and earlier and earlier.at.position < finding.step.place.position + 1:
+    earlier = wrong_input(history, origin) if origin and not uses else None
+    if origin and earlier and earlier.at.position <= finding.step.place.position:
+        # The step has only used a value that was wrong already, so the write of that value is the cause.
         finding, uses = replace(earlier, text=f"{earlier.text}. Then {finding.text}"), (origin,)
         origin = origin_of(history, finding.step, _inputs(finding))
     breach, place = finding.breach, finding.step.place
-    code = origin.code(f"{finding.at.who} {breach.words}", uses) if origin else None
-    if code and isinstance(finding.step, Omitted) and (name := never_set(history, finding.step)):
-        code = replace(code, basis=CodeBasis.UNWRITTEN, headline=f"nothing sets {name} yet")
     cause = Cause(
         breach.name.lower(),
         (finding.at.server,),
@@ -87,14 +103,22 @@ def _of_finding(failure: Failure, history: History, finding: Finding, uses: tupl
         history.events[min(max(place.line, 1), len(history.events)) - 1],
         rule=breach.rule,
         step_ns=None if isinstance(place, TraceMark) else place.at_ns,
-        code=code,
+        code=_excerpt(history, finding, origin, uses) if origin else None,
         key_lines=_with_end(failure, _key_lines(history, place)),
     )
     return _with_stub(cause, history, origin)
 
 
+def _excerpt(history: History, finding: Finding, origin: Origin, uses: tuple[Origin, ...]) -> Code:
+    """Return the lines to show for a finding. A missing write that no statement could make is called unwritten."""
+    code = origin.code(f"{finding.at.who} {finding.breach.words}", uses)
+    if isinstance(finding.step, Omitted) and (name := never_set(history, finding.step)):
+        return replace(code, basis=CodeBasis.UNWRITTEN, headline=f"nothing sets {name} yet")
+    return code
+
+
 def _with_stub(cause: Cause, history: History, origin: Origin | None) -> Cause:
-    """A crash is shown where it is, whatever helper is still empty."""
+    """Point a cause at an empty function or an open To do on its way. A crash is shown where it is, all the same."""
     if (origin and origin.basis is CodeBasis.CRASH) or (stub := find_stub(history, origin)) is None:
         return cause
     return replace(
@@ -107,12 +131,13 @@ def _inputs(finding: Finding) -> Inputs:
 
 
 def _with_end(failure: Failure, lines: set[int]) -> list[int]:
+    """Return these lines of the trace in order, together with the one at which the failure has shown."""
     return sorted({*lines, *(failure.explanation.evidence[-1:] if failure.explanation else ())})
 
 
 def _key_lines(history: History, place: Place) -> set[int]:
     """The lines of the trace for a step, and for the call that its thread was handling."""
-    got = place if place in place.life.received else place.life.last_received(place)
+    got = place if place in place.life.received else place.message_at_hand()
     call = got.call if isinstance(got, TraceMark) else None
     messages = (each for each in (*history.emitted, *history.received) if call and each.call is call)
     return {max(place.line, 1), *(each.line for each in messages if each.at_ns <= place.at_ns)}

@@ -2,9 +2,10 @@
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
+from itertools import product
 from statistics import fmean
 from typing import Any
 
@@ -50,6 +51,8 @@ _NAMES = {
     Field.MATCH: r"(match|replicated|acked)[^.]*$",
 }
 """Names only propose a field; the trace decides. ``votedFor`` fits the vote, and ``voteCount`` does not."""
+_ALWAYS_EMPTY = LogPositions("", "[]", 1)
+"""For a run without any entry. No field has these paths, so every log reads as empty."""
 _ANY_NAME = re.compile("|".join(_NAMES.values()))
 
 
@@ -147,6 +150,8 @@ class FieldReading:
     def _choose(
         self, variable: Field, shape: type, agrees: Callable[[FieldSample, Any], bool | None]
     ) -> None:
+        """Take for a variable the field of fitting name and type that agrees best with the trace, if well enough."""
+
         def share(path: str) -> float:
             return self._share(
                 lambda each: None if each.values.get(path) is None else agrees(each, each.values[path])
@@ -172,68 +177,94 @@ class FieldReading:
                 self.paths.setdefault(Field.TERM, path)
 
     def _choose_role(self, constants: Mapping[object, str]) -> None:
-        """A role is known by its name, or else by what the server sends while it has this value."""
+        """Find the field of the role: by the names of its values, or else by what servers send while it has each."""
         for path in [each for shape in (str, int, bool) for each in self._candidates(Field.ROLE, shape)]:
-            seen: dict[str, Counter[object]] = defaultdict(Counter)
-            for sample in self._samples:
-                if (role := role_shown(sample)) and path in sample.values:
-                    seen[role][sample.values[path]] += 1
-            usual = {role: counts.most_common(1)[0][0] for role, counts in seen.items()}
+            usual = self._usual_values(path)
             names = constants if self._shapes[path] == {int} else {}
-            agreeing = sum((role_named(value) or names.get(value)) == role for role, value in usual.items())
-            if agreeing and agreeing >= AGREEMENT * len(usual):
+            learned = {value: role for role, value in usual.items()}
+            if _are_named_after_roles(usual, names):
                 self.paths[Field.ROLE] = path
-                self._roles = {**{value: role for role, value in usual.items() if names}, **names}
+                self._roles = {**learned, **names} if names else {}
                 return
-            if Field.ROLE not in self.paths and len(set(usual.values())) == len(usual) > 1:
-                self.paths[Field.ROLE] = path
-                self._roles = {value: role for role, value in usual.items()}
-        named = (
-            path for path in self._shapes if any(role_named(each.values.get(path)) for each in self._samples)
-        )
-        if Field.ROLE not in self.paths and (path := next(named, "")):
+            tells_roles_apart = len(learned) == len(usual) > 1
+            if tells_roles_apart and Field.ROLE not in self.paths:  # unless a later field has names, too
+                self.paths[Field.ROLE], self._roles = path, learned
+        if Field.ROLE not in self.paths and (path := self._field_naming_a_role()):
             self.paths[Field.ROLE] = path
 
+    def _usual_values(self, path: str) -> dict[str, object]:
+        """Return by role the value that a field mostly has while the trace shows a server in that role."""
+        seen: dict[str, Counter[object]] = defaultdict(Counter)
+        for sample in self._samples:
+            if (role := role_shown(sample)) and path in sample.values:
+                seen[role][sample.values[path]] += 1
+        return {role: counts.most_common(1)[0][0] for role, counts in seen.items()}
+
+    def _field_naming_a_role(self) -> str:
+        """Return the first field, whatever it is called, that has had a value such as ``"Leader"``; empty if none."""
+        naming = (
+            path for path in self._shapes if any(role_named(each.values.get(path)) for each in self._samples)
+        )
+        return next(naming, "")
+
     def _choose_log(self, snapshots: Collection[int]) -> LogPositions | None:
-        is_started = any(type(each.event) is Started and each.event.accepted for each in self._samples)
-        numberings = [  # without a command, only its name tells a log from a list of requests
-            LogPositions(path, source, shift, has_dummy, *later)
-            for path, had in self._shapes.items()
-            if Entries in had
-            and (is_started or re.search(r"(logs?|entries)(\[\d\])?$", normalize_name(path)))
-            and self._share(partial(holds_entries, path=path)) >= AGREEMENT
-            for has_dummy in [self._has_dummy(path)]
-            for source in [*self._candidates(Field.BASE, int), path, ""]
-            for shift in ((0, 1, -1) if has_dummy else (1, 0, 2))
-            for later in after_a_snapshot(source, shift, has_dummy)[: None if snapshots else 1]
-        ]
-
-        # Where a wrong request suggests that a new log ends at index -1, it is the request that is wrong.
-        fresh = [each.values for each in self._samples if type(each.event) is ServerCreated][:1]
-        numberings = [
-            each
-            for each in numberings
-            if all((log := each.read(one)) is None or log.base >= 0 for one in fresh)
-        ]
-
-        def share(numbering: LogPositions, slack: int = 0) -> float:
-            return self._share(lambda each: log_agrees(each, numbering.read(each.values), snapshots, slack))
-
-        if (best := max(numberings, key=share, default=None)) is None:
+        """Find the field of the log and how it is numbered: the reading that agrees best with the trace, if well."""
+        numberings = filter(self._begins_at_zero_or_later, self._possible_numberings(snapshots))
+        best = max(numberings, key=self._log_share, default=None)
+        if best is None:
             has_entries = any(each.call and each.call.covered_index > 0 for each in self._samples)
-            return None if has_entries or is_started else LogPositions("", "[]", 1)
-        has_moved = any((log := best.read(each.values)) and log.base > 0 for each in self._samples)
-        if share(best, slack=1) < (AGREEMENT if has_moved or not snapshots else ALMOST_ALL):
+            return None if has_entries or self._has_commands() else _ALWAYS_EMPTY
+        # If there are snapshots and the log's start never moves, the field for its start may not have been found.
+        may_miss_start = bool(snapshots) and not self._has_moved_start(best)
+        if self._log_share(best, slack=1) < (ALMOST_ALL if may_miss_start else AGREEMENT):
             return None
         best = replace(best, is_read_later=self._holds_later(best, snapshots))
-        self.paths[Field.LOG] = best.path
-        if best.source not in ("", best.path):
-            self.paths[Field.BASE] = best.source
-        stems = {_stem(path) for path in self._candidates(Field.BASE, int) if self._is_base(best, path)}
+        self._note_log_fields(best)
+        return best
+
+    def _has_commands(self) -> bool:
+        return any(type(each.event) is Started and each.event.accepted for each in self._samples)
+
+    def _may_be_log(self, path: str) -> bool:
+        """Whether a field is a list of entries that is not empty while its server sends or accepts some."""
+        # Without a command, only its name tells a log from a list of requests.
+        is_named_log = re.search(r"(logs?|entries)(\[\d\])?$", normalize_name(path))
+        if Entries not in self._shapes[path] or not (is_named_log or self._has_commands()):
+            return False
+        return self._share(partial(holds_entries, path=path)) >= AGREEMENT
+
+    def _possible_numberings(self, snapshots: Collection[int]) -> Iterator[LogPositions]:
+        """Yield each way to read a log from the fields, the likeliest first."""
+        for path in filter(self._may_be_log, self._shapes):
+            has_dummy = self._has_dummy(path)
+            # The indexes count from a field, from the index in the first entry, or from 0.
+            sources = [*self._candidates(Field.BASE, int), path, ""]
+            for source, shift in product(sources, (0, 1, -1) if has_dummy else (1, 0, 2)):
+                later_ways = after_a_snapshot(source, shift, has_dummy)
+                for later in later_ways if snapshots else later_ways[:1]:
+                    yield LogPositions(path, source, shift, has_dummy, *later)
+
+    def _begins_at_zero_or_later(self, numbering: LogPositions) -> bool:
+        """Whether a numbering lets a new log end at index 0 or later. If a request suggests -1, that is the bug."""
+        new = next((each for each in self._samples if type(each.event) is ServerCreated), None)
+        log = numbering.read(new.values) if new else None
+        return log is None or log.base >= 0
+
+    def _log_share(self, numbering: LogPositions, slack: int = 0) -> float:
+        return self._share(lambda each: log_agrees(each, numbering.read(each.values), self.snapshots, slack))
+
+    def _has_moved_start(self, numbering: LogPositions) -> bool:
+        return any((log := numbering.read(each.values)) and log.base > 0 for each in self._samples)
+
+    def _note_log_fields(self, numbering: LogPositions) -> None:
+        """Note the fields of the log, of its snapshot's index, and of the term that is named like that index."""
+        self.paths[Field.LOG] = numbering.path
+        if numbering.source not in ("", numbering.path):
+            self.paths[Field.BASE] = numbering.source
+        stems = {_stem(path) for path in self._candidates(Field.BASE, int) if self._is_base(numbering, path)}
         terms = (path for path in self._candidates(Field.BASE_TERM, int) if _stem(path) in stems)
         if path := next(terms, None):
             self.paths[Field.BASE_TERM] = path
-        return best
 
     def _holds_later(self, numbering: LogPositions, snapshots: Collection[int]) -> bool:
         """Whether a numbering is still right after a snapshot.
@@ -254,6 +285,7 @@ class FieldReading:
         return path == numbering.source or (bool(agreements) and fmean(agreements) >= ALMOST_ALL)
 
     def _has_dummy(self, path: str) -> bool:
+        """Whether the list of a new server has an element already, which then stands for index 0."""
         fresh = (each for each in self._samples if type(each.event) is ServerCreated)
         entries = next((each.values.get(path) for each in fresh), None)
         return type(entries) is Entries and bool(entries.runs)
@@ -267,10 +299,17 @@ class FieldReading:
         return first == {1} and bool(leads) and all(leads)
 
     def _start_agrees(self, sample: FieldSample) -> bool | None:
+        """Whether the index that ``start`` returns is about the log's last one. An error of one may be the bug."""
         event, log = sample.event, self._numbering and self._numbering.read(sample.values)
         if type(event) is Started and event.accepted and log:
             return abs(log.last - event.index) <= 1
         return None
+
+
+def _are_named_after_roles(usual: Mapping[str, object], constants: Mapping[object, str]) -> bool:
+    """Whether a field's usual value in most roles is the name of that role, or a constant with that name."""
+    agreeing = sum((role_named(value) or constants.get(value)) == role for role, value in usual.items())
+    return agreeing > 0 and agreeing >= AGREEMENT * len(usual)
 
 
 def _is_setting(path: str, new: Sequence[Mapping[str, Any]], variable: Field) -> bool:

@@ -52,7 +52,7 @@ class Taken:
         value: The names under which a wrong value may have been put into a message, as a regular expression; or its
             position among the results that the statement returns. The line that has computed it is blamed instead.
         also: Other statements to show, such as the one where the step has its effect.
-        passed: Of a condition: the statements that it has kept from running, if they would have written a number.
+        skipped: Of a condition: the statements that it has kept from running, if they would have written a number.
         count: How many servers had voted, or had the entry. A counter with another value is wrong.
         lines: Site and line of each frame of a crash. A statement may have several lines.
         remark: A sentence for the cause, about this place.
@@ -62,7 +62,7 @@ class Taken:
     value: str | int = ""
     flaw: Flaw = Flaw.STEP
     also: tuple[int, ...] = ()
-    passed: tuple[int, ...] = ()
+    skipped: tuple[int, ...] = ()
     count: int | None = None
     lines: tuple[tuple[int, int], ...] = ()
     remark: str = ""
@@ -129,20 +129,26 @@ class Finding:
         return place.request if isinstance(place, TraceMark) and place.request else place
 
 
-def never(place: Place, is_done: Callable[[State], bool]) -> int:
-    """Return for how long a step is due after a place, if it is not taken in this term; otherwise 0."""
+def overdue_ns(place: Place, is_done: Callable[[State], bool]) -> int:
+    """Return for how long a server has owed a step that became due at a place, and that it never took.
+
+    The debt ends when the server changes its term or its role, or stops. The result is 0 if ``is_done`` came true
+    before that, or if the server had too little time to be blamed.
+    """
     state, end_ns = place.state, place.life.end_ns
     if is_done(state):
         return 0
     for change in place.life.changes_after(place.position):
         if is_done(change.after):
             return 0
-        if change.after.term != state.term or (change.after.role != state.role and state.role is not None):
+        has_other_role = state.role is not None and change.after.role != state.role
+        if change.after.term != state.term or has_other_role:
             end_ns = change.writes[-1].at_ns
             break
-    return end_ns - place.at_ns if end_ns - place.at_ns > LATE_INDEX_NS else 0
+    owed_ns = end_ns - place.at_ns
+    return owed_ns if owed_ns > LATE_INDEX_NS else 0
 
 
-def named(servers: set[int]) -> str:
+def servers_text(servers: set[int]) -> str:
     """Return ``S0``, ``S0 and S2``, or ``S0, S1 and S2``."""
     return listed([f"S{server}" for server in sorted(servers)] or ["no server"])

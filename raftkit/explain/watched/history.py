@@ -1,12 +1,13 @@
 """The true state of a watched run: what every server has had, voted for and committed, and since when."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from itertools import chain
 from operator import attrgetter
 from typing import Any, NamedTuple, TypeVar
 
-from raftkit.explain.history import VOTE, RunHistory
+from raftkit.explain.history import RunHistory
 from raftkit.explain.watched.life import Life, Place, TraceMark, Write, Writes
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.program import Program
@@ -14,10 +15,11 @@ from raftkit.explain.watched.records import Recording
 from raftkit.explain.watched.replay import find_layout, living, read_lives
 from raftkit.explain.watched.variables import LEADER, Field, State
 from raftkit.model import Quorum
-from raftkit.trace import Event, Restored, RpcReplied, ServerCreated, SnapshotTaken, Started
+from raftkit.trace import Event, Restored, RpcReplied, ServerCreated, SnapshotTaken
 from raftkit.trace.calls import PaperCall, SentEntry
-from raftkit.trace.messages import MessageKind
+from raftkit.trace.messages import MessageKind, number
 
+VOTE, APPEND, SNAPSHOT = MessageKind.REQUEST_VOTE, MessageKind.APPEND_ENTRIES, MessageKind.INSTALL_SNAPSHOT
 MOST_ENTRIES = 1_000_000
 """An index above this is a wrong number, and is not followed entry by entry."""
 
@@ -27,7 +29,12 @@ _EMPTY = Log(0, None, ())
 
 
 class Reply(NamedTuple):
-    """A server has got a request at one place, and gives its reply at another."""
+    """A server has got a request at one place, and gives its reply at another.
+
+    Attributes:
+        fields: The reply itself. For a duplicate of the request, it may differ from the call's.
+        is_yes: Whether it grants the vote, or accepts the entries or the snapshot.
+    """
 
     place: TraceMark
     request: TraceMark
@@ -35,9 +42,25 @@ class Reply(NamedTuple):
     fields: Any
     is_yes: bool
 
+    @property
+    def term(self) -> int | None:
+        """The term that the reply names."""
+        return number(self.fields, "term")
+
+    def states(self) -> list[State]:
+        """Return the states that the server went through while its handler ran."""
+        return self.place.life.states_between(self.request, self.place)
+
 
 class History:
-    """A watched run. Every list is in the order of the recording."""
+    """A watched run. Every list is in the order of the recording.
+
+    Attributes:
+        layout: Which field of the implementation is which variable of Figure 2.
+        lives: The incarnations of all servers. ``changes``, ``received`` and ``emitted`` merge their lists.
+        unread_cut: The write and the snapshot's index from which on no log can be read, if there is such a write.
+        reads_votes: False if the servers may have voted in replies that cannot be read.
+    """
 
     def __init__(self, recording: Recording, events: Sequence[Event]) -> None:
         self.recording, self.events = recording, events
@@ -45,60 +68,69 @@ class History:
         self.trace = RunHistory(events)
         calls = {call.request.call: call for call in self.trace.calls if isinstance(call, PaperCall)}
         self.layout = find_layout(recording, events, calls)
-        self.name = self.layout.name
+        self.name, self.snapshots = self.layout.name, self.layout.snapshots
         self.lives = read_lives(recording, events, calls, self.layout)
-        self.quorum = Quorum(tuple(sorted({each.server for each in events if type(each) is ServerCreated})))
-        self.changes = sorted((each for life in self.lives for each in life.changes), key=_POSITION)
+        self.quorum = Quorum(tuple(sorted({each.server for each in self.trace.all(ServerCreated)})))
+        self.changes = _merged(life.changes for life in self.lives)
+        self.received = _merged(life.received for life in self.lives)
+        self.emitted = _merged(life.emitted for life in self.lives)
         self.unread_cut = self._forget_unread_logs()
-        self.received = sorted((each for life in self.lives for each in life.received), key=_POSITION)
-        self.emitted = sorted((each for life in self.lives for each in life.emitted), key=_POSITION)
-        started = [each for each in events if type(each) is Started and each.accepted]
-        self._commands = {(each.index, each.term): repr(each.command) for each in started}
-        self._claims = {(each.server, each.term) for each in started} | {
-            (call.source, call.term) for call in self.trace.calls if call.is_append
-        }
-        self._known_commands = set(self._commands.values()) if self.layout.counts_commands else set()
-        self._restored = {
-            (each.server, each.incarnation): each.index for each in events if type(each) is Restored
-        }
-        self.snapshots = self.layout.snapshots
-        self._votes: dict[tuple[int, int], dict[int, int]] = defaultdict(dict)
-        for place, _, call, _, is_granted in self.replies(VOTE):
-            if is_granted:
-                self._votes[call.term, call.source].setdefault(place.server, place.position)
-        replies = sum(type(each.event) is RpcReplied for each in self.emitted)
-        self.reads_votes = any(self.replies(VOTE)) or replies == len([*self.replies(*MessageKind)])
-        for place in self.emitted:
-            if (sent := place.sent) and sent.covered_index > sent.named_index and not sent.brought_entries:
-                sent.inferred_entries = _entries_meant(place, sent)
+        self._restored = {(each.server, each.incarnation): each.index for each in self.trace.all(Restored)}
+        self._read_commands()
+        self._read_votes()
+        self._infer_entries()
+        # By server, index and term (None inside a snapshot): the position since which the server has had the entry.
         self._had: dict[tuple[int, int, int | None], int] = {}
         self._covered: dict[int, int] = defaultdict(int)
+        # By index: the term of the committed entry, and the position at which a leader first committed it.
         self._committed: dict[int, tuple[int | None, int]] = {}
         for change in self.changes:
-            self._note(change)
+            self._note_entries_and_commits(change)
+
+    def _read_commands(self) -> None:
+        """Note which command ``start`` has accepted for each index and term, and who has claimed to lead a term."""
+        starts = self.trace.starts
+        self._commands = {(each.index, each.term): repr(each.command) for each in starts}
+        self._known_commands = set(self._commands.values()) if self.layout.counts_commands else set()
+        self._claims: set[tuple[int, int | None]] = {(each.server, each.term) for each in starts}
+        self._claims |= {(call.source, call.term) for call in self.trace.appends}
+
+    def _read_votes(self) -> None:
+        """Note for each term and candidate who has granted it a vote, and at which position."""
+        self._votes: dict[tuple[int, int], dict[int, int]] = defaultdict(dict)
+        for reply in self.replies(VOTE):
+            if reply.is_yes:
+                voters = self._votes[reply.call.term, reply.call.source]
+                voters.setdefault(reply.place.server, reply.place.position)
+        reply_count = sum(mark.shows(RpcReplied) for mark in self.emitted)
+        self.reads_votes = any(self.replies(VOTE)) or reply_count == len([*self.replies(*MessageKind)])
+
+    def _infer_entries(self) -> None:
+        """Fill in the entries of requests that carry some, but in a form that cannot be read."""
+        for place in self.emitted:
+            if (call := place.sent) and call.covered_index > call.named_index and not call.brought_entries:
+                call.inferred_entries = _entries_meant(place, call)
 
     def _forget_unread_logs(self) -> tuple[Write, int] | None:
-        """Drop the logs from the first cut for a snapshot that no field follows, and return it with that index.
+        """Drop all logs from the first cut for a snapshot whose index no field keeps; return that cut and index.
 
-        From then on, a position says nothing of an entry's index.
+        From then on, a position in a list says nothing of an entry's index.
         """
-        for at, change in enumerate(() if Field.BASE in self.layout.paths else self.changes):
-            old, new, write = change.before.log, change.after.log, change.write_of(Field.LOG)
-            is_cut = old and new and old.base == new.base and new.last < old.last
-            got = write.life.last_received(write) if is_cut else None
-            if got and old and type(got.event) is SnapshotTaken and got.event.index > old.base:
-                for later in self.changes[at:]:
-                    later.before, later.after = (
-                        replace(later.before, log=None),
-                        replace(later.after, log=None),
-                    )
-                for life in self.lives:
-                    if life.born and life.born.position > change.position:
-                        life.first = replace(life.first, log=None)
-                return write, got.event.index
+        if Field.BASE in self.layout.paths:
+            return None
+        for at, change in enumerate(self.changes):
+            if (index := cut_without_new_start(change)) is None:
+                continue
+            for later in self.changes[at:]:
+                later.before, later.after = replace(later.before, log=None), replace(later.after, log=None)
+            for life in self.lives:
+                if life.born and life.born.position > change.position:
+                    life.first = replace(life.first, log=None)
+            return change.write_of(Field.LOG), index
         return None
 
-    def _note(self, change: Writes) -> None:
+    def _note_entries_and_commits(self, change: Writes) -> None:
+        """Note the entries that a server gains with a change, and those that it commits as the leader."""
         log, old, write = change.after.log, change.before.log or _EMPTY, change.writes[-1]
         if log is None or max(abs(log.last), abs(old.base)) > MOST_ENTRIES:
             return
@@ -111,6 +143,10 @@ class History:
         if self.has_won(write, change.after) and change.after.commit is not None:
             for index in range(len(self._committed) + 1, min(change.after.commit, log.last) + 1):
                 self._committed[index] = log.term_at(index), change.position
+
+    def slot_name(self, variable: Field, peer: int | None) -> str:
+        """Return what the source calls a peer's slot in a list, such as ``nextIndex[2]``; with no peer, the field."""
+        return self.name(variable) + ("" if peer is None else f"[{peer}]")
 
     def replies(self, *kinds: MessageKind) -> Iterator[Reply]:
         """Yield the readable replies that servers give to these kinds of requests."""
@@ -182,6 +218,21 @@ class History:
     def committed_term(self, index: int, position: int) -> int | None:
         """Return the term of the entry that a leader has committed at an index before a position."""
         return self._committed[index][0] if index > 0 and self.is_committed(index, position) else None
+
+
+def cut_without_new_start(change: Writes) -> int | None:
+    """Return the index of a snapshot for which a server shortens its list of entries, and leaves the log's start."""
+    old, new = change.before.log, change.after.log
+    if old is None or new is None or old.base != new.base or new.last >= old.last:
+        return None
+    got = change.write_of(Field.LOG).message_at_hand()
+    if got and type(got.event) is SnapshotTaken and got.event.index > old.base:
+        return got.event.index
+    return None
+
+
+def _merged(lists: Iterable[list[R]]) -> list[R]:
+    return sorted(chain.from_iterable(lists), key=_POSITION)
 
 
 def _entries_meant(place: TraceMark, call: PaperCall) -> dict[int, SentEntry]:

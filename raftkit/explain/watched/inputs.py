@@ -9,18 +9,19 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from raftkit.explain.watched.breaches import Breach
-from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, named
+from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, servers_text
 from raftkit.explain.watched.history import History, Reply
-from raftkit.explain.watched.life import Place, TraceMark, Write
+from raftkit.explain.watched.life import Place, TraceMark, Write, Writes
 from raftkit.explain.watched.lines import Origin, origin_of
 from raftkit.explain.watched.lines.execution import Execution
 from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.program import mentions
-from raftkit.explain.watched.rules.commits import acknowledgements, wrong_match
+from raftkit.explain.watched.rules.commits import acknowledgements, match_too_high
 from raftkit.explain.watched.rules.elections import COUNT_OF_VOTES, wrong_reply_term
 from raftkit.explain.watched.variables import LEADER, OF_THE_LOG, Field, State
 from raftkit.trace import Applied
-from raftkit.trace.messages import MessageKind, normalize_name, number, places_to_retry
+from raftkit.trace.calls import PaperCall
+from raftkit.trace.messages import MessageKind, normalize_name, places_to_retry
 
 _RANGES: dict[Field, Callable[[Log], tuple[int, int]]] = {
     Field.NEXT: lambda log: (min(log.base, 0) + 1, log.last + 1),
@@ -40,67 +41,85 @@ def wrong_input(history: History, origin: Origin, kind: str = "") -> Finding | N
 
     ``kind`` is that of the failure, if an oracle has convicted this very statement.
     """
-    place = origin.step.place
-    found = [*_never_made(history, origin), *_reply_term(history, origin), *_lowered_commit(history, origin)]
-    if kind == "CommittedWithoutMajority" and history.layout.counts_commands:
-        found += _unacknowledged(history, place)
+    return next(_wrong_inputs(history, origin, kind), None)
+
+
+def _wrong_inputs(history: History, origin: Origin, kind: str) -> Iterator[Finding]:
+    """Ask each check that fits the statement, the most specific first."""
+    place, has_true_indexes = origin.step.place, history.layout.counts_commands
+    yield from _never_made(history, origin)
+    yield from _wrong_term_in_reply(history, origin)
+    yield from _applied_from_low_commit(history, origin)
+    if kind == "CommittedWithoutMajority" and has_true_indexes:
+        yield from _unacknowledged(history, place)
     if kind == "UnknownCommand":
-        found += _own_entry(history, place)
-    if kind == "ElectedWithoutMajority" or (
-        isinstance(place, Write) and place.variable is Field.ROLE and not kind
-    ):
-        decided = origin_of(history, replace(origin.step, flaw=Flaw.UNKNOWN))
-        found += _late_votes(history, decided or origin)
-    for variable in _RANGES if history.layout.counts_commands else ():
-        if variable in history.layout.paths and history.name(variable) in origin.inputs:
-            found += _out_of_range(history, place, variable, origin.step.flaw is Flaw.CRASH)
-    return next(iter(found), None)
+        yield from _entry_without_command(history, place)
+    writes_role = isinstance(place, Write) and place.variable is Field.ROLE
+    if kind == "ElectedWithoutMajority" or (writes_role and not kind):
+        deciding_call = origin_of(history, replace(origin.step, flaw=Flaw.UNKNOWN))
+        yield from _miscounted_votes(history, deciding_call or origin)
+    if has_true_indexes:
+        yield from _indexes_out_of_range(history, origin)
 
 
 def _never_made(history: History, origin: Origin) -> Iterator[Finding]:
-    """A crash at an element of a field that is empty, and that no statement has written since its first value."""
+    """Explain a crash at ``rf.nextIndex[peer]`` by the list never having been given elements."""
     place = origin.step.place
     if origin.step.flaw is not Flaw.CRASH or place.life.born is None:
         return
-    ran = Execution(history.recording, place.life).after(-1, None, place.life.end_ns)
-    writers = {part.name: each for each in ran for part in each.site.assigns if not part.is_local}
     for name in re.findall(r"\b(?:rf|self)\.(\w+)\[", origin.use.text):
-        if mentions("logs?$|entries$", [name]):  # a log is rightly empty at first
-            continue
-        is_constructed = name not in writers or writers[name].position < place.life.born.position
-        # Go's recorder reports a nil slice by no value at all.
-        if is_constructed and place.life.fields.get(name, None if name in writers else {}) == {}:
+        is_log = mentions("logs?$|entries$", [name])  # a log is rightly empty at first
+        if not is_log and _has_stayed_empty(history, place.life.born, name):
             text = (
-                f"{place.who} used an element of {name} {place.when}, but no statement has ever given "
-                f"{name} elements"
+                f"{place.who} used an element of {name} {place.when}, "
+                f"but no statement has ever given {name} elements"
             )
             yield Finding(Breach.NEVER_MADE, text, replace(origin.step, flaw=Flaw.EXACT))
 
 
-def _own_entry(history: History, place: Place) -> Iterator[Finding]:
-    """An applied entry that a leader has appended by itself, as the paper's no-op after an election is."""
-    event = place.event if isinstance(place, TraceMark) else None
-    if (
-        type(event) is not Applied
-        or (term := place.state.log and place.state.log.term_at(event.index)) is None
-    ):
+def _has_stayed_empty(history: History, born: TraceMark, name: str) -> bool:
+    """Whether a field is an empty list or map that no statement has assigned since the constructor."""
+    life = born.life
+    statements = Execution(history.recording, life).after(-1, None, life.end_ns)
+    assigned_at = [
+        statement.position
+        for statement in statements
+        if any(part.name == name and not part.is_local for part in statement.site.assigns)
+    ]
+    if not assigned_at:  # Go's recorder reports a nil slice by no value at all
+        return bool(life.fields.get(name, {}) == {})
+    return assigned_at[-1] < born.position and life.fields.get(name) == {}
+
+
+def _entry_without_command(history: History, place: Place) -> Iterator[Finding]:
+    """Explain an applied entry that nobody asked for by the leader that appended it, as the paper's no-op is (§8)."""
+    log = place.state.log
+    if not isinstance(place, TraceMark) or type(place.event) is not Applied or log is None:
         return
-    if any((each.index, each.term) == (event.index, term) for each in history.trace.starts):
+    index, term = place.event.index, log.term_at(place.event.index)
+    if term is None or (index, term) in {(start.index, start.term) for start in history.trace.starts}:
         return
-    change = next(
-        (each for each in history.changes if each.after.log and each.after.log.term_at(event.index) == term),
-        None,
-    )
-    if change and history.leads(write := change.write_of(Field.LOG), change.after):
-        text = f"{write.who} appended index {event.index} {write.when}, and "
-        text += f"start() has never returned that index in term {term}"
+    if append := _first_append_by_leader(history, index, term):
+        text = (
+            f"{append.who} appended index {index} {append.when}, "
+            f"and start() has never returned that index in term {term}"
+        )
         advice = "append only the commands of start(): the lab's tests allow no no-op entry"
-        yield Finding(Breach.WRONG_ENTRY, text, Taken(write), advice=advice)
+        yield Finding(Breach.WRONG_ENTRY, text, Taken(append), advice=advice)
+
+
+def _first_append_by_leader(history: History, index: int, term: int) -> Write | None:
+    """Return the write that first put an entry into any log, provided that its server was leading."""
+    for change in history.changes:
+        if change.after.log and change.after.log.term_at(index) == term:
+            write = change.write_of(Field.LOG)
+            return write if history.leads(write, change.after) else None
+    return None
 
 
 def _reply_at_hand(history: History, place: Place) -> Reply | None:
     """Where the other server gave the reply that the thread of a place is handling."""
-    got = place.life.last_received(place)
+    got = place.message_at_hand()
     call = got and got.answered
     replies = history.replies(*MessageKind) if call else ()
     return next(
@@ -108,142 +127,198 @@ def _reply_at_hand(history: History, place: Place) -> Reply | None:
     )
 
 
-def _reply_term(history: History, origin: Origin) -> Iterator[Finding]:
-    """A condition that has gone by the term of a reply, which its sender has not set."""
+def _wrong_term_in_reply(history: History, origin: Origin) -> Iterator[Finding]:
+    """Blame the sender of a reply with a wrong term, if the statement has compared that very term."""
     reply = _reply_at_hand(history, origin.step.place)
     if reply and (wrong := wrong_reply_term(reply)):
-        told, values = number(reply.fields, "term"), origin.use.statement.values
-        if any(value == told and normalize_name(text).endswith("term") for text, value in values):
+        compared = origin.use.statement.values
+        if any(value == reply.term and normalize_name(text).endswith("term") for text, value in compared):
             yield wrong
 
 
-def _lowered_commit(history: History, origin: Origin) -> Iterator[Finding]:
-    """A commit index may fall, or begin below the snapshot, without harm, unless entries are applied from it."""
+def _applied_from_low_commit(history: History, origin: Origin) -> Iterator[Finding]:
+    """Explain an entry that is applied again by a commit index that began below the snapshot, or was lowered.
+
+    Neither does harm in a Raft that applies from ``lastApplied``. It does in one that applies from ``commitIndex + 1``.
+    """
     place, name = origin.step.place, history.name(Field.COMMIT)
-    if isinstance(place, TraceMark) and type(event := place.event) is Applied and name in origin.inputs:
-        write = place.life.last_write(Field.COMMIT, place.position, lambda each: each.new < (each.old or 0))
-        born, restored = place.life.born, history.restored(place.life)
-        if born and (place.life.first.commit or 0) + 1 == event.index <= restored:
-            text = (
-                f"{born.who} restarted {born.when} with {name} = {event.index - 1}, and a snapshot up to "
-                f"index {restored}"
-            )
-            yield Finding(
-                Breach.SNAPSHOT_NOT_COUNTED,
-                text,
-                Omitted(born, (Field.COMMIT,)),
-            )
-        elif write and write.new + 1 == event.index:
-            text = f"{write.who} lowered {name} from {write.old} to {write.new} {write.when}"
-            yield Finding(
-                Breach.WRONG_APPLY, text, Taken(write, flaw=Flaw.VALUE), advice="never lower commit_index"
-            )
+    if not isinstance(place, TraceMark) or type(place.event) is not Applied or name not in origin.inputs:
+        return
+    life, index, restored = place.life, place.event.index, history.restored(place.life)
+    is_first_since_restart = (life.first.commit or 0) + 1 == index
+    lowering = life.last_write(Field.COMMIT, place.position, lambda write: write.new < (write.old or 0))
+    if life.born and is_first_since_restart and index <= restored:
+        text = (
+            f"{place.who} restarted {life.born.when} with {name} = {index - 1}, "
+            f"and a snapshot up to index {restored}"
+        )
+        yield Finding(Breach.SNAPSHOT_NOT_COUNTED, text, Omitted(life.born, (Field.COMMIT,)))
+    elif lowering and lowering.new + 1 == index:
+        text = f"{lowering.who} lowered {name} from {lowering.old} to {lowering.new} {lowering.when}"
+        yield Finding(
+            Breach.WRONG_APPLY, text, Taken(lowering, flaw=Flaw.VALUE), advice="never lower commit_index"
+        )
 
 
-def _late_votes(history: History, origin: Origin) -> Iterator[Finding]:
-    """A refusal, or a vote of an earlier term, whose thread has reached the statements that count this election."""
-    place, execution = origin.step.place, Execution(history.recording, origin.step.place.life)
-    for got in place.life.received if place.state.role == LEADER else ():
-        call, term = got.answered, got.state.term
-        if (
-            call is None
-            or not call.is_vote_request
-            or term != place.state.term
-            or got.position > place.position
-        ):
-            continue
-        if call.term == term and call.accepts(call.reply_fields) is not False:
-            continue
+def _miscounted_votes(history: History, origin: Origin) -> Iterator[Finding]:
+    """Explain a wrong win by a refusal, or a vote of an earlier term, whose thread got as far as counting votes."""
+    win = origin.step.place
+    if win.state.role != LEADER:
+        return
+    execution, term = Execution(history.recording, win.life), win.state.term
+    for got, call in _replies_that_are_no_votes(win):
         statements = execution.after(got.position, got.thread, got.at_ns + ONCE_NS)
-        if counts := next((each for each in statements if each.number in origin.tested), None):
+        if counting := next((each for each in statements if each.number in origin.tested), None):
             what = "a refusal" if call.term == term else f"a vote of term {call.term}"
             text = f"{got.who} counted {what} from S{call.target} {got.when}, as a candidate of term {term}"
-            step = Taken(execution.place_of(counts), flaw=Flaw.DECISION)
-            yield Finding(Breach.ELECTED_BY_FEW, text, step, inputs=("granted",), advice=COUNT_OF_VOTES)
+            step = Taken(execution.place_of(counting), flaw=Flaw.DECISION)
+            yield Finding(
+                Breach.ELECTED_WITHOUT_MAJORITY, text, step, inputs=("granted",), advice=COUNT_OF_VOTES
+            )
+
+
+def _replies_that_are_no_votes(win: Place) -> Iterator[tuple[TraceMark, PaperCall]]:
+    """Yield the replies to RequestVote that a server got in the election which it won, and that must not count."""
+    term = win.state.term
+    for got in win.life.received:
+        call = got.answered
+        if call is None or not call.is_vote_request:
+            continue
+        is_in_this_election = got.position <= win.position and got.state.term == term
+        if is_in_this_election and (call.term != term or call.accepts(call.reply_fields) is False):
+            yield got, call
 
 
 def _unacknowledged(history: History, place: Place) -> Iterator[Finding]:
-    """A match index above all that the follower has acknowledged in this term."""
-    heard: dict[int, int] = {}
+    """Explain a commit without a majority by a match index above its acknowledgements, or else by the count itself."""
+    acknowledged = _acknowledged_so_far(history, place)
+    for peer, index in (place.state.match or {}).items():
+        write = place.life.slot_write(Field.MATCH, peer, place.position)
+        if write and peer != place.server and index > acknowledged.get(peer, 0):
+            why = f"S{peer} has acknowledged only index {acknowledged.get(peer, 0)} in this term"
+            yield match_too_high(write, history.slot_name(Field.MATCH, peer), index, why)
+    if isinstance(place, Write) and place.variable is Field.COMMIT and not history.trace.changes_members:
+        yield from _committed_on_few_replies(history, place, acknowledged)
+
+
+def _acknowledged_so_far(history: History, place: Place) -> dict[int, int]:
+    """Return by follower the highest index that it has acknowledged to a leader in its present term."""
+    acknowledged: dict[int, int] = {}
     for got, call, index in acknowledgements(history):
         if got.life is place.life and call.term == place.state.term and got.position < place.position:
-            heard[call.target] = max(index, heard.get(call.target, 0))
-    for peer, index in (place.state.match or {}).items():
-        write = _last_write(place, Field.MATCH, peer)
-        if write and peer != place.server and index > heard.get(peer, 0):
-            why = f"S{peer} has acknowledged only index {heard.get(peer, 0)} in this term"
-            yield wrong_match(write, f"{history.name(Field.MATCH)}[{peer}]", index, why)
-    if isinstance(place, Write) and place.variable is Field.COMMIT and not history.trace.changes_members:
-        holders = {place.server, *(peer for peer, index in heard.items() if index >= place.new)}
-        if not history.quorum.is_majority(holders):
-            text = f"{place.who} committed index {place.new} {place.when}, but knew it to be only on {named(holders)}"
-            yield Finding(Breach.COMMITTED_BY_FEW, text, Taken(place, flaw=Flaw.VALUE, count=len(holders)))
+            acknowledged[call.target] = max(index, acknowledged.get(call.target, 0))
+    return acknowledged
 
 
-def _last_write(place: Place, variable: Field, peer: int | None) -> Write | None:
-    return place.life.last_write(variable, place.position, lambda each: peer is None or each.concerns(peer))
+def _committed_on_few_replies(
+    history: History, commit: Write, acknowledged: dict[int, int]
+) -> Iterator[Finding]:
+    """Yield a finding if the leader and the followers that have acknowledged a committed index are no majority."""
+    holders = {commit.server, *(peer for peer, index in acknowledged.items() if index >= commit.new)}
+    if not history.quorum.is_majority(holders):
+        text = (
+            f"{commit.who} committed index {commit.new} {commit.when}, "
+            f"but knew it to be only on {servers_text(holders)}"
+        )
+        yield Finding(
+            Breach.COMMITTED_WITHOUT_MAJORITY, text, Taken(commit, flaw=Flaw.VALUE, count=len(holders))
+        )
 
 
 def _outside(state: State, variable: Field, peer: int | None) -> tuple[int, str] | None:
-    """The value of a field or of one slot, and what it should be; None if it is in range."""
+    """Return the value of an index, or of a peer's slot, and what it should be; None if it is in the log's range."""
     value = getattr(state, variable.value)
-    value = value if peer is None else (value or {}).get(peer)
+    if peer is not None:
+        value = (value or {}).get(peer)
     if value is None or state.log is None:
         return None
     lowest, highest = _RANGES[variable](state.log)
+    if value < lowest:
+        return value, f"at least {lowest}"
+    return (value, f"at most {highest}") if value > highest else None
+
+
+def _indexes_out_of_range(history: History, origin: Origin) -> Iterator[Finding]:
+    """Yield the cause of each index that a statement depends on, and that lies outside the log."""
+    is_crash = origin.step.flaw is Flaw.CRASH
+    for variable in _RANGES:
+        if variable not in history.layout.paths or history.name(variable) not in origin.inputs:
+            continue
+        place = origin.step.place
+        if variable is Field.APPLIED and is_crash:
+            place = _before_increment(place)
+        for peer in _slots(place, variable):
+            if _outside(place.state, variable, peer):
+                yield from _left_range(history, place, variable, peer, is_crash=is_crash)
+
+
+def _slots(place: Place, variable: Field) -> list[int | None]:
+    """Return the followers for the next index, and a single None for a variable that is one number."""
     return (
-        (value, f"at least {lowest}")
-        if value < lowest
-        else (value, f"at most {highest}")
-        if value > highest
-        else None
+        [peer for peer in place.state.next or () if peer != place.server]
+        if variable is Field.NEXT
+        else [None]
     )
 
 
-def _out_of_range(history: History, place: Place, variable: Field, is_crash: bool) -> Iterator[Finding]:
-    """The change since which a field has been out of range: a write of the field, or of the log without it."""
-    life = place.life
-    counted = _last_write(place, variable, None) if variable is Field.APPLIED and is_crash else None
-    if counted and (counted.thread, counted.new - 1) == (place.thread, counted.old):
-        # `lastApplied++` before the crash may have brought the field just into its range.
-        before = replace(place, position=counted.position - 1)
-        place = before if _outside(before.state, variable, None) else place
-    peers: list[int | None] = [each for each in place.state.next or () if each != place.server]
-    for peer in peers if variable is Field.NEXT else [None]:
-        if not _outside(place.state, variable, peer) or life.born is None:
-            continue
-        changes = reversed(life.changes_between(0, place.position))
-        change = next((each for each in changes if not _outside(each.before, variable, peer)), None)
-        state = change.after if change else life.first
-        write = change.write_of(*OF_THE_LOG) if change else None
-        value, due = _outside(state, variable, peer) or (0, "")
-        slot = history.name(variable) + ("" if peer is None else f"[{peer}]")
-        log = state.log and f"its log has the indexes after {state.log.base}, up to {state.log.last}"
-        if write is None:
-            text = f"{place.who} restarted {life.born.when} with {slot} = {value}, but {log}"
-            yield Finding(
-                Breach.OUT_OF_RANGE,
-                text,
-                Omitted(life.born, (variable,)),
-                advice=f"after a restart, set {slot} to {due}",
-            )
-        elif (own := change and change.write_of(variable)) and own.variable is variable:
-            text = f"{own.who} set {slot} to {value} {own.when}, but {log}"
-            found = Finding(
-                Breach.OUT_OF_RANGE, text, Taken(own, flaw=Flaw.VALUE), advice=_IN_RANGE[variable]
-            )
-            yield _from_sender(history, found, value) if variable is Field.NEXT else found
-        elif variable is Field.APPLIED and is_crash and state.log and value < state.log.base:
-            text = (
-                f"{write.who} moved the start of its log to index {state.log.base} {write.when}, and left "
-                f"{slot} at {value}"
-            )
-            yield Finding(
-                Breach.OUT_OF_RANGE,
-                text,
-                Omitted(write, (variable,)),
-                advice=Breach.SNAPSHOT_NOT_COUNTED.advice,
-            )
+def _before_increment(crash: Place) -> Place:
+    """Go back before a ``lastApplied++`` of the crashed thread that has brought the field just into its range.
+
+    With a snapshot up to index 9, 8 becomes 9. That is a sound value, but no entry that can be applied.
+    """
+    write = crash.life.last_write(Field.APPLIED, crash.position)
+    if write is None or write.thread != crash.thread or write.new - 1 != write.old:
+        return crash
+    before = replace(crash, position=write.position - 1)
+    return before if _outside(before.state, Field.APPLIED, None) else crash
+
+
+def _left_range(
+    history: History, place: Place, variable: Field, peer: int | None, *, is_crash: bool
+) -> Iterator[Finding]:
+    """Blame the change since which an index has been out of range: a restart, its own write, or one of the log."""
+    life, slot = place.life, history.slot_name(variable, peer)
+    if life.born is None:
+        return
+    changes = reversed(life.changes_between(0, place.position))
+    change = next((each for each in changes if not _outside(each.before, variable, peer)), None)
+    state = change.after if change else life.first
+    value, due = _outside(state, variable, peer) or (0, "")
+    if change is None:
+        text = f"{place.who} restarted {life.born.when} with {slot} = {value}, but {_range_text(state.log)}"
+        advice = f"after a restart, set {slot} to {due}"
+        yield Finding(Breach.OUT_OF_RANGE, text, Omitted(life.born, (variable,)), advice=advice)
+    elif (write := change.write_of(variable)).variable is variable:
+        yield _set_out_of_range(history, write, slot, value, state.log)
+    elif variable is Field.APPLIED and is_crash:
+        # An applier may catch up with a new snapshot by itself. Only a crash proves that this one does not.
+        yield from _left_behind_snapshot(change, slot, value)
+
+
+def _range_text(log: Log | None) -> str:
+    assert log is not None  # no index is out of range without a log
+    return f"its log has the indexes after {log.base}, up to {log.last}"
+
+
+def _set_out_of_range(history: History, write: Write, slot: str, value: int, log: Log | None) -> Finding:
+    """Describe a write of an index outside the log. A next index may have come from the follower's hint."""
+    text = f"{write.who} set {slot} to {value} {write.when}, but {_range_text(log)}"
+    finding = Finding(
+        Breach.OUT_OF_RANGE, text, Taken(write, flaw=Flaw.VALUE), advice=_IN_RANGE[write.variable]
+    )
+    return _from_sender(history, finding, value) if write.variable is Field.NEXT else finding
+
+
+def _left_behind_snapshot(change: Writes, slot: str, last_applied: int) -> Iterator[Finding]:
+    """Yield a finding if a change has moved the start of the log beyond ``lastApplied``."""
+    write, log = change.write_of(*OF_THE_LOG), change.after.log
+    if log and last_applied < log.base:
+        text = (
+            f"{write.who} moved the start of its log to index {log.base} {write.when}, "
+            f"and left {slot} at {last_applied}"
+        )
+        advice = Breach.SNAPSHOT_NOT_COUNTED.advice
+        yield Finding(Breach.OUT_OF_RANGE, text, Omitted(write, (Field.APPLIED,)), advice=advice)
 
 
 def _from_sender(history: History, found: Finding, value: int) -> Finding:

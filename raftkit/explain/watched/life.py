@@ -10,7 +10,7 @@ from typing import Any
 from raftkit.explain.watched.records import Turn
 from raftkit.explain.watched.variables import Field, State
 from raftkit.model import seconds
-from raftkit.trace import Event, RpcAnswered, RpcDelivered, RpcReplied, RpcSent
+from raftkit.trace import Event, Persisted, RpcAnswered, RpcDelivered, RpcReplied, RpcSent
 from raftkit.trace.calls import PaperCall
 
 END = 1 << 62
@@ -52,6 +52,16 @@ class Place:
         """The server's variables once this step is complete."""
         return self.life.state_at(self.position)
 
+    def shows(self, *kinds: type[Event]) -> bool:
+        """Whether the server gets or causes an event of one of these types here."""
+        return isinstance(self, TraceMark) and type(self.event) in kinds
+
+    def message_at_hand(self) -> "TraceMark | None":
+        """Return the last request, reply or snapshot that this thread has got: the one that it is handling."""
+        received = self.life.received
+        earlier = reversed(range(bisect_right(received, self.position, key=_POSITION)))
+        return next((received[at] for at in earlier if received[at].thread == self.thread), None)
+
 
 @dataclass(slots=True, eq=False)
 class Write(Place):
@@ -89,7 +99,33 @@ class TraceMark(Place):
         return self.call if type(self.event) is RpcAnswered else None
 
     @property
-    def named(self) -> str:
+    def delivered(self) -> PaperCall | None:
+        """The call, if the server gets its request here."""
+        return self.call if type(self.event) is RpcDelivered else None
+
+    @property
+    def replied(self) -> PaperCall | None:
+        """The call, if the server gives its reply here."""
+        return self.call if type(self.event) is RpcReplied else None
+
+    @property
+    def term_heard(self) -> int | None:
+        """The term in the request or the reply that the server gets here."""
+        if self.call is None:
+            return None
+        return self.call.reply_term if self.answered else self.call.term
+
+    @property
+    def says_yes(self) -> bool:
+        """Whether the server grants a vote, or accepts entries or a snapshot, here."""
+        return type(self.event) is RpcReplied and bool(self.call and self.call.accepts(self.event.reply))
+
+    @property
+    def saves_snapshot(self) -> bool:
+        return type(self.event) is Persisted and bool(self.event.snapshot_bytes)
+
+    @property
+    def request_text(self) -> str:
         """The request that the server gets or answers here, in words."""
         if not (isinstance(event := self.event, RpcDelivered | RpcReplied) and (call := self.call)):
             return "a request"
@@ -185,10 +221,13 @@ class Life:
         """Return what the server has caused from one time to another."""
         return _between(self.emitted, first_ns, last_ns)
 
-    def last_received(self, place: Place) -> TraceMark | None:
-        """Return the last message that the thread of a place has got before it."""
-        earlier = reversed(range(bisect_right(self.received, place.position, key=_POSITION)))
-        return next((self.received[at] for at in earlier if self.received[at].thread == place.thread), None)
+    def slot_write(self, variable: Field, peer: int | None, position: int) -> Write | None:
+        """Return the last write by a position of a peer's slot in a list; with no peer, of the whole variable."""
+        return self.last_write(variable, position, lambda write: peer is None or write.concerns(peer))
+
+    def handler_threads(self) -> set[int]:
+        """Return the threads that have handled a request."""
+        return {mark.thread for mark in self.received if mark.shows(RpcDelivered)}
 
 
 def _between(messages: list[TraceMark], first_ns: int, last_ns: int) -> list[TraceMark]:

@@ -44,6 +44,7 @@ class Log:
 
     @property
     def last(self) -> int:
+        """The index of the last entry, or of the snapshot if no entry follows it."""
         return self.runs[-1][0] if self.runs else self.base
 
     def term_at(self, index: int) -> int | None:
@@ -56,20 +57,24 @@ class Log:
         """Whether the log has this entry, or a snapshot that covers it."""
         return index <= self.base or self.term_at(index) == term
 
-    def lacking_in(self, other: "Log") -> Iterator[tuple[int, int]]:
-        """Yield index and term of each entry that the other log does not have."""
-        first = self.base + 1
-        for last, term in self.runs:
-            while first <= last:
-                if first <= other.base:
-                    first = min(other.base, last)
-                elif other.term_at(first) == term:
-                    first = min(other.runs[bisect_left(other.runs, (first,))][0], last)
-                else:
-                    yield first, term
-                first += 1
+    def contradicts(self, index: int, term: int) -> bool:
+        """Whether the log has an entry of another term at an index."""
+        return self.term_at(index) not in (None, term)
 
-    def at(self, index: int) -> str:
+    def lacking_in(self, other: "Log") -> Iterator[tuple[int, int]]:
+        """Yield index and term of each entry that the other log does not have, nor covers with its snapshot."""
+        index = self.base + 1
+        for last, term in self.runs:
+            while index <= last:
+                if index <= other.base:  # skip all that the other snapshot covers
+                    index = min(other.base, last)
+                elif other.term_at(index) == term:  # skip as far as both logs have this term
+                    index = min(other.runs[bisect_left(other.runs, (index,))][0], last)
+                else:
+                    yield index, term
+                index += 1
+
+    def text_at(self, index: int) -> str:
         """Say what the log has at an index, to follow "its log"."""
         term = self.term_at(index)
         if index <= 0:

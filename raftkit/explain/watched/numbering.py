@@ -33,25 +33,30 @@ class LogPositions:
     def read(self, values: Mapping[str, Any], base_term: object = None) -> Log | None:
         """Return the log, given the values of all fields; None if they do not tell where it begins."""
         entries = values.get(self.path)
-        entries = (
-            Entries() if entries in (None, {}) else entries
-        )  # a recorder cannot tell what an empty list is for
-        if type(entries) is not Entries:
+        if entries in (None, {}):  # a recorder cannot tell what an empty list is for
+            entries = Entries()
+        if type(entries) is not Entries or (start := self._start(entries, values)) is None:
             return None
+        first_index, is_dummy = start
+        base = first_index if is_dummy else first_index - 1
+        if type(base_term) is not int:
+            base_term = entries.runs[0][1] if is_dummy else None
+        runs = tuple((first_index + at, term) for at, term in entries.runs if first_index + at > base)
+        return Log(base, base_term, runs)
+
+    def _start(self, entries: Entries, values: Mapping[str, Any]) -> tuple[int, bool] | None:
+        """Return the index of position 0, and whether that element is a dummy; None if that is not known."""
         origin = entries.first_index if self.source == self.path else values.get(self.source, 0)
         if type(origin) is not int:
             return None
-        is_new = origin + self.shift <= (not self.has_dummy)
-        first = origin + (self.shift if is_new else self.later_shift)
-        is_dummy = self.has_dummy if is_new else self.keeps_dummy
-        if (is_dummy and not entries.runs) or not (is_new or self.is_read_later):
+        has_snapshot = origin + self.shift > (0 if self.has_dummy else 1)
+        if has_snapshot and not self.is_read_later:
             return None
-        base = first if is_dummy else first - 1
-        if type(base_term) is not int:
-            base_term = entries.runs[0][1] if is_dummy else None
-        return Log(
-            base, base_term, tuple((first + at, term) for at, term in entries.runs if first + at > base)
+        shift, is_dummy = (
+            (self.later_shift, self.keeps_dummy) if has_snapshot else (self.shift, self.has_dummy)
         )
+        lacks_dummy = is_dummy and not entries.runs  # as in the middle of an update
+        return None if lacks_dummy else (origin + shift, is_dummy)
 
 
 def after_a_snapshot(source: str, shift: int, has_dummy: bool) -> list[tuple[int, bool]]:

@@ -52,34 +52,55 @@ _WRITES = {
 def own_step(history: History, failure: Failure) -> Taken | None:
     """Return the step that is the failure itself, if the recording has it."""
     lives = [life for life in history.lives if life.server in failure.servers[:1] or not failure.servers]
-    if not lives or failure.kind == "DataRace":  # which names both its lines
+    if not lives or failure.kind == "DataRace":  # the report of a race names both its lines itself
         return None
     if failure.kind in ("StaleRead", "ReadNotServed"):
         return _last_read(history, lives[-1])
-    if has_trait(failure.kind, Trait.SAFETY) and (write := _WRITES.get(rule_of(failure.kind))):
-        return _convicted_write(lives, failure, write)
+    if wanted := _write_convicted_by(failure):
+        return _convicted_write(lives, failure, wanted)
+    return _last_step(history, lives[-1], failure) or _step_of_cause(history, failure)
+
+
+def _write_convicted_by(failure: Failure) -> _ConvictedWrite | None:
+    """Return which write a failure of this kind is about: an election, a commit, or a change of members."""
     if failure.kind == "UnexpectedLeader":
-        return _convicted_write(lives, failure, _ELECTION)
-    step = _last_step(history, lives[-1], failure)
-    return step or _step_of_cause(history, failure)
+        return _ELECTION
+    return _WRITES.get(rule_of(failure.kind)) if has_trait(failure.kind, Trait.SAFETY) else None
 
 
 def _step_of_cause(history: History, failure: Failure) -> Taken | None:
-    """The statement that caused the event which the trace has proved wrong, or else the one at which a thread waits."""
+    """Return the statement behind the cause that the trace has given: mostly the one that sent the wrong message."""
     known = failure.explanation
-    if known and known.cause == NO_ENTRIES:
-        sent = (each for each in reversed(history.emitted) if type(each.event) is RpcSent)
-        return next((Taken(each, ENTRIES) for each in sent), None)
     if known is None or not known.cause:
         return None
-    place = next((each for each in history.emitted if each.line == known.cause_line and each.stack), None)
+    if known.cause == NO_ENTRIES:
+        return _entries_of_last_request(history)
+    place = _emitted_at(history, known.cause_line)
     if known.cause == SHORT_TIMEOUT and place and (drawn := _drawn_timeout(history, place)):
         return drawn
-    life = next((each for each in reversed(history.lives) if each.server in known.servers[:1]), None)
-    if life and failure.kind == "ReadNeverEnds" and (step := _stopped(history, life, failure)):
-        return replace(step, flaw=Flaw.WAIT)
+    if not known.servers:
+        return None
+    if failure.kind == "ReadNeverEnds" and (wait := _waiting_read(history, known.servers[0], failure)):
+        return wait
     # The trace proves that this message is wrong, but no rule says by which value or decision.
-    return Taken(place, flaw=Flaw.UNKNOWN) if place and known.servers else None
+    return Taken(place, flaw=Flaw.UNKNOWN) if place else None
+
+
+def _entries_of_last_request(history: History) -> Taken | None:
+    """Blame the entries of the run's last request, for a leader that never sends any."""
+    return next((Taken(mark, ENTRIES) for mark in reversed(history.emitted) if mark.shows(RpcSent)), None)
+
+
+def _emitted_at(history: History, line: int | None) -> Place | None:
+    """Return the place whose statement has caused a line of the trace."""
+    return next((mark for mark in history.emitted if mark.line == line and mark.stack), None)
+
+
+def _waiting_read(history: History, server: int, failure: Failure) -> Taken | None:
+    """Return the statement at which a server's read that never ends is waiting."""
+    life = next((life for life in reversed(history.lives) if life.server == server), None)
+    step = _stopped(history, life, failure) if life else None
+    return replace(step, flaw=Flaw.WAIT) if step else None
 
 
 def _drawn_timeout(history: History, place: Place) -> Taken | None:
@@ -90,6 +111,7 @@ def _drawn_timeout(history: History, place: Place) -> Taken | None:
 
 
 def _last_read(history: History, life: Life) -> Taken | None:
+    """Return the statement that gave the result of a server's last read."""
     ends = (each for each in reversed(history.events) if type(each) is ReadEnded)
     last = next((each for each in ends if each.server == life.server), None)
     place = next((each for each in reversed(life.emitted) if each.event is last), None)
@@ -97,6 +119,7 @@ def _last_read(history: History, life: Life) -> Taken | None:
 
 
 def _convicted_write(lives: list[Life], failure: Failure, wanted: _ConvictedWrite) -> Taken | None:
+    """Return the last write in the failure's term by which the server took the convicted step, such as winning."""
     index = failure.index or 0
     for change in reversed([change for life in lives for change in life.changes]):
         is_new = wanted.is_done(change.after, index) and not wanted.is_done(change.before, index)
@@ -106,19 +129,23 @@ def _convicted_write(lives: list[Life], failure: Failure, wanted: _ConvictedWrit
 
 
 def _last_step(history: History, life: Life, failure: Failure) -> Taken | None:
+    """Return the last thing that a server did, if that is the failure: a request too many, a crash, a loop, a wait."""
     is_flood = has_trait(failure.kind, Trait.TRAFFIC) and has_trait(failure.kind, Trait.OWN_STEP)
-    wanted = (
-        each for each in reversed(life.emitted) if type(each.event) is (RpcSent if is_flood else Raised)
-    )
-    if last := next(wanted, None):
-        lines = tuple(_own_frames(history, failure))
-        ran = Execution(history.recording, life).recent(last, None)
-        if ran and not is_flood and all(each.thread != last.thread for each in ran):
-            last = replace(last, thread=ran[0].thread)  # an event loop reports the exception of its task
-        return Taken(last, flaw=Flaw.UNKNOWN) if is_flood else Taken(last, flaw=Flaw.CRASH, lines=lines)
-    is_stopped = has_trait(failure.kind, Trait.RAISED) or failure.kind in ("BusyLoop", "Deadlock")
-    step = _stopped(history, life, failure) if is_stopped else None
+    kind = RpcSent if is_flood else Raised
+    if last := next((mark for mark in reversed(life.emitted) if mark.shows(kind)), None):
+        return Taken(last, flaw=Flaw.UNKNOWN) if is_flood else _crash(history, last, failure)
+    if not (has_trait(failure.kind, Trait.RAISED) or failure.kind in ("BusyLoop", "Deadlock")):
+        return None
+    step = _stopped(history, life, failure)
     return replace(step, flaw=Flaw.WAIT) if step and failure.kind == "Deadlock" else step
+
+
+def _crash(history: History, raised: Place, failure: Failure) -> Taken:
+    """Return the step of an exception, in the thread that really raised it."""
+    ran = Execution(history.recording, raised.life).recent(raised, None)
+    if ran and all(statement.thread != raised.thread for statement in ran):
+        raised = replace(raised, thread=ran[0].thread)  # an event loop reports the exception of its task
+    return Taken(raised, flaw=Flaw.CRASH, lines=tuple(_own_frames(history, failure)))
 
 
 def _own_frames(history: History, failure: Failure) -> list[tuple[int, int]]:
@@ -133,6 +160,7 @@ def _own_frames(history: History, failure: Failure) -> list[tuple[int, int]]:
 
 
 def _stopped(history: History, life: Life, failure: Failure) -> Taken | None:
+    """Return where a server has stopped, going by the stack in the failure's text."""
     if not (frames := _own_frames(history, failure)):
         return None
     place, stack = life.untraced, tuple(site for site, _ in frames)

@@ -2,14 +2,14 @@
 
 import sys
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import cache
 from typing import Any
 
 from raftkit.explain.watched.agreement import FieldSample
 from raftkit.explain.watched.fields import FieldReading, may_be_watched
-from raftkit.explain.watched.life import Life, Place, TraceMark, Write, Writes
+from raftkit.explain.watched.life import END, Life, Place, TraceMark, Write, Writes
 from raftkit.explain.watched.log import Entries
 from raftkit.explain.watched.records import (
     Changed,
@@ -19,6 +19,7 @@ from raftkit.explain.watched.records import (
     Received,
     Record,
     Recording,
+    Site,
     Spawned,
     Turn,
 )
@@ -36,7 +37,7 @@ from raftkit.trace import (
     Started,
 )
 from raftkit.trace.calls import PaperCall
-from raftkit.trace.messages import configuration_in, parse_append_request
+from raftkit.trace.messages import AppendRequest, configuration_in
 
 SAMPLES = 1500
 """About how many events decide which field is which variable."""
@@ -48,34 +49,34 @@ ONE_UPDATE_NS = 5 * MS
 
 def living(recording: Recording, events: Sequence[Event]) -> Iterator[tuple[int, Turn, Record]]:
     """Yield position, turn and record, except for statements and for what a server does after its crash."""
-    crashes = {
-        (each.server, each.incarnation): line
-        for line, each in enumerate(events, 1)
-        if type(each) is ServerCrashed
+    crash_lines = {
+        (event.server, event.incarnation): line
+        for line, event in enumerate(events, 1)
+        if type(event) is ServerCrashed
     }
     turn = None
-    from_one: set[int] = set()
+    counting_from_one: set[int] = set()
     for position, record in enumerate(recording.records):
-        if type(record) is Changed and turn is not None:
-            if record.path == "id" and record.value == turn.server + 1:
-                from_one.add(turn.server)
-            elif turn.server in from_one:
-                record = _from_zero(record)
-        elif type(record) is Turn:
-            turn = (
-                record
-                if record.line < crashes.get((record.server, record.incarnation), len(events) + 1)
-                else None
-            )
-        if turn is not None and type(record) is not Ran:
-            yield position, turn, record
+        if type(record) is Turn:
+            is_alive = record.line < crash_lines.get((record.server, record.incarnation), len(events) + 1)
+            turn = record if is_alive else None
+        if turn is None or type(record) is Ran:
+            continue
+        if type(record) is Changed:
+            record = _numbered_from_zero(record, turn.server, counting_from_one)
+        yield position, turn, record
 
 
 class _Renumbered(Changed, frozen=True):
     """Its servers count from 0, while the Raft's own ``id`` counts from 1, as TinyKV's does."""
 
 
-def _from_zero(record: Changed) -> Changed:
+def _numbered_from_zero(record: Changed, server: int, counting_from_one: set[int]) -> Changed:
+    """Renumber the servers in TinyKV's vote and progress. Its field ``id`` adds a server to ``counting_from_one``."""
+    if record.path == "id" and record.value == server + 1:
+        counting_from_one.add(server)
+    if server not in counting_from_one:
+        return record
     if isinstance(record.value, dict) and record.path.startswith("Prs[]"):
         return _Renumbered(record.path, {peer - 1: each for peer, each in record.value.items()}, record.stack)
     if isinstance(record.value, int) and record.path == "Vote":
@@ -88,6 +89,7 @@ def _servers(events: Sequence[Event]) -> int:
 
 
 def _value(record: Changed | EntriesChanged, old: Any, turn: Turn, servers: int) -> Any:
+    """Return a field's value after a record. A list with one slot too few leaves out the server's own."""
     if isinstance(record, Changed):
         value = record.value
         if isinstance(value, dict) and list(value) == [*range(servers - 1)]:  # a list of the other servers
@@ -99,155 +101,205 @@ def _value(record: Changed | EntriesChanged, old: Any, turn: Turn, servers: int)
 def find_layout(
     recording: Recording, events: Sequence[Event], calls: Mapping[int, PaperCall]
 ) -> FieldReading:
-    """Return which field is which variable."""
-    values: dict[tuple[int, int], dict[str, Any]] = defaultdict(dict)
-    shapes: dict[str, set[type]] = {}
-    samples: list[FieldSample] = []
-    servers = _servers(events)
-    fits = cache(may_be_watched)
-    every = len(events) // (3 * SAMPLES) + 1
-    for position, turn, record in living(recording, events):
-        own = values[turn.server, turn.incarnation]
-        if isinstance(record, EntriesChanged) or (
-            isinstance(record, Changed)
-            and (fits(record.path) or record.path in shapes or role_named(record.value))
-        ):
-            if record.path in shapes or len(shapes) < MOST_FIELDS:
-                own[record.path] = _value(record, own.get(record.path), turn, servers)
-                shapes.setdefault(record.path, set())
-                if own[record.path] is not None:
-                    shapes[record.path].add(type(own[record.path]))
-        elif isinstance(record, Emitted) and 0 < record.line <= len(events):
-            event = events[record.line - 1]
-            if position % every == 0 or type(event) is ServerCreated:
-                samples.append(
-                    FieldSample(turn.server, event, calls.get(getattr(event, "call", -1)), dict(own))
-                )
-    snapshots: Collection[int] = {each.index for each in events if type(each) is SnapshotTaken}
+    """Return which field of the implementation is which variable of Figure 2."""
+    samples, shapes = _sample_fields(recording, events, calls)
+    snapshots: Collection[int] = {event.index for event in events if type(event) is SnapshotTaken}
     if hides_entries := _hides_entries(events, calls):  # then the service's indexes say nothing of the log
         samples = [each for each in samples if not isinstance(each.event, Started | Applied)]
         snapshots = snapshots and range(sys.maxsize)
-    at_zero = any(
-        call.is_append and call.named_index < 0 <= call.covered_index and call.is_accepted
-        for call in calls.values()
-    )
+    begins_at_zero = any(map(_stores_index_zero, calls.values()))
     roles = _role_constants(recording)
     return FieldReading(
-        samples, shapes, snapshots, roles, hides_entries=hides_entries, begins_at_zero=at_zero
+        samples, shapes, snapshots, roles, hides_entries=hides_entries, begins_at_zero=begins_at_zero
     )
+
+
+def _stores_index_zero(call: PaperCall) -> bool:
+    """Whether a follower accepts entries that follow index -1, so that the log's first index is 0."""
+    return call.is_append and call.named_index < 0 <= call.covered_index and bool(call.is_accepted)
+
+
+def _sample_fields(
+    recording: Recording, events: Sequence[Event], calls: Mapping[int, PaperCall]
+) -> tuple[list[FieldSample], dict[str, set[type]]]:
+    """Return the values of the promising fields at a sample of events, and the types that each field has had."""
+    values: dict[tuple[int, int], dict[str, Any]] = defaultdict(dict)
+    shapes: dict[str, set[type]] = {}
+    samples: list[FieldSample] = []
+    servers, has_fitting_name = _servers(events), cache(may_be_watched)
+    stride = len(events) // (3 * SAMPLES) + 1  # a long run is thinned out
+    for position, turn, record in living(recording, events):
+        own = values[turn.server, turn.incarnation]
+        if isinstance(record, Changed | EntriesChanged):
+            if _is_followed(record, shapes, has_fitting_name):
+                value = own[record.path] = _value(record, own.get(record.path), turn, servers)
+                shapes.setdefault(record.path, set()).update(() if value is None else (type(value),))
+        elif isinstance(record, Emitted) and 0 < record.line <= len(events):
+            event = events[record.line - 1]
+            if position % stride == 0 or type(event) is ServerCreated:
+                samples.append(
+                    FieldSample(turn.server, event, calls.get(getattr(event, "call", -1)), dict(own))
+                )
+    return samples, shapes
+
+
+def _is_followed(
+    record: Changed | EntriesChanged, followed: Collection[str], has_fitting_name: Callable[[str], bool]
+) -> bool:
+    """Whether a field may be a variable of Raft: by its name, because it holds entries, or because it names a role."""
+    if record.path in followed:
+        return True
+    is_promising = (
+        isinstance(record, EntriesChanged) or has_fitting_name(record.path) or role_named(record.value)
+    )
+    return bool(is_promising) and len(followed) < MOST_FIELDS
 
 
 def _hides_entries(events: Sequence[Event], calls: Mapping[int, PaperCall]) -> bool:
     """Whether the log may have entries that the service does not count: no-ops, or configurations."""
-    if any(type(each) is PartsDeclared for each in events):
+    if any(type(event) is PartsDeclared for event in events):
         return True
-    appends = [parse_append_request(call.request.args) for call in calls.values() if call.brought_entries]
-    if any(configuration_in(command) for append in appends if append for command in append.commands):
+    appends = [*filter(None, (call.append for call in calls.values() if call.brought_entries))]
+    if any(configuration_in(command) for append in appends for command in append.commands):
         return True
-    has_no_op = any(
-        (append.term, None) in zip(append.terms, append.commands, strict=True) for append in appends if append
-    )
-    return has_no_op and not any(type(each) is Applied and each.command is None for each in events)
+    applies_no_ops = any(type(event) is Applied and event.command is None for event in events)
+    return any(map(_has_no_op, appends)) and not applies_no_ops
+
+
+def _has_no_op(append: AppendRequest) -> bool:
+    """Whether a request has an entry of the leader's own term without a command."""
+    return (append.term, None) in zip(append.terms, append.commands, strict=True)
 
 
 def _role_constants(recording: Recording) -> dict[object, str]:
-    """The numbers that statements such as ``self.state = LEADER`` have written."""
+    """Return the role that each number stands for, going by statements such as ``self.state = LEADER``."""
     constants: dict[object, str] = {}
     for record in recording.records:
         if type(record) is Changed and type(record.value) is int and record.stack:
-            name = record.path.rpartition(".")[2]
-            reads = [
-                read
-                for part in recording.sites[record.stack[0]].assigns
-                if part.name == name
-                for read in part.reads
-            ]
-            if len(reads) == 1 and (role := role_named(reads[0])) and reads[0].isupper():
+            field_name = record.path.rpartition(".")[2]
+            if role := _role_assigned(recording.sites[record.stack[0]], field_name):
                 constants[record.value] = role
     return constants
 
 
-@dataclass
-class _Replay:
-    """A life while its records are read."""
+def _role_assigned(site: Site, field_name: str) -> str | None:
+    """Return the role whose constant, in capitals, a statement assigns to a field."""
+    reads = [read for part in site.assigns if part.name == field_name for read in part.reads]
+    return role_named(reads[0]) if len(reads) == 1 and reads[0].isupper() else None
 
-    life: Life
-    values: dict[str, Any] = field(default_factory=dict)
-    writes: list[Write] = field(default_factory=list)
-    requests: dict[tuple[int, bool], TraceMark] = field(default_factory=dict)
 
-    def settle(self, layout: FieldReading, unfinished: set[int]) -> None:
-        """End the present change. A log whose change is not finished stays as it was."""
-        life, writes = self.life, self.writes
+class _LifeReader:
+    """Builds a life from its records."""
+
+    def __init__(self, life: Life, layout: FieldReading, unfinished: set[int], servers: int) -> None:
+        self.life, self._layout, self._unfinished, self._servers = life, layout, unfinished, servers
+        self._variables = {path: variable for variable, path in layout.paths.items()}
+        self._values: dict[str, Any] = {}
+        self._open_writes: list[Write] = []
+        self._open_requests: dict[tuple[int, bool], TraceMark] = {}
+
+    def read_write(self, position: int, turn: Turn, record: Changed | EntriesChanged) -> None:
+        """Note the new value of a field. If it is a variable of Raft, the write joins the present change."""
+        life = self.life
+        life.fields[record.path.rpartition(".")[2]] = getattr(record, "value", record)
+        if type(record) is _Renumbered:
+            life.first_id = 1
+        if (variable := self._variables.get(record.path)) is None:
+            return
+        old = self._values.get(record.path)
+        new = self._values[record.path] = _value(record, old, turn, self._servers)
+        write = Write(life, turn.thread, position, turn.at_ns, turn.line, record.stack, variable, old, new)
+        self._open_writes.append(write)
+        life.writes[variable].append(write)
+
+    def read_event(
+        self, position: int, turn: Turn, record: Received | Emitted, event: Event, call: PaperCall | None
+    ) -> None:
+        """Note an event that the server gets or causes. It ends the present change; a reply is tied to its request."""
+        life = self.life
+        self.end_change()
+        stack = record.stack if isinstance(record, Emitted) else ()
+        mark = TraceMark(life, turn.thread, position, turn.at_ns, record.line, stack, event, call)
+        (life.emitted if isinstance(record, Emitted) else life.received).append(mark)
+        if type(event) is RpcDelivered:
+            self._open_requests[event.call, event.copy] = mark
+        elif type(event) is RpcReplied:
+            mark.request = self._open_requests.pop((event.call, event.copy), None)
+        elif type(event) is ServerCreated:  # the constructor's writes are the first state, and no change
+            life.born, life.first, self._open_writes = mark, self._layout.state(self._values), []
+
+    def end_change(self) -> None:
+        """Make one change of the writes since the last one. A log that is only half updated stays as it was."""
+        life, writes = self.life, self._open_writes
         if not writes or life.born is None:
             return
-        before, after = life.changes[-1].after if life.changes else life.first, layout.state(self.values)
-        self.writes = [each for each in writes if each.variable in OF_THE_LOG]
-        if self.writes and self.writes[-1].position in unfinished:
-            after = replace(after, log=before.log)
-        else:
-            self.writes = []
+        before, after = life.state_at(END), self._layout.state(self._values)
+        log_writes = [write for write in writes if write.variable in OF_THE_LOG]
+        self._open_writes = []
+        if log_writes and log_writes[-1].position in self._unfinished:
+            after, self._open_writes = replace(after, log=before.log), log_writes
         if after != before:
-            begun = life.changes[-1].position + 1 if life.changes else 0
-            life.changes.append(Writes(max(writes[0].position, begun), before, after, writes))
+            earliest = life.changes[-1].position + 1 if life.changes else 0
+            life.changes.append(Writes(max(writes[0].position, earliest), before, after, writes))
 
 
 def read_lives(
     recording: Recording, events: Sequence[Event], calls: Mapping[int, PaperCall], layout: FieldReading
 ) -> list[Life]:
-    """Return the incarnations in the order in which they began."""
-    variables = {path: variable for variable, path in layout.paths.items()}
+    """Return the incarnations of all servers, in the order in which they began."""
     unfinished = _unfinished(recording, events, {layout.paths.get(each) for each in OF_THE_LOG})
-    last_turn = next((each for each in reversed(recording.records) if type(each) is Turn), None)
-    end_ns = events[-1].at_ns if recording.is_complete or last_turn is None else last_turn.at_ns
-    ends = {(each.server, each.incarnation): each.at_ns for each in events if type(each) is ServerCrashed}
-    servers = _servers(events)
-    replays: dict[tuple[int, int], _Replay] = {}
+    end_ns, servers = _recorded_until_ns(recording, events), _servers(events)
+    crashes_ns = {
+        (each.server, each.incarnation): each.at_ns for each in events if type(each) is ServerCrashed
+    }
+    readers: dict[tuple[int, int], _LifeReader] = {}
     for position, turn, record in living(recording, events):
         key = turn.server, turn.incarnation
-        replay = replays.get(key) or replays.setdefault(
-            key, _Replay(Life(*key, min(ends.get(key, end_ns), end_ns)))
-        )
-        life = replay.life
-        if isinstance(record, Changed | EntriesChanged):
-            life.fields[record.path.rpartition(".")[2]] = getattr(record, "value", record)
-        if type(record) is _Renumbered:
-            life.first_id = 1
-        if isinstance(record, Turn):
-            replay.settle(layout, unfinished)
-            life.turns.append((position, turn))
-        elif isinstance(record, Spawned):
-            life.parents[record.thread] = turn.thread, position
-        elif isinstance(record, Changed | EntriesChanged) and record.path in variables:
-            old, variable = replay.values.get(record.path), variables[record.path]
-            new = replay.values[record.path] = _value(record, old, turn, servers)
-            write = Write(
-                life, turn.thread, position, turn.at_ns, turn.line, record.stack, variable, old, new
-            )
-            replay.writes.append(write)
-            life.writes[variable].append(write)
-        elif isinstance(record, Emitted) and not record.line:
-            life.untraced = Place(life, turn.thread, position, turn.at_ns, turn.line, record.stack)
-        elif isinstance(record, Received | Emitted) and 0 < record.line <= len(events):
-            replay.settle(layout, unfinished)
-            event = events[record.line - 1]
-            stack = record.stack if isinstance(record, Emitted) else ()
-            call = calls.get(getattr(event, "call", -1))
-            message = TraceMark(life, turn.thread, position, turn.at_ns, record.line, stack, event, call)
-            (life.emitted if isinstance(record, Emitted) else life.received).append(message)
-            if type(event) is RpcDelivered:
-                replay.requests[event.call, event.copy] = message
-            elif type(event) is RpcReplied:
-                message.request = replay.requests.pop((event.call, event.copy), None)
-            elif type(event) is ServerCreated:
-                life.born, life.first, replay.writes = message, layout.state(replay.values), []
-    for replay in replays.values():
-        replay.settle(layout, unfinished)
-    return [replay.life for replay in replays.values()]
+        if key not in readers:
+            life = Life(*key, end_ns=min(crashes_ns.get(key, end_ns), end_ns))
+            readers[key] = _LifeReader(life, layout, unfinished, servers)
+        _read_record(readers[key], position, turn, record, events, calls)
+    for reader in readers.values():
+        reader.end_change()
+    return [reader.life for reader in readers.values()]
+
+
+def _read_record(
+    reader: _LifeReader,
+    position: int,
+    turn: Turn,
+    record: Record,
+    events: Sequence[Event],
+    calls: Mapping[int, PaperCall],
+) -> None:
+    """Add one record to its life. One that names a line which the trace does not have is ignored."""
+    life = reader.life
+    if isinstance(record, Turn):  # another thread runs, and may see what the last one has written
+        reader.end_change()
+        life.turns.append((position, turn))
+    elif isinstance(record, Spawned):
+        life.parents[record.thread] = turn.thread, position
+    elif isinstance(record, Changed | EntriesChanged):
+        reader.read_write(position, turn, record)
+    elif isinstance(record, Emitted) and not record.line:
+        life.untraced = Place(life, turn.thread, position, turn.at_ns, turn.line, record.stack)
+    elif isinstance(record, Received | Emitted) and 0 < record.line <= len(events):
+        event = events[record.line - 1]
+        reader.read_event(position, turn, record, event, calls.get(getattr(event, "call", -1)))
+
+
+def _recorded_until_ns(recording: Recording, events: Sequence[Event]) -> int:
+    """Return the time at which the run ends, or at which a recording that grew too large stops."""
+    last_turn = next((record for record in reversed(recording.records) if type(record) is Turn), None)
+    return events[-1].at_ns if recording.is_complete or last_turn is None else last_turn.at_ns
 
 
 def _unfinished(recording: Recording, events: Sequence[Event], paths: set[str | None]) -> set[int]:
-    """The positions of those changes of the log after which the same thread changes another part of it."""
+    """Return the positions of those writes of the log after which the same thread at once changes another part of it.
+
+    Between ``log = log[n:]`` and ``lastIncludedIndex = index``, every entry seems to have a wrong index. A cut that is
+    followed by an append is one update, too.
+    """
     unfinished: set[int] = set()
     last: dict[tuple[int, int, int], tuple[int, int, str]] = {}
     for position, turn, record in living(recording, events):

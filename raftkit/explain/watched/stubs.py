@@ -11,12 +11,17 @@ from raftkit.explain.unwritten import SAVING_FUNCTIONS
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.lines import Origin
 from raftkit.explain.watched.program import Program, mentions
+from raftkit.explain.watched.records import Site
+from raftkit.explain.watched.unwritten import unwritten_code
 from raftkit.model import Code, CodeBasis
 from raftkit.support.paths import impls_dir
 from raftkit.trace import TestBegan
 
 _SKELETONS = ("skeleton/raft.py", "skeleton_go/raft.go")
 _TO_DO = re.compile(r"(?:#|//) To do \([23]([A-D])\): (.*)")
+_RETURNS_CONSTANT = re.compile(r"\s*return (true|false|True|False|-?\d+)\s*")
+_ENDS_FUNCTION = re.compile(r"}| {0,4}(#|class |def )")
+"""Go's closing brace; or, in Python, a line that is indented no deeper than a method's head."""
 _ASIDE = "log$|print|debug|trace|^kill|^(un)?lock$|^string$"
 """Functions that may be empty in a finished lab, such as a logger whose body is commented out."""
 
@@ -40,23 +45,25 @@ class _ToDo(NamedTuple):
 
 def find_stub(history: History, origin: Origin | None) -> Stub | None:
     """Return the stub that lies on the way to a step. Where no line is proved, any To do that is due comes next."""
-    program, is_proved = history.program, origin is not None and origin.basis is CodeBasis.RULE
-    way = [] if origin is None else [origin.use.site.function, *origin.called]
-    way += [] if origin is None or is_proved else origin.functions
-    due = _due_to_dos(history)
+    program, due = history.program, _due_to_dos(history)
+    if origin is None:
+        return next(iter(due), None)
+    is_proved = origin.basis is CodeBasis.RULE
+    way = [origin.use.site.function, *origin.called, *(() if is_proved else origin.functions)]
     way.sort(key=lambda name: name in program.functions)  # first those without any statement
-    on_the_way = (stub for name in way for stub in due if stub.code.function == name)
-    hollow = (
-        stub for name in (origin.called if origin else ()) if (stub := _hollow(program, name, is_proved))
-    )
-    elsewhere = (stub for stub in due if not is_proved)
-    return next(chain(on_the_way, elsewhere, hollow), None)
+    elsewhere = () if is_proved else due
+    hollow = filter(None, (_hollow(program, name, is_proved=is_proved) for name in origin.called))
+    return next(chain(_in_functions(due, way), elsewhere, hollow), None)
 
 
 def next_to_do(history: History, origin: Origin) -> Stub | None:
     """Return the To do that is due in a function on the way to a statement, or else the first one."""
     due, way = _due_to_dos(history), [origin.use.site.function, *origin.functions]
-    return next(chain((stub for name in way for stub in due if stub.code.function == name), due), None)
+    return next(chain(_in_functions(due, way), due), None)
+
+
+def _in_functions(stubs: list[Stub], functions: list[str]) -> Iterator[Stub]:
+    return (stub for name in functions for stub in stubs if stub.code.function == name)
 
 
 def to_do_in(history: History, function: str) -> Stub | None:
@@ -72,32 +79,34 @@ def _due_to_dos(history: History) -> list[Stub]:
     return [stub for part, stub in to_dos if part <= last_part]
 
 
-def _hollow(program: Program, name: str, is_proved: bool) -> Stub | None:
-    """A number that is returned may be a setting, such as a timeout. It counts only as the source of a wrong value."""
+def _hollow(program: Program, name: str, *, is_proved: bool) -> Stub | None:
+    """Return a function as a stub if it does nothing but lock, unlock, and perhaps return a constant."""
     declared = [each for each in program.declarations if each[0] == name]
-    if len(declared) != 1 or mentions("|".join((_ASIDE, *SAVING_FUNCTIONS)), [name]):
+    may_be_empty = mentions(
+        "|".join((_ASIDE, *SAVING_FUNCTIONS)), [name]
+    )  # ``persist`` is empty up to part C
+    if len(declared) != 1 or may_be_empty:
         return None
     sites = [program.sites[number] for number in program.functions.get(name, ())]
-    sites = [site for site in sites if not program.is_about(site, "^r?(un)?lock$")]
-    constant = (
-        re.fullmatch(r"\s*return (true|false|True|False|-?\d+)\s*", program.text(sites[0])) if sites else None
-    )
-    if len(sites) > 1 or (sites and not (constant and (is_proved or constant[1].isalpha()))):
+    body = [site for site in sites if not program.is_about(site, "^r?(un)?lock$")]
+    if not (words := _hollow_text(program, body, is_proved=is_proved)):
         return None
     _, file, line = declared[0]
-    words = f"always returns {constant[1]}" if constant else "is empty"
-    lines = tuple(
-        program.line(file, number, name) for number in sorted({line, *(site.line for site in sites)})
-    )
-    code = Code(
-        file=file,
-        line=line,
-        function=name,
-        lines=lines,
-        basis=CodeBasis.UNWRITTEN,
-        headline=f"{name} {words}",
+    code = unwritten_code(
+        program, name, file, sorted({line, *(site.line for site in body)}), line, f"{name} {words}"
     )
     return Stub(code, f"On the way, the server calls {name}, which {words}", f"write {name}")
+
+
+def _hollow_text(program: Program, body: list[Site], *, is_proved: bool) -> str:
+    """Say that a function's body is empty, or only returns a constant; nothing if it does more.
+
+    A number that is returned may be a setting, such as a timeout. It counts only as the proved source of a wrong value.
+    """
+    if not body:
+        return "is empty"
+    constant = _RETURNS_CONSTANT.fullmatch(program.text(body[0])) if len(body) == 1 else None
+    return f"always returns {constant[1]}" if constant and (is_proved or constant[1].isalpha()) else ""
 
 
 def _open_to_dos(program: Program) -> Iterator[tuple[str, Stub]]:
@@ -105,37 +114,35 @@ def _open_to_dos(program: Program) -> Iterator[tuple[str, Stub]]:
     for file, lines in program.sources.items():
         for at, before, after in _comments(lines):
             to_do = _shipped().get(lines[at].strip())
-            heads = [each for each in program.declarations if each[1] == file and each[2] <= at]
-            if not (to_do and heads and after == to_do.after and to_do.before in ("", before)):
-                continue
-            name, _, head = heads[-1]
-            if any(
-                line[:1] == "}" or re.match(r" {0,4}(#|class |def )", line) for line in lines[head : at + 1]
-            ):
-                continue  # it stands behind that function
-            shown = tuple(program.line(file, number, name) for number in (head, at + 1))
-            headline = f"{name} has an open To do"
-            code = Code(
-                file=file,
-                line=at + 1,
-                function=name,
-                lines=shown,
-                basis=CodeBasis.UNWRITTEN,
-                headline=headline,
-            )
-            yield to_do.part, Stub(code, f"Nothing is written yet at a To do in {name}", to_do.task)
+            is_untouched = to_do is not None and after == to_do.after and to_do.before in ("", before)
+            if to_do and is_untouched and (function := _function_around(program, file, at)):
+                name, head = function
+                code = unwritten_code(
+                    program, name, file, (head, at + 1), at + 1, f"{name} has an open To do"
+                )
+                yield to_do.part, Stub(code, f"Nothing is written yet at a To do in {name}", to_do.task)
+
+
+def _function_around(program: Program, file: str, at: int) -> tuple[str, int] | None:
+    """Return name and first line of the function that holds the line at a position; None between functions."""
+    heads = [(name, line) for name, own_file, line in program.declarations if own_file == file and line <= at]
+    if not heads:
+        return None
+    since_head = program.sources[file][heads[-1][1] : at + 1]
+    return None if any(map(_ENDS_FUNCTION.match, since_head)) else heads[-1]
 
 
 def _comments(lines: list[str]) -> Iterator[tuple[int, str, str]]:
     """Yield the position of each To do, and the lines of code before and after its comment."""
-    if any("To do (" in line for line in lines):
-        code = [at for at, line in enumerate(lines) if line.strip() and not _is_comment(line)]
-        for at in (at for at, line in enumerate(lines) if _TO_DO.match(line.strip())):
-            after = bisect_left(code, at)
-            around = (
-                lines[code[each]].strip() if 0 <= each < len(code) else "" for each in (after - 1, after)
-            )
-            yield at, next(around), next(around)
+    to_dos = [at for at, line in enumerate(lines) if _TO_DO.match(line.strip())]
+    if not to_dos:
+        return
+    code = [at for at, line in enumerate(lines) if line.strip() and not _is_comment(line)]
+    for at in to_dos:
+        count = bisect_left(code, at)  # of the lines of code above it
+        before = lines[code[count - 1]].strip() if count else ""
+        after = lines[code[count]].strip() if count < len(code) else ""
+        yield at, before, after
 
 
 def _is_comment(line: str) -> bool:

@@ -1,15 +1,18 @@
 """Names the function that has to meet a requirement, unless the source has a statement that would do it."""
 
 import re
+from collections.abc import Iterable
 from dataclasses import replace
 
 from raftkit.explain.unwritten import NO_ENTRIES, Requirement
 from raftkit.explain.watched.finding import Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
+from raftkit.explain.watched.life import Place
 from raftkit.explain.watched.lines import origin_of
-from raftkit.explain.watched.lines.omitted import targets_of
+from raftkit.explain.watched.lines.targets import targets_of
 from raftkit.explain.watched.program import Program, mentions
 from raftkit.explain.watched.records import Assignment, Ran, Site, SiteKind
+from raftkit.explain.watched.variables import Field
 from raftkit.model import Code, CodeBasis
 
 MOST_LINES = 4
@@ -17,49 +20,77 @@ MOST_LINES = 4
 
 
 def unwritten_function(history: History, requirement: Requirement) -> tuple[Code, str] | None:
-    """Return the head of the function that is due, and a sentence about it; None if it is written."""
-    program = history.program
-    ran = {program.sites[each.site].function for each in history.recording.records if type(each) is Ran}
-    called = _reachable(program, ran)
-    statements = [
-        site
-        for site in program.sites
-        if requirement.statement and _does(program, site, requirement.statement)
-    ]
-    sender = "" if requirement.functions else _sender(history)
-    # A follower's handler speaks of entries, too.
-    able = _called_by(program, sender) | {sender} if requirement.name == NO_ENTRIES and sender else called
-    if any(site.function in able for site in statements):
-        return None
-    declared = sorted(program.declarations, key=lambda each: each[0] not in called)
-    if requirement.statement:  # `heartbeatIsDue` only answers a question
-        declared = [each for each in declared if not _only_returns(program, each[0])]
-    named = (each for pattern in requirement.functions for each in declared if mentions(pattern, each[:1]))
+    """Return the head of the function that has to meet a requirement, and a sentence about it; None if it is written.
 
-    due = next(named, None) or next((each for each in declared if each[0] == sender), None)
+    A requirement has a pattern for the statement that meets it, such as a call of RequestVote. One without a pattern is
+    met by any function that uses the server's fields.
+    """
+    program, reachable = history.program, _reachable(history.program, _functions_that_ran(history))
+    doing = _functions_with(program, requirement.statement)
+    sender = "" if requirement.functions else _sender(history)
+    # A follower's handler speaks of entries, too. So for sending them, only the leader's code counts.
+    is_about_sender = requirement.name == NO_ENTRIES and sender
+    if doing & ({sender, *_called_by(program, sender)} if is_about_sender else reachable):
+        return None
+    due = _due_function(program, requirement, reachable, sender)
     if due is None or (not requirement.statement and _uses_fields(history, due[0])):
         return None
-    name, file, line = due
-    if name not in called and any(site.function in _reachable(program, {name}) for site in statements):
-        headline, text = f"nothing calls {name}", f"No code that ran calls {name}"
-    else:
-        headline = f"{name} {requirement.words}"
-        text = (
-            "The code for that is missing, or never called"
-            if requirement.statement
-            else f"{name} {'reads' if _is_getter(name) else 'changes'} no variable of the server"
-        )
-    body = sorted(
-        {
-            site.line
-            for site in program.sites
-            if (site.function, site.file) == (name, file) and site.line > line
-        }
-    )
-    lines = tuple(program.line(file, number, name) for number in (line, *body[: MOST_LINES - 1]))
+    name = due[0]
+    if name not in reachable and doing & _reachable(program, {name}):
+        return _head_of(program, *due, f"nothing calls {name}"), f"No code that ran calls {name}"
+    return _head_of(program, *due, f"{name} {requirement.words}"), _missing_text(requirement, name)
+
+
+def _functions_that_ran(history: History) -> set[str]:
+    return {
+        history.program.sites[each.site].function for each in history.recording.records if type(each) is Ran
+    }
+
+
+def _functions_with(program: Program, statement: str) -> set[str]:
+    """Return the functions with a statement, other than a print, that matches a pattern; none for an empty pattern."""
+    return {
+        site.function
+        for site in program.sites
+        if statement
+        and not program.only_prints(site)
+        and re.search(statement, program.text(site), re.IGNORECASE)
+    }
+
+
+def _due_function(
+    program: Program, requirement: Requirement, reachable: set[str], sender: str
+) -> tuple[str, str, int] | None:
+    """Return name, file and line of the function whose name fits a requirement best; or else those of ``sender``."""
+    declared = sorted(program.declarations, key=lambda each: each[0] not in reachable)
+    if requirement.statement:  # `heartbeatIsDue` only answers a question
+        declared = [each for each in declared if not _only_returns(program, each[0])]
+    named = (each for pattern in requirement.functions for each in declared if mentions(pattern, [each[0]]))
+    return next(named, None) or next((each for each in declared if each[0] == sender), None)
+
+
+def _missing_text(requirement: Requirement, function: str) -> str:
+    if requirement.statement:
+        return "The code for that is missing, or never called"
+    return f"{function} {'reads' if _is_getter(function) else 'changes'} no variable of the server"
+
+
+def _head_of(program: Program, name: str, file: str, line: int, headline: str) -> Code:
+    """Return an excerpt with the declaration of a function and its first statements."""
+    body = {
+        site.line for site in program.sites if (site.function, site.file) == (name, file) and site.line > line
+    }
+    return unwritten_code(program, name, file, (line, *sorted(body)[: MOST_LINES - 1]), line, headline)
+
+
+def unwritten_code(
+    program: Program, name: str, file: str, shown: Iterable[int], marked: int, headline: str
+) -> Code:
+    """Return an excerpt of a function that is not written yet, given the lines to show and the one to mark."""
+    lines = tuple(program.line(file, number, name) for number in shown)
     return Code(
-        file=file, line=line, function=name, lines=lines, basis=CodeBasis.UNWRITTEN, headline=headline
-    ), text
+        file=file, line=marked, function=name, lines=lines, basis=CodeBasis.UNWRITTEN, headline=headline
+    )
 
 
 def never_set(history: History, step: Omitted) -> str:
@@ -68,16 +99,29 @@ def never_set(history: History, step: Omitted) -> str:
     born = next((life.born for life in history.lives if life.born), None)
     if not variables or born is None or step.place is step.place.life.born:
         return ""
+    if _is_written_after_start(history, variables):
+        return ""
+    return "" if _has_writer_outside(history, step, born) else history.name(variables[0])
+
+
+def _is_written_after_start(history: History, variables: list[Field]) -> bool:
+    """Whether any server has changed one of these variables after its constructor returned."""
+    return any(
+        write.position > life.born.position
+        for life in history.lives
+        if life.born
+        for variable in variables
+        for write in life.writes[variable][-1:]
+    )
+
+
+def _has_writer_outside(history: History, step: Omitted, born: Place) -> bool:
+    """Whether the source has a statement that writes the step's variables outside the constructor."""
     sites = history.program.sites
     constructors = {sites[number].function for number in born.stack}
-    writers = {sites[number].function for number in targets_of(history, replace(step, value=""))}
-    is_written = any(
-        life.writes[each][-1].position > life.born.position
-        for life in history.lives
-        for each in variables
-        if life.born and life.writes[each]
+    return any(
+        sites[number].function not in constructors for number in targets_of(history, replace(step, value=""))
     )
-    return "" if is_written or writers - constructors else history.name(variables[0])
 
 
 def _called_by(program: Program, function: str) -> set[str]:
@@ -92,12 +136,6 @@ def _reachable(program: Program, functions: set[str]) -> set[str]:
         waiting += new - found
         found |= new
     return found
-
-
-def _does(program: Program, site: Site, statement: str) -> bool:
-    return (
-        not program.only_prints(site) and re.search(statement, program.text(site), re.IGNORECASE) is not None
-    )
 
 
 def _changes(program: Program, site: Site, part: Assignment) -> bool:

@@ -37,7 +37,7 @@ class Bug:
 
 
 BUGS = {
-    Breach.TERM_LOWERED: Bug(
+    Breach.TERM_WENT_BACK: Bug(
         "if term > self.current_term:", "if term != self.current_term:", "2A::TestManyElections2A", seed=2
     ),
     Breach.TERM_IGNORED: Bug(
@@ -51,7 +51,7 @@ BUGS = {
     Breach.STAYED_LEADER: Bug(
         "self.role = FOLLOWER\n            self._save()", "pass\n            self._save()", "TestOldLeader"
     ),
-    Breach.STAYED_CANDIDATE: Bug(
+    Breach.CANDIDATE_WENT_ON: Bug(
         "self._follow(args.term)\n            # Rule 2",
         "if (self.role, self.current_term) != (CANDIDATE, args.term): self._follow(args.term)\n            # Rule 2",
         "chaos/partitions::TestLostElectionChaos",
@@ -59,9 +59,9 @@ BUGS = {
     Breach.ACTED_AS_LEADER: Bug(
         "self.current_term, self.role == LEADER", "self.current_term, self.role != CANDIDATE"
     ),
-    Breach.ELECTED_BY_FEW: Bug("2 * len(self._votes) >", "4 * len(self._votes) >", "TestOldLeader"),
+    Breach.ELECTED_WITHOUT_MAJORITY: Bug("2 * len(self._votes) >", "4 * len(self._votes) >", "TestOldLeader"),
     Breach.WIN_IGNORED: Bug("2 * len(self._votes) >", "len(self._votes) >"),
-    Breach.SECOND_VOTE: Bug(
+    Breach.VOTED_TWICE: Bug(
         " and self.voted_for in (None, args.candidate_id)", "", "2A::TestManyElections2A"
     ),
     Breach.VOTE_CLEARED: Bug(
@@ -71,9 +71,9 @@ BUGS = {
     ),
     Breach.VOTE_NOT_NOTED: Bug("self.voted_for = args.candidate_id", "pass", "TestShortStorm"),
     Breach.VOTE_NOT_CLEARED: Bug("self.voted_for = None  #", "pass  #", "TestRestart"),
-    Breach.VOTE_FOR_OLD_LOG: Bug("is_free and is_complete", "is_free", "TestShortStorm"),
+    Breach.VOTED_FOR_OUTDATED_LOG: Bug("is_free and is_complete", "is_free", "TestShortStorm"),
     Breach.VOTE_REFUSED: Bug(") >= ours", ") > ours"),
-    Breach.SILENCE: Bug("if peer not in self._votes:", "if peer in self._votes:"),
+    Breach.SILENT_LEADER: Bug("if peer not in self._votes:", "if peer in self._votes:"),
     Breach.EARLY_ELECTION: Bug(
         "stays given\n        self._postpone_election()",
         "stays given\n        self._election_at = 0",
@@ -88,7 +88,7 @@ BUGS = {
         "prev, prev_term, entries, self.commit_index)", "prev, prev_term, entries, last)"
     ),
     Breach.NOT_SENT: Bug("entries, self.commit_index)", "entries, base)"),
-    Breach.MISMATCH_ACCEPTED: Bug("!= args.prev_log_term:", "> args.prev_log_term:", "TestOldLeader"),
+    Breach.ACCEPTED_ON_ANOTHER_LOG: Bug("!= args.prev_log_term:", "> args.prev_log_term:", "TestOldLeader"),
     Breach.ENTRIES_REFUSED: Bug("elif prev > self.log.last_index:", "elif prev >= self.log.last_index:"),
     Breach.ENTRIES_NOT_STORED: Bug(
         "self.log.append(entries[index - prev - 1 :])", "self.log.append(entries[index - prev :])"
@@ -123,8 +123,8 @@ BUGS = {
     ),
     Breach.WRONG_MATCH: Bug("self.match_index = [0] * len", "self.match_index = [1] * len"),
     Breach.MATCH_NOT_RAISED: Bug("max(self.match_index[peer], index)", "min(self.match_index[peer], index)"),
-    Breach.COMMITTED_BY_FEW: Bug("have[(len(have) - 1) // 2]", "have[-1]"),
-    Breach.OLD_TERM_COMMITTED: Bug(
+    Breach.COMMITTED_WITHOUT_MAJORITY: Bug("have[(len(have) - 1) // 2]", "have[-1]"),
+    Breach.COMMITTED_OLD_TERM: Bug(
         " and self.log.term_at(index) == self.current_term:", ":", "chaos/figures::TestFigure8Chaos"
     ),
     Breach.MAJORITY_IGNORED: Bug(
@@ -140,7 +140,7 @@ BUGS = {
         "self.commit_index = self.last_applied = 0",
         "TestSnapshot",
     ),
-    Breach.OLD_SNAPSHOT_APPLIED: Bug(
+    Breach.SNAPSHOT_WENT_BACK: Bug(
         "args.last_included_index > self.commit_index",
         "args.last_included_index >= self.log.base_index",
         "TestShortStorm",
@@ -183,12 +183,12 @@ BUGS = {
 }
 QUICK = {
     Breach.STAYED_LEADER,
-    Breach.ELECTED_BY_FEW,
+    Breach.ELECTED_WITHOUT_MAJORITY,
     Breach.WIN_IGNORED,
     Breach.VOTE_REFUSED,
-    Breach.SILENCE,
+    Breach.SILENT_LEADER,
     Breach.WRONG_REQUEST,
-    Breach.MISMATCH_ACCEPTED,
+    Breach.ACCEPTED_ON_ANOTHER_LOG,
     Breach.WRONG_ENTRY,
     Breach.WRONG_MATCH,
     Breach.WRONG_APPLY,

@@ -90,7 +90,7 @@ def test_a_late_vote_is_marked_where_it_is_accepted(tmp_path):
         "rf.role != candidate || rf.currentTerm != args.Term ||",
         "rf.role != candidate ||",
     )
-    assert failure.explanation.cause == "elected_by_few"
+    assert failure.explanation.cause == "elected_without_majority"
     assert marked(failure).startswith("if rf.role != candidate")
 
 

@@ -66,7 +66,7 @@ def test_the_only_condition_that_reads_the_rules_inputs_is_marked(tmp_path):
         "2A::TestManyElections2A",
         ("self.voted_for in (None, args.candidate_id)", "self.voted_for != -7"),
     )
-    assert (failure.explanation.cause, marks(failure)) == ("second_vote", [">"])
+    assert (failure.explanation.cause, marks(failure)) == ("voted_twice", [">"])
     assert marked(failure).startswith("is_free =")
 
 
@@ -101,7 +101,7 @@ def test_a_leader_that_stops_sending_shows_where_its_thread_waits(tmp_path):
         "TestOldLeader",
         (sends + "                elif", f"{sends}                    {waits}\n                elif"),
     )
-    assert (failure.explanation.cause, failure.code.basis) == ("silence", CodeBasis.WAIT)
+    assert (failure.explanation.cause, failure.code.basis) == ("silent_leader", CodeBasis.WAIT)
     assert (marked(failure), marks(failure)) == (waits, ["!"])
 
 
@@ -131,7 +131,7 @@ def test_a_task_that_cancels_itself_is_marked_at_the_cancel(tmp_path):
         source = source.replace(old, new)
     (tmp_path / "raft.py").write_text(source)
     failure = watch(tmp_path / "raft.py", "TestAgree", tmp_path).blamed()
-    assert (failure.explanation.cause, marked(failure)) == ("silence", "task.cancel()")
+    assert (failure.explanation.cause, marked(failure)) == ("silent_leader", "task.cancel()")
     assert "cancelled its own task" in failure.explanation.broken_by
 
 
@@ -256,7 +256,7 @@ def test_an_empty_log_that_ends_at_minus_one_is_not_outdated(tmp_path):
         ("self.log.last_index), self.log.last_index)", "self.log.last_index), self.log.last_index or -1)"),
     )
     run = watch(edited(tmp_path, *edits), "TestAgree", tmp_path)
-    assert not [text for text in accusations(run.history()) if text.startswith("VOTE_FOR_OLD_LOG")]
+    assert not [text for text in accusations(run.history()) if text.startswith("VOTED_FOR_OUTDATED_LOG")]
 
 
 def test_a_guard_that_would_have_said_yes_too_is_not_marked(tmp_path):
@@ -271,7 +271,7 @@ def test_a_guard_that_would_have_said_yes_too_is_not_marked(tmp_path):
         ("self.voted_for in (None, args.candidate_id)", "self._is_free(args)"),
     )
     failure = blamed(tmp_path, "2A::TestManyElections2A", *edits)
-    assert (failure.explanation.cause, marks(failure)) == ("second_vote", [])
+    assert (failure.explanation.cause, marks(failure)) == ("voted_twice", [])
 
 
 @pytest.mark.parametrize(
@@ -336,5 +336,5 @@ def test_a_leader_may_apply_just_before_it_sets_its_commit_index(ahead, is_accus
         )
         source = source.replace("self.applyCond.wait()", "self.applyCond.wait(0.01)")
     (tmp_path / "raft.py").write_text(source)
-    findings = applying.order(watch(tmp_path / "raft.py", "TestOldLeader", tmp_path).history())
+    findings = applying.wrong_applies(watch(tmp_path / "raft.py", "TestOldLeader", tmp_path).history())
     assert any("but its commitIndex" in each.text for each in findings) == is_accused

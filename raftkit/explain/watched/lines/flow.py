@@ -95,25 +95,28 @@ class Flow:
                 yield at, each
 
     def _earlier_run(self, use: ValueUse, numbers: set[int]) -> tuple[int, Statement] | None:
-        """The last run of one of these sites before a use.
+        """Return the last run of one of these sites before a use, and where the statements before it begin.
 
         A recorder keeps only a site's last run between two other records. So if a loop has run the site again after
-        the use, its values are those of another turn, and are left out.
+        the use, the wanted run is lost. The later one stands in for it, without its values.
         """
         own = use.statement
-        again = [
-            each
-            for each in self.earlier[: use.at]
-            if each.batch == own.batch and each.position > own.position
-        ]
         found = next(((at, each) for at, each in self._frame(use) if each.number in numbers), None)
-        around = dict(self.program.conditions_of(own.number))
-        for each in again:
-            is_head = each.number in around and found is not None and found[1].site.line < each.site.line
-            is_lost = found is None or found[1].batch != own.batch or is_head
-            if is_lost and each.number in numbers and each.site.line <= use.site.line:
-                return use.at, replace(each, ran=None, position=own.position)
+        for later in self.earlier[: use.at]:
+            is_rerun = later.number in numbers and later.batch == own.batch and later.position > own.position
+            if is_rerun and self._has_overwritten(later, own, found[1] if found else None):
+                return use.at, replace(later, ran=None, position=own.position)
         return found
+
+    def _has_overwritten(self, later: Statement, own: Statement, found: Statement | None) -> bool:
+        """Whether a later run of a site has replaced the record of a run that was nearer to ``own`` than ``found``."""
+        if later.site.line > own.site.line:
+            return False  # it stands below, so it has not run before in the same round
+        if found is None or found.batch != own.batch:
+            return True
+        # The head of the enclosing loop has run after anything that stands above the loop.
+        is_loop_head = later.number in dict(self.program.conditions_of(own.number))
+        return is_loop_head and found.site.line < later.site.line
 
     def last_run(self, use: ValueUse, numbers: set[int]) -> ValueUse | None:
         """Return the last of these statements that the same call has run before a use."""
@@ -137,37 +140,51 @@ class Flow:
         """Return what has given a variable its value, or what a function has returned; None for a field."""
         program = self.program
         if name in use.site.calls and name in program.functions:
-            rest = enumerate(islice(self.earlier, use.at, None), use.at + 1)
-            ends = (self.use(each, at) for at, each in rest if each.site.function == name)
-            return last if (last := next(ends, None)) and last.site.kind is SiteKind.RETURN else None
-        if not re.search(rf"(?<![.\w]){re.escape(name)}\b", use.text):
+            return self._last_return(use, name)
+        is_variable = re.search(rf"(?<![.\w]){re.escape(name)}\b", use.text)
+        if not is_variable:
             return None
         if found := self._earlier_run(use, program.assigning(use.site.function, name)):
-            part = next(part for part in found[1].site.assigns if part.name == name and part.is_local)
-            return self.use(found[1], found[0], part)
+            at, statement = found
+            part = next(part for part in statement.site.assigns if part.name == name and part.is_local)
+            return self.use(statement, at, part)
+        return self._argument(use, name)
+
+    def _last_return(self, use: ValueUse, function: str) -> ValueUse | None:
+        """Return the ``return`` by which a function has last ended before a use."""
+        for at, statement in enumerate(islice(self.earlier, use.at, None), use.at + 1):
+            if statement.site.function == function:
+                return self.use(statement, at) if statement.site.kind is SiteKind.RETURN else None
+        return None
+
+    def _argument(self, use: ValueUse, parameter: str) -> ValueUse | None:
+        """Return the expression that the caller has passed for a parameter."""
         caller = self.caller(use)
-        argument = caller and program.argument(caller.site, use.site, name)
+        argument = caller and self.program.argument(caller.site, use.site, parameter)
         return self.expression(caller, argument) if caller and argument else None
 
     def sources(self, use: ValueUse, *, with_slots: bool = True) -> Iterator[tuple[int, ValueUse]]:
         """Yield all that a value depends on, the nearest first, each with its number of steps.
 
-        Except ``with_slots`` in the use itself, it leaves out ``peer`` in ``match[peer]``, which only says whose
-        value it is.
+        It leaves out ``peer`` in ``match[peer]``, which only says whose value it is. With ``with_slots``, such a name
+        does count in the use itself.
         """
         level, seen = [use], {(use.statement.number, use.reads)}
         for steps in range(1, FARTHEST + 1):
-            found = [
-                each
-                for one in level
-                for name in one.reads
-                if ((with_slots and steps == 1) or f"[{name}]" not in one.text)
-                and (each := self.source(one, name))
-            ]
-            level = [*{(each.statement.number, each.reads): each for each in found}.values()]
-            level = [each for each in level if (each.statement.number, each.reads) not in seen]
-            seen.update((each.statement.number, each.reads) for each in level)
-            yield from ((steps, each) for each in level)
+            found = {
+                (source.statement.number, source.reads): source
+                for each in level
+                for source in self._direct_sources(each, with_slots=with_slots and steps == 1)
+            }
+            level = [source for key, source in found.items() if key not in seen]
+            seen.update(found)
+            yield from ((steps, source) for source in level)
+
+    def _direct_sources(self, use: ValueUse, *, with_slots: bool) -> Iterator[ValueUse]:
+        """Yield the source of each name in an expression; of names in brackets only if ``with_slots``."""
+        for name in use.reads:
+            if (with_slots or f"[{name}]" not in use.text) and (source := self.source(use, name)):
+                yield source
 
     def conditions(self, use: ValueUse) -> list[ValueUse]:
         """Return the conditions around a statement, from the inside."""

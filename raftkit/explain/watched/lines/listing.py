@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator
 from functools import cached_property
+from itertools import filterfalse
 
 from raftkit.explain.watched.breaches import Inputs
 from raftkit.explain.watched.finding import Flaw, Omitted, Taken
@@ -28,50 +29,61 @@ LINES_OF_A_STATEMENT = 3
 MOST_VALUES = 4
 _GO = {"True": "true", "False": "false", "None": "nil"}
 _BASES = {Flaw.CRASH: CodeBasis.CRASH, Flaw.WAIT: CodeBasis.WAIT}
+_RAISES = re.compile(r"\s*(panic|raise|log\.(Fatal|Panic)\w*)\b")
 _TIMES = "^(sleep|wait|after|reset|newtimer|newticker)$|uniform|randint|intn"
 """Calls whose constants are shown, too: ``time.Sleep(heartbeat)`` says nothing without the value of ``heartbeat``."""
 
 
 def origin_of(history: History, step: Taken | Omitted, inputs: Inputs = ()) -> "Origin | None":
     """Return the statement to blame for a step, or else its place. ``inputs`` are what its rule decides by."""
-    execution = Execution(history.recording, step.place.life)
+    program, execution = history.program, Execution(history.recording, step.place.life)
     taken = step if isinstance(step, Taken) else instead_of(history, execution, step)
-    if taken is None:
-        return None
-    names = _names(history, step.place, inputs)
-    flow = Flow(history.program, execution, taken.place, has_ended=taken.flaw not in (Flaw.CRASH, Flaw.WAIT))
-    variables = (taken.place.variable,) if isinstance(taken.place, Write) else getattr(step, "variables", ())
-    trail = path_to_origin(flow, taken, names, history.name(variables[0]) if variables else "")
-    is_applied = isinstance(getattr(taken.place, "event", None), Applied)
-    if len(trail.path) == 1 and taken.value and is_applied:
-        # Another thread has built the message, and has handed it over in a queue.
-        for each in execution.recent(taken.place, None):
-            if any(
-                not part.is_local
-                and mentions(str(taken.value), [part.name])
-                and mentions("command", [p.name for p in each.site.assigns])
-                for part in each.site.assigns
-            ):
-                flow = Flow(history.program, execution, execution.place_of(each), has_ended=False)
-                trail = path_to_origin(flow, taken, names, "")
-                break
-    if taken.flaw is Flaw.DROPPED and any(each.statement.thread != taken.place.thread for each in trail.path):
+    names = _source_names(history, step.place, inputs)
+    flow = Flow(program, execution, taken.place, has_ended=taken.flaw not in (Flaw.CRASH, Flaw.WAIT))
+    trail = path_to_origin(flow, taken, names, _written_name(history, step, taken.place))
+
+    # The thread that applies may only pass on a message that another one has built and put into a queue.
+    is_built_elsewhere = taken.place.shows(Applied) and taken.value and len(trail.path) == 1
+    if is_built_elsewhere and (builder := _builder_of_apply_msg(execution, taken)):
+        flow = Flow(program, execution, execution.place_of(builder), has_ended=False)
+        trail = path_to_origin(flow, taken, names, "")
+    if taken.flaw is Flaw.DROPPED and any(use.statement.thread != taken.place.thread for use in trail.path):
         # Each message that another thread has built may have its right index, and the sender may have skipped one.
-        flow = Flow(history.program, execution, taken.place)
+        flow = Flow(program, execution, taken.place)
         trail = Trail(flow.stack[:1], is_proved=False)
     return Origin(flow, execution, taken, trail, names) if trail.path else None
 
 
-def _names(history: History, place: Place, inputs: Inputs) -> set[str]:
-    """What the source calls these variables, and these fields of the message that the thread of a place handles."""
-    got = place.life.last_received(place)
-    call = got and got.call
-    message = call and (call.reply_fields if got and got.answered else call.request.args)
-    variables = {
-        history.name(each) for each in inputs if isinstance(each, Field) and each in history.layout.paths
-    }
-    keys = (key_of(message, each) for each in inputs if not isinstance(each, Field))
-    return variables | {key for key in keys if type(key) is str}
+def _written_name(history: History, step: Taken | Omitted, place: Place) -> str:
+    """Return what the source calls the variable that a step writes, or should have written; empty if none."""
+    if isinstance(place, Write):
+        return history.name(place.variable)
+    return history.name(step.variables[0]) if isinstance(step, Omitted) and step.variables else ""
+
+
+def _builder_of_apply_msg(execution: Execution, step: Taken) -> Statement | None:
+    """Return the latest statement of any thread that has set both a command and the field that is wrong."""
+    for statement in execution.recent(step.place, None):
+        assigns = statement.site.assigns
+        sets_wrong_field = mentions(str(step.value), [part.name for part in assigns if not part.is_local])
+        if sets_wrong_field and mentions("command", [part.name for part in assigns]):
+            return statement
+    return None
+
+
+def _source_names(history: History, place: Place, inputs: Inputs) -> set[str]:
+    """Return what the source calls a rule's inputs: variables, and fields of the message that the thread handles."""
+    got, message = place.message_at_hand(), None
+    if got and got.call:
+        message = got.call.reply_fields if got.answered else got.call.request.args
+    names = set()
+    for each in inputs:
+        if isinstance(each, Field):
+            if each in history.layout.paths:
+                names.add(history.name(each))
+        elif type(key := key_of(message, each)) is str:
+            names.add(key)
+    return names
 
 
 class Origin:
@@ -82,12 +94,10 @@ class Origin:
         self.step, self.use = step, trail.path[-1]
         self.basis = _BASES.get(step.flaw, CodeBasis.RULE if trail.is_proved else CodeBasis.PATH)
 
-    def _asked(self) -> list[ValueUse]:
+    def _with_assertion(self) -> list[ValueUse]:
         """The statement; and for a ``panic`` or a ``raise``, which reads nothing itself, the condition around it."""
-        is_assertion = self.step.flaw is Flaw.CRASH and re.match(
-            r"\s*(panic|raise|log\.(Fatal|Panic)\w*)\b", self.use.text
-        )
-        return [self.use, *self._flow.conditions(self.use)[: bool(is_assertion)]]
+        is_assertion = self.step.flaw is Flaw.CRASH and _RAISES.match(self.use.text)
+        return [self.use, *self._flow.conditions(self.use)[:1]] if is_assertion else [self.use]
 
     @property
     def built_in(self) -> str:
@@ -104,7 +114,7 @@ class Origin:
         """The names of all fields and variables that its value depends on."""
         uses = [
             each
-            for use in self._asked()
+            for use in self._with_assertion()
             for each in (use, *(source for _, source in self._flow.sources(use)))
         ]
         return {name for each in uses for name in each.reads}
@@ -137,43 +147,59 @@ class Origin:
         ]
 
     def _related(self) -> Iterator[ValueUse]:
-        """Yield the statements to show, the most telling first."""
-        flow, use, step = self._flow, self.use, self.step
-        program = flow.program
-        is_crash = step.flaw is Flaw.CRASH
-        is_call = isinstance(step.place, TraceMark) and step.place.sent is not None and len(self._path) > 1
-        yield from (use, *self._path[is_call:2], *reversed(self._path[is_call:]))
+        """Yield the statements to show, the most telling first. The excerpt takes as many as fit."""
+        flow, step = self._flow, self.step
+        yield self.use
+        yield from self._way_from_step()
         yield from (flow.use(self._execution.unrecorded(number, step.place), 0) for number in step.also)
-        yield (use := self._asked()[-1])
+        use = self._with_assertion()[-1]
+        yield use
         if self.basis is CodeBasis.PATH:
             yield from self._taken_path()
-        for steps, each in flow.sources(use, with_slots=is_crash):
-            is_getter = each.site.kind is SiteKind.RETURN and not program.is_decided(each.site)
-            is_the_value = steps == 1 and len(use.reads) == 1
-            if (
-                (is_the_value or not is_getter)
-                and steps <= (4 if is_crash else 2)
-                and not self._is_routine(each)
-            ):
-                yield each
-        yield from self._tests(use)[:2]
-        for test in self._tests(use)[: step.flaw is Flaw.RESULT]:
-            yield from self._helpers_of(test)
+        yield from self._telling_sources(use)
+        tests = self._tests(use)
+        yield from tests[:2]
+        if step.flaw is Flaw.RESULT and tests:
+            yield from self._helpers_of(tests[0])
         caller = flow.caller(use)
         if caller and caller.statement.thread == use.statement.thread:
             yield from (caller, *self._tests(caller)[:1])
 
+    def _way_from_step(self) -> list[ValueUse]:
+        """The statements between the step and the blamed one: those at the step, then the rest from the far end."""
+        place = self.step.place
+        is_request = isinstance(place, TraceMark) and place.sent is not None
+        if is_request and len(self._path) > 1:  # the line with ``Call`` is the same for every request
+            return [self._path[1], *reversed(self._path[1:])]
+        return [*self._path[:2], *reversed(self._path)]
+
+    def _telling_sources(self, use: ValueUse) -> Iterator[ValueUse]:
+        """Yield the near statements that a value has come from. For a crash, farther ones count, too."""
+        is_crash = self.step.flaw is Flaw.CRASH
+        most_steps = 4 if is_crash else 2
+        for steps, source in self._flow.sources(use, with_slots=is_crash):
+            is_getter = source.site.kind is SiteKind.RETURN and not self._flow.program.is_decided(source.site)
+            is_the_whole_value = steps == 1 and len(use.reads) == 1
+            is_telling = (is_the_whole_value or not is_getter) and not self._is_routine(source)
+            if is_telling and steps <= most_steps:
+                yield source
+
     def _taken_path(self) -> Iterator[ValueUse]:
-        """Yield the calls that led to the statement, each with its nearest condition; then the other conditions."""
+        """Yield the thread's way, for when no line is proved: the calls and their nearest tests, then other tests."""
         callers = self._flow.callers(self.use)
-        tests = [self._tests(each) for each in callers]
-        for at, (caller, own) in enumerate(zip(callers, tests, strict=True)):
-            if at < 2 or not any(tests[:at]):
-                yield from (caller, *own[: 1 if at else 2])
-        for test in [each for own in tests for each in own][:1]:
-            yield from self._helpers_of(test)
-        for caller in (each for each in callers if each.statement.thread == self.use.statement.thread):
-            yield from (each for each in self._flow.branches(caller) if not self._is_routine(each))
+        tests_so_far: list[ValueUse] = []
+        for calls_up, caller in enumerate(callers):
+            tests = self._tests(caller)
+            if (
+                calls_up < 2 or not tests_so_far
+            ):  # farther callers matter only until one has decided something
+                yield from (caller, *tests[: 1 if calls_up else 2])
+            tests_so_far += tests
+        if tests_so_far:
+            yield from self._helpers_of(tests_so_far[0])
+        for caller in callers:
+            if caller.statement.thread == self.use.statement.thread:
+                yield from filterfalse(self._is_routine, self._flow.branches(caller))
 
     def _helpers_of(self, test: ValueUse) -> Iterator[ValueUse]:
         """Yield the statements that have given a condition its answer, in the functions that it calls."""
@@ -225,28 +251,21 @@ class Origin:
         return self in extra, use.statement.depth
 
     def _numbers(self, use: ValueUse) -> range:
+        """Return the numbers of the lines to show for a statement. A long one is cut, unless it is a condition."""
         site = use.site
-        if line := dict(self.step.lines).get(use.statement.number, 0):
-            return range(line, line + 1)
-        if use.line > site.line:
+        if crash_line := dict(self.step.lines).get(use.statement.number, 0):
+            return range(crash_line, crash_line + 1)
+        if use.line > site.line:  # one field of a literal
             return range(use.line, use.line + 1)
-        is_whole = site.last_line - site.line < LINES_OF_A_STATEMENT or site.kind is SiteKind.CONDITION
-        return range(
-            site.line, min(site.last_line if is_whole else 0, site.line + LINES_OF_A_STATEMENT - 1) + 1
-        ) or (range(site.line, site.line + 1))
+        length = max(site.last_line - site.line + 1, 1)
+        if length > LINES_OF_A_STATEMENT:
+            length = LINES_OF_A_STATEMENT if site.kind is SiteKind.CONDITION else 1
+        return range(site.line, site.line + length)
 
     def _lines(self, use: ValueUse) -> Iterator[SourceLine]:
+        """Yield the source lines of a statement with its values, and the constants of a sleep or a timer."""
         program, site, numbers = self._flow.program, use.site, self._numbers(use)
-        place = self.step.place
-        is_sent_on = site.file.endswith(".go") and isinstance(
-            getattr(place, "event", None), Applied | SnapshotApplied
-        )
-        # A goroutine goes on to its next entry before the trace shows that the service has taken this one.
-        values = "" if is_sent_on else _values(place.life, use.statement)
-        if isinstance(place, Write) and use.statement is self._path[0].statement:
-            values = _change(place)  # its statement may write several fields
-        if site.file.endswith(".go"):
-            values = re.sub(r"\b(True|False|None)\b", lambda word: _GO[word[0]], values)
+        values = self._values_text(use)
         for number in numbers:
             yield program.line(site.file, number, site.function, values if number == numbers[0] else "")
         if mentions(_TIMES, site.calls):
@@ -255,40 +274,54 @@ class Origin:
             )
             yield from [program.line(file, number, "") for file, number in constants][:2]
 
+    def _values_text(self, use: ValueUse) -> str:
+        """Return the values to write beside a statement, spelled as in its language."""
+        place, is_go = self.step.place, use.site.file.endswith(".go")
+        if isinstance(place, Write) and use.statement is self._path[0].statement:
+            values = _change(place)  # its statement may write several fields
+        elif is_go and place.shows(Applied, SnapshotApplied):
+            # A goroutine goes on to its next entry before the trace shows that the service has taken this one.
+            values = ""
+        else:
+            values = _values(place.life, use.statement)
+        return re.sub(r"\b(True|False|None)\b", lambda word: _GO[word[0]], values) if is_go else values
+
 
 def _values(life: Life, statement: Statement) -> str:
-    """What a statement wrote; or else its outcome, and what it compared or computed."""
-    for variable in Field:
-        write = life.last_write(variable, statement.position)
-        if (
-            write
-            and write.stack[:1] == (statement.number,)
-            and (write.thread, write.at_ns) == (statement.thread, statement.at_ns)
-        ):
-            return _change(write)
+    """Say what a statement wrote; or else its outcome, and what it compared or computed."""
+    if write := _write_by(life, statement):
+        return _change(write)
     if (ran := statement.ran) is None:
         return ""
     telling = [
-        (text, value)
+        f"→ {value}" if text == "return" else f"{text} = {value}"
         for text, value in ran.values
-        if not (text.isupper() or text.lower() == str(value).lower())
+        if not (text.isupper() or text.lower() == str(value).lower())  # a constant says its own value
     ]
-    values = ", ".join(
-        f"{text} = {value}" if text != "return" else f"→ {value}" for text, value in telling[:MOST_VALUES]
-    )
-    return ": ".join(filter(None, ("" if ran.outcome is None else str(ran.outcome), values)))[:LONGEST_LINE]
+    outcome = "" if ran.outcome is None else str(ran.outcome)
+    return ": ".join(filter(None, (outcome, ", ".join(telling[:MOST_VALUES]))))[:LONGEST_LINE]
+
+
+def _write_by(life: Life, statement: Statement) -> Write | None:
+    """Return the write of a Raft variable that this very run of a statement has made, if any."""
+    this_run = (statement.number,), statement.thread, statement.at_ns
+    for variable in Field:
+        write = life.last_write(variable, statement.position)
+        if write and (write.stack[:1], write.thread, write.at_ns) == this_run:
+            return write
+    return None
 
 
 def _change(write: Write) -> str:
+    """Say how a write has changed its variable: ``3 → 4``, ``length 5 → 2``, or ``[1]: 7 → 8`` for one server."""
     old, new, first_id = write.old, write.new, write.life.first_id
     if first_id and write.variable is Field.VOTE:
         old, new = old + first_id, new + first_id
     if isinstance(new, Entries):
-        counts = [len(each) if isinstance(each, Entries) else 0 for each in (old, new)]
-        return f"length {counts[0]} → {counts[1]}"
-    if isinstance(new, dict):
-        changed = [peer for peer in new if write.concerns(peer)]
-        if len(changed) == 1 and changed[0] in (old or {}):
-            return f"[{changed[0] + first_id}]: {old[changed[0]]} → {new[changed[0]]}"
-        return f"→ {list(new.values())}"[:LONGEST_LINE]
-    return f"{old} → {new}"
+        return f"length {len(old) if isinstance(old, Entries) else 0} → {len(new)}"
+    if not isinstance(new, dict):
+        return f"{old} → {new}"
+    changed = [*filter(write.concerns, new)]
+    if len(changed) == 1 and changed[0] in (old or {}):
+        return f"[{changed[0] + first_id}]: {old[changed[0]]} → {new[changed[0]]}"
+    return f"→ {list(new.values())}"[:LONGEST_LINE]

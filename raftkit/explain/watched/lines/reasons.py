@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 from raftkit.explain.watched.lines.flow import CALLERS, Flow, ValueUse, variables_of
 from raftkit.explain.watched.program import mentions
-from raftkit.explain.watched.records import SiteKind
+from raftkit.explain.watched.records import Scalar, Site, SiteKind
 
 
 def is_flag(use: ValueUse) -> bool:
@@ -20,7 +20,8 @@ def is_flag(use: ValueUse) -> bool:
 
 
 def _flags(flow: Flow, use: ValueUse) -> dict[str, ValueUse]:
-    return {name: each for name in use.reads if (each := flow.source(use, name)) and is_flag(each)}
+    """Return the boolean variables and functions that an expression reads, each with what gave it its value."""
+    return {name: source for name in use.reads if (source := flow.source(use, name)) and is_flag(source)}
 
 
 def by_inputs(flow: Flow, tests: Sequence[ValueUse], inputs: Collection[str]) -> list[ValueUse]:
@@ -39,17 +40,32 @@ def by_inputs(flow: Flow, tests: Sequence[ValueUse], inputs: Collection[str]) ->
 
 
 def _ways(flow: Flow, use: ValueUse, depth: int) -> Iterator[list[ValueUse]]:
-    """Yield a test, and the way to each expression that has given one of its flags its value."""
+    """Yield a test, and the way to each expression that has given one of its flags its value.
+
+    ``if upToDate`` leads to ``upToDate := a >= b``; or, after ``upToDate = true``, to the tests that let that run.
+    """
     yield [use]
-    for flag in _flags(flow, use).values() if depth else ():
-        is_constant = not variables_of(flag, "")
-        # A guard whose own branch gives the same answer could not have prevented it.
-        alike = {
-            site.parent for site in flow.program.sites if flow.program.text(site).strip() == flag.text.strip()
-        }
-        guards = [each for each in flow.guards(flag) if each.statement.number not in alike]
-        for each in [*flow.conditions(flag), *guards] if is_constant else [flag]:
-            yield from ([use, *[flag] * is_constant, *way] for way in _ways(flow, each, depth - 1))
+    if not depth:
+        return
+    for flag in _flags(flow, use).values():
+        if variables_of(flag, ""):
+            yield from ([use, *way] for way in _ways(flow, flag, depth - 1))
+            continue
+        for test in _tests_before_constant(flow, flag):
+            yield from ([use, flag, *way] for way in _ways(flow, test, depth - 1))
+
+
+def _tests_before_constant(flow: Flow, constant: ValueUse) -> list[ValueUse]:
+    """Return the tests that could have prevented a statement such as ``return true``.
+
+    An earlier ``if ... { return true }`` could not: its own branch gives the same answer.
+    """
+    program = flow.program
+    same_answer = {
+        site.parent for site in program.sites if program.text(site).strip() == constant.text.strip()
+    }
+    guards = [guard for guard in flow.guards(constant) if guard.statement.number not in same_answer]
+    return [*flow.conditions(constant), *guards]
 
 
 def _depends(flow: Flow, use: ValueUse, inputs: Collection[str]) -> bool:
@@ -63,54 +79,88 @@ def _depends(flow: Flow, use: ValueUse, inputs: Collection[str]) -> bool:
     return any(name in inputs for each in (own, *sources, *counting) for name in each.reads)
 
 
-def of_refusal(flow: Flow, last: ValueUse, answer: ValueUse | None, passed: Sequence[int]) -> list[ValueUse]:
+def of_refusal(flow: Flow, last: ValueUse, answer: ValueUse | None, skipped: Sequence[int]) -> list[ValueUse]:
     """Return the way to the expression that has chosen a no, or has kept a statement from running.
 
     Args:
         last: The last statement of the handler, or the condition that went the other way.
         answer: The statement that has given the answer its value.
-        passed: Statements that a condition has kept from running.
+        skipped: Statements that a condition has kept from running.
     """
-    if answer and variables_of(answer, ""):
-        return _decided(flow, answer, passed, CALLERS)
-    chosen = [] if answer is None else flow.conditions(answer)[:1]
-    ended = [last] if last.site.kind is SiteKind.CONDITION else flow.conditions(last)[:1]
-    tests = chosen or ended or ([] if answer is None else _skipping(flow, last, answer))
-    return [*tests, *_decided(flow, tests[0], passed, CALLERS)] if tests else []
+    if answer and variables_of(answer, ""):  # ``reply.Success = ok`` is a test itself
+        return _into_test(flow, answer, skipped, CALLERS)
+    around_answer = flow.conditions(answer)[:1] if answer else []
+    around_exit = [last] if last.site.kind is SiteKind.CONDITION else flow.conditions(last)[:1]
+    tests = around_answer or around_exit or (_skipping(flow, last, answer) if answer else [])
+    return [*tests, *_into_test(flow, tests[0], skipped, CALLERS)] if tests else []
 
 
-def _decided(flow: Flow, use: ValueUse, passed: Sequence[int], depth: int) -> list[ValueUse]:
-    """The way into the operand that was evaluated last: after it, ``and`` and ``or`` knew their result.
-
-    If the statements that a test has kept from running would have used a number that it compares, as in
-    ``if n > commit: commit = n``, then that number is wrong, and the test is not. But a number that would have
-    raised the commit index or a match index was good enough, so there the test has decided.
-    """
-    used = {name for number in passed for name in flow.program.sites[number].reads}
-    values = [each for each in use.statement.values if each[0] != "return"]
-    kept = {part.name for number in passed for part in flow.program.sites[number].assigns}
-    rising = [name for name in kept if mentions("commit|match", [name])]
-    held = [
-        value for text, value in values[-2:] if type(value) is int and any(f".{n}" in text for n in rising)
-    ]
-    for text, value in values[-2:]:
-        if held and type(value) is int and value > max(held):
-            continue
-        number = flow.source(use, text) if text in used and type(value) is int else None
-        if number and number.site.kind is not SiteKind.CONDITION:
-            return [number]
-    flags = _flags(flow, use)
-    assigned = {part.name for part in use.site.assigns}
-    operands = [text for text, _ in values if text.rpartition(".")[2] not in assigned] or [use.text]
-    flag = next((each for name, each in flags.items() if name in operands[-1]), None)
+def _into_test(flow: Flow, test: ValueUse, skipped: Sequence[int], depth: int) -> list[ValueUse]:
+    """Return the way from a test that said no to the number or flag behind that; nothing if the test is at fault."""
+    if number := _wrong_number(flow, test, skipped):
+        return [number]
+    flag = _last_flag(flow, test)
     if flag is None or not depth:
         return []
     if variables_of(flag, ""):
-        return [flag, *_decided(flow, flag, (), depth - 1)]
-    around = {each.statement.number for each in flow.conditions(use)}
-    tests = [each for each in flow.conditions(flag)[:1] if each.statement.number not in around]
-    tests = tests or _skipping(flow, use, flag) or flow.guards(flag)[: flag.site.kind is SiteKind.RETURN]
-    return [flag, *tests, *(each for test in tests for each in _decided(flow, test, (), depth - 1))]
+        return [flag, *_into_test(flow, flag, (), depth - 1)]
+    chooser = _chooser_of_constant(flow, test, flag)
+    return [flag, chooser, *_into_test(flow, chooser, (), depth - 1)] if chooser else [flag]
+
+
+def _operands(test: ValueUse) -> list[tuple[str, Scalar]]:
+    """Return source text and value of what a statement has compared or assigned, in the order of evaluation."""
+    return [(text, value) for text, value in test.statement.values if text != "return"]
+
+
+def _wrong_number(flow: Flow, test: ValueUse, skipped: Sequence[int]) -> ValueUse | None:
+    """Return the source of a number that a test has compared last, and that the skipped statements would have used.
+
+    If ``if n > commit: commit = n`` does not commit, then ``n`` is wrong, and the test is not. But a number that would
+    have raised the commit index or a match index was good enough, so there the test has decided.
+    """
+    skipped_sites = [flow.program.sites[number] for number in skipped]
+    used = {name for site in skipped_sites for name in site.reads}
+    compared = [(text, value) for text, value in _operands(test)[-2:] if type(value) is int]
+    present = _present_index(skipped_sites, compared)
+    for text, value in compared:
+        was_good_enough = present is not None and value > present
+        source = flow.source(test, text) if text in used and not was_good_enough else None
+        if source and source.site.kind is not SiteKind.CONDITION:
+            return source
+    return None
+
+
+def _present_index(skipped: list[Site], compared: list[tuple[str, int]]) -> int | None:
+    """Return the commit index or match index that the skipped statements would raise, if the test has compared it."""
+    indexes = [
+        part.name for site in skipped for part in site.assigns if mentions("commit|match", [part.name])
+    ]
+    return max(
+        (value for text, value in compared if any(f".{name}" in text for name in indexes)), default=None
+    )
+
+
+def _last_flag(flow: Flow, test: ValueUse) -> ValueUse | None:
+    """Return the source of the flag that a test has evaluated last: after it, ``and`` and ``or`` knew their result."""
+    assigned = {part.name for part in test.site.assigns}
+    operands = [text for text, _ in _operands(test) if text.rpartition(".")[2] not in assigned]
+    last_operand = operands[-1] if operands else test.text
+    return next((source for name, source in _flags(flow, test).items() if name in last_operand), None)
+
+
+def _chooser_of_constant(flow: Flow, test: ValueUse, constant: ValueUse) -> ValueUse | None:
+    """Return the condition because of which a flag got, or kept, a constant such as ``false``.
+
+    That is the condition around the constant, unless it encloses the test as well; or one that has skipped another
+    assignment; or, for ``return false`` at the end of a function, the last early exit that was not taken.
+    """
+    around_test = {each.statement.number for each in flow.conditions(test)}
+    choosers = [each for each in flow.conditions(constant)[:1] if each.statement.number not in around_test]
+    choosers = choosers or _skipping(flow, test, constant)
+    if not choosers and constant.site.kind is SiteKind.RETURN:
+        choosers = flow.guards(constant)
+    return choosers[0] if choosers else None
 
 
 def _skipping(flow: Flow, use: ValueUse, constant: ValueUse) -> list[ValueUse]:

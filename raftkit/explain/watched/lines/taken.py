@@ -8,9 +8,10 @@ from typing import NamedTuple
 from raftkit.explain.watched.finding import Flaw, Taken
 from raftkit.explain.watched.life import Place, Write
 from raftkit.explain.watched.lines import reasons
+from raftkit.explain.watched.lines.execution import Statement
 from raftkit.explain.watched.lines.flow import CALLERS, FARTHEST, Flow, ValueUse, variables_of
 from raftkit.explain.watched.program import mentions, split_at_commas
-from raftkit.explain.watched.records import SiteKind
+from raftkit.explain.watched.records import Site, SiteKind
 from raftkit.explain.watched.variables import Field
 from raftkit.trace import RpcSent
 from raftkit.trace.messages import normalize_name
@@ -37,57 +38,113 @@ class Trail(NamedTuple):
 
 
 def path_to_origin(flow: Flow, step: Taken, inputs: Collection[str], written: str) -> Trail:
-    """``inputs`` are the names of what the rule decides by, and ``written`` is the field that the step writes."""
-    path = flow.stack[:1]
-    if not path or step.flaw in (Flaw.EXACT, Flaw.CRASH, Flaw.WAIT):
-        return Trail(path)
+    """Return the way from a wrong step back to the statement to blame. The step's flaw says what to follow.
+
+    Args:
+        inputs: The names of what the broken rule decides by, such as ``votedFor``.
+        written: The name of the field that the step writes; empty if it writes none.
+    """
+    if not flow.stack or step.flaw in (Flaw.EXACT, Flaw.CRASH, Flaw.WAIT):
+        return Trail(flow.stack[:1])
     if step.flaw is Flaw.UNKNOWN:
-        return Trail(path if type(step.place) is Place else _told_by(flow, step), False)
-    if step.flaw is Flaw.RESULT:
-        way = [
-            *_returns(flow, path[0])
-        ]  # a helper that refuses has decided; one that computes an index has not
-        return Trail([*path, *way] if way and not variables_of(way[-1], "") else path)
-    if step.flaw is Flaw.DROPPED and (rival := _rival(flow, path[0])):
-        return Trail([*path, rival])
-    around = [test for use in flow.stack[:CALLERS] for test in flow.conditions(use)[:1]]
-    if step.flaw in (Flaw.VALUE, Flaw.DECISION) and (miscount := _miscount(flow, around, step.count)):
-        return Trail([*path, *miscount])
-    if part := _part(flow, step, written):
-        is_yes_or_no = step.flaw in (Flaw.DECISION, Flaw.REFUSAL)
-        path += [part] if is_yes_or_no else [part, *_copies(flow, part, written, step.value)]
-    last = path[-1]
-    if step.flaw is Flaw.REFUSAL:
-        way = reasons.of_refusal(flow, path[0], last if part else None, step.passed)
-        return Trail([*path, *way, *_miscount(flow, [last, *way], step.count)], bool(part or way))
-    is_computed = part and variables_of(last, written) and last.site.kind is not SiteKind.CONDITION
-    if step.flaw is not Flaw.DECISION and (is_computed or not (part and _is_choice(last))):
-        return Trail(path if part else _told_by(flow, step))
-    start = last if part and last.site.kind is not SiteKind.CONDITION else path[0]
-    tests = [start] * bool(is_computed) + flow.tests(start)
-    way = reasons.by_inputs(flow, tests, inputs) or _tally(flow, tests, step.count)
-    return Trail([*path, *way]) if way else Trail(path if part else _told_by(flow, step), False)
-
-
-def _tally(flow: Flow, tests: list[ValueUse], count: int | None) -> list[ValueUse]:
-    """The nearest test, if it has read a tally that the thread has just raised, and that is not known to be wrong."""
-    for test in tests[:1] if count is not None else ():
-        raised = (
-            each
-            for each in flow.earlier[test.at : test.at + TALLY_BEFORE]
-            if any(part.name in test.reads and part.name in each.site.reads for part in each.site.assigns)
+        is_bare_statement = (
+            type(step.place) is Place
+        )  # neither a write nor a message, so no caller has asked for it
+        return Trail(
+            flow.stack[:1] if is_bare_statement else _up_to_deciding_caller(flow, step), is_proved=False
         )
-        if (last := next(raised, None)) and all(value == count for _, value in last.values[-1:]):
-            return [test]
+    if step.flaw is Flaw.RESULT:
+        return _trail_of_result(flow)
+    if step.flaw is Flaw.REFUSAL:
+        return _trail_of_refusal(flow, step, written)
+    return _special_trail(flow, step) or _trail_of_value_or_decision(flow, step, inputs, written)
+
+
+def _trail_of_result(flow: Flow) -> Trail:
+    """Blame a helper for a result only if it has returned a constant: one that refuses has decided.
+
+    A helper that merely computes an index has not decided that it may be returned.
+    """
+    statement = flow.stack[0]
+    way = [*_returns(flow, statement)]
+    is_constant = way and not variables_of(way[-1], "")
+    return Trail([statement, *way] if is_constant else [statement])
+
+
+def _trail_of_refusal(flow: Flow, step: Taken, written: str) -> Trail:
+    """Follow a wrong no to the condition that has chosen it, and from there to a wrong counter, if it read one."""
+    statement, answer = flow.stack[0], _value_expression(flow, step, written)
+    path = [statement, answer] if answer else [statement]
+    way = reasons.of_refusal(flow, statement, answer, step.skipped)
+    miscount = _miscount(flow, [path[-1], *way], step.count)
+    return Trail([*path, *way, *miscount], is_proved=bool(answer or way))
+
+
+def _special_trail(flow: Flow, step: Taken) -> Trail | None:
+    """Return the way to a ``select`` that has dropped a message, or to a wrong count of votes or copies."""
+    statement = flow.stack[0]
+    if step.flaw is Flaw.DROPPED and (other_case := _other_case_taken(flow, statement)):
+        return Trail([statement, other_case])
+    if step.flaw in (Flaw.VALUE, Flaw.DECISION):
+        nearest_tests = [test for use in flow.stack[:CALLERS] for test in flow.conditions(use)[:1]]
+        if miscount := _miscount(flow, nearest_tests, step.count):
+            return Trail([statement, *miscount])
+    return None
+
+
+def _trail_of_value_or_decision(flow: Flow, step: Taken, inputs: Collection[str], written: str) -> Trail:
+    """Follow a wrong value to where it was computed. If the value is right in general, blame the test that chose it."""
+    statement, value = flow.stack[0], _value_expression(flow, step, written)
+    if value is None:
+        path = _up_to_deciding_caller(flow, step)
+        if step.flaw is not Flaw.DECISION:
+            return Trail(path)
+        way = _deciding_test(flow, flow.tests(statement), inputs, step.count)
+        return Trail([statement, *way]) if way else Trail(path, is_proved=False)
+
+    copies = [] if step.flaw is Flaw.DECISION else _copies(flow, value, written, step.value)
+    path = [statement, value, *copies]
+    source = path[-1]
+    is_condition = source.site.kind is SiteKind.CONDITION
+    is_computed = not is_condition and bool(variables_of(source, written))
+    if step.flaw is not Flaw.DECISION and (is_computed or not _is_choice(source)):
+        return Trail(path)
+    tests = flow.tests(statement if is_condition else source)
+    if is_computed:  # ``reply.VoteGranted = upToDate && free`` is a test itself
+        tests = [source, *tests]
+    way = _deciding_test(flow, tests, inputs, step.count)
+    return Trail([*path, *way], is_proved=bool(way))
+
+
+def _deciding_test(
+    flow: Flow, tests: list[ValueUse], inputs: Collection[str], count: int | None
+) -> list[ValueUse]:
+    """Return the way to the test that has let a wrong step run; nothing if no single test can be blamed."""
+    if way := reasons.by_inputs(flow, tests, inputs):
+        return way
+    if tests and count is not None and _tests_right_tally(flow, tests[0], count):
+        return tests[:1]
     return []
 
 
-def _told_by(flow: Flow, step: Taken) -> list[ValueUse]:
+def _tests_right_tally(flow: Flow, test: ValueUse, count: int) -> bool:
+    """Whether a test reads a counter that the thread has just raised, and that is not known to differ from ``count``.
+
+    After ``votes++`` has rightly given 2 of 5, it is ``if votes >= len(peers)/2`` that is wrong.
+    """
+    for statement in flow.earlier[test.at : test.at + TALLY_BEFORE]:
+        site = statement.site
+        if any(part.name in test.reads and part.name in site.reads for part in site.assigns):
+            return all(value == count for _, value in statement.values[-1:])
+    return False
+
+
+def _up_to_deciding_caller(flow: Flow, step: Taken) -> list[ValueUse]:
     """The step's statement, and its callers as long as each only does what the next has decided."""
     path = flow.stack[:1]
     for caller in flow.stack[1:]:
         is_helper = len(flow.program.functions[path[-1].site.function]) <= HELPER_STATEMENTS
-        if not (is_helper and _is_told(flow, path[-1], step)):
+        if not (is_helper and _only_obeys_caller(flow, path[-1], step)):
             break
         path.append(caller)
     return path
@@ -102,64 +159,79 @@ def _returns(flow: Flow, use: ValueUse) -> Iterator[ValueUse]:
         yield (use := source)
 
 
-def _part(flow: Flow, step: Taken, written: str) -> ValueUse | None:
-    """The expression that has given the step its value."""
+def _value_expression(flow: Flow, step: Taken, written: str) -> ValueUse | None:
+    """Return the expression that has given the step its value: a result, a field of a message, or a field's value."""
     first = flow.stack[0]
     if isinstance(step.value, int):
         results = split_at_commas(first.text.strip().removeprefix("return").strip(" ()"))
         is_readable = first.site.kind is SiteKind.RETURN and len(results) > max(step.value, 1)
         return flow.expression(first, results[step.value]) if is_readable else None
-    if step.flaw is Flaw.VALUE and not step.value:
-        return next(
-            (flow.use(first.statement, first.at, p) for p in first.site.assigns if p.name == written), None
-        )
-    statements = [
-        *((use.statement, use.at) for use in flow.stack),
-        *zip(flow.earlier, range(1, 1 << 30), strict=False),
-    ]
-    is_request = type(getattr(step.place, "event", None)) is RpcSent
-    for each, at in statements if step.value else ():
-        if is_request and mentions("reply|resp", [part.name for part in each.site.assigns if part.is_local]):
+    if step.value:
+        return _field_of_message(flow, step.value, is_request=step.place.shows(RpcSent))
+    if step.flaw is not Flaw.VALUE:
+        return None
+    assignment = next((part for part in first.site.assigns if part.name == written), None)
+    return flow.use(first.statement, first.at, assignment) if assignment else None
+
+
+def _field_of_message(flow: Flow, pattern: str, *, is_request: bool) -> ValueUse | None:
+    """Return the thread's latest assignment to a field whose name fits a pattern, such as ``PrevLogTerm: term``."""
+    under_way = [(use.at, use.statement) for use in flow.stack]
+    for at, statement in (*under_way, *enumerate(flow.earlier, 1)):
+        if is_request and _makes_reply(statement):
             continue  # Go's empty reply is made before the call, and has a term, too
-        for part in each.site.assigns:
-            if not part.is_local and mentions(step.value, [part.name]):
-                return flow.use(each, at, part)
+        for part in statement.site.assigns:
+            if not part.is_local and mentions(pattern, [part.name]):
+                return flow.use(statement, at, part)
     return None
 
 
-def _copies(flow: Flow, use: ValueUse, written: str, field: str | int = "") -> Iterator[ValueUse]:
-    """Yield the statements through which a value has come unchanged, up to the one that has computed it.
+def _makes_reply(statement: Statement) -> bool:
+    return mentions("reply|resp", [part.name for part in statement.site.assigns if part.is_local])
 
-    A message's field that gets a variable of another meaning, as in ``LeaderCommit: last``, is wrong by that choice.
-    """
-    names = variables_of(use, written)
-    if isinstance(field, str) and field and len(names) == 1 and len(names[0]) > SHORT_NAME:
-        fields = (normalize_name(part.name) for part in use.site.assigns if mentions(field, [part.name]))
-        words = re.findall("[a-z]+", re.sub("([A-Z])", r" \1", names[0]).lower())
-        if not any(word[:SHORT_NAME] in each for each in fields for word in words):
-            return
-    if (
-        names == [written]
-        and (loop := next(iter(flow.conditions(use)), None))
-        and re.match(r"\s*(for|while)\b", loop.text)
-    ):
-        # A field that counts up in a loop gets its value from the loop's bound.
-        bounds = [
-            each
-            for name in variables_of(loop, written)
-            if name not in loop.site.calls and (each := flow.source(loop, name))
-        ]
-        if len(bounds) == 1:
-            yield from (loop, use := bounds[0])
+
+def _copies(flow: Flow, use: ValueUse, written: str, field: str | int) -> Iterator[ValueUse]:
+    """Yield the statements through which a value has come unchanged, up to the one that has computed it."""
+    if isinstance(field, str) and field and _takes_unrelated_variable(use, written, field):
+        return
+    if way := _to_loop_bound(flow, use, written):
+        yield from way
+        use = way[-1]
     for _ in range(FARTHEST):
         names = variables_of(use, written)
         if len(names) != 1 or names[0] in use.site.calls:
             return
         name = re.escape(names[0])
-        is_changed = re.search(rf"[-+*/%]\s*\b{name}\b|\b{name}\s*[-+*/%\[.]", use.text)
-        if is_changed or (source := flow.source(use, names[0])) is None:
+        is_in_arithmetic = re.search(rf"[-+*/%]\s*\b{name}\b|\b{name}\s*[-+*/%\[.]", use.text)
+        if is_in_arithmetic or (source := flow.source(use, names[0])) is None:
             return
-        yield (use := source)
+        yield source
+        use = source
+
+
+def _takes_unrelated_variable(use: ValueUse, written: str, field: str) -> bool:
+    """Whether a message's field gets a variable whose name shares no word with it, as in ``LeaderCommit: last``.
+
+    Then the choice of that variable is the mistake, and not its value.
+    """
+    names = variables_of(use, written)
+    if len(names) != 1 or len(names[0]) <= SHORT_NAME:
+        return False
+    fields = [normalize_name(part.name) for part in use.site.assigns if mentions(field, [part.name])]
+    words = re.findall("[a-z]+", re.sub("([A-Z])", r" \1", names[0]).lower())
+    return not any(word[:SHORT_NAME] in name for name in fields for word in words)
+
+
+def _to_loop_bound(flow: Flow, use: ValueUse, written: str) -> list[ValueUse]:
+    """Return the loop and the source of its bound, for a field that counts up: ``for commit < n { commit++ }``."""
+    if variables_of(use, written) != [written]:
+        return []
+    loop = next(iter(flow.conditions(use)), None)
+    if loop is None or not re.match(r"\s*(for|while)\b", loop.text):
+        return []
+    variables = (name for name in variables_of(loop, written) if name not in loop.site.calls)
+    bounds = [source for name in variables if (source := flow.source(loop, name))]
+    return [loop, *bounds] if len(bounds) == 1 else []
 
 
 def _is_choice(use: ValueUse) -> bool:
@@ -170,34 +242,48 @@ def _is_choice(use: ValueUse) -> bool:
 
 
 def _miscount(flow: Flow, tests: list[ValueUse], count: int | None) -> list[ValueUse]:
-    """The way to the statement that has made a counter wrong: its first value, or the condition of its increment."""
-    sites = flow.program.sites
-    for use in tests if count is not None else ():
-        for name in use.reads:
-            numbers = flow.program.assigning(use.site.function, name)
-            raises = {
-                n for n in numbers for part in sites[n].assigns if part.name == name and name in part.reads
-            }
-            last, first = flow.source(use, name), flow.last_run(use, numbers - raises)
-            if not (raises and last and first) or dict(last.statement.values).get(name) in (None, count):
-                continue
-            if dict(first.statement.values).get(name) not in (0, 1):  # a server counts itself once at most
-                return [first]
-            test = flow.last_run(use, {sites[number].parent for number in raises})
-            return [last, *flow.conditions(last)[:1]] if last.statement.number in raises else [test or first]
-    return []
+    """Return the way to a wrong counter that a test reads. ``count`` is the true number of votes or copies."""
+    if count is None:
+        return []
+    ways = (_wrong_counter(flow, test, name, count) for test in tests for name in test.reads)
+    return next(filter(None, ways), [])
 
 
-def _rival(flow: Flow, send: ValueUse) -> ValueUse | None:
+def _wrong_counter(flow: Flow, test: ValueUse, name: str, count: int) -> list[ValueUse]:
+    """If a variable is a counter that differs from ``count``, blame its first value or the test around ``++``."""
+    sites, assignments = flow.program.sites, flow.program.assigning(test.site.function, name)
+    increments = {number for number in assignments if _increments(sites[number], name)}
+    last, first = flow.source(test, name), flow.last_run(test, assignments - increments)
+    if not (increments and last and first):
+        return []
+    if dict(last.statement.values).get(name) in (None, count):
+        return []
+    if dict(first.statement.values).get(name) not in (0, 1):  # a server counts itself once at most
+        return [first]
+    if last.statement.number in increments:
+        return [last, *flow.conditions(last)[:1]]
+    refusing_test = flow.last_run(test, {sites[number].parent for number in increments})
+    return [refusing_test or first]
+
+
+def _increments(site: Site, name: str) -> bool:
+    return any(part.name == name and name in part.reads for part in site.assigns)
+
+
+def _other_case_taken(flow: Flow, send: ValueUse) -> ValueUse | None:
     """The other case of the same ``select`` that was taken last, such as a timeout."""
     rivals = flow.program.other_cases(send.statement.number)
     taken = (flow.use(each, at) for at, each in enumerate(flow.earlier, 1) if each.number in rivals)
     return next((replace(each, reads=()) for each in taken), None)
 
 
-def _is_told(flow: Flow, use: ValueUse, step: Taken) -> bool:
-    """Whether a statement only does what its caller has decided."""
+def _only_obeys_caller(flow: Flow, use: ValueUse, step: Taken) -> bool:
+    """Whether a statement only does what its caller has decided, as ``rf.currentTerm = term`` in a setter does.
+
+    It does not if a condition precedes it, or if it computes its own value. A helper of the log always computes
+    positions, so there arithmetic says nothing.
+    """
     if use.site.kind is SiteKind.CONDITION or flow.program.is_decided(use.site):
         return False
-    is_of_log = isinstance(step.place, Write) and step.place.variable is Field.LOG
-    return is_of_log or not _COMPUTES.search(use.text.partition("=")[2])
+    writes_log = isinstance(step.place, Write) and step.place.variable is Field.LOG
+    return writes_log or not _COMPUTES.search(use.text.partition("=")[2])

@@ -1,17 +1,17 @@
 """Finds the thread that should take a missing step, and where it waits or what has ended it."""
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
-from itertools import chain, pairwise
+from itertools import pairwise
 
 from raftkit.explain.watched.finding import SENDS, Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import Life, Place
+from raftkit.explain.watched.life import END, Life, Place
 from raftkit.explain.watched.lines.execution import Execution
+from raftkit.explain.watched.program import Program
 from raftkit.explain.watched.records import Cancelled, SiteKind, Turn, Waiting
 from raftkit.model import MS, seconds
-from raftkit.trace import RpcDelivered
 
 APART_NS = 10 * MS
 """Steps that lie this far apart are two rounds of a loop, and not one round over all servers."""
@@ -21,92 +21,115 @@ MOST_ACTS = 20
 
 
 def cancelling(history: History, execution: Execution, step: Omitted) -> Taken | None:
-    """Return the statement that has cancelled the task which should take a step, after the step became due."""
-    assert step.idle is not None
-    place, life = step.place, step.place.life
-    doer = _doer(step)
-    thread = place.thread if doer is None else doer
-    if any(turn.thread == thread and turn.at_ns > sum(step.idle) // 2 for _, turn in life.turns):
+    """Return the statement that has cancelled the asyncio task which should take a step, after the step became due."""
+    if step.idle is None:
         return None
+    place, life = step.place, step.place.life
+    responsible = _responsible_thread(step)
+    thread = place.thread if responsible is None else responsible
+    halfway_ns = sum(step.idle) // 2
+    if any(turn.thread == thread and turn.at_ns > halfway_ns for _, turn in life.turns):
+        return None  # the task has lived on
     for at, record in history.records_of(life, Cancelled):
-        if (
-            record.thread == thread
-            and at.at_ns >= place.at_ns - APART_NS
-            and at.at_ns <= step.idle[1] - APART_NS
-        ):
+        is_while_due = place.at_ns - APART_NS <= at.at_ns <= step.idle[1] - APART_NS
+        if record.thread == thread and is_while_due:
             whose = "its own task" if at.thread == thread else "the task that should do so"
-            return Taken(
-                replace(at, stack=record.stack), flaw=Flaw.EXACT, remark=f". It cancelled {whose} {at.when}"
-            )
+            remark = f". It cancelled {whose} {at.when}"
+            return Taken(replace(at, stack=record.stack), flaw=Flaw.EXACT, remark=remark)
     return None
 
 
 def idle_thread(
     history: History, execution: Execution, step: Omitted, distances: dict[int, int]
 ) -> Taken | None:
-    """Return where the thread that took the step last waits, or where it ended.
+    """Return where the thread that should take a missing step waits, or where it has ended.
 
-    If none has taken it repeatedly, it is the one waiting thread whose function is nearest to such a statement.
+    ``distances`` has the statements that would take the step or call towards it, each with its number of calls.
     """
-    assert step.idle is not None
-    life, sites = step.place.life, history.recording.sites
+    if step.idle is None:
+        return None
+    life = step.place.life
+    final_waits = {
+        at.thread: replace(at, stack=record.stack) for at, record in history.records_of(life, Waiting)
+    }
+    turns = _turns_by_thread(life)
+    thread = _responsible_thread(step)
+    if thread is None:
+        waits = (
+            _long_wait(execution, step, turns[each], final_waits.get(each)) for each in _background(step)
+        )
+        wait = _nearest_wait(history.program, filter(None, waits), distances)
+        return _waiting(history, execution, step, wait, "A thread that can do so") if wait else None
+    if wait := _long_wait(execution, step, turns[thread], final_waits.get(thread)):
+        return _waiting(history, execution, step, wait, "The thread that did so last")
+    # Only a recording that lists the waiting threads at its end can tell that one is gone.
+    has_ended = history.recording.is_complete and final_waits and thread not in final_waits
+    if has_ended and turns[thread][-1][1].at_ns < sum(step.idle) // 2:
+        return _ended(execution, turns[thread][-1])
+    return None
+
+
+def _turns_by_thread(life: Life) -> dict[int, list[tuple[int, Turn]]]:
     turns: dict[int, list[tuple[int, Turn]]] = defaultdict(list)
     for position, turn in life.turns:
         turns[turn.thread].append((position, turn))
-    ends = {at.thread: replace(at, stack=record.stack) for at, record in history.records_of(life, Waiting)}
-    if (doer := _doer(step)) is not None:
-        if wait := _long_wait(execution, step, turns[doer], ends.get(doer)):
-            return _waiting(history, execution, step, wait, "The thread that did so last")
-        has_ended = ends and doer not in ends and history.recording.is_complete
-        return (
-            _ended(execution, turns[doer][-1])
-            if has_ended and turns[doer][-1][1].at_ns < sum(step.idle) // 2
-            else None
-        )
-    nearness: dict[str, int] = {}
-    for number, distance in sorted(distances.items(), key=lambda each: -each[1]):
-        nearness[sites[number].function] = distance
-    handlers = {each.thread for each in life.received if type(each.event) is RpcDelivered}
-    callers = {each.thread for each in life.emitted if each.sent} if not step.shown_by else set()
-    waits: dict[int, list[Place]] = defaultdict(list)
-    for thread in turns.keys() - handlers - callers:
-        wait = _long_wait(execution, step, turns[thread], ends.get(thread))
-        near = (
-            [nearness[sites[n].function] for n in wait.stack if sites[n].function in nearness] if wait else []
-        )
-        if wait and near and not _is_in_call(life, wait):
-            waits[min(near)].append(wait)
-    nearest = sorted(waits[min(waits)], key=lambda each: each.position) if waits and min(waits) <= 1 else []
-    if len({each.stack for each in nearest}) != 1:
-        return None
-    return _waiting(history, execution, step, nearest[0], "A thread that can do so")
+    return turns
 
 
-def _doer(step: Omitted) -> int | None:
-    """The thread that has taken the step last and before that, by itself or through threads that it started."""
-    place, life = step.place, step.place.life
-    acts: list[Place] = [each for each in life.emitted if step.shown_by and step.shown_by(each)]
-    acts += [
-        each for variable in step.variables for each in life.writes[variable] if not life.last_received(each)
-    ]
-    acts = [each for each in acts if life.born and life.born.position < each.position <= place.position]
-    if step.what == SENDS:
-        acts = [each for each in acts if each.state.term == place.state.term]
-    acts.sort(key=lambda each: -each.position)
-    last_turns = {turn.thread: turn.at_ns for _, turn in life.turns}
+def _background(step: Omitted) -> set[int]:
+    """Return the threads that may owe a step: no handlers; and if a write is missing, no senders of requests."""
+    life = step.place.life
+    threads = {turn.thread for _, turn in life.turns} - life.handler_threads()
+    return threads if step.shown_by else threads - {mark.thread for mark in life.emitted if mark.sent}
+
+
+def _nearest_wait(program: Program, waits: Iterable[Place], distances: dict[int, int]) -> Place | None:
+    """Return the wait in a function that would take the step or calls one that does; None if several lines fit."""
+    function_distances: dict[str, int] = {}
+    for number, distance in distances.items():
+        function = program.sites[number].function
+        function_distances[function] = min(distance, function_distances.get(function, END))
+    by_distance: dict[int, list[Place]] = defaultdict(list)
+    for wait in waits:
+        if not _is_in_call(wait.life, wait):
+            functions = (program.sites[number].function for number in wait.stack)
+            by_distance[min(function_distances.get(each, END) for each in functions)].append(wait)
+    nearest = by_distance[0] or by_distance[1]
+    is_one_line = len({wait.stack for wait in nearest}) == 1
+    return min(nearest, key=lambda wait: wait.position) if is_one_line else None
+
+
+def _responsible_thread(step: Omitted) -> int | None:
+    """Return the loop that has taken such steps so far, by itself or through threads that it started.
+
+    A ticker starts a new goroutine for each heartbeat. It is known by being behind an earlier heartbeat as well, or by
+    running again after the last one.
+    """
+    life, acts = step.place.life, _earlier_steps(step)
+    last_turn_ns = {turn.thread: turn.at_ns for _, turn in life.turns}
     for last in acts[:MOST_ACTS]:
-        earlier = {
-            thread
-            for each in acts
-            if each.at_ns < last.at_ns - APART_NS
-            for thread in _lineage(life, each.thread)
-        }
+        earlier_rounds = (act for act in acts if act.at_ns < last.at_ns - APART_NS)
+        behind_earlier = {thread for act in earlier_rounds for thread in _lineage(life, act.thread)}
         lineage = [*_lineage(life, last.thread)]
-        repeating = (thread for thread in lineage if thread in earlier)
-        waits_on = (thread for thread in lineage[1:] if last_turns.get(thread, 0) > last.at_ns + APART_NS)
-        if (doer := next(chain(repeating, waits_on), None)) is not None:
-            return doer
+        repeating = [thread for thread in lineage if thread in behind_earlier]
+        living_on = [thread for thread in lineage[1:] if last_turn_ns.get(thread, 0) > last.at_ns + APART_NS]
+        if loops := repeating or living_on:
+            return loops[0]
     return None
+
+
+def _earlier_steps(step: Omitted) -> list[Place]:
+    """Return where the server has taken steps like the missing one since it started, the latest first."""
+    place, life = step.place, step.place.life
+    if life.born is None:
+        return []
+    acts: list[Place] = [*filter(step.shown_by, life.emitted)] if step.shown_by else []
+    for variable in step.variables:  # a write in reaction to a message is no round of a loop
+        acts += [write for write in life.writes[variable] if not write.message_at_hand()]
+    acts = [act for act in acts if life.born.position < act.position <= place.position]
+    if step.what == SENDS:  # each term may have a sending loop of its own
+        acts = [act for act in acts if act.state.term == place.state.term]
+    return sorted(acts, key=lambda act: -act.position)
 
 
 def _lineage(life: Life, thread: int) -> Iterator[int]:
@@ -123,55 +146,68 @@ def _lineage(life: Life, thread: int) -> Iterator[int]:
 
 
 def _long_wait(
-    execution: Execution, step: Omitted, turns: list[tuple[int, Turn]], end: Place | None
+    execution: Execution, step: Omitted, turns: list[tuple[int, Turn]], final_wait: Place | None
 ) -> Place | None:
-    """Where a thread did not run for more than half of the time in which the step is missing."""
+    """Return where a thread waited for more than half of the time in which the step is missing.
+
+    ``turns`` are the times at which it ran, and ``final_wait`` is where it waits at the end of the run.
+    """
     assert step.idle is not None
     first_ns, last_ns = step.idle
     for (_, before), (position, after) in pairwise(turns):
-        if 2 * (min(after.at_ns, last_ns) - max(before.at_ns, first_ns)) > last_ns - first_ns:
-            is_last = end is not None and position >= end.position - 1
-            stack = (
-                end.stack
-                if end and is_last
-                else [each.number for each in execution.under_way(position, after.thread)]
-            )
-            return (
-                Place(execution.life, after.thread, position, before.at_ns, before.line, tuple(stack))
-                if stack
-                else None
-            )
-    if end is None or not end.stack or not turns or 2 * turns[0][1].at_ns > first_ns + last_ns:
-        return None
-    # A thread that only wakes up to test its condition again waits, too.
-    loop = end.stack[0], execution.unrecorded(end.stack[0], end).site.parent
-    ran = execution.after(step.place.position, end.thread, last_ns)
-    return end if all(each.number in loop for each in ran) else None
+        asleep_ns = min(after.at_ns, last_ns) - max(before.at_ns, first_ns)
+        if 2 * asleep_ns <= last_ns - first_ns:
+            continue
+        if final_wait and position >= final_wait.position - 1:  # it never woke up
+            stack = final_wait.stack
+        else:
+            stack = tuple(each.number for each in execution.under_way(position, after.thread))
+        return (
+            Place(execution.life, after.thread, position, before.at_ns, before.line, stack) if stack else None
+        )
+    began_in_first_half = bool(turns) and 2 * turns[0][1].at_ns <= first_ns + last_ns
+    if (
+        final_wait
+        and began_in_first_half
+        and _only_polls(execution, final_wait, step.place.position, last_ns)
+    ):
+        return final_wait
+    return None
+
+
+def _only_polls(execution: Execution, wait: Place, since: int, until_ns: int) -> bool:
+    """Whether a thread wakes up only to test its condition and wait again: ``for !ready { cond.Wait() }``."""
+    if not wait.stack:
+        return False
+    loop = wait.stack[0], execution.unrecorded(wait.stack[0], wait).site.parent
+    return all(each.number in loop for each in execution.after(since, wait.thread, until_ns))
 
 
 def _is_in_call(life: Life, wait: Place) -> bool:
+    """Whether a thread waits for a reply: it has sent a request at the moment at which it began to wait."""
     return any(
-        each.sent and each.thread == wait.thread for each in life.emitted_between(wait.at_ns, wait.at_ns)
+        mark.sent and mark.thread == wait.thread for mark in life.emitted_between(wait.at_ns, wait.at_ns)
     )
 
 
 def _waiting(history: History, execution: Execution, step: Omitted, wait: Place, who: str) -> Taken:
-    """A thread that woke up after the step was due, and whose condition sent it back to wait, has that line.
+    """Blame the line at which a thread waits; or its loop's condition, if that has sent it back to wait.
 
     The condition must read a variable of Raft. That of a lock which the lab has written itself rightly says to wait.
     """
-    last = next(iter(execution.recent(wait, wait.thread)), None)
     site = execution.unrecorded(wait.stack[0], wait).site
-    is_woken = last and last.position > step.place.position and last.number == site.parent
-    variables = {history.name(each) for each in history.layout.paths}
-    if last and is_woken and step.what != SENDS and not variables.isdisjoint(last.site.reads):
-        return Taken(execution.place_of(last), flaw=Flaw.REFUSAL, also=wait.stack[:1])
-    return Taken(
-        wait, flaw=Flaw.WAIT, remark=f". {who} waits in {site.function} from t={seconds(wait.at_ns)} on"
-    )
+    last = next(iter(execution.recent(wait, wait.thread)), None)
+    if last and step.what != SENDS:  # a sender waits for time to pass, whatever its loop tests
+        has_tested_again = last.position > step.place.position and last.number == site.parent
+        reads_raft_variable = any(history.name(each) in last.site.reads for each in history.layout.paths)
+        if has_tested_again and reads_raft_variable:
+            return Taken(execution.place_of(last), flaw=Flaw.REFUSAL, also=wait.stack[:1])
+    remark = f". {who} waits in {site.function} from t={seconds(wait.at_ns)} on"
+    return Taken(wait, flaw=Flaw.WAIT, remark=remark)
 
 
 def _ended(execution: Execution, turn: tuple[int, Turn]) -> Taken | None:
+    """Return the last statement of a thread's last turn. If it is a test or a ``return``, it has ended the loop."""
     thread = turn[1].thread
     statements = [*execution.after(turn[0], thread, turn[1].at_ns)]
     if not statements:

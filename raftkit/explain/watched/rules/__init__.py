@@ -20,50 +20,62 @@ from raftkit.explain.watched.rules import (
     votes,
 )
 
+Rule = Callable[[History], Iterator[Finding]]
+
 WHEN_MEMBERS_CHANGE = (threads.held_locks, threads.swallowed_errors)
 """The other rules assume that every server is a voter, or that every entry is a command."""
-NOT_BELOW_A_SERVICE = (applying.order, applying.due, tester.answers, tester.indexes_in_snapshots)
+NOT_BELOW_A_SERVICE = (
+    applying.wrong_applies,
+    applying.not_applied,
+    tester.wrong_answer,
+    tester.indexes_in_snapshots,
+)
 """Below a key/value service, the trace shows when the service took a message or an answer, not when Raft gave it."""
-NOT_WITH_FILES = (saving.lost_at_restart, saving.lost_snapshots, saving.promised_unsaved, logs.snapshots)
+NOT_WITH_FILES = (
+    saving.lost_at_restart,
+    saving.lost_snapshots,
+    saving.promised_unsaved,
+    logs.wrong_compactions,
+)
 """These take every save for whole and durable, and know which saves have a snapshot."""
 WITHOUT_TERM = (
     threads.held_locks,
     threads.swallowed_errors,
     saving.lost_at_restart,
     saving.lost_snapshots,
-    logs.snapshots,
+    logs.wrong_compactions,
     tester.indexes_in_snapshots,
 )
 """The rules that can judge a server whose term was not found."""
-RULES: tuple[Callable[[History], Iterator[Finding]], ...] = (
+RULES: tuple[Rule, ...] = (
     *WITHOUT_TERM,
     saving.promised_unsaved,
-    logs.entries,
+    logs.wrong_entries,
     logs.due_compactions,
-    requests.contradictions,
+    requests.wrong_request,
     requests.after_unread_cut,
     elections.new_terms,
     elections.unelected_leaders,
-    votes.votes,
-    tester.answers,
+    votes.wrong_votes,
+    tester.wrong_answer,
     answers.to_entries,
     elections.terms_in_requests,
-    elections.due_leaders,
+    elections.win_ignored,
     timers.silent_senders,
-    timers.early_elections,
-    answers.to_snapshots,
-    pace.creeping,
-    repairs.successes,
-    requests.withheld,
-    repairs.refusals,
-    commits.matches,
-    commits.commits,
+    timers.early_election,
+    answers.snapshot_ignored,
+    pace.too_slow,
+    repairs.next_not_raised,
+    requests.not_sent,
+    repairs.endless_refusals,
+    commits.wrong_match,
+    commits.wrong_commits,
     commits.due_on_leaders,
-    commits.due_on_followers,
-    applying.counters,
-    applying.order,
-    applying.due,
+    commits.commit_ignored,
+    applying.lowered_last_applied,
+    applying.wrong_applies,
+    applying.not_applied,
     elections.terms_in_replies,
-    timers.due_elections,
+    timers.no_election,
 )
 """Among steps that only delay, those of an earlier rule are blamed first: they can cause those of a later rule."""

@@ -2,82 +2,102 @@
 
 from collections.abc import Iterator
 
-from raftkit.explain.history import APPEND, SNAPSHOT
 from raftkit.explain.watched.breaches import LOGS, Breach
-from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Finding, Flaw, Omitted, Taken, never
-from raftkit.explain.watched.history import History, Reply
-from raftkit.explain.watched.life import Life
+from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Finding, Flaw, Omitted, Taken, overdue_ns
+from raftkit.explain.watched.history import APPEND, SNAPSHOT, History, Reply
+from raftkit.explain.watched.life import Life, TraceMark
 from raftkit.explain.watched.log import Log
-from raftkit.explain.watched.variables import OF_THE_LOG, Field, State
+from raftkit.explain.watched.variables import OF_THE_LOG, Field
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace.calls import PaperCall
-from raftkit.trace.messages import number
 
 SUCCESS = "success|^ok$|accept"
 """The names of the field by which a reply accepts."""
 
 
 def to_entries(history: History) -> Iterator[Finding]:
-    """A follower accepts entries if, and only if, their term is not old and its log matches. Then it has them."""
+    """Yield the wrong replies to AppendEntries.
+
+    A follower accepts if, and only if, the request's term is not old and its log matches. Then it has the entries.
+    """
     for reply in history.replies(APPEND):
-        place, call, states = reply.place, reply.call, _deciding(reply)
-        log, term = states[0].log, states[0].term
-        if term is None or log is None:
+        before = reply.request.state
+        if before.term is None or before.log is None:
             continue
-        matches = {each.log and _matches(each.log, call) for each in states}
-        did = f"{place.who} {'accepted' if reply.is_yes else 'refused'} {place.named} {place.when}"
-        step, follows = (
-            Taken(place, SUCCESS, Flaw.DECISION),
-            f"the request follows index {call.named_index} with term {call.named_term}",
-        )
-        if not reply.is_yes:
-            # A refused heartbeat holds nothing up, unless it has news of a commit.
-            has_news = call.brought_entries or min(
-                number(call.request.args, "commit") or 0, call.covered_index
-            ) > (place.state.commit or 0)
-            if matches == {True} and (place.state.term or 0) <= call.term and has_news:
-                text = f"{did}, although its own term is {term}, and its log matches: {follows}"
-                yield Finding(Breach.ENTRIES_REFUSED, text, Taken(place, SUCCESS, Flaw.REFUSAL), ONCE_NS)
-        elif call.acknowledged_by(reply.fields) < call.covered_index:
-            continue  # the reply says itself how far the logs agree
-        elif term > call.term and _has_effect(history, reply):
-            yield Finding(
-                Breach.OLD_TERM_ACCEPTED,
-                f"{did}, although its own term was {term}",
-                step,
-                only=LOGS,
+        if reply.is_yes:
+            yield from _wrongly_accepted(history, reply, before.term, before.log)
+        elif _is_wrongly_refused(reply):
+            text = (
+                f"{_reply_text(reply)}, although its own term is {before.term}, and its log matches: "
+                f"{_follows_text(reply.call)}"
             )
-        elif matches == {False} and _has_effect(history, reply):
-            text = f"{did}, although {follows}, and its own log {log.at(call.named_index)}"
-            yield Finding(
-                Breach.MISMATCH_ACCEPTED,
-                text,
-                step,
-            )
-        elif False not in matches and term <= call.term >= (place.state.term or 0):
-            yield from _not_stored(reply, did)
+            yield Finding(Breach.ENTRIES_REFUSED, text, Taken(reply.place, SUCCESS, Flaw.REFUSAL), ONCE_NS)
 
 
-def _deciding(reply: Reply) -> list[State]:
-    """The states in which the handler may have decided: it may have waited for the lock."""
+def _reply_text(reply: Reply) -> str:
+    place = reply.place
+    return f"{place.who} {'accepted' if reply.is_yes else 'refused'} {place.request_text} {place.when}"
+
+
+def _follows_text(call: PaperCall) -> str:
+    return f"the request follows index {call.named_index} with term {call.named_term}"
+
+
+def _is_wrongly_refused(reply: Reply) -> bool:
+    """Whether a follower has refused a current request that matches its log, and that would have got it further."""
+    call, after = reply.call, reply.place.state
+    if (after.term or 0) > call.term or _consistency_outcomes(reply) != {True}:
+        return False
+    # A refused heartbeat holds nothing up, unless it has news of a commit.
+    announces_commit = min(call.leader_commit or 0, call.covered_index) > (after.commit or 0)
+    return bool(call.brought_entries) or announces_commit
+
+
+def _wrongly_accepted(history: History, reply: Reply, term: int, log: Log) -> Iterator[Finding]:
+    """Check a success against rules 1 to 4 of AppendEntries, given the follower's term and log at its arrival."""
+    call, outcomes = reply.call, _consistency_outcomes(reply)
+    if call.acknowledged_by(reply.fields) < call.covered_index:
+        return  # the reply says itself how far the logs agree
+    decision = Taken(reply.place, SUCCESS, Flaw.DECISION)
+    is_still_current = max(term, reply.place.state.term or 0) <= call.term
+    if term > call.term and _has_effect(history, reply):
+        text = f"{_reply_text(reply)}, although its own term was {term}"
+        yield Finding(Breach.OLD_TERM_ACCEPTED, text, decision, only=LOGS)
+    elif outcomes == {False} and _has_effect(history, reply):
+        text = f"{_reply_text(reply)}, although {_follows_text(call)}, and its own log {log.text_at(call.named_index)}"
+        yield Finding(Breach.ACCEPTED_ON_ANOTHER_LOG, text, decision)
+    elif False not in outcomes and is_still_current:
+        yield from _entries_not_stored(reply)
+
+
+def _consistency_outcomes(reply: Reply) -> set[bool | None]:
+    """Return the results that the consistency check can have had; None stands for one that is unknown.
+
+    The handler may have waited for the lock. So every state counts up to its own first change of the log.
+    """
     states = [reply.request.state]
     for change in reply.place.life.changes_between(reply.request.position, reply.place.position):
         if change.writes[-1].thread == reply.place.thread and change.after.log != change.before.log:
             break
         states.append(change.after)
-    return states
+    return {_has_previous_entry(state.log, reply.call) if state.log else None for state in states}
 
 
-def _matches(log: Log, call: PaperCall) -> bool | None:
-    """The consistency check; None where a snapshot hides the entry."""
+def _has_previous_entry(log: Log, call: PaperCall) -> bool | None:
+    """Whether a log has the entry that a request follows (Raft §5.3); None where a snapshot hides that entry."""
     if call.named_index <= 0 and log.base <= 0:
         return True
+    if call.named_index > log.last:
+        return False
     term = log.term_at(call.named_index)
-    return False if call.named_index > log.last else None if term is None else term == call.named_term
+    return None if term is None else term == call.named_term
 
 
 def _has_effect(history: History, reply: Reply) -> bool:
-    """Whether a success matters: some designs accept every heartbeat, and draw no conclusion from that."""
+    """Whether a success matters: some designs accept every heartbeat, and draw no conclusion from that.
+
+    It matters if the follower has changed its log or commit index, or if the leader soon raises its match index to it.
+    """
     place, call, before = reply.place, reply.call, reply.request.state
     if call.brought_entries or (before.commit, before.log) != (place.state.commit, place.state.log):
         return True
@@ -85,48 +105,52 @@ def _has_effect(history: History, reply: Reply) -> bool:
     for change in leader.changes_after(place.position) if leader else ():
         if change.writes[-1].at_ns > place.at_ns + LATE_INDEX_NS:
             break
-        old, new = ((each.match or {}).get(place.server, 0) for each in (change.before, change.after))
+        old, new = ((state.match or {}).get(place.server, 0) for state in (change.before, change.after))
         if old < new == call.named_index:
             return True
     return False
 
 
-def _not_stored(reply: Reply, did: str) -> Iterator[Finding]:
-    logs = [each.log for each in reply.place.life.states_between(reply.request, reply.place)]
+def _entries_not_stored(reply: Reply) -> Iterator[Finding]:
+    """Yield a finding for the first accepted entry that the follower's log did not have at any time in the handler."""
+    logs = [state.log for state in reply.states() if state.log]
+    if len(logs) < len(reply.states()):
+        return  # a log that cannot be read may have had them
     for index, (term, _) in reply.call.brought_entries.items():
-        if (log := logs[-1]) and not any(each is None or each.has(index, term) for each in logs):
-            text = f"{did}, with an entry of term {term} for index {index}, but afterwards its log {log.at(index)}"
-            yield Finding(
-                Breach.ENTRIES_NOT_STORED,
-                text,
-                Omitted(reply.request, (Field.LOG,)),
+        if not any(log.has(index, term) for log in logs):
+            text = (
+                f"{_reply_text(reply)}, with an entry of term {term} for index {index}, "
+                f"but afterwards its log {logs[-1].text_at(index)}"
             )
+            yield Finding(Breach.ENTRIES_NOT_STORED, text, Omitted(reply.request, (Field.LOG,)))
             return
 
 
-def to_snapshots(history: History) -> Iterator[Finding]:
-    """A follower installs a snapshot whose last entry it does not have."""
-    ignored: set[tuple[Life, int]] = set()
+def snapshot_ignored(history: History) -> Iterator[Finding]:
+    """Yield the first snapshot in each term that a follower needed, as it lacks its last entry, and never installed."""
+    reported: set[tuple[Life, int]] = set()
     for reply in history.replies(SNAPSHOT):
         place, call, log = reply.place, reply.call, reply.place.state.log
-        if log is None or place.state.term != call.term or (place.life, call.term) in ignored:
+        if log is None or place.state.term != call.term or (place.life, call.term) in reported:
             continue
-        if delay := _never_installed(reply):
-            ignored.add((place.life, call.term))
-            text = (
-                f"{place.who} got {place.named} {place.when}, and did not install it. The snapshot ends at index "
-                f"{call.named_index} with term {call.named_term}, and its own log {log.at(call.named_index)}"
-            )
-            yield Finding(
-                Breach.SNAPSHOT_IGNORED,
-                text,
-                Omitted(reply.request, OF_THE_LOG, within_ns=STALL_NS),
-                delay,
-            )
+        if delay_ns := _install_overdue_ns(place, call):
+            reported.add((place.life, call.term))
+            yield _snapshot_ignored(reply, log, delay_ns)
 
 
-def _never_installed(reply: Reply) -> int:
-    call = reply.call
-    return never(
-        reply.place, lambda state: state.log is None or state.log.has(call.named_index, call.named_term)
+def _install_overdue_ns(place: TraceMark, call: PaperCall) -> int:
+    """Return for how long a log lacks a snapshot's last entry, if it never gets it: an install may come later."""
+    return overdue_ns(
+        place, lambda state: state.log is None or state.log.has(call.named_index, call.named_term)
+    )
+
+
+def _snapshot_ignored(reply: Reply, log: Log, delay_ns: int) -> Finding:
+    place, call = reply.place, reply.call
+    text = (
+        f"{place.who} got {place.request_text} {place.when}, and did not install it. The snapshot ends at index "
+        f"{call.named_index} with term {call.named_term}, and its own log {log.text_at(call.named_index)}"
+    )
+    return Finding(
+        Breach.SNAPSHOT_IGNORED, text, Omitted(reply.request, OF_THE_LOG, within_ns=STALL_NS), delay_ns
     )

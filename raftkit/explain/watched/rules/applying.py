@@ -5,216 +5,217 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import pairwise
 
-from raftkit.explain.history import SNAPSHOT
 from raftkit.explain.watched.breaches import APPLYING, Breach
 from raftkit.explain.watched.finding import STALL_NS, Finding, Flaw, Omitted, Taken
-from raftkit.explain.watched.history import History
-from raftkit.explain.watched.life import END, Life, TraceMark
+from raftkit.explain.watched.history import SNAPSHOT, History
+from raftkit.explain.watched.life import END, Life, TraceMark, Write, Writes
+from raftkit.explain.watched.program import Program
 from raftkit.explain.watched.variables import Field
 from raftkit.trace import Applied, SnapshotApplied
 
 
-def _given(life: Life) -> Iterator[tuple[TraceMark, Applied | SnapshotApplied]]:
-    return ((each, each.event) for each in life.emitted if isinstance(each.event, Applied | SnapshotApplied))
+def _given_to_service(life: Life) -> Iterator[tuple[TraceMark, Applied | SnapshotApplied]]:
+    return ((mark, mark.event) for mark in life.emitted if isinstance(mark.event, Applied | SnapshotApplied))
 
 
-def order(history: History) -> Iterator[Finding]:
-    """An entry is applied if it is committed and follows the last one; a snapshot, if it is not behind that."""
-    commits_later = any(_commits_later(*each) for life in history.lives for each in _given(life))
+def wrong_applies(history: History) -> Iterator[Finding]:
+    """Yield the entries that a service gets out of order, uncommitted or altered, and snapshots that set it back."""
+    is_commit_field_late = any(
+        _applies_before_raising_commit(*each) for life in history.lives for each in _given_to_service(life)
+    )
     for life in history.lives:
-        reached = history.restored(life)
-        jump = life.born if reached else None
-        for place, event in _given(life):
-            if isinstance(event, Applied):
-                yield from _entry(history, place, event, reached, jump, commits_later=commits_later)
-            elif event.index < reached:
-                text = (
-                    f"{place.who} gave its service a snapshot up to index {event.index} {place.when}, after "
-                    f"index {reached}"
-                )
-                yield Finding(
-                    Breach.OLD_SNAPSHOT_APPLIED,
-                    text,
-                    _accepting(history, place, event.index),
-                )
-            reached, jump = event.index, place if isinstance(event, SnapshotApplied) else None
+        reached = history.restored(life)  # the last index that the service has
+        snapshot = life.born if reached else None  # where it got a snapshot, if that is the last that it got
+        for place, event in _given_to_service(life):
+            if isinstance(event, SnapshotApplied):
+                if event.index < reached:
+                    yield _snapshot_went_back(history, place, event.index, reached)
+            elif event.index != reached + 1:
+                yield from _out_of_order(history, place, event.index, reached, snapshot)
+            else:
+                yield from _wrong_entry(history, place, event, is_commit_field_late=is_commit_field_late)
+            reached, snapshot = event.index, place if isinstance(event, SnapshotApplied) else None
 
 
-def _commits_later(place: TraceMark, event: Applied | SnapshotApplied) -> bool:
+def _applies_before_raising_commit(place: TraceMark, event: Applied | SnapshotApplied) -> bool:
     """Whether a thread applies an entry, and then raises the commit index over it without any new message.
 
     Such a Raft keeps the new index in a local variable meanwhile, so its field does not tell what it may apply.
     """
-    life, writes = place.life, place.life.writes[Field.COMMIT]
-    at = bisect_right(writes, place.position, key=lambda each: each.position)
-    if type(event) is not Applied or at == len(writes) or (write := writes[at]).thread != place.thread:
+    writes = place.life.writes[Field.COMMIT]
+    following = bisect_right(writes, place.position, key=lambda each: each.position)
+    if type(event) is not Applied or following == len(writes):
         return False
-    is_raised = (place.state.commit or 0) < event.index <= (write.state.commit or 0)
-    return is_raised and life.last_received(write) is life.last_received(place)
+    write = writes[following]
+    is_raised_over_it = (place.state.commit or 0) < event.index <= (write.state.commit or 0)
+    return (
+        write.thread == place.thread
+        and is_raised_over_it
+        and write.message_at_hand() is place.message_at_hand()
+    )
 
 
-def _accepting(history: History, place: TraceMark, index: int) -> Taken:
-    """The handler that took an old snapshot, if it was old by then; or else the thread that was overtaken."""
-    replies = [
-        each
-        for each in history.replies(SNAPSHOT)
-        if each.place.life is place.life and each.call.named_index == index
-    ]
-    for reply in reversed(replies):
-        if reply.request.position < place.position and (reply.request.state.applied or 0) > index:
+def _snapshot_went_back(history: History, place: TraceMark, index: int, reached: int) -> Finding:
+    """Describe a snapshot that ends before the index which the service has reached."""
+    text = f"{place.who} gave its service a snapshot up to index {index} {place.when}, after index {reached}"
+    return Finding(Breach.SNAPSHOT_WENT_BACK, text, _step_of_old_snapshot(history, place, index))
+
+
+def _step_of_old_snapshot(history: History, place: TraceMark, index: int) -> Taken:
+    """Blame the handler that took a snapshot, if it was old by then; or else the thread that handed it over late."""
+    for reply in reversed([*history.replies(SNAPSHOT)]):
+        is_this_snapshot = reply.place.life is place.life and reply.call.named_index == index
+        was_old_on_arrival = (reply.request.state.applied or 0) > index
+        if is_this_snapshot and reply.request.position < place.position and was_old_on_arrival:
             return Taken(reply.place, "snapshot|^data$", Flaw.DECISION)
     return Taken(place, "^snapshotindex$")
 
 
-def _entry(
-    history: History,
-    place: TraceMark,
-    event: Applied,
-    reached: int,
-    jump: TraceMark | None,
-    *,
-    commits_later: bool,
+def _wrong_entry(
+    history: History, place: TraceMark, event: Applied, *, is_commit_field_late: bool
 ) -> Iterator[Finding]:
-    """``jump`` is where the service has got a snapshot, if that is the last that it got."""
-    state, did = place.state, f"{place.who} applied index {event.index} {place.when}"
-    log = state.log if history.layout.counts_commands else None
-    if event.index != reached + 1:
-        text = f"{did}, but its service is at index {reached}"
-        counts = {each.applied for each in place.life.states_between(place.life.born or place, place)}
-        if jump and event.index <= reached and counts.isdisjoint({None, reached}):
-            text += f". {history.name(Field.APPLIED)} has not followed the snapshot that the service got {jump.when}"
-            yield Finding(
-                Breach.SNAPSHOT_NOT_COUNTED,
-                text,
-                Omitted(jump, (Field.APPLIED,), "snap|includ|base"),
-            )
-        elif jump and event.index <= reached and jump is not place.life.born and jump.thread != place.thread:
-            text = (
-                f"A snapshot moved the service of {jump.who} to index {reached} {jump.when}. "
-                f"Then another thread gave it index {event.index}"
-            )
-            yield Finding(Breach.SNAPSHOT_OVERTAKEN, text, Taken(jump, flaw=Flaw.EXACT, also=place.stack[:1]))
-        yield from _skipped(history, place, event.index, reached, text)
-        step = Taken(place, "index$", Flaw.DROPPED if event.index > reached else Flaw.VALUE)
-        yield Finding(Breach.WRONG_APPLY, text, step)
-    elif (
-        log
-        and state.commit is not None
-        and event.index > state.commit
-        and not commits_later
-        and not history.is_committed(event.index, place.position)
-    ):
+    """Check that an entry which comes in its turn is committed, and has the command that ``start`` accepted for it."""
+    state, index = place.state, event.index
+    if state.log is None or not history.layout.counts_commands:
+        return  # the service's indexes cannot be held against the log
+    did = f"{place.who} applied index {index} {place.when}"
+    is_beyond_own_commit = not is_commit_field_late and state.commit is not None and index > state.commit
+    if is_beyond_own_commit and not history.is_committed(index, place.position):
         text = f"{did}, but its {history.name(Field.COMMIT)} is {state.commit}"
-        yield Finding(
-            Breach.WRONG_APPLY,
-            text,
-            Taken(place, "index$"),
-        )
-    elif (
-        log and (term := log.term_at(event.index)) and history.is_misplaced(event.command, event.index, term)
-    ):
+        yield Finding(Breach.WRONG_APPLY, text, Taken(place, "index$"))
+    elif (term := state.log.term_at(index)) and history.is_misplaced(event.command, index, term):
         text = f"{did} with another command than start() has accepted for that index in term {term}"
+        yield Finding(Breach.WRONG_APPLY, text, Taken(place, "command$|cmd$"))
+
+
+def _out_of_order(
+    history: History, place: TraceMark, index: int, reached: int, snapshot: TraceMark | None
+) -> Iterator[Finding]:
+    """Describe an entry that does not follow ``reached``: first by a deeper cause, if one is known, then as it is.
+
+    ``snapshot`` is where the service has got a snapshot, if that is the last that it got.
+    """
+    text = f"{place.who} applied index {index} {place.when}, but its service is at index {reached}"
+    if index > reached:
+        yield from _cause_of_gap(history, place, index - 1, text)
+    elif snapshot and _has_never_counted(place, reached):
+        text += f". {history.name(Field.APPLIED)} has not followed the snapshot that the service got {snapshot.when}"
         yield Finding(
-            Breach.WRONG_APPLY,
-            text,
-            Taken(place, "command$|cmd$"),
+            Breach.SNAPSHOT_NOT_COUNTED, text, Omitted(snapshot, (Field.APPLIED,), "snap|includ|base")
         )
+    elif snapshot and snapshot is not place.life.born and snapshot.thread != place.thread:
+        # The applier had copied its entries and released the lock when another thread handed over the snapshot.
+        text = (
+            f"A snapshot moved the service of {snapshot.who} to index {reached} {snapshot.when}. "
+            f"Then another thread gave it index {index}"
+        )
+        yield Finding(Breach.SNAPSHOT_OVERTAKEN, text, Taken(snapshot, flaw=Flaw.EXACT, also=place.stack[:1]))
+    yield Finding(
+        Breach.WRONG_APPLY, text, Taken(place, "index$", Flaw.DROPPED if index > reached else Flaw.VALUE)
+    )
 
 
-def _skipped(history: History, place: TraceMark, index: int, reached: int, text: str) -> Iterator[Finding]:
-    """Yield the write that has moved the last applied index past entries which the service has not got."""
+def _has_never_counted(place: TraceMark, index: int) -> bool:
+    """Whether ``lastApplied`` is known, and has not been this index at any time since the server started."""
+    states = place.life.states_between(place.life.born or place, place)
+    return all(state.applied not in (None, index) for state in states)
+
+
+def _cause_of_gap(history: History, place: TraceMark, skipped_to: int, text: str) -> Iterator[Finding]:
+    """Yield the write that has moved a server on to ``skipped_to``, past entries which its service has not got.
+
+    Either a restart has read ``lastApplied`` from the disk, or a snapshot was installed and not handed over in time.
+    """
     life, name = place.life, history.name(Field.APPLIED)
-    write = life.last_write(Field.APPLIED, place.position, lambda each: each.new == index - 1)
-    write = write or life.last_write(Field.BASE, place.position, lambda each: each.new == index - 1)
-    if write is None or index <= reached or life.born is None or (log := write.state.log) is None:
+    write = life.last_write(Field.APPLIED, place.position, lambda each: each.new == skipped_to)
+    write = write or life.last_write(Field.BASE, place.position, lambda each: each.new == skipped_to)
+    if write is None or life.born is None or (log := write.state.log) is None:
         return
-    if (
-        write.variable is Field.APPLIED
-        and write.position < life.born.position
-        and index - 1 > (life.first.log or log).base
-    ):
-        text += f". It restarted {life.born.when} with {name} = {write.new}, and a restarted service knows nothing"
-        yield Finding(
-            Breach.WRONG_APPLY,
-            text,
-            Taken(write, flaw=Flaw.EXACT),
-            advice=f"do not save {name}; after a restart, begin at the snapshot's index, or at 0",
-        )
-    elif write.position > life.born.position and log.base == index - 1:
-        text += (
-            f". It had installed a snapshot up to index {log.base} {write.when}, which the "
-            "service has not got"
-        )
-        program = history.program
-        built = (n for n, site in enumerate(program.sites) if program.is_about(site, "^snapshotvalid$"))
-        yield Finding(Breach.SNAPSHOT_OVERTAKEN, text, Taken(write, flaw=Flaw.EXACT, also=tuple(built)[:1]))
+    if write.position < life.born.position:
+        if write.variable is Field.APPLIED and skipped_to > (life.first.log or log).base:
+            text += f". It restarted {life.born.when} with {name} = {write.new}, and a restarted service knows nothing"
+            advice = f"do not save {name}; after a restart, begin at the snapshot's index, or at 0"
+            yield Finding(Breach.WRONG_APPLY, text, Taken(write, flaw=Flaw.EXACT), advice=advice)
+    elif log.base == skipped_to:
+        text += f". It had installed a snapshot up to index {log.base} {write.when}, which the service has not got"
+        step = Taken(write, flaw=Flaw.EXACT, also=_builder_of_snapshot_msg(history.program))
+        yield Finding(Breach.SNAPSHOT_OVERTAKEN, text, step)
 
 
-def counters(history: History) -> Iterator[Finding]:
-    """The index of the last applied entry never decreases, unless it is a position in a log that was shortened."""
-    lowerings = []
+def _builder_of_snapshot_msg(program: Program) -> tuple[int, ...]:
+    """Return the first statement that builds an ApplyMsg with a snapshot, if the source has one."""
+    return tuple(
+        number for number, site in enumerate(program.sites) if program.is_about(site, "^snapshotvalid$")
+    )[:1]
+
+
+def lowered_last_applied(history: History) -> Iterator[Finding]:
+    """Yield the writes that lower ``lastApplied``, which Figure 2 says increases monotonically.
+
+    Some Rafts keep a position in the shortened log there, which rightly falls at each snapshot. They are known by a
+    fall after which the service still gets its entries in order. Then only falls that repeat an entry are wrong.
+    """
+    falls: list[tuple[Writes, bool | None]] = []
     for life in history.lives:
-        changes = [
-            each
-            for each in life.changes
-            if None not in (each.before.applied, each.after.applied)
-            and (each.after.applied or 0) < (each.before.applied or 0)
-        ]
-        ends = [*(each.position for each in changes[1:]), END]
-        lowerings += [
-            (each, _repeats(life, each.position, end)) for each, end in zip(changes, ends, strict=False)
-        ]
-    is_position = any(repeats is False for _, repeats in lowerings)
-    for change, repeats in lowerings:
+        changes = [*filter(_lowers_last_applied, life.changes)]
+        ends = [*(change.position for change in changes[1:]), END]
+        for change, end in zip(changes, ends, strict=False):
+            falls.append((change, _gets_old_index(life, change.position, end)))
+    is_position = any(repeats is False for _, repeats in falls)
+    for change, repeats in falls:
         if repeats or not is_position:
-            write, values = (
-                change.write_of(Field.APPLIED),
-                f"{change.before.applied} to {change.after.applied}",
-            )
-            text = f"{write.who} lowered {history.name(Field.APPLIED)} from {values} {write.when}"
-            yield Finding(
-                Breach.WRONG_APPLY,
-                text,
-                Taken(write, flaw=Flaw.VALUE),
-                only=APPLYING,
-                advice="never lower last_applied: ignore a snapshot that ends at or before it",
-            )
+            yield _lowered_last_applied(history, change)
 
 
-def _repeats(life: Life, first: int, last: int) -> bool | None:
-    """Whether the service gets an old index between two positions; None if it gets nothing."""
+def _lowers_last_applied(change: Writes) -> bool:
+    old, new = change.before.applied, change.after.applied
+    return old is not None and new is not None and new < old
+
+
+def _lowered_last_applied(history: History, change: Writes) -> Finding:
+    write, name = change.write_of(Field.APPLIED), history.name(Field.APPLIED)
+    text = f"{write.who} lowered {name} from {change.before.applied} to {change.after.applied} {write.when}"
+    advice = "never lower last_applied: ignore a snapshot that ends at or before it"
+    return Finding(Breach.WRONG_APPLY, text, Taken(write, flaw=Flaw.VALUE), only=APPLYING, advice=advice)
+
+
+def _gets_old_index(life: Life, first: int, last: int) -> bool | None:
+    """Whether the service gets an old index between two positions; None if it gets nothing.
+
+    An entry has to lie beyond the last index that the service got. A snapshot may end right at it.
+    """
     went_back = [
-        other.index < one.index + (type(other) is Applied)
-        for (_, one), (place, other) in pairwise(_given(life))
+        event.index <= previous.index if type(event) is Applied else event.index < previous.index
+        for (_, previous), (place, event) in pairwise(_given_to_service(life))
         if first < place.position < last
     ]
     return any(went_back) if went_back else None
 
 
-def due(history: History) -> Iterator[Finding]:
-    """What a server has committed reaches its service."""
-    for life in history.lives if history.layout.counts_commands else ():
-        reached = max([history.restored(life), *(event.index for _, event in _given(life))])
+def not_applied(history: History) -> Iterator[Finding]:
+    """Yield for each server the first commit, or installed snapshot, that never reaches its service."""
+    if not history.layout.counts_commands:
+        return  # the service's indexes cannot be held against the log
+    for life in history.lives:
+        reached = max([history.restored(life), *(event.index for _, event in _given_to_service(life))])
         for change in life.changes:
-            state, write = change.after, change.write_of(Field.COMMIT, Field.BASE)
-            if state.log and (index := max(min(state.commit or 0, state.log.last), state.log.base)) > reached:
-                text = f"{write.who} committed index {index} {write.when}, but its service stays at index {reached}"
-                step = Omitted(
-                    write,
-                    "^put|applych",
-                    function="appl",
-                    shown_by=lambda each: type(each.event) is Applied,
-                    within_ns=STALL_NS,
-                    idle=(write.at_ns, life.end_ns),
-                )
-                counted = life.last_write(Field.APPLIED, END)
-                if counted and counted.position > write.position and counted.new >= index:
-                    text += f", although it has set {history.name(Field.APPLIED)} to {counted.new}"
-                    step = replace(step, place=counted, within_ns=0, idle=None)
-                yield Finding(
-                    Breach.NOT_APPLIED,
-                    text,
-                    step,
-                    life.end_ns - write.at_ns,
-                )
+            if (log := change.after.log) is None:
+                continue
+            due_index = max(min(change.after.commit or 0, log.last), log.base)
+            if due_index > reached:
+                yield _not_applied(history, change.write_of(Field.COMMIT, Field.BASE), due_index, reached)
                 break
+
+
+def _not_applied(history: History, commit: Write, index: int, reached: int) -> Finding:
+    """Describe a committed index that the service lacks. If ``lastApplied`` has passed it, the send belongs there."""
+    life = commit.life
+    text = f"{commit.who} committed index {index} {commit.when}, but its service stays at index {reached}"
+    step = Omitted(commit, "^put|applych", function="appl", shown_by=lambda mark: mark.shows(Applied))
+    counted = life.last_write(Field.APPLIED, END)
+    if counted and counted.position > commit.position and counted.new >= index:
+        text += f", although it has set {history.name(Field.APPLIED)} to {counted.new}"
+        step = replace(step, place=counted)
+    else:
+        step = replace(step, within_ns=STALL_NS, idle=(commit.at_ns, life.end_ns))
+    return Finding(Breach.NOT_APPLIED, text, step, life.end_ns - commit.at_ns)

@@ -2,6 +2,8 @@
 
 from collections.abc import Iterator
 from itertools import takewhile
+from statistics import median_low
+from typing import NamedTuple
 
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import Finding, Flaw, Taken
@@ -26,21 +28,83 @@ _ADVICE = {
 """By field and direction."""
 
 
-def creeping(history: History) -> Iterator[Finding]:
-    """Yield the fields that still moved by one at the end of the run, far from where they had to get."""
-    for life in history.lives if history.events else ():
-        state = life.state_at(END)
-        if state.log is None or life.end_ns < history.events[-1].at_ns:
-            continue
-        goals: list[tuple[Field, int | None, int]] = [(Field.APPLIED, None, state.commit or 0)]
-        if state.role == LEADER:
-            peers = [each for each in state.next or () if each != life.server]
-            goals[:0] = [(Field.NEXT, peer, _agreed(history, life, peer) + 1) for peer in peers]
-            goals += [(Field.NEXT, peer, state.log.last + 1) for peer in peers]
-            held = sorted(_agreed(history, life, each) for each in history.quorum.members)
-            goals.append((Field.COMMIT, None, held[(len(held) - 1) // 2]))
-        for variable, peer, goal in goals:
-            yield from _creeps(history, life, variable, peer, goal)
+class _Goal(NamedTuple):
+    """The value that a variable has to reach. ``peer`` names the slot of a next index."""
+
+    variable: Field
+    peer: int | None
+    wanted: int
+
+    def before_and_after(self, write: Write) -> tuple[int, int]:
+        """Return the old and the new value of this variable or slot."""
+        if self.peer is None:
+            return write.old or 0, write.new or 0
+        return (write.old or {}).get(self.peer) or 0, (write.new or {}).get(self.peer) or 0
+
+    def moved_by(self, write: Write) -> int:
+        old, new = self.before_and_after(write)
+        return new - old
+
+
+def too_slow(history: History) -> Iterator[Finding]:
+    """Yield the indexes that still moved by one at the end of the run, and had not got where they had to.
+
+    A leader that lowers a next index by one for each heartbeat needs 50 seconds to go back 500 entries.
+    """
+    for life in history.lives:
+        if life.end_ns < history.events[-1].at_ns:
+            continue  # it has crashed
+        for goal in _goals(history, life):
+            steps = _last_single_steps(life, goal)
+            is_creeping = len(steps) >= MANY and steps[-1].at_ns - steps[0].at_ns >= LAST_STEP_NS
+            if is_creeping and (goal.variable, goal.moved_by(steps[-1])) in _ADVICE:
+                yield _too_slow(history, goal, steps)
+
+
+def _goals(history: History, life: Life) -> Iterator[_Goal]:
+    """Yield where a server's indexes have to get, by the state of all servers at the end of the run."""
+    state = life.state_at(END)
+    if state.log is None:
+        return
+    peers = [peer for peer in state.next or () if peer != life.server] if state.role == LEADER else []
+    for peer in peers:  # back to where the logs agree
+        yield _Goal(Field.NEXT, peer, _agreed(history, life, peer) + 1)
+    yield _Goal(Field.APPLIED, None, state.commit or 0)
+    for peer in peers:  # and then forward to the end of the leader's log
+        yield _Goal(Field.NEXT, peer, state.log.last + 1)
+    if state.role == LEADER:
+        yield _Goal(Field.COMMIT, None, _held_by_majority(history, life))
+
+
+def _held_by_majority(history: History, leader: Life) -> int:
+    """Return the highest index up to which a majority has the leader's log, at the end."""
+    return median_low(_agreed(history, leader, server) for server in history.quorum.members)
+
+
+def _last_single_steps(life: Life, goal: _Goal) -> list[Write]:
+    """Return the last writes of a variable that each moved it by one towards its goal; none if it has stopped."""
+    writes = [write for write in life.writes[goal.variable] if goal.peer is None or write.concerns(goal.peer)]
+    if not writes or writes[-1].at_ns < life.end_ns - LAST_STEP_NS:
+        return []
+    _, reached = goal.before_and_after(writes[-1])
+    if reached == goal.wanted:
+        return []
+    direction = 1 if goal.wanted > reached else -1
+    return [*takewhile(lambda write: goal.moved_by(write) == direction, reversed(writes))][::-1]
+
+
+def _too_slow(history: History, goal: _Goal, steps: list[Write]) -> Finding:
+    """Describe an index that creeps towards its goal by these writes."""
+    first, last = steps[0], steps[-1]
+    direction, took_ns = goal.moved_by(last), last.at_ns - first.at_ns
+    per_second = (len(steps) - 1) * SECOND / took_ns
+    text = (
+        f"{last.who} {'raises' if direction > 0 else 'lowers'} {history.slot_name(goal.variable, goal.peer)} by one "
+        f"at a time, {per_second:.0f} times a second: from {goal.before_and_after(first)[0]} to "
+        f"{goal.before_and_after(last)[1]} since t={seconds(first.at_ns)}. It has to reach {goal.wanted}"
+    )
+    advice = _ADVICE[goal.variable, direction]
+    return Finding(Breach.TOO_SLOW, text, Taken(last, flaw=Flaw.EXACT), took_ns, advice=advice)
 
 
 def _agreed(history: History, leader: Life, peer: int) -> int:
@@ -50,26 +114,3 @@ def _agreed(history: History, leader: Life, peer: int) -> int:
     if own is None or theirs is None:
         return 0
     return next((index for index, _ in own.lacking_in(theirs)), own.last + 1) - 1
-
-
-def _creeps(history: History, life: Life, variable: Field, peer: int | None, goal: int) -> Iterator[Finding]:
-    def values(write: Write) -> tuple[int, int]:
-        old, new = (each if peer is None else (each or {}).get(peer) for each in (write.old, write.new))
-        return old or 0, new or 0
-
-    writes = [each for each in life.writes[variable] if peer is None or each.concerns(peer)]
-    if not writes or writes[-1].at_ns < life.end_ns - LAST_STEP_NS:
-        return
-    last, now = writes[-1], values(writes[-1])[1]
-    way = 1 if goal > now else -1
-    steps = [*takewhile(lambda each: values(each)[1] - values(each)[0] == way, reversed(writes))]
-    took_ns = last.at_ns - steps[-1].at_ns if steps else 0
-    if len(steps) < MANY or took_ns < LAST_STEP_NS or now == goal or (variable, way) not in _ADVICE:
-        return
-    slot = history.name(variable) + ("" if peer is None else f"[{peer}]")
-    rate, since = (len(steps) - 1) * SECOND / took_ns, seconds(steps[-1].at_ns)
-    text = (
-        f"{last.who} {'raises' if way > 0 else 'lowers'} {slot} by one at a time, {rate:.0f} times a second: "
-        f"from {values(steps[-1])[0]} to {now} since t={since}. It has to reach {goal}"
-    )
-    yield Finding(Breach.TOO_SLOW, text, Taken(last, flaw=Flaw.EXACT), took_ns, advice=_ADVICE[variable, way])

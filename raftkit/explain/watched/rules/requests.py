@@ -5,10 +5,9 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from raftkit.explain.by_kind import SAFETY
-from raftkit.explain.history import APPEND, SNAPSHOT, VOTE
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import Finding, Taken
-from raftkit.explain.watched.history import History, Reply
+from raftkit.explain.watched.history import APPEND, SNAPSHOT, VOTE, History, Reply
 from raftkit.explain.watched.life import Life, TraceMark
 from raftkit.explain.watched.log import Entries, Log
 from raftkit.explain.watched.rules.tester import indexes_in_snapshots
@@ -16,190 +15,272 @@ from raftkit.explain.watched.rules.timers import RACE_NS
 from raftkit.explain.watched.variables import NOBODY, Field, State
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace.calls import PaperCall
-from raftkit.trace.messages import number
 
 PREV_INDEX, PREV_TERM, ENTRIES, COMMIT = "^prev?.*index$", "^prev?.*term$", "entries$|^logs?$", "commit"
 TERM = "^term$"
 """The names that these fields of a request may have."""
 
 
-class _Wrong(NamedTuple):
-    """The names that the wrong field may have, what contradicts it, and what to do."""
+class _WrongField(NamedTuple):
+    """A field of a request that its sender's state contradicts.
+
+    Attributes:
+        names: A regular expression for what the source may call that field.
+        text: The contradiction in words.
+    """
 
     names: str
     text: str
     advice: str
 
 
-def contradictions(history: History) -> Iterator[Finding]:
-    """A request may leave late, so it must agree with some state that its sender has had in the request's term."""
+def wrong_request(history: History) -> Iterator[Finding]:
+    """Yield the requests with a field that contradicts their sender's term, log or commit index."""
     replies: dict[PaperCall, list[Reply]] = defaultdict(list)
     for reply in history.replies(VOTE, APPEND, SNAPSHOT):
         replies[reply.call].append(reply)
     for place in history.emitted:
-        if (call := place.sent) and place.life.born and (wrong := _contradiction(history, place, call)):
-            did = f"{place.who} sent {call.kind.value} of term {call.term} to S{call.target} {place.when}"
-            yield Finding(
-                Breach.WRONG_REQUEST,
-                f"{did}, but {wrong.text}",
-                Taken(place, wrong.names),
-                only=SAFETY if wrong.names == TERM else None,
-                advice=wrong.advice,
-                has_effect=any(_is_misled(place, reply, wrong) for reply in replies[call]),
-            )
+        call = place.sent
+        if call and place.life.born and (wrong := _wrong_field(history, place, call)):
+            has_effect = any(_has_misled(place, reply, wrong) for reply in replies[call])
+            yield _wrong_request(place, call, wrong, has_effect=has_effect)
 
 
-def _is_misled(place: TraceMark, reply: Reply, wrong: _Wrong) -> bool:
-    """Whether the receiver would have answered otherwise, or have taken over less, for the sender's true log."""
-    call, own, theirs = reply.call, place.state.log, reply.request.state
-    if wrong.names == TERM or own is None or theirs.log is None or theirs.term is None:
+def _wrong_request(place: TraceMark, call: PaperCall, wrong: _WrongField, *, has_effect: bool) -> Finding:
+    """Describe a request with a wrong field. A wrong term can break elections, too; other fields only logs."""
+    did = f"{place.who} sent {call.kind.value} of term {call.term} to S{call.target} {place.when}"
+    return Finding(
+        Breach.WRONG_REQUEST,
+        f"{did}, but {wrong.text}",
+        Taken(place, wrong.names),
+        only=SAFETY if wrong.names == TERM else None,
+        advice=wrong.advice,
+        has_effect=has_effect,
+    )
+
+
+def _has_misled(sent: TraceMark, reply: Reply, wrong: _WrongField) -> bool:
+    """Whether the receiver of a wrong request would have acted otherwise for the right one. In doubt, it would."""
+    call, senders_log, receiver = reply.call, sent.state.log, reply.request.state
+    if wrong.names == TERM or senders_log is None or receiver.log is None or receiver.term is None:
         return True
-    if theirs.term > call.term:
-        return False
-    if call.kind is VOTE:
-        ends = [(each.term_at(each.last) or 0, each.last) for each in (own, theirs.log)]
-        is_free = theirs.term < call.term or theirs.vote in (None, NOBODY, call.source)
-        return reply.is_yes != (ends[0] >= ends[1] and is_free)
+    if receiver.term > call.term:
+        return False  # it refuses an old term, whatever the other fields say
+    if call.is_vote_request:
+        is_free = receiver.term < call.term or receiver.vote in (None, NOBODY, call.source)
+        return reply.is_yes != (is_free and _log_end(senders_log) >= _log_end(receiver.log))
     if wrong.names == PREV_TERM:
-        agrees = call.named_index <= max(theirs.log.base, 0) or theirs.log.term_at(
-            call.named_index
-        ) == own.term_at(call.named_index)
-        return reply.is_yes != agrees
+        return reply.is_yes != _logs_agree_at(call.named_index, senders_log, receiver.log)
+    # Wrong entries or a wrong commit index matter only if they are accepted. A wrong index may cause the refusal.
     return reply.is_yes or wrong.names == PREV_INDEX
 
 
-def _contradiction(history: History, place: TraceMark, call: PaperCall) -> _Wrong | None:
+def _log_end(log: Log) -> tuple[int, int]:
+    """Return term and index of the last entry. The greater pair is more up to date (Raft §5.4.1)."""
+    return log.term_at(log.last) or 0, log.last
+
+
+def _logs_agree_at(index: int, leaders: Log, followers: Log) -> bool:
+    """Whether the consistency check at an index should succeed. What a snapshot covers is committed, and so agrees."""
+    return index <= max(followers.base, 0) or followers.term_at(index) == leaders.term_at(index)
+
+
+def _wrong_field(history: History, place: TraceMark, call: PaperCall) -> _WrongField | None:
+    """Return the first wrong field of a request.
+
+    A request may leave late, after its sender has moved on. So it is held against the sender's last state in the
+    request's own term.
+    """
     states = place.life.states_in(call.term, place.position)
     if (state := next(states, None)) is None:
-        own, name = place.state.term, history.name(Field.TERM)
-        advice = (
-            "raise current_term before the election, and send that"
-            if call.kind is VOTE
-            else "send current_term"
-        )
-        return None if own is None else _Wrong(TERM, f"its {name} is {own}", advice)
+        return _term_never_had(history, place, call)
     if state.log is None:
         return None
-    if call.kind is VOTE:
-        wrong = _of_vote(call, state.log)
-        return wrong if wrong and all(each.log and _of_vote(call, each.log) for each in states) else None
+    if call.is_vote_request:
+        # A candidate that has won, or now follows, may have a longer log than when it built the request.
+        wrong = _wrong_log_end(call, state.log)
+        return (
+            wrong if wrong and all(each.log and _wrong_log_end(call, each.log) for each in states) else None
+        )
     if not history.leads(place, state):
-        return None
+        return None  # a former leader's log may have changed; one that never led is left to ``unelected_leaders``
+    if call.is_snapshot:
+        return _wrong_snapshot_end(history, call, state.log)
     return (
-        _of_entries(history, call, state, state.log)
-        if call.kind is APPEND
-        else _of_snapshot(history, call, state.log)
+        _wrong_previous_entry(call, state.log)
+        or _wrong_entries(history, call, state.log)
+        or _wrong_commit(history, call, state)
     )
 
 
-def _term_named(names: str, call: PaperCall, log: Log, index: int, advice: str) -> _Wrong:
-    return _Wrong(
-        names, f"it names term {call.named_term} for index {index}, and its log {log.at(index)}", advice
+def _term_never_had(history: History, place: TraceMark, call: PaperCall) -> _WrongField | None:
+    """Describe a request of a term in which its sender has never been; None if the sender's term is unknown."""
+    if place.state.term is None:
+        return None
+    advice = (
+        "raise current_term before the election, and send that"
+        if call.is_vote_request
+        else "send current_term"
     )
+    return _WrongField(TERM, f"its {history.name(Field.TERM)} is {place.state.term}", advice)
 
 
-def _of_vote(call: PaperCall, log: Log) -> _Wrong | None:
+def _wrong_entry_term(names: str, call: PaperCall, log: Log, advice: str) -> _WrongField:
+    """Describe a request that names an entry with another term than it has in the sender's log."""
+    index = call.named_index
+    text = f"it names term {call.named_term} for index {index}, and its log {log.text_at(index)}"
+    return _WrongField(names, text, advice)
+
+
+def _wrong_log_end(call: PaperCall, log: Log) -> _WrongField | None:
+    """Check that a RequestVote names the index and the term of the candidate's last entry."""
     advice = "send the index and the term of the last entry of the log"
     if call.named_index != log.last:
         text = f"it names {call.named_index} as its last index, and its log ends at index {log.last}"
-        return _Wrong("^last.*index$", text, advice)
-    if log.term_at(log.last) not in (None, call.named_term) or log.last <= 0 < call.named_term:
-        return _term_named("^last.*term$", call, log, log.last, advice)
+        return _WrongField("^last.*index$", text, advice)
+    has_term_for_empty_log = log.last <= 0 and call.named_term > 0
+    if log.contradicts(log.last, call.named_term) or has_term_for_empty_log:
+        return _wrong_entry_term("^last.*term$", call, log, advice)
     return None
 
 
-def _of_entries(history: History, call: PaperCall, state: State, log: Log) -> _Wrong | None:
-    ends = f"its log ends at index {log.last}"
+def _wrong_previous_entry(call: PaperCall, log: Log) -> _WrongField | None:
+    """Check that the leader's log has the entry which an AppendEntries claims to follow."""
     if call.named_index > log.last:
+        text = f"the request follows index {call.named_index}, and its log ends at index {log.last}"
         advice = "send next_index - 1 as prev_log_index, and keep next_index at most one beyond the log"
-        return _Wrong(PREV_INDEX, f"the request follows index {call.named_index}, and {ends}", advice)
-    is_refused_at_start = call.named_index <= 0 < call.named_term and call.accepts(call.reply_fields) is False
-    if log.term_at(call.named_index) not in (None, call.named_term) or is_refused_at_start:
+        return _WrongField(PREV_INDEX, text, advice)
+    # Index 0 has no entry. Any term will do for it, unless the follower has compared that term and refused.
+    has_term_for_no_entry = call.named_index <= 0 and call.named_term > 0
+    if log.contradicts(call.named_index, call.named_term) or (
+        has_term_for_no_entry and call.is_accepted is False
+    ):
         advice = "send the term of the entry at prev_log_index as prev_log_term, in heartbeats too"
-        return _term_named(PREV_TERM, call, log, call.named_index, advice)
+        return _wrong_entry_term(PREV_TERM, call, log, advice)
+    return None
+
+
+def _wrong_entries(history: History, call: PaperCall, log: Log) -> _WrongField | None:
+    """Check that each entry of an AppendEntries is the one that the leader has at that index."""
     advice = "copy the entries that follow prev_log_index, under the same lock under which that index is read"
     if call.covered_index > log.last:
-        return _Wrong(ENTRIES, f"its entries reach index {call.covered_index}, and {ends}", advice)
+        text = f"its entries reach index {call.covered_index}, and its log ends at index {log.last}"
+        return _WrongField(ENTRIES, text, advice)
     for index, (term, command) in call.brought_entries.items():
         if not log.has(index, term):
-            text = f"it has an entry of term {term} for index {index}, and its log {log.at(index)}"
-            return _Wrong(ENTRIES, text, advice)
+            text = f"it has an entry of term {term} for index {index}, and its log {log.text_at(index)}"
+            return _WrongField(ENTRIES, text, advice)
         if history.is_misplaced(command, index, term):
-            return _Wrong(ENTRIES, f"its entry for index {index} has the command of another index", advice)
-    told = number(call.request.args, "commit")
-    if told is not None and state.commit is not None and told > state.commit:
-        text = f"it names index {told} as committed, and its {history.name(Field.COMMIT)} is {state.commit}"
-        return _Wrong(COMMIT, text, "send commit_index as leader_commit")
+            return _WrongField(
+                ENTRIES, f"its entry for index {index} has the command of another index", advice
+            )
     return None
 
 
-def _of_snapshot(history: History, call: PaperCall, log: Log) -> _Wrong | None:
-    is_unknown = call.named_index not in history.snapshots and history.layout.counts_commands
+def _wrong_commit(history: History, call: PaperCall, state: State) -> _WrongField | None:
+    """Check that an AppendEntries announces no more than the leader has committed. Less does no harm."""
+    announced = call.leader_commit
+    if announced is None or state.commit is None or announced <= state.commit:
+        return None
+    text = f"it names index {announced} as committed, and its {history.name(Field.COMMIT)} is {state.commit}"
+    return _WrongField(COMMIT, text, "send commit_index as leader_commit")
+
+
+def _wrong_snapshot_end(history: History, call: PaperCall, log: Log) -> _WrongField | None:
+    """Check that an InstallSnapshot names the last entry of a snapshot which the leader can have."""
+    index, index_names = call.named_index, "(includ|snap).*index$"
     advice = "send the index and the term of the last entry that the snapshot contains"
-    # TinyKV's storage makes a new snapshot for each request, beyond the start of the log.
-    is_made_anew = any(life.first_id for life in history.lives)
-    if is_unknown or (call.named_index > log.base and not is_made_anew):
-        why = (
-            "no service has made a snapshot there" if is_unknown else f"its snapshot ends at index {log.base}"
+    if history.layout.counts_commands and index not in history.snapshots:
+        return _WrongField(
+            index_names, f"it names index {index}, and no service has made a snapshot there", advice
         )
-        return _Wrong("(includ|snap).*index$", f"it names index {call.named_index}, and {why}", advice)
-    if log.term_at(call.named_index) not in (None, call.named_term):
-        return _term_named("(includ|snap).*term$", call, log, call.named_index, advice)
+    # TinyKV, whose servers count from 1, makes a new snapshot for each request, beyond the start of the log.
+    is_made_anew = any(life.first_id for life in history.lives)
+    if index > log.base and not is_made_anew:
+        return _WrongField(
+            index_names, f"it names index {index}, and its snapshot ends at index {log.base}", advice
+        )
+    if log.contradicts(index, call.named_term):
+        return _wrong_entry_term("(includ|snap).*term$", call, log, advice)
     return None
 
 
 def after_unread_cut(history: History) -> Iterator[Finding]:
-    """A leader that has discarded entries for a snapshot sends none of them."""
-    cut, index = history.unread_cut or (None, 0)
-    if next(indexes_in_snapshots(history), None):  # which shows the same mistake in fewer words
+    """Yield the first AppendEntries that follows an entry which its sender has discarded for a snapshot.
+
+    This is for a Raft with no field for the snapshot's index. After dropping 10 entries it takes positions in its list
+    for indexes, and sends ``prevLogIndex`` 2 for index 12.
+    """
+    if history.unread_cut is None:
         return
-    for place in cut.life.emitted_between(cut.at_ns + RACE_NS, cut.life.end_ns) if cut else ():
-        if (
-            cut
-            and (call := place.sent)
-            and call.is_append
-            and call.named_index < min(index, _count(cut.old) - _count(cut.new))
-        ):
+    if next(indexes_in_snapshots(history), None):
+        return  # that rule shows the same mistake in fewer words
+    cut, snapshot_index = history.unread_cut
+    first_kept = min(
+        snapshot_index, _length(cut.old) - _length(cut.new)
+    )  # a Raft may drop less than it could
+    for place in cut.life.emitted_between(cut.at_ns + RACE_NS, cut.life.end_ns):
+        if (call := place.sent) and call.is_append and call.named_index < first_kept:
             text = (
-                f"{cut.who} cut its log for a snapshot up to index {index} {cut.when}. Then it sent S{call.target} a "
-                f"request that follows index {call.named_index}, which lies in that snapshot"
+                f"{cut.who} cut its log for a snapshot up to index {snapshot_index} {cut.when}. Then it sent "
+                f"S{call.target} a request that follows index {call.named_index}, which lies in that snapshot"
             )
-            yield Finding(
-                Breach.WRONG_REQUEST,
-                text,
-                Taken(place, PREV_INDEX),
-                advice="count the entries of the snapshot in every index",
-            )
+            advice = "count the entries of the snapshot in every index"
+            yield Finding(Breach.WRONG_REQUEST, text, Taken(place, PREV_INDEX), advice=advice)
             return
 
 
-def _count(entries: object) -> int:
+def _length(entries: object) -> int:
     return len(entries) if isinstance(entries, Entries) else 0
 
 
-def withheld(history: History) -> Iterator[Finding]:
-    """A leader sends a follower that accepts its requests the entries that it lacks, and the commit index."""
+class _Shortfall(NamedTuple):
+    """How far a request goes, in its entries or in its commit index, and how far it could have gone."""
+
+    place: TraceMark
+    sent_index: int
+    due_index: int
+
+
+def not_sent(history: History) -> Iterator[Finding]:
+    """Yield the leaders that keep entries, or their commit index, from a follower that accepts their requests.
+
+    One short request proves nothing: a leader may limit its batches. So the requests must stay at the same index.
+    """
     places = {place.sent: place for place in history.emitted if place.sent}
-    lagging: dict[tuple[Life, int, int, str], list[tuple[TraceMark, int, int]]] = {}
+    streaks: dict[tuple[Life, int, int, str], list[_Shortfall]] = {}
     for got, call in history.answers(APPEND, SNAPSHOT):
-        place = places.get(call)
-        if place is None or (log := place.state.log) is None:
+        if call not in places:
             continue
-        commit = number(call.request.args, "commit"), min(place.state.commit or 0, call.covered_index)
-        for what, (sent, due) in {ENTRIES: (call.covered_index, log.last), COMMIT: commit}.items():
-            requests = lagging.setdefault((got.life, call.term, call.target, what), [])
-            if requests and sent is not None and sent > requests[0][1]:
-                requests.clear()  # also by a refused request: its heartbeats may rightly be empty
-            if sent is not None and sent < due and call.accepts(call.reply_fields):
-                requests.append((place, sent, due))
-    for (_, term, peer, what), requests in lagging.items():
-        if requests and (delay := requests[-1][0].at_ns - requests[0][0].at_ns) > LATE_INDEX_NS:
-            place, sent, due = requests[1]  # the first may have been built before it was due
-            lacks = f"nothing after index {sent}, although its log reaches index {due}"
-            if what == COMMIT:
-                lacks = f"{sent} as the commit index, although it has committed index {due}"
-            text = (
-                f"{place.who}, the leader of term {term}, sent S{peer} {lacks}, {place.when} and ever since"
-            )
-            names = what if place.sent and place.sent.kind is APPEND else ""
-            yield Finding(Breach.NOT_SENT, text, Taken(place, names), delay)
+        for what, request in _reach_of(places[call], call):
+            streak = streaks.setdefault((got.life, call.term, call.target, what), [])
+            if streak and request.sent_index > streak[0].sent_index:
+                streak.clear()  # also by a refused request: its heartbeats may rightly be empty
+            if request.sent_index < request.due_index and call.accepts(call.reply_fields):
+                streak.append(request)
+    for (_, term, peer, what), streak in streaks.items():
+        if streak and (delay_ns := streak[-1].place.at_ns - streak[0].place.at_ns) > LATE_INDEX_NS:
+            # The first request may have been built before more was due.
+            yield _not_sent(streak[1], term, peer, what, delay_ns)
+
+
+def _reach_of(place: TraceMark, call: PaperCall) -> Iterator[tuple[str, _Shortfall]]:
+    """Yield how far a request's entries reach, and how far its commit index does, if it has one."""
+    state = place.state
+    if state.log is None:
+        return
+    yield ENTRIES, _Shortfall(place, call.covered_index, state.log.last)
+    if call.leader_commit is not None:  # a leader need not announce more than the request covers
+        yield COMMIT, _Shortfall(place, call.leader_commit, min(state.commit or 0, call.covered_index))
+
+
+def _not_sent(request: _Shortfall, term: int, peer: int, what: str, delay_ns: int) -> Finding:
+    """Describe a leader whose requests have fallen short since this one. ``what`` is ``ENTRIES`` or ``COMMIT``."""
+    place, sent_index, due_index = request
+    if what == COMMIT:
+        sent = f"{sent_index} as the commit index, although it has committed index {due_index}"
+    else:
+        sent = f"nothing after index {sent_index}, although its log reaches index {due_index}"
+    text = f"{place.who}, the leader of term {term}, sent S{peer} {sent}, {place.when} and ever since"
+    field = what if place.sent and place.sent.is_append else ""
+    return Finding(Breach.NOT_SENT, text, Taken(place, field), delay_ns)

@@ -5,13 +5,13 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from raftkit.explain.by_kind import Harm
-from raftkit.explain.history import VOTE
 from raftkit.explain.watched.breaches import SAVES, Breach
 from raftkit.explain.watched.finding import Finding, Flaw, Omitted, Taken
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import Life, TraceMark, Write
+from raftkit.explain.watched.log import Log
 from raftkit.explain.watched.variables import NOBODY, Field, State
-from raftkit.trace import Applied, Persisted, RpcReplied, SnapshotApplied
+from raftkit.trace import Applied, Persisted, SnapshotApplied
 from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import normalize_name
 
@@ -19,166 +19,210 @@ _HARMS = {Field.TERM: Harm.SAVED_TERM, Field.VOTE: Harm.SAVED_VOTE, Field.LOG: H
 
 
 def _is_save(place: TraceMark) -> bool:
-    return type(place.event) is Persisted
+    return place.shows(Persisted)
+
+
+def _last_save(life: Life) -> TraceMark | None:
+    return next(filter(_is_save, reversed(life.emitted)), None)
 
 
 def promised_unsaved(history: History) -> Iterator[Finding]:
-    """A crash would break these promises. They explain a failure only if a check has restarted a copy."""
+    """Yield the messages that rely on state which is not saved, and the saves that leave a variable out.
+
+    No crash has to follow. So these explain only the failure of a check that has restarted a copy of the server.
+    """
     for life in history.lives:
         saved = life.first
         for place in life.emitted:
-            saved = place.state if _is_save(place) else saved
-            yield from _unsaved(place, saved)
-        save = next((each for each in reversed(life.emitted) if _is_save(each)), None)
-        for variable, harm in _HARMS.items():
-            if (
-                save
-                and save.stack
-                and variable in history.layout.paths
-                and not _saving(history, save, variable)
-            ):
-                text = f"{save.who} saved {save.when}, and the code that saves does not read {history.name(variable)}"
-                yield Finding(
-                    Breach.NOT_RESTORED,
-                    text,
-                    Taken(save, flaw=Flaw.EXACT),
-                    only=harm,
-                )
+            if _is_save(place):
+                saved = place.state
+            yield from _not_saved(place, saved)
+        if (save := _last_save(life)) and save.stack:
+            yield from _left_out_of_save(history, save)
 
 
-def _unsaved(place: TraceMark, saved: State) -> Iterator[Finding]:
+def _left_out_of_save(history: History, save: TraceMark) -> Iterator[Finding]:
+    """Yield a finding for each of term, vote and log that the code of a save never reads."""
+    for variable, harm in _HARMS.items():
+        if variable in history.layout.paths and not _statements_saving(history, save, variable):
+            text = f"{save.who} saved {save.when}, and the code that saves does not read {history.name(variable)}"
+            yield Finding(Breach.NOT_RESTORED, text, Taken(save, flaw=Flaw.EXACT), only=harm)
+
+
+def _not_saved(place: TraceMark, saved: State) -> Iterator[Finding]:
+    """Yield a finding if a message of the server's present term relies on a write that its last save lacks."""
     call = place.call
-    if call and place.state.term == call.term and (promise := _promise(place, call, saved)):
-        variable, what = promise
-        if write := place.life.last_write(variable, place.position):
-            left = f"{'sent' if place.sent else 'answered'} {call.kind.value} {place.when}"
-            text = f"{write.who} wrote {what} {write.when}, and had not saved it when it {left}"
-            yield Finding(
-                Breach.NOT_SAVED,
-                text,
-                Omitted(write, SAVES, function=SAVES, shown_by=_is_save, otherwise=write),
-                only=_HARMS[variable],
-            )
+    if call is None or place.state.term != call.term:
+        return
+    variable = _unsaved_variable(place, call, saved)
+    if variable and (write := place.life.last_write(variable, place.position)):
+        yield _not_saved_finding(place, call, saved, write)
 
 
-def _promise(place: TraceMark, call: PaperCall, saved: State) -> tuple[Field, str] | None:
-    """What a message relies on, and the last save does not have."""
-    state = place.state
-    is_yes = bool(place.sent or (type(place.event) is RpcReplied and call.accepts(place.event.reply)))
+def _unsaved_variable(place: TraceMark, call: PaperCall, saved: State) -> Field | None:
+    """Return the variable that a request or a reply relies on, and that the last save does not have."""
     if saved.term is not None and saved.term < call.term:
-        return Field.TERM, f"term {call.term}"
-    if call.kind is VOTE:
-        is_lost = is_yes and state.vote == call.source != saved.vote
-        return (Field.VOTE, f"its vote for S{state.vote} in term {call.term}") if is_lost else None
-    if is_yes and state.log and saved.log and state.log != saved.log:
-        index = next((index for index, _ in state.log.lacking_in(saved.log)), None)
-        if index is not None and index <= ((state.commit or 0) if place.sent else call.covered_index):
-            return Field.LOG, f"the entry at index {index}"
-    return None
+        return Field.TERM
+    if not (place.sent or place.says_yes):
+        return None  # a refusal promises nothing but its term
+    if call.is_vote_request:  # by asking, a candidate has voted for itself
+        return Field.VOTE if place.state.vote == call.source != saved.vote else None
+    # A leader may send entries while it saves them (dissertation §10.2.1), but it must not call them committed.
+    promised_index = (place.state.commit or 0) if place.sent else call.covered_index
+    index = _first_unsaved_index(place.state, saved)
+    return Field.LOG if index is not None and index <= promised_index else None
+
+
+def _first_unsaved_index(state: State, saved: State) -> int | None:
+    if state.log is None or saved.log is None or state.log == saved.log:
+        return None
+    return next((index for index, _ in state.log.lacking_in(saved.log)), None)
+
+
+def _not_saved_finding(place: TraceMark, call: PaperCall, saved: State, write: Write) -> Finding:
+    """Describe a write that was not saved before the message at ``place`` left the server."""
+    what = {
+        Field.TERM: f"term {call.term}",
+        Field.VOTE: f"its vote for S{place.state.vote} in term {call.term}",
+        Field.LOG: f"the entry at index {_first_unsaved_index(place.state, saved)}",
+    }[write.variable]
+    left = f"{'sent' if place.sent else 'answered'} {call.kind.value} {place.when}"
+    text = f"{write.who} wrote {what} {write.when}, and had not saved it when it {left}"
+    step = Omitted(write, SAVES, function=SAVES, shown_by=_is_save, otherwise=write)
+    return Finding(Breach.NOT_SAVED, text, step, only=_HARMS[write.variable])
 
 
 def lost_at_restart(history: History) -> Iterator[Finding]:
-    """A restarted server has what it saved, and what it promised."""
+    """Yield what restarted servers lack: state that they had saved, and state that they had only promised."""
     previous: dict[int, Life] = {}
     for life in history.lives:
-        before, born = previous.get(life.server), life.born
-        if born is None:
+        if life.born is None:
             continue
+        if before := previous.get(life.server):
+            yield from _lost_since(history, before, life.born)
         previous[life.server] = life
-        if before is None:
-            continue
-        save = next((each for each in reversed(before.emitted) if _is_save(each)), None)
-        saved = save.state if save else before.first
-        if lost := _not_restored(history, saved, life.first):
-            text = f"{born.who} restarted {born.when} with {lost[1]} when it saved last"
-            harm = Breach.NOT_RESTORED.harm | _HARMS.get(lost[0], Harm.SAVED_ENTRIES)
-            yield Finding(
-                Breach.NOT_RESTORED,
-                text,
-                _restoring(history, save, born, lost[0]),
-                only=harm,
-            )
-        for place in before.emitted[before.emitted.index(save) if save else 0 :]:
-            for each in _unsaved(place, saved):
-                yield replace(each, text=f"{each.text}. It restarted {born.when} without it", only=None)
 
 
-def _not_restored(history: History, saved: State, now: State) -> tuple[Field, str] | None:
-    """The variable that a restart has changed, and both its values."""
+def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[Finding]:
+    """Compare a restarted server with its last save, and with the messages that it sent after that save."""
+    save = _last_save(before)
+    saved = save.state if save else before.first
+    if lost := _first_difference(history, saved, restart.life.first):
+        variable, both_values = lost
+        text = f"{restart.who} restarted {restart.when} with {both_values} when it saved last"
+        harm = Breach.NOT_RESTORED.harm | _HARMS.get(variable, Harm.SAVED_ENTRIES)
+        yield Finding(Breach.NOT_RESTORED, text, _step_that_lost(history, save, restart, variable), only=harm)
+    since_save = before.emitted[before.emitted.index(save) :] if save else before.emitted
+    for place in since_save:
+        for finding in _not_saved(place, saved):
+            yield replace(finding, text=f"{finding.text}. It restarted {restart.when} without it", only=None)
+
+
+def _first_difference(history: History, saved: State, now: State) -> tuple[Field, str] | None:
+    """Return the first persistent variable that a restart has changed, with words for both its values."""
     if saved.term != now.term:
         return Field.TERM, f"term {now.term}, but it had term {saved.term}"
-    if saved.vote != now.vote and saved.term:
+    if saved.vote != now.vote and saved.term:  # term 0 has no election, so its vote means nothing
         votes = ["no vote" if each.vote == NOBODY else f"a vote for S{each.vote}" for each in (now, saved)]
         return Field.VOTE, f"{votes[0]} in term {now.term}, but it had {votes[1]}"
-    old, new, paths = saved.log, now.log, history.layout.paths
-    if old and new and old.base != new.base:
-        text = f"a log that begins after index {new.base}, but it began after index {old.base}"
-        return Field.BASE if Field.BASE in paths else Field.LOG, text
-    if old and new and old.base > 0 and old.base_term != new.base_term:
+    if saved.log is None or now.log is None or not (difference := _log_difference(saved.log, now.log)):
+        return None
+    variable, text = difference
+    # Without a field of its own, the snapshot's index or term is kept in the log's first entry.
+    return variable if variable in history.layout.paths else Field.LOG, text
+
+
+def _log_difference(old: Log, new: Log) -> tuple[Field, str] | None:
+    """Return in which part a restored log differs from the saved one, with words for both."""
+    if old.base != new.base:
+        return Field.BASE, f"a log that begins after index {new.base}, but it began after index {old.base}"
+    if old.base > 0 and old.base_term != new.base_term:
         text = f"term {new.base_term} for the last entry of its snapshot, but it had term {old.base_term}"
-        return Field.BASE_TERM if Field.BASE_TERM in paths else Field.LOG, text
-    if old and new and old.runs != new.runs:
+        return Field.BASE_TERM, text
+    if old.runs != new.runs:
         index = min(index for index, _ in (*old.lacking_in(new), *new.lacking_in(old)))
         had = "no entry" if (term := old.term_at(index)) is None else f"term {term}"
-        return Field.LOG, f"a log that {new.at(index)}, but it had {had} at index {index}"
+        return Field.LOG, f"a log that {new.text_at(index)}, but it had {had} at index {index}"
     return None
 
 
-def _saving(history: History, save: TraceMark, variable: Field) -> list[int]:
-    """The statements of a save that read a variable."""
+def _statements_saving(history: History, save: TraceMark, variable: Field) -> list[int]:
+    """Return the statements that read a variable in the function of a save, or up to two calls below it."""
     sites, names = history.recording.sites, set(history.layout.paths.get(variable, "").split("."))
     savers = {sites[number].function for number in save.stack[:1]}
-    for _ in range(2):
+    for _ in range(2):  # ``persist`` calls ``encodeState``, which calls a getter
         savers |= {called for site in sites if site.function in savers for called in site.calls}
     return [
         number for number, site in enumerate(sites) if site.function in savers and names & set(site.reads)
     ]
 
 
-def _restoring(history: History, save: TraceMark | None, born: TraceMark, variable: Field) -> Taken | Omitted:
-    """The save, if it never reads a variable; or else the line that restores it wrongly, or where it is left out."""
-    saving = _saving(history, save, variable) if save else []
+def _step_that_lost(
+    history: History, save: TraceMark | None, restart: TraceMark, variable: Field
+) -> Taken | Omitted:
+    """Return what to blame for a variable that did not come back: the save, or a line of the constructor."""
+    saving = _statements_saving(history, save, variable) if save else []
     if save and not saving:
-        return Taken(save, flaw=Flaw.EXACT)
-    fresh = {write.stack for write in _constructed(history.lives[0])}
-    restoring = [write for write in _constructed(born.life) if write.stack not in fresh]
-    write = born.life.last_write(variable, born.position)
-    if write and any(each.variable is variable and each.stack != write.stack for each in restoring):
-        return Taken(write, flaw=Flaw.EXACT)  # it has overwritten what was restored
-    if write and restoring and write.position >= restoring[0].position:
-        return Taken(write, f"^{re.escape(normalize_name(history.name(variable)))}$", also=tuple(saving[:2]))
-    return Taken(restoring[-1], flaw=Flaw.EXACT) if restoring else Omitted(born, "^decode|^loads$")
+        return Taken(save, flaw=Flaw.EXACT)  # it was never saved
+    restoring = _restoring_writes(history, restart.life)
+    if not restoring:
+        return Omitted(restart, "^decode|^loads$")  # nothing is read back at all
+    if last := restart.life.last_write(variable, restart.position):
+        if any(write.variable is variable and write.stack != last.stack for write in restoring):
+            return Taken(last, flaw=Flaw.EXACT)  # it has overwritten what was restored
+        if last.position >= restoring[0].position:  # it has restored a wrong value
+            field = re.escape(normalize_name(history.name(variable)))
+            return Taken(last, f"^{field}$", also=tuple(saving[:2]))
+    return Taken(restoring[-1], flaw=Flaw.EXACT)  # the others are restored here, and this one is left out
 
 
-def lost_snapshots(history: History) -> Iterator[Finding]:
-    """A log is saved without its first entries only together with the snapshot that replaces them."""
-    for life in () if history.layout.hides_entries else history.lives:
-        born, log, loaded = life.born, life.first.log, history.restored(life)
-        applied = next(
-            (each.event for each in life.emitted if isinstance(each.event, Applied | SnapshotApplied)), None
-        )
-        if born is None or log is None or log.base <= loaded or type(applied) is not Applied:
-            continue
-        saves = [each for each in history.emitted if each.server == life.server and _is_save(each)]
-        saves = [
-            each
-            for each in saves
-            if each.position < born.position and each.state.log and each.state.log.base == log.base
-        ]
-        with_snapshot = [each for each in saves if getattr(each.event, "snapshot_bytes", None)]
-        if saves and (loaded or not with_snapshot):
-            text = (
-                f"{born.who} restarted {born.when} with a log that begins after index {log.base}, "
-                f"but its saved snapshot {f'ends at index {loaded}' if loaded else 'is missing'}"
-            )
-            yield Finding(
-                Breach.SNAPSHOT_NOT_SAVED,
-                text,
-                Taken(with_snapshot[-1] if with_snapshot else saves[0], flaw=Flaw.UNKNOWN),
-            )
+def _restoring_writes(history: History, life: Life) -> list[Write]:
+    """Return the writes of a restarted server's constructor that the first server, with an empty disk, did not make."""
+    fresh = {write.stack for write in _constructor_writes(history.lives[0])}
+    return [write for write in _constructor_writes(life) if write.stack not in fresh]
 
 
-def _constructed(life: Life) -> list[Write]:
+def _constructor_writes(life: Life) -> list[Write]:
     end = life.born.position if life.born else 0
     writes = (write for writes in life.writes.values() for write in writes if write.position < end)
     return sorted(writes, key=lambda write: write.position)
+
+
+def lost_snapshots(history: History) -> Iterator[Finding]:
+    """Yield the restarts with a shortened log, but without the snapshot that replaces its first entries (Raft §7)."""
+    if history.layout.hides_entries:
+        return  # the service's indexes are not those of the log
+    for life in history.lives:
+        restart, log, loaded_index = life.born, life.first.log, history.restored(life)
+        if restart is None or log is None or log.base <= loaded_index:
+            continue
+        first_given = next((mark for mark in life.emitted if mark.shows(Applied, SnapshotApplied)), None)
+        if first_given is None or first_given.shows(SnapshotApplied):
+            continue  # Raft may hand the snapshot to the service itself
+        if save := _save_without_snapshot(history, restart, log.base, loaded_index):
+            yield _snapshot_not_saved(restart, save, log.base, loaded_index)
+
+
+def _save_without_snapshot(
+    history: History, restart: TraceMark, base: int, loaded_index: int
+) -> TraceMark | None:
+    """Return the save of a log that begins after ``base`` which came with no snapshot, or with an older one."""
+    earlier = (
+        mark for mark in history.emitted if mark.server == restart.server and mark.position < restart.position
+    )
+    saves = [save for save in filter(_is_save, earlier) if save.state.log and save.state.log.base == base]
+    with_snapshot = [save for save in saves if save.saves_snapshot]
+    if with_snapshot:
+        # If the service has loaded none at all, the saved snapshot may well be the right one.
+        return with_snapshot[-1] if loaded_index else None
+    return saves[0] if saves else None
+
+
+def _snapshot_not_saved(restart: TraceMark, save: TraceMark, base: int, loaded_index: int) -> Finding:
+    """Describe a restart whose snapshot ends before its log begins."""
+    snapshot = f"ends at index {loaded_index}" if loaded_index else "is missing"
+    text = (
+        f"{restart.who} restarted {restart.when} with a log that begins after index {base}, "
+        f"but its saved snapshot {snapshot}"
+    )
+    return Finding(Breach.SNAPSHOT_NOT_SAVED, text, Taken(save, flaw=Flaw.UNKNOWN))

@@ -2,12 +2,13 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
+from typing import NamedTuple
 
 from raftkit.explain.watched.breaches import DELAY, Breach
-from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, never
+from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken, overdue_ns
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import TraceMark
-from raftkit.explain.watched.variables import LEADER, Field
+from raftkit.explain.watched.variables import LEADER, Field, State
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import SnapshotTaken, Started, StateRead
 
@@ -16,77 +17,119 @@ STEADY_NS = LATE_INDEX_NS // 4
 _INDEX = "return the index of the new entry; entries in the snapshot count, too"
 
 
-def answers(history: History) -> Iterator[Finding]:
-    """Yield the answers that contradict every term and role that the server has had lately."""
-    accepted_ns = max(
-        (each.at_ns for each in history.events if type(each) is Started and each.accepted), default=-1
-    )
+class _Answer(NamedTuple):
+    """What ``get_state`` or ``start`` has returned. ``command_index`` is None for ``get_state``."""
+
+    place: TraceMark
+    term: int
+    leads: bool
+    command_index: int | None
+
+    @property
+    def is_of_start(self) -> bool:
+        return self.command_index is not None
+
+    def finding(self, claim: str, step: Taken | Omitted, advice: str | None = None) -> Finding:
+        """Describe this answer as wrong, given what it claims and what contradicts that."""
+        method = "start()" if self.is_of_start else "get_state()"
+        text = f"{self.place.who} said in {method} {self.place.when} that {claim}"
+        return Finding(Breach.WRONG_ANSWER, text, step, advice=advice)
+
+    def blame_term(self) -> Taken:
+        """``get_state`` returns term and role; ``start`` returns index, term and role."""
+        return Taken(self.place, 1 if self.is_of_start else 0)
+
+    def blame_role(self, flaw: Flaw) -> Taken:
+        return Taken(self.place, 2 if self.is_of_start else 1, flaw)
+
+
+def wrong_answer(history: History) -> Iterator[Finding]:
+    """Yield the answers to the tester that contradict every term or role that the server has had lately."""
+    last_command_ns = max((start.at_ns for start in history.trace.starts), default=-1)
+    for answer in _answers(history):
+        states = _recent_states(answer.place)
+        if not answer.leads and {state.role for state in states} == {LEADER}:
+            # A leader may refuse commands for a while. That is a standstill only if none is ever accepted again.
+            if not answer.is_of_start or answer.place.event.at_ns > last_command_ns:
+                yield _denies_leading(answer)
+        elif finding := _wrong_term_or_role(answer, states):
+            yield finding
+        elif answer.leads and answer.command_index is not None and history.layout.counts_commands:
+            yield from _wrong_index(answer, answer.command_index)
+
+
+def _answers(history: History) -> Iterator[_Answer]:
+    """Yield the results of ``get_state`` and ``start`` of the servers whose term is known."""
     for place in history.emitted:
-        event, state = place.event, place.state
-        if not isinstance(event, StateRead | Started) or state.term is None:
-            continue
-        states = [state]
-        for change in reversed(place.life.changes_between(0, place.position)):
-            if change.writes[-1].at_ns <= place.at_ns - STEADY_NS:
-                break
-            states.append(change.before)
-        is_read = isinstance(event, StateRead)
-        method, leads = (
-            ("get_state()", event.leader) if isinstance(event, StateRead) else ("start()", event.accepted)
-        )
-        said, roles = f"{place.who} said in {method} {place.when} that", {each.role for each in states}
-        term, role = Taken(place, 0 if is_read else 1), Taken(place, 1 if is_read else 2, Flaw.VALUE)
-        if roles == {LEADER} and not leads:
-            if is_read or event.at_ns > accepted_ns:  # a leader may refuse for a while
-                text = f"{said} it does not lead, but it is the leader of term {state.term}"
-                yield Finding(Breach.WRONG_ANSWER, text, replace(role, flaw=Flaw.REFUSAL), ONCE_NS, DELAY)
-        elif (leads or is_read) and event.term not in {each.term for each in states}:
-            yield Finding(
-                Breach.WRONG_ANSWER, f"{said} its term is {event.term}, but it is {state.term}", term
-            )
-        elif leads and roles.isdisjoint({None, LEADER}):
-            yield Finding(Breach.WRONG_ANSWER, f"{said} it leads, but it is a {state.role}", role)
-        elif isinstance(event, Started) and leads and history.layout.counts_commands:
-            yield from _misplaced(place, event.index, f"{said} the command has index {event.index}")
+        event = place.event
+        if type(event) is StateRead and place.state.term is not None:
+            yield _Answer(place, event.term, event.leader, None)
+        elif type(event) is Started and place.state.term is not None:
+            yield _Answer(place, event.term, event.accepted, event.index)
 
 
-def _misplaced(place: TraceMark, index: int, said: str) -> Iterator[Finding]:
+def _recent_states(place: TraceMark) -> list[State]:
+    """Return the states that an answer may describe: another thread may run between its unlock and its return."""
+    states = [place.state]
+    for change in reversed(place.life.changes_between(0, place.position)):
+        if change.writes[-1].at_ns <= place.at_ns - STEADY_NS:
+            break
+        states.append(change.before)
+    return states
+
+
+def _denies_leading(answer: _Answer) -> Finding:
+    """Describe a leader that says it is none. That can only hold a test up."""
+    claim = f"it does not lead, but it is the leader of term {answer.place.state.term}"
+    return replace(answer.finding(claim, answer.blame_role(Flaw.REFUSAL)), delay_ns=ONCE_NS, only=DELAY)
+
+
+def _wrong_term_or_role(answer: _Answer, states: list[State]) -> Finding | None:
+    """Check an answer's term, and its claim to lead, against the server's recent states."""
+    now = answer.place.state
+    has_term = answer.leads or not answer.is_of_start  # a refusal of ``start`` may have any term, such as -1
+    if has_term and all(state.term != answer.term for state in states):
+        return answer.finding(f"its term is {answer.term}, but it is {now.term}", answer.blame_term())
+    if answer.leads and all(state.role not in (None, LEADER) for state in states):
+        return answer.finding(f"it leads, but it is a {now.role}", answer.blame_role(Flaw.VALUE))
+    return None
+
+
+def _wrong_index(answer: _Answer, index: int) -> Iterator[Finding]:
+    """Check that ``start`` has put its command at the index that it returns, or that the log gets there later."""
+    place, claim = answer.place, f"the command has index {index}"
     # A lab's tester calls Make and Start from one goroutine, and Start may leave the entry to another one.
     born = place.life.born.position if place.life.born else 0
     write = place.life.last_write(Field.LOG, place.position, lambda each: each.position > born)
     if write and write.thread == place.thread and (log := write.state.log):
         if log.last != index:
-            yield Finding(
-                Breach.WRONG_ANSWER,
-                f"{said}, but it has put it at index {log.last}",
-                Taken(place, 0),
-                advice=_INDEX,
-            )
-    elif delay := never(place, lambda state: state.log is None or state.log.last >= index):
-        text = f"{said}, but its log never reaches that index"
-        yield Finding(
-            Breach.WRONG_ANSWER,
-            text,
-            Omitted(place, (Field.LOG,)),
-            delay,
-            DELAY,
-            advice="append the command to the log",
-        )
+            yield answer.finding(f"{claim}, but it has put it at index {log.last}", Taken(place, 0), _INDEX)
+    elif delay_ns := overdue_ns(place, lambda state: state.log is None or state.log.last >= index):
+        step, advice = Omitted(place, (Field.LOG,)), "append the command to the log"
+        finding = answer.finding(f"{claim}, but its log never reaches that index", step, advice)
+        yield replace(finding, delay_ns=delay_ns, only=DELAY)
 
 
 def indexes_in_snapshots(history: History) -> Iterator[Finding]:
-    """A new command lies behind the server's snapshot. This needs no reading of the server's fields."""
+    """Yield for each server the first index from ``start`` that its snapshot covers already.
+
+    Such a Raft returns ``len(log)`` of a shortened log. This needs no reading of the server's fields.
+    """
     for life in history.lives:
-        taken = [each for each in life.received if type(each.event) is SnapshotTaken]
+        snapshots = [
+            (mark.at_ns, mark.event.index) for mark in life.received if type(mark.event) is SnapshotTaken
+        ]
         for place in life.emitted:
             if type(event := place.event) is not Started or not event.accepted:
                 continue
-            earlier = (each.event for each in reversed(taken) if each.at_ns < place.at_ns)
-            snapshot = next(earlier, None)
-            if type(snapshot) is SnapshotTaken and event.index <= snapshot.index:
-                text = (
-                    f"After its snapshot at index {snapshot.index}, {place.who} returned index "
-                    f"{event.index} from start() {place.when}"
-                )
-                yield Finding(Breach.WRONG_ANSWER, text, Taken(place, 0), advice=_INDEX)
+            covered = next((index for at_ns, index in reversed(snapshots) if at_ns < place.at_ns), None)
+            if covered is not None and event.index <= covered:
+                yield _index_in_snapshot(place, event.index, covered)
                 break
+
+
+def _index_in_snapshot(place: TraceMark, index: int, covered: int) -> Finding:
+    text = (
+        f"After its snapshot at index {covered}, {place.who} returned index {index} from start() {place.when}"
+    )
+    return Finding(Breach.WRONG_ANSWER, text, Taken(place, 0), advice=_INDEX)

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import takewhile
 
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import ONCE_NS, STALL_NS, Finding, Flaw, Taken
@@ -17,45 +18,62 @@ EXPECTED = frozenset(
 
 
 def held_locks(history: History) -> Iterator[Finding]:
-    """A thread releases a lock for which others wait."""
+    """Yield the locks that are still held at the end of the run, while threads wait for them."""
     for end, lock in history.records_of(None, HeldLock):
         if not lock.taken:
-            continue
-        turns = [(position, turn) for position, turn in end.life.turns if turn.thread == end.thread]
-        line = next((turn.line for _, turn in turns if turn.at_ns >= lock.taken_ns), end.line)
-        place, held_ns = (
-            replace(end, at_ns=lock.taken_ns, line=line, stack=lock.taken),
-            end.life.end_ns - lock.taken_ns,
+            continue  # it was not taken by a statement of the implementation
+        has_function_ended = lock.left != NO_SITE or not lock.now
+        describe = _not_released if has_function_ended else _held_while_waiting
+        yield describe(history, lock, _where_taken(end, lock))
+
+
+def _where_taken(end: Place, lock: HeldLock) -> Place:
+    """Return the place at which the thread took a lock that it holds at the end."""
+    turns = (turn for _, turn in end.life.turns if turn.thread == end.thread)
+    line = next((turn.line for turn in turns if turn.at_ns >= lock.taken_ns), end.line)
+    return replace(end, at_ns=lock.taken_ns, line=line, stack=lock.taken)
+
+
+def _delay_ns(taken: Place) -> int:
+    """Return for how long a lock has been held; 0 if the run may simply have ended in a critical section."""
+    held_ns = taken.life.end_ns - taken.at_ns
+    return held_ns if held_ns > STALL_NS else 0
+
+
+def _waiters_text(lock: HeldLock) -> str:
+    return {0: "", 1: "; one thread waits for it"}.get(lock.waiters, f"; {lock.waiters} threads wait for it")
+
+
+def _not_released(history: History, lock: HeldLock, taken: Place) -> Finding:
+    """Describe a function that has ended with its lock held, and blame the ``return`` by which it did."""
+    function = history.program.sites[lock.taken[0]].function
+    left = taken if lock.left == NO_SITE else replace(taken, stack=(lock.left, *lock.taken[1:]))
+    text = f"{taken.who} took {lock.name} {taken.when}, and {function} ended without releasing it{_waiters_text(lock)}"
+    step = Taken(left, flaw=Flaw.EXACT, also=lock.taken[:1])
+    return Finding(Breach.LOCK_NOT_RELEASED, text, step, _delay_ns(taken))
+
+
+def _held_while_waiting(history: History, lock: HeldLock, taken: Place) -> Finding:
+    """Describe a thread that waits with a lock held, perhaps for that very lock."""
+    sites = history.program.sites
+    locking, waiting = sites[lock.taken[0]], sites[lock.now[0]]
+    # The call in the function that has the lock is the wrong step: what it calls may be right to wait.
+    callees = tuple(takewhile(lambda number: sites[number].function != locking.function, lock.now))
+    call = replace(taken, stack=lock.now[len(callees) :] or lock.now)
+    step = Taken(call, flaw=Flaw.EXACT, also=(lock.taken[0], *callees[:1]))
+
+    text, advice = f"{taken.who} took {lock.name} {taken.when}", None
+    waits_for_same_lock = set(waiting.reads) & set(locking.reads) and history.program.is_about(
+        waiting, "lock$"
+    )
+    if waits_for_same_lock:
+        text += f" in {locking.function}, and waits in {waiting.function} to take it again"
+        advice = (
+            f"take {lock.name} only once: release it before this line, or call a function that does not lock"
         )
-        took, delay = f"{place.who} took {lock.name} {place.when}", held_ns if held_ns > STALL_NS else 0
-        waiting = {0: "", 1: "; one thread waits for it"}.get(
-            lock.waiters, f"; {lock.waiters} threads wait for it"
-        )
-        if lock.left != NO_SITE or not lock.now:
-            function = history.recording.sites[lock.taken[0]].function
-            left = place if lock.left == NO_SITE else replace(place, stack=(lock.left, *lock.taken[1:]))
-            step = Taken(left, flaw=Flaw.EXACT, also=lock.taken[:1])
-            text = f"{took}, and {function} ended without releasing it{waiting}"
-            yield Finding(Breach.LOCK_NOT_RELEASED, text, step, delay)
-            continue
-        # The call in the function that has the lock is the wrong step: what it calls may be right to wait.
-        holder = history.recording.sites[lock.taken[0]].function
-        functions = [history.recording.sites[number].function for number in lock.now]
-        inside = lock.now[: functions.index(holder)] if holder in functions else lock.now
-        stack = lock.now[len(inside) :] or lock.now
-        step = Taken(replace(place, stack=stack), flaw=Flaw.EXACT, also=(*lock.taken[:1], *inside[:1]))
-        advice = None
-        waits = history.recording.sites[lock.now[0]]
-        if set(waits.reads) & set(history.recording.sites[lock.taken[0]].reads) and history.program.is_about(
-            waits, "lock$"
-        ):
-            text = f"{took} in {holder}, and waits in {waits.function} to take it again{waiting}"
-            advice = f"take {lock.name} only once: release it before this line, or call a function that does not lock"
-        else:
-            text = (
-                f"{took}, and has held it for {seconds(held_ns)} while it waits in {waits.function}{waiting}"
-            )
-        yield Finding(Breach.LOCK_HELD, text, step, delay, advice=advice)
+    else:
+        text += f", and has held it for {seconds(taken.life.end_ns - taken.at_ns)} while it waits in {waiting.function}"
+    return Finding(Breach.LOCK_HELD, text + _waiters_text(lock), step, _delay_ns(taken), advice=advice)
 
 
 def swallowed_errors(history: History) -> Iterator[Finding]:

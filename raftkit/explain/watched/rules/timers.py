@@ -1,13 +1,13 @@
 """Heartbeats and election timeouts (§5.2): who must send, who must wait, and who must begin an election."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from itertools import pairwise
+from typing import NamedTuple
 
-from raftkit.explain.history import APPEND, VOTE
 from raftkit.explain.watched.breaches import TIMER, Breach
 from raftkit.explain.watched.finding import SENDS, STALL_NS, Finding, Flaw, Omitted, Taken
-from raftkit.explain.watched.history import History
+from raftkit.explain.watched.history import APPEND, VOTE, History
 from raftkit.explain.watched.life import END, Life, Place, TraceMark, Write
 from raftkit.explain.watched.variables import CANDIDATE, LEADER, Field
 from raftkit.model import MS, SECOND, seconds
@@ -22,11 +22,9 @@ LONGEST_TIMEOUT_NS = 3 * SECOND
 """The lab allows five seconds for a new leader."""
 
 
-def _lives(history: History) -> list[Life]:
-    """All lives; none if a fault stops a server or changes its clock."""
-    is_disturbed = any(
-        type(each) is FaultBegan and each.kind in ("freeze", "clock") for each in history.events
-    )
+def _lives_with_true_clocks(history: History) -> list[Life]:
+    """Return all lives; none if a fault stops a server or changes its clock, as their timeouts then prove nothing."""
+    is_disturbed = any(fault.kind in ("freeze", "clock") for fault in history.trace.all(FaultBegan))
     return [] if is_disturbed else history.lives
 
 
@@ -42,168 +40,195 @@ def _roles(life: Life) -> Iterator[tuple[Write, int]]:
             yield write, following.at_ns if following else life.end_ns
 
 
+class _Silence(NamedTuple):
+    """A candidate or a leader has no request under way to a peer from one time to another.
+
+    Attributes:
+        last: Its last request to that peer, or else the write by which it took its role.
+    """
+
+    last: Place
+    peer: int
+    from_ns: int
+    until_ns: int
+
+
 def silent_senders(history: History) -> Iterator[Finding]:
-    """A candidate asks every server for its vote, and a leader sends to every server again and again."""
-    requests = {
-        each.event.method for each in history.emitted if type(each.event) is RpcSent and not each.call
-    }
-    is_the_papers = not any("vote" not in name.lower() and kind_of(name) is None for name in requests)
+    """Yield the candidates that do not ask a server for its vote, and the leaders that stop sending to one."""
+    if _has_unknown_requests(history):
+        return  # in such a design, followers may fetch their entries
     serial = _serial_senders(history)
-    for life in _lives(history) if is_the_papers else ():  # otherwise followers may fetch their entries
-        ends = {
-            each.event.call: each.at_ns
-            for each in life.received
-            if isinstance(each.event, RpcAnswered | RpcFailed)
+    for life in _lives_with_true_clocks(history):
+        call_ends = {
+            got.event.call: got.at_ns
+            for got in life.received
+            if isinstance(got.event, RpcAnswered | RpcFailed)
         }
         for began, end_ns in _roles(life):
-            role = began.state.role
-            if role not in (CANDIDATE, LEADER) or began.state.term is None:
+            if began.state.role not in (CANDIDATE, LEADER) or began.state.term is None:
                 continue
-            marks: dict[int, list[tuple[Place, int]]] = {
-                peer: [(began, began.at_ns)] for peer in history.quorum.members
-            }
-            for each in life.emitted_between(began.at_ns, end_ns):
-                if type(each.event) is RpcSent and each.event.target in marks:
-                    marks[each.event.target].append((each, ends.get(each.event.call, end_ns)))
-            del marks[life.server]
-            for peer, sent in marks.items():
-                if role == CANDIDATE and len(sent) > 1:
-                    continue
-                longest_ns = STALL_NS if len(sent) > 1 else SHORTEST_TIMEOUT_NS
-                untils = [*(place.at_ns for place, _ in sent[1:]), end_ns]
-                for (place, free_ns), until_ns in zip(sent, untils, strict=True):
-                    if until_ns - free_ns > longest_ns:
-                        pending = _pending(
-                            life.emitted_between(began.at_ns, until_ns), ends, free_ns, until_ns
-                        )
-                        yield _silence(place, peer, (free_ns, until_ns), pending, serial)
-                        break
+            for peer in history.quorum.members:
+                if peer != life.server and (silence := _first_silence(began, end_ns, peer, call_ends)):
+                    yield _silent_leader(silence, _awaited_request(began, silence, call_ends), serial)
 
 
-def _pending(
-    marks: Iterable[TraceMark], ends: dict[int, int], first_ns: int, last_ns: int
-) -> TraceMark | None:
-    """The first request that had no reply for more than half of a time. ``ends`` has the end of each call."""
-    for each in marks:
-        if type(each.event) is RpcSent:
-            open_ns = min(ends.get(each.event.call, last_ns), last_ns) - max(each.at_ns, first_ns)
-            if 2 * open_ns > last_ns - first_ns:
-                return each
+def _has_unknown_requests(history: History) -> bool:
+    """Whether servers send requests that are neither the paper's nor about votes."""
+    methods = {mark.event.method for mark in history.emitted if type(mark.event) is RpcSent and not mark.call}
+    return any("vote" not in method.lower() and kind_of(method) is None for method in methods)
+
+
+def _first_silence(began: Write, end_ns: int, peer: int, call_ends: dict[int, int]) -> _Silence | None:
+    """Return the first long time without a request to a peer, in a role that lasts from ``began`` to ``end_ns``.
+
+    A sender may wait for a peer's reply before it sends to that peer again. So the time counts from the end of a call.
+    """
+    requests = [
+        (mark, call_ends.get(mark.event.call, end_ns))
+        for mark in began.life.emitted_between(began.at_ns, end_ns)
+        if type(mark.event) is RpcSent and mark.event.target == peer
+    ]
+    if requests and began.state.role == CANDIDATE:
+        return None  # asking once is enough
+    longest_ns = STALL_NS if requests else SHORTEST_TIMEOUT_NS  # the first request is due at once
+    starts: list[tuple[Place, int]] = [(began, began.at_ns), *requests]
+    next_requests_ns = [*(mark.at_ns for mark, _ in requests), end_ns]
+    for (last, from_ns), until_ns in zip(starts, next_requests_ns, strict=True):
+        if until_ns - from_ns > longest_ns:
+            return _Silence(last, peer, from_ns, until_ns)
+    return None
+
+
+def _awaited_request(began: Write, silence: _Silence, call_ends: dict[int, int]) -> TraceMark | None:
+    """Return the first request, to any server, that had no reply for more than half of a silence."""
+    from_ns, until_ns = silence.from_ns, silence.until_ns
+    for mark in began.life.emitted_between(began.at_ns, until_ns):
+        if type(mark.event) is RpcSent:
+            open_ns = min(call_ends.get(mark.event.call, until_ns), until_ns) - max(mark.at_ns, from_ns)
+            if 2 * open_ns > until_ns - from_ns:
+                return mark
     return None
 
 
 def _serial_senders(history: History) -> set[tuple[int, ...]]:
-    """The stacks at which one thread has called more than one server."""
+    """Return the stacks at which one thread has called more than one server. There, a slow peer holds up the others."""
     targets: dict[tuple[Life, int, tuple[int, ...]], set[int]] = defaultdict(set)
-    for each in history.emitted:
-        if type(each.event) is RpcSent and each.stack:
-            targets[each.life, each.thread, each.stack].add(each.event.target)
+    for mark in history.emitted:
+        if type(mark.event) is RpcSent and mark.stack:
+            targets[mark.life, mark.thread, mark.stack].add(mark.event.target)
     return {stack for (_, _, stack), called in targets.items() if len(called) > 1}
 
 
-def _silence(
-    place: Place, peer: int, idle: tuple[int, int], pending: TraceMark | None, serial: set[tuple[int, ...]]
-) -> Finding:
-    state, until_ns = place.state, idle[1]
-    delay = until_ns - place.at_ns
+def _silent_leader(silence: _Silence, awaited: TraceMark | None, serial: set[tuple[int, ...]]) -> Finding:
+    """Describe a silence. If a thread that calls the servers in turn waits for a reply meanwhile, blame that call."""
+    last, state = silence.last, silence.last.state
+    delay_ns = silence.until_ns - last.at_ns
     text = (
-        f"{place.who} is the {state.role} of term {state.term}, but sent S{peer} nothing "
-        f"between t={seconds(place.at_ns)} and t={seconds(until_ns)}"
+        f"{last.who} is the {state.role} of term {state.term}, but sent S{silence.peer} nothing "
+        f"between t={seconds(last.at_ns)} and t={seconds(silence.until_ns)}"
     )
     kind = VOTE if state.role == CANDIDATE else APPEND
-    step = Omitted(
-        place,
+    step: Taken | Omitted = Omitted(
+        last,
         SENDS,
         function="elect|vote" if kind is VOTE else "^(?!reset|.*time).*(heartbeat|broadcast|replicat|sync)",
-        shown_by=lambda each: each.sent is not None and each.sent.kind is kind,
-        within_ns=delay - RACE_NS,
-        idle=idle,
+        shown_by=lambda mark: mark.sent is not None and mark.sent.kind is kind,
+        within_ns=delay_ns - RACE_NS,
+        idle=(silence.from_ns, silence.until_ns),
     )
-    if pending is None:
-        asks = "in each election, send RequestVote to every other server"
-        return Finding(Breach.SILENCE, text, step, delay, advice=asks if kind is VOTE else None)
-    advice = "send each request from a thread of its own, and do not wait for its reply before the next"
-    if pending.stack in serial:
-        text += f". The thread that calls one server after the other waits for a reply from t={seconds(pending.at_ns)}"
-        return Finding(Breach.SILENCE, text, Taken(pending, flaw=Flaw.WAIT), delay, advice=advice)
-    return Finding(Breach.SILENCE, text, step, delay, advice=advice)
+    advice = "in each election, send RequestVote to every other server" if kind is VOTE else None
+    if awaited:
+        advice = "send each request from a thread of its own, and do not wait for its reply before the next"
+    if awaited and awaited.stack in serial:
+        text += f". The thread that calls one server after the other waits for a reply from t={seconds(awaited.at_ns)}"
+        step = Taken(awaited, flaw=Flaw.WAIT)
+    return Finding(Breach.SILENT_LEADER, text, step, delay_ns, advice=advice)
 
 
-def _is_from_leader(reply: TraceMark, term: int | None) -> bool:
-    call = reply.call
-    return (
-        type(reply.event) is RpcReplied and call is not None and call.kind is not VOTE and call.term == term
-    )
+def _answers_leader(place: TraceMark, term: int | None) -> bool:
+    """Whether a server replies here to the leader of a term."""
+    call = place.replied
+    return call is not None and not call.is_vote_request and call.term == term
 
 
-def early_elections(history: History) -> Iterator[Finding]:
-    """A request from the leader restarts the election timer."""
-    for life in _lives(history):
+def early_election(history: History) -> Iterator[Finding]:
+    """Yield the elections that begin sooner after a request of the leader than any timeout allows (Raft §5.2)."""
+    for life in _lives_with_true_clocks(history):
         for change in life.changes:
-            stood, term = change.write_of(Field.TERM), change.before.term
-            if change.after.role != CANDIDATE or change.after.term == term:
+            begins_election = change.after.role == CANDIDATE and change.after.term != change.before.term
+            if not begins_election:
                 continue
-            since_ns = stood.at_ns - SHORTEST_TIMEOUT_NS
-            replies = life.emitted_between(since_ns, stood.at_ns - RACE_NS)
-            request = next((each.request for each in reversed(replies) if _is_from_leader(each, term)), None)
-            others = (each for each in life.received_between(since_ns, stood.at_ns) if each.call is None)
-            is_handed_over = any(type(each.event) is RpcDelivered for each in others)
-            if request and request.at_ns > since_ns and not is_handed_over:
-                waited = (stood.at_ns - request.at_ns) // MS
-                text = f"{stood.who} began an election {stood.when}, only {waited} ms after a request of its leader"
-                yield Finding(
-                    Breach.EARLY_ELECTION,
-                    text,
-                    Omitted(request, TIMER, otherwise=stood),
-                    STALL_NS,
-                )
+            stood = change.write_of(Field.TERM)
+            request = _recent_request_of_leader(stood, change.before.term)
+            if request and not _may_be_told_to_stand(stood):
+                waited_ms = (stood.at_ns - request.at_ns) // MS
+                text = f"{stood.who} began an election {stood.when}, only {waited_ms} ms after a request of its leader"
+                yield Finding(Breach.EARLY_ELECTION, text, Omitted(request, TIMER, otherwise=stood), STALL_NS)
 
 
-def due_elections(history: History) -> Iterator[Finding]:
-    """A server that hears no leader and grants no vote begins an election."""
-    for life in _lives(history):
-        state = life.state_at(END)
-        news = (each for each in reversed(life.emitted) if _postpones(each, state.term))
-        last = life.last_write(Field.TERM, END) if state.role == CANDIDATE else next(news, life.born)
-        if last is None or state.role in (None, LEADER):
+def _recent_request_of_leader(stood: Write, term: int | None) -> TraceMark | None:
+    """Return the last request of a term's leader that has arrived within the shortest timeout before an election."""
+    since_ns = stood.at_ns - SHORTEST_TIMEOUT_NS
+    replies = stood.life.emitted_between(since_ns, stood.at_ns - RACE_NS)
+    request = next((reply.request for reply in reversed(replies) if _answers_leader(reply, term)), None)
+    return request if request and request.at_ns > since_ns else None
+
+
+def _may_be_told_to_stand(stood: Write) -> bool:
+    """Whether a request that is not the paper's has just arrived. It may be a TimeoutNow (dissertation §3.10)."""
+    recent = stood.life.received_between(stood.at_ns - SHORTEST_TIMEOUT_NS, stood.at_ns)
+    return any(got.shows(RpcDelivered) and got.call is None for got in recent)
+
+
+def no_election(history: History) -> Iterator[Finding]:
+    """Yield the servers that have had no reason to wait for seconds at the end, and have begun no election."""
+    for life in _lives_with_true_clocks(history):
+        if life.state_at(END).role in (None, LEADER) or (reset := _last_timer_reset(life)) is None:
             continue
-        delay, since = life.end_ns - last.at_ns, life.emitted_between(last.at_ns, life.end_ns)
-        has_asked = any(type(each.event) is RpcSent and not each.call for each in since)  # for a PreVote
-        if delay > LONGEST_TIMEOUT_NS and not has_asked:
-            text = (
-                f"{last.who} has heard no leader since t={seconds(last.at_ns)}, "
-                f"and began no election for {seconds(delay)}"
-            )
-            advice = None
-            if _keeps_hearing_old_terms(since, state.term, last.at_ns, life.end_ns):
-                text += ", while requests of an old term kept coming"
-                advice = (
-                    "compare the terms first: a request of an old term must not restart the election timer"
-                )
-            step = Omitted(
-                last, (Field.TERM,), r"\+", within_ns=LONGEST_TIMEOUT_NS, idle=(last.at_ns, life.end_ns)
-            )
-            yield Finding(Breach.NO_ELECTION, text, step, delay, advice=advice)
+        since = life.emitted_between(reset.at_ns, life.end_ns)
+        may_try_pre_vote = any(mark.shows(RpcSent) and not mark.call for mark in since)
+        if life.end_ns - reset.at_ns > LONGEST_TIMEOUT_NS and not may_try_pre_vote:
+            yield _no_election(reset)
 
 
-def _keeps_hearing_old_terms(
-    emitted: Iterable[TraceMark], term: int | None, since_ns: int, until_ns: int
-) -> bool:
-    """Whether a server has answered requests of older terms so often that these could have held its timer back."""
-    requests = (
-        (each.at_ns, each.call.term) for each in emitted if type(each.event) is RpcReplied and each.call
-    )
-    old_ns = [at_ns for at_ns, asked in requests if asked is not None and asked < (term or 0)]
-    return all(
-        later - earlier < LONGEST_TIMEOUT_NS for earlier, later in pairwise([since_ns, *old_ns, until_ns])
-    )
+def _last_timer_reset(life: Life) -> Place | None:
+    """Return the last place at which a server could rightly restart its election timer."""
+    state = life.state_at(END)
+    if state.role == CANDIDATE:
+        return life.last_write(Field.TERM, END)
+    return next((mark for mark in reversed(life.emitted) if _may_reset_timer(mark, state.term)), life.born)
 
 
-def _postpones(place: TraceMark, term: int | None) -> bool:
-    """Whether a message shows a reason to wait. One that is not the paper's may be any reason."""
+def _may_reset_timer(place: TraceMark, term: int | None) -> bool:
+    """Whether a message shows a reason to wait: a granted vote, a request of the leader, or a request of its own."""
     event, call = place.event, place.call
-    if type(event) is RpcReplied and call and call.kind is VOTE:
-        return call.accepts(event.reply) is not False
-    return (
-        type(event) is RpcSent or _is_from_leader(place, term) or (type(event) is RpcReplied and call is None)
+    if type(event) is not RpcReplied:
+        return type(event) is RpcSent
+    if call is None:
+        return True  # a request that is not the paper's may be any reason
+    return call.accepts(event.reply) is not False if call.is_vote_request else call.term == term
+
+
+def _no_election(reset: Place) -> Finding:
+    """Describe a server that has begun no election from its last reason to wait up to its end."""
+    end_ns = reset.life.end_ns
+    text = (
+        f"{reset.who} has heard no leader since t={seconds(reset.at_ns)}, "
+        f"and began no election for {seconds(end_ns - reset.at_ns)}"
     )
+    advice = None
+    if _keeps_hearing_old_terms(reset):
+        text += ", while requests of an old term kept coming"
+        advice = "compare the terms first: a request of an old term must not restart the election timer"
+    step = Omitted(reset, (Field.TERM,), r"\+", within_ns=LONGEST_TIMEOUT_NS, idle=(reset.at_ns, end_ns))
+    return Finding(Breach.NO_ELECTION, text, step, end_ns - reset.at_ns, advice=advice)
+
+
+def _keeps_hearing_old_terms(since: Place) -> bool:
+    """Whether a server has answered requests of older terms so often that these could have held its timer back."""
+    life = since.life
+    term = life.state_at(END).term or 0
+    marks = life.emitted_between(since.at_ns, life.end_ns)
+    old_ns = [mark.at_ns for mark in marks if mark.replied and mark.replied.term < term]
+    gaps_ns = (later - earlier for earlier, later in pairwise([since.at_ns, *old_ns, life.end_ns]))
+    return max(gaps_ns) < LONGEST_TIMEOUT_NS

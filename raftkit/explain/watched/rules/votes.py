@@ -5,10 +5,9 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from raftkit.explain.by_kind import Harm
-from raftkit.explain.history import VOTE
 from raftkit.explain.watched.breaches import Breach
 from raftkit.explain.watched.finding import ONCE_NS, Finding, Flaw, Omitted, Taken
-from raftkit.explain.watched.history import History, Reply
+from raftkit.explain.watched.history import VOTE, History, Reply
 from raftkit.explain.watched.life import END, TraceMark, Write
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER, NOBODY, Field
 from raftkit.model import SECOND
@@ -23,164 +22,201 @@ _CLEARS = "none|nil|^1$|^no"
 
 
 class _Vote(NamedTuple):
+    """A server shows its vote at a place: in a reply, or as a candidate by asking for others."""
+
     place: TraceMark
     term: int
     candidate: int
 
+    @property
+    def text(self) -> str:
+        whom = "itself" if self.candidate == self.place.server else f"S{self.candidate}"
+        return f"{self.place.who} voted for {whom} in term {self.term} {self.place.when}"
 
-def votes(history: History) -> Iterator[Finding]:
-    """Yield wrong answers; then the votes that were forgotten, which matter only if a check has asked a copy."""
-    given: dict[tuple[int, int], _Vote] = {}
+
+def wrong_votes(history: History) -> Iterator[Finding]:
+    """Yield the wrong answers to RequestVote, and then the votes that their servers did not keep.
+
+    A forgotten vote without a second one explains only the failure of a check that has asked a copy of the server.
+    """
+    first_votes: dict[tuple[int, int], _Vote] = {}  # by voter and term
     replies = {reply.place: reply for reply in history.replies(VOTE)}
     for place in history.emitted:
-        if (call := place.call) is None or call.kind is not VOTE:
+        if (call := place.call) is None or not call.is_vote_request:
             continue
-        vote, reply = _Vote(place, call.term, call.source), replies.get(place)
-        earlier = given.get((place.server, call.term))
-        rival = earlier if earlier and earlier.candidate != vote.candidate else None
-        if reply and reply.is_yes:
-            yield from _granted(history, reply, rival)
-        elif reply and not rival:
-            yield from _refused(history, reply)
-        states = place.life.states_in(call.term, place.position)
-        if reply.is_yes if reply else place.sent and any(each.role == CANDIDATE for each in states):
-            given.setdefault((place.server, call.term), vote)
-    for vote in given.values():
-        yield from (replace(each, only=Harm.SAVED_VOTE) for each in _forgotten(history, vote))
+        reply = replies.get(place)
+        if reply and (finding := _wrong_reply(history, reply, first_votes.get((place.server, call.term)))):
+            yield finding
+        if place.says_yes if reply else _asks_as_candidate(place, call.term):
+            first_votes.setdefault((place.server, call.term), _Vote(place, call.term, call.source))
+    for vote in first_votes.values():
+        if finding := _forgotten(history, vote):
+            yield replace(finding, only=Harm.SAVED_VOTE)
 
 
-def _compared(reply: Reply) -> tuple[set[bool], str]:
-    """Whether the candidate's log was as new as the voter's while the handler ran, and both last entries."""
-    call, ends = reply.call, list[tuple[int, int]]()
-    for state in reply.place.life.states_between(reply.request, reply.place):
+def _asks_as_candidate(place: TraceMark, term: int) -> bool:
+    """Whether a server sends a request here for a term in which it has stood. A follower that asks has cast no vote."""
+    states = place.life.states_in(term, place.position)
+    return place.sent is not None and any(state.role == CANDIDATE for state in states)
+
+
+def _wrong_reply(history: History, reply: Reply, first_vote: _Vote | None) -> Finding | None:
+    """Judge a reply to RequestVote, given the vote that the server has already cast in that term."""
+    other_vote = first_vote if first_vote and first_vote.candidate != reply.call.source else None
+    if reply.is_yes:
+        return _wrongly_granted(history, reply, other_vote)
+    return None if other_vote else _wrongly_refused(history, reply)
+
+
+def _own_log_ends(reply: Reply) -> list[tuple[int, int]]:
+    """Return term and index of the voter's last entry in each state during the handler; nothing if one is unknown."""
+    ends = []
+    for state in reply.states():
         log = state.log
         if log is None or (term := log.term_at(log.last) if log.last > 0 else 0) is None:
-            return {True, False}, ""
+            return []
         ends.append((term, log.last))
-    text = (
-        f"its own log ends at index {ends[0][1]} with term {ends[0][0]}, "
+    return ends
+
+
+def _up_to_date_outcomes(reply: Reply) -> set[bool]:
+    """Return the results that the check of Raft §5.4.1 can have had while the handler ran; both if that is unknown."""
+    call = reply.call
+    candidates_end = max(call.named_term, 0), max(call.named_index, 0)  # some Rafts send -1 for an empty log
+    return {candidates_end >= end for end in _own_log_ends(reply)} or {True, False}
+
+
+def _logs_text(reply: Reply) -> str:
+    (term, index), call = _own_log_ends(reply)[0], reply.call
+    return (
+        f"its own log ends at index {index} with term {term}, "
         f"and the candidate's at index {call.named_index} with term {call.named_term}"
     )
-    return {
-        (max(call.named_term, 0), max(call.named_index, 0)) >= end for end in ends
-    }, text  # -1: an empty log
 
 
-def _granted(history: History, reply: Reply, rival: _Vote | None) -> Iterator[Finding]:
-    place, call, own = reply.place, reply.call, reply.request.state
-    did, step = (
-        f"{place.who} voted for S{call.source} in term {call.term} {place.when}",
-        Taken(place, GRANTED, Flaw.DECISION),
-    )
-    is_new, logs = _compared(reply)
-    if own.term is not None and own.term > call.term:
+def _granted_text(reply: Reply) -> str:
+    return f"{reply.place.who} voted for S{reply.call.source} in term {reply.call.term} {reply.place.when}"
+
+
+def _wrongly_granted(history: History, reply: Reply, other_vote: _Vote | None) -> Finding | None:
+    """Check a granted vote against Figure 2: the term is not old, the log is up to date, and the vote is free."""
+    place, call, before = reply.place, reply.call, reply.request.state
+    did, decision = _granted_text(reply), Taken(place, GRANTED, Flaw.DECISION)
+    if before.term is not None and before.term > call.term:
         if place.state.term == call.term:
-            return  # it has lowered its term for this request, which is the wrong step
-        yield Finding(
-            Breach.OLD_TERM_ACCEPTED,
-            f"{did}, but its own term was {own.term}",
-            step,
-        )
-    elif True not in is_new:
-        yield Finding(
-            Breach.VOTE_FOR_OLD_LOG,
-            f"{did}, but {logs}",
-            step,
-        )
-    elif rival and rival.place.life is place.life and own.vote is not None:
-        text = f"{did}, although it had voted for S{rival.candidate} in that term {rival.place.when}"
-        found = next(
-            _forgotten(history, rival, place.position, call.source),
-            Finding(Breach.SECOND_VOTE, text, step),
-        )
-        has_given_up = rival.candidate == place.server and not history.has_won(place, own)
-        yield replace(found, only=Harm.VOTES) if has_given_up and own.role == FOLLOWER else found
-    elif own.term is not None and place.state.term == own.term < call.term:
-        text = f"{did}, and stayed in term {own.term}"
-        yield Finding(
-            Breach.TERM_IGNORED,
-            text,
-            Omitted(reply.request, (Field.TERM,)),
-            only=Harm.VOTES | Harm.SAVED_TERM,
-        )
+            return None  # it has lowered its term for this request, and that is the wrong step
+        return Finding(Breach.OLD_TERM_ACCEPTED, f"{did}, but its own term was {before.term}", decision)
+    if True not in _up_to_date_outcomes(reply):
+        return Finding(Breach.VOTED_FOR_OUTDATED_LOG, f"{did}, but {_logs_text(reply)}", decision)
+    # A first vote from before a restart is a matter for the rules on saving.
+    if other_vote and other_vote.place.life is place.life and before.vote is not None:
+        return _voted_twice(history, reply, other_vote)
+    stays_in_older_term = before.term is not None and place.state.term == before.term < call.term
+    if stays_in_older_term:
+        text, step = f"{did}, and stayed in term {before.term}", Omitted(reply.request, (Field.TERM,))
+        return Finding(Breach.TERM_IGNORED, text, step, only=Harm.VOTES | Harm.SAVED_TERM)
+    return None
+
+
+def _voted_twice(history: History, reply: Reply, first: _Vote) -> Finding:
+    """Describe a second vote in one term. If the server had forgotten the first one, that is the wrong step."""
+    place, before = reply.place, reply.request.state
+    text = f"{_granted_text(reply)}, although it had voted for S{first.candidate} in that term {first.place.when}"
+    finding = _forgotten(history, first, until=place.position, second_candidate=reply.call.source)
+    finding = finding or Finding(Breach.VOTED_TWICE, text, Taken(place, GRANTED, Flaw.DECISION))
+    # A candidate that has given up will never count its own vote. So that vote cannot make a second leader.
+    has_given_up = (
+        first.candidate == place.server and before.role == FOLLOWER and not history.has_won(place, before)
+    )
+    return replace(finding, only=Harm.VOTES) if has_given_up else finding
 
 
 def _forgotten(
-    history: History, vote: _Vote, until: int = END, rival: int | None = None
-) -> Iterator[Finding]:
-    """Yield the write that undid a vote, other than by a vote for ``rival``; or the missing write that notes it."""
+    history: History, vote: _Vote, until: int = END, second_candidate: int | None = None
+) -> Finding | None:
+    """Return a finding if ``votedFor`` was changed within the term of a vote, or was never set to that vote.
+
+    A change to ``second_candidate`` does not count: that write is the second vote itself.
+    """
     place, name = vote.place, history.name(Field.VOTE)
-    whom = "itself" if vote.candidate == place.server else f"S{vote.candidate}"
-    did = f"{place.who} voted for {whom} in term {vote.term} {place.when}"
+    # A voter decides when the request arrives, and a candidate when it raises its term.
     start = place.request or place.life.last_write(Field.TERM, place.position) or place
-    later = [each for each in place.life.writes[Field.VOTE] if start.position < each.position <= until]
-    was_set = any(each.new == vote.candidate and each.position < place.position for each in later)
-    undone = next(
-        (each for each in later if each.old == vote.candidate and (each.state.term or 0) >= vote.term), None
+    writes = [write for write in place.life.writes[Field.VOTE] if start.position < write.position <= until]
+    undoing = _undoing_write(vote, writes)
+    if undoing and (second_candidate is None or undoing.new != second_candidate):
+        text = f"{vote.text}, and changed {name} {undoing.when}, in the same term"
+        return Finding(Breach.VOTE_CLEARED, text, Taken(undoing, flaw=Flaw.EXACT))
+    if _is_never_noted(vote):
+        text = f"{vote.text}, but did not set {name} to {vote.candidate + place.life.first_id}"
+        return Finding(Breach.VOTE_NOT_NOTED, text, Omitted(start, (Field.VOTE,), "cand|^me$|id$"))
+    return None
+
+
+def _is_never_noted(vote: _Vote) -> bool:
+    """Whether no state of the term has had a vote in ``votedFor`` by the time at which the server shows it."""
+    noted = {state.vote for state in vote.place.life.states_in(vote.term, vote.place.position)}
+    return bool(noted) and noted.isdisjoint({None, vote.candidate})
+
+
+def _undoing_write(vote: _Vote, writes: list[Write]) -> Write | None:
+    """Return the one among these writes of ``votedFor`` that has replaced a vote within its term."""
+    replacing = (
+        write for write in writes if write.old == vote.candidate and (write.state.term or 0) >= vote.term
     )
-    noted = {each.vote for each in place.life.states_in(vote.term, place.position)}
-    is_unnoted = noted and noted.isdisjoint({None, vote.candidate})  # also if one step sets and clears it
-    if (
-        undone
-        and _term_meant(undone) == vote.term
-        and (undone.position > place.position or (is_unnoted and was_set))
-        and (rival is None or undone.new != rival)
-    ):
-        text = f"{did}, and changed {name} {undone.when}, in the same term"
-        yield Finding(
-            Breach.VOTE_CLEARED,
-            text,
-            Taken(undone, flaw=Flaw.EXACT),
-        )
-    elif is_unnoted:
-        step = Omitted(start, (Field.VOTE,), "cand|^me$|id$")
-        yield Finding(
-            Breach.VOTE_NOT_NOTED,
-            f"{did}, but did not set {name} to {vote.candidate + place.life.first_id}",
-            step,
-        )
+    undoing = next(replacing, None)
+    if undoing is None or _term_meant(undoing) != vote.term:
+        return None
+    if undoing.position > vote.place.position:
+        return undoing
+    # Before the reply, it counts only if one handler has set the vote and cleared it again:
+    # ``votedFor = candidate`` and then ``becomeFollower()``.
+    was_set = any(write.new == vote.candidate and write.position < vote.place.position for write in writes)
+    return undoing if was_set and _is_never_noted(vote) else None
 
 
 def _term_meant(write: Write) -> int | None:
-    """The term of a write, or the later one of the request that its thread is about to adopt."""
-    got = write.life.last_received(write)
-    is_request = got is not None and type(got.event) is RpcDelivered
-    return max(write.state.term or 0, got.call.term) if got and got.call and is_request else write.state.term
+    """Return the term that a write belongs to. A handler may clear the vote before it adopts the request's term."""
+    got = write.message_at_hand()
+    request = got.delivered if got else None
+    return max(write.state.term or 0, request.term) if request else write.state.term
 
 
-def _refused(history: History, reply: Reply) -> Iterator[Finding]:
-    place, call, own, life = reply.place, reply.call, reply.place.state, reply.place.life
-    is_new, logs = _compared(reply)
-    if own.term is None or own.term > call.term or own.vote is None or False in is_new:
-        return
-    if own.term == reply.request.state.term and (own.role == LEADER or _may_have_leader(reply.request)):
-        return
+def _wrongly_refused(history: History, reply: Reply) -> Finding | None:
+    """Say why a server has refused a vote that it owed: it ignored the term, kept an old vote, or had no reason."""
+    if not _owes_vote(reply):
+        return None
+    place, call, state, life = reply.place, reply.call, reply.place.state, reply.place.life
+    assert state.term is not None
+    assert state.vote is not None
     did = f"{place.who} refused S{call.source} its vote in term {call.term} {place.when}"
-    began, voted = (life.last_write(variable, place.position) for variable in (Field.TERM, Field.VOTE))
-    if own.term < call.term:
-        text = f"{did}, and stayed in term {own.term}"
-        yield Finding(
-            Breach.TERM_IGNORED,
-            text,
-            Omitted(reply.request, (Field.TERM,)),
-            ONCE_NS,
-        )
-    elif own.vote in (NOBODY, call.source):
-        text = f"{did}, although it had not voted for another server in that term; {logs}"
-        yield Finding(
-            Breach.VOTE_REFUSED,
-            text,
-            Taken(place, GRANTED, Flaw.REFUSAL),
-            ONCE_NS,
-        )
-    elif began and voted and voted.state.term != own.term and own.role == FOLLOWER:
-        text = f"{did}: {history.name(Field.VOTE)} is still {own.vote + life.first_id} from an earlier term"
-        yield Finding(
-            Breach.VOTE_NOT_CLEARED,
-            text,
-            Omitted(began, (Field.VOTE,), _CLEARS),
-            ONCE_NS,
-        )
+    if state.term < call.term:
+        text = f"{did}, and stayed in term {state.term}"
+        return Finding(Breach.TERM_IGNORED, text, Omitted(reply.request, (Field.TERM,)), ONCE_NS)
+    if state.vote in (NOBODY, call.source):
+        text = f"{did}, although it had not voted for another server in that term; {_logs_text(reply)}"
+        return Finding(Breach.VOTE_REFUSED, text, Taken(place, GRANTED, Flaw.REFUSAL), ONCE_NS)
+    term_write, vote_write = (
+        life.last_write(Field.TERM, place.position),
+        life.last_write(Field.VOTE, place.position),
+    )
+    is_vote_of_earlier_term = vote_write is not None and vote_write.state.term != state.term
+    # A candidate that stands again writes the same vote, and the recorder sees no change. So only followers count.
+    if term_write and is_vote_of_earlier_term and state.role == FOLLOWER:
+        text = f"{did}: {history.name(Field.VOTE)} is still {state.vote + life.first_id} from an earlier term"
+        return Finding(Breach.VOTE_NOT_CLEARED, text, Omitted(term_write, (Field.VOTE,), _CLEARS), ONCE_NS)
+    return None
+
+
+def _owes_vote(reply: Reply) -> bool:
+    """Whether a server that has not voted in the candidate's term surely has to grant this request."""
+    state = reply.place.state
+    if state.term is None or state.vote is None:
+        return False
+    if state.term > reply.call.term or False in _up_to_date_outcomes(reply):
+        return False
+    # A server that believes in a leader may ignore a candidate altogether, term and all (dissertation §4.2.3).
+    has_kept_term = state.term == reply.request.state.term
+    return not (has_kept_term and (state.role == LEADER or _may_have_leader(reply.request)))
 
 
 def _may_have_leader(request: TraceMark) -> bool:
