@@ -1,12 +1,16 @@
-"""What the shell offers when Tab is pressed: tests, parts and past runs; file names where nothing fits."""
+"""What the shell offers when Tab is pressed: tests, parts, past runs and fields; file names where nothing fits."""
 
 import re
 from pathlib import Path
+
+import typer
 
 from raftkit.course.names import PRESENT_NAMING, names_of
 from raftkit.support.paths import suites_dir
 
 _PART = re.compile(r"^part: *(\S+)", re.MULTILINE)
+_FIELD = re.compile(r"[\w.\[\]]+")
+"""A field's name comes from the implementation. One with other characters must not reach the shell."""
 _TEST = re.compile(r"^  (Test\w+):", re.MULTILINE)
 
 
@@ -30,3 +34,18 @@ def complete_runs(incomplete: str) -> list[str]:
     except OSError:
         return []
     return [found for name in names if (found := f"{run}{slash}{name}").startswith(incomplete)]
+
+
+def complete_fields(context: typer.Context, incomplete: str) -> list[str]:
+    """The fields whose changes are stored with the failure that the command line names. Nothing is run for this."""
+    from raftkit.errors import RaftkitError
+    from raftkit.runs.past.lookup import find_failure
+    from raftkit.runs.past.stored_fields import load_changes
+
+    # While an option lacks its value, the parser leaves the arguments before it unread.
+    run = context.args[0] if context.args else context.params.get("run") or "last"
+    try:
+        names = load_changes(find_failure(run)).names
+    except (RaftkitError, OSError):
+        return []
+    return [name for name in names if name.startswith(incomplete) and _FIELD.fullmatch(name)]

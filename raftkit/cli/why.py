@@ -5,7 +5,7 @@ from typing import Annotated
 
 import typer
 
-from raftkit.cli.completion import complete_runs
+from raftkit.cli.completion import complete_fields, complete_runs
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.tracing import trace_if_needed
 
@@ -21,6 +21,19 @@ def why(
             show_default=False,
         ),
     ] = "last",
+    field: Annotated[
+        str | None,
+        typer.Option(
+            metavar="NAME",
+            autocompletion=complete_fields,
+            help="List every change of this field of your Raft instead, such as commitIndex: its time, the old and "
+            "the new value, and the line.",
+        ),
+    ] = None,
+    server: Annotated[
+        int | None,
+        typer.Option(metavar="N", min=0, help="With --field: list only the changes on this server."),
+    ] = None,
 ) -> None:
     """Explain a failure in full: its cause, the events before it, the rule that was broken, and where to look.
 
@@ -34,6 +47,8 @@ def why(
     from raftkit.runs.past.text import failure_in_short, failure_lines
     from raftkit.runs.past.watch_saved import find_unwatched
 
+    if server is not None and field is None:
+        raise typer.BadParameter("it needs --field NAME", param_hint="--server")
     answer_about_run(run)
     trace_if_needed(run)
     screen, size, failure = open_screen(), terminal_size(sys.stdout), find_failure(run)
@@ -44,6 +59,13 @@ def why(
                 watch.make_with_picture()
         finally:
             screen.close()
+    if field is not None:
+        from raftkit.report.field_listing import field_lines
+        from raftkit.runs.past.stored_fields import load_changes
+
+        for row in field_lines(load_changes(failure), field, server):
+            screen.line(row)
+        return
     rows = fit("\n".join(failure_lines(failure, screen.width)), screen.width).split("\n")
     for row in rows:
         screen.line(row, line_style(row))

@@ -42,6 +42,8 @@ def explained(
             result, events, recording, go_package=package, variations=variations if events else None
         )
         if recording is not None:
+            from raftkit.explain.watched.recorded_changes import changes_of
+
             with suppress(OSError):
-                write_states(result.trace_file, states)
+                write_states(result.trace_file, states, changes_of(recording, events))
     return result

@@ -7,6 +7,9 @@ from pathlib import Path
 
 import pytest
 
+from raftkit.explain.watched.field_changes import FieldChanges, FieldHistory
+from raftkit.explain.watched.states import write_states
+
 
 def offered(words: str, cwd: Path) -> list[str]:
     """What bash is told when Tab is pressed behind ``words``."""
@@ -41,3 +44,12 @@ def test_tab_offers_what_fits(words: str, expected: list[str], tmp_path: Path) -
 
 def test_runs_are_none_where_nothing_has_run(tmp_path: Path) -> None:
     assert offered("raftkit why ", tmp_path) == []
+
+
+def test_fields_are_those_of_the_named_failure_and_safe_for_a_shell(tmp_path: Path) -> None:
+    (tmp_path / "failed").mkdir()
+    (trace := tmp_path / "failed" / "trace.jsonl").touch()
+    names = ("commitIndex", "c$(date)", "role")
+    write_states(trace, [], FieldChanges([FieldHistory(name, 0, []) for name in names]))
+    assert offered("raftkit why failed --field c", tmp_path) == ["commitIndex"]
+    assert offered("raftkit why --field ", tmp_path) == []

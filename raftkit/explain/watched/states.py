@@ -5,6 +5,7 @@ from pathlib import Path
 
 import msgspec
 
+from raftkit.explain.watched.field_changes import FieldChanges
 from raftkit.support.paths import states_file
 
 
@@ -41,14 +42,32 @@ def cut_off(states: list[ServerState]) -> list[ServerState]:
     return [*states, *(ServerState(server, states[-1].line + 1, states[-1].at_ns) for server in servers)]
 
 
-def write_states(trace_file: str | Path, states: Iterable[ServerState]) -> None:
-    """Write the states beside a trace, one JSON object on each line."""
-    states_file(trace_file).write_bytes(msgspec.json.Encoder().encode_lines(states))
+def write_states(
+    trace_file: str | Path, states: Iterable[ServerState], changes: FieldChanges | None = None
+) -> None:
+    """Write a file beside a trace: a line with the changes of all fields, then a line of JSON for each state."""
+    lines = [*([changes] if changes else []), *states]
+    states_file(trace_file).write_bytes(msgspec.json.Encoder().encode_lines(lines))
 
 
 def read_states(trace_file: str | Path) -> list[ServerState]:
     """Return the states in the order of their lines; none if the file is missing or damaged."""
     try:
-        return msgspec.json.Decoder(ServerState).decode_lines(states_file(trace_file).read_bytes())
+        return msgspec.json.Decoder(ServerState).decode_lines(_read_parts(trace_file)[1])
     except (OSError, msgspec.DecodeError):
         return []
+
+
+def read_changes(trace_file: str | Path) -> FieldChanges | None:
+    """Return the changes of all fields; None if the file is missing or damaged, or from a release without them."""
+    try:
+        return msgspec.json.decode(_read_parts(trace_file)[0], type=FieldChanges)
+    except (OSError, msgspec.DecodeError, UnicodeDecodeError):
+        return None
+
+
+def _read_parts(trace_file: str | Path) -> tuple[bytes, bytes]:
+    """Return the line with the changes, which a file of release 1.0.0 lacks, and the lines with the states."""
+    content = states_file(trace_file).read_bytes()
+    first, _, rest = content.partition(b"\n")
+    return (first, rest) if first.startswith(b'{"histories":') else (b"", content)

@@ -101,6 +101,7 @@ def test_the_complaint_is_the_heading_of_a_cause_that_every_command_reads(lab, m
     assert re.findall(r"(?m)^  (\w+)  ", done.stdout)[:4] == ["cause", "code", "try", "test"]
     place = f"replication.go:{failure['code']['line']}"
     assert place in said(lab, "why")[1]
+    assert re.search(r"S1  0 → 1 +raft/\w+.go:\d+ in ", said(lab, "why", "--field", "commitIndex")[1])
     assert place in (folder / "report.html").read_text()
     assert said(lab, "timeline")[0] == 0
     assert "applies 2: 102" in said(lab, "logs", folder)[1]

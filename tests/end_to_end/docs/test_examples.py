@@ -46,6 +46,7 @@ LIGHTER = (
     ("-n [12]00$", "-n 2"),
     ("^raftkit test$", "raftkit test TestBasicAgree3B"),
     ("^raftkit (why|logs|timeline)$", r"raftkit \1 ../failed"),  # in the Go lab's folder
+    ("why --field", "why failed --field"),
     ("stress 2C -n 1000", "stress TestBasicAgree2B -n 2"),
     ("replay last", "replay failed"),
     ("show TestCutLeader", "show my.yaml"),
@@ -133,3 +134,12 @@ def test_the_race_on_the_page_is_told_so(folder: Path) -> None:
     said = iter(run(folder / "race", example[0]).stdout.splitlines())
     for line in example[1].splitlines():
         assert line in said, line
+
+
+@pytest.mark.slow
+def test_the_changes_of_a_field_are_listed_as_on_the_page(folder: Path) -> None:
+    """But for the numbers of the lines, which move with every edit of the reference."""
+    pattern = r"^\$ raftkit why (--field .*?)\n(.*?)^```"
+    ((options, example),) = re.findall(pattern, PAGES["debugging.md"], re.DOTALL | re.MULTILINE)
+    printed = run(folder, f"raftkit why failed {options}").stdout
+    assert re.sub(r"\.py:\d+", "", printed) == re.sub(r"\.py:\d+", "", example)

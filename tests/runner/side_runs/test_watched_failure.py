@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
-from raftkit.explain.watched.states import read_states
+from raftkit.explain.watched.states import read_changes, read_states
 from raftkit.model import USUAL_MODE, Clock, Failure, Limits, Result, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
@@ -88,6 +88,9 @@ def test_a_watched_failure_has_its_line_and_its_states(
     assert replace(watched, failure=result.failure) == result
     assert Path(request.trace_file).read_bytes() == trace
     assert {state.server for state in read_states(request.trace_file)} == {0, 1, 2}
+    changes = read_changes(request.trace_file)
+    assert changes is not None
+    assert {history.server for history in changes.histories} == {0, 1, 2}
 
     run(child, request)
     assert not states_file(request.trace_file).exists(), "they were those of the trace that was replaced"
@@ -222,3 +225,5 @@ def test_grade_watches_only_what_the_student_may_see(tmp_path: Path) -> None:
         [results] = (tmp_path / sees).rglob("results.json")
         assert ("! 280 " in results.read_text()) is is_watched  # the line of the crash
         assert not list((tmp_path / sees).rglob("watched"))
+        for file in (tmp_path / sees).rglob("*.states"):
+            assert "S0  first value " in run_raftkit("why", file.parent, "--field", "me", cwd=tmp_path).stdout

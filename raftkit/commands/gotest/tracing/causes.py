@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import lru_cache, partial
 
 from raftkit.commands.gotest.tracing.complaints import (
     OF_APPLIES,
@@ -18,6 +18,7 @@ from raftkit.explain.failure import explain
 from raftkit.explain.history import RunHistory
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.explain.standstill import who_stood_still
+from raftkit.explain.watched.recorded_changes import changes_of
 from raftkit.explain.watched.records import Recording
 from raftkit.explain.watched.states import write_states
 from raftkit.model import Failure, Result, seconds
@@ -38,6 +39,7 @@ def explained_in_raft(
     """Return a result with the cause of its failure, and write the servers' states beside its trace."""
     failure, tries = result.failure, []
     assert failure is not None
+    recording_until = lru_cache(maxsize=1)(recording_until)  # most checks are at the end, as the changes are
     for check in _checks(failure, written, events):
         own = replace(check.failure, where=failure.where and replace(failure.where, at_ns=check.at_ns))
         seen = [*events[: check.line], TestEnded(check.at_ns, "failed", f"{own.kind}: {own.summary}")]
@@ -51,7 +53,7 @@ def explained_in_raft(
     found, check, result, states = max(
         tries, key=lambda each: (bool(each[0].code), cause_of(each[0])[0] == "cause")
     )
-    write_states(result.trace_file, states)
+    write_states(result.trace_file, states, changes_of(recording_until(len(events) - 1), events))
     assert found.explanation is not None
     label, text = cause_of(found)
     observed, cause, text = failure.observed, found.explanation.cause, text if label == "cause" else ""

@@ -1,0 +1,120 @@
+"""What ``raftkit why --field`` prints: the changes of one field, and since when it has been unchanged."""
+
+from collections.abc import Iterator, Sequence
+
+from raftkit.errors import NoSuchRun
+from raftkit.explain.watched.field_changes import (
+    MOST_CHANGES,
+    MOST_FIELD_NAMES,
+    FieldChange,
+    FieldChanges,
+    FieldHistory,
+)
+from raftkit.model import SECOND, US, seconds
+from raftkit.support.text import format_count, listed, pluralize
+
+_WHAT_IS_RECORDED = (
+    "raftkit records integers, flags, strings, short lists and maps of numbers, and the terms of a log; "
+    "not floats, clock times, timers or channels"
+)
+_NONE = "The value none stands for None or nil, and also for a value that raftkit does not record."
+_WIDEST_ALIGNED = 44
+"""One long value must not push the source lines of all other changes off the screen."""
+
+
+def field_lines(stored: FieldChanges, name: str, server: int | None = None) -> list[str]:
+    """Return the listing of a field, on one server or on all, as lines that are safe to print.
+
+    Raises:
+        NoSuchRun: No such field was recorded, or none on that server.
+    """
+    name = _name_meant(stored, name)
+    histories = [each for each in stored.histories if each.name == name and each.changes]
+    if server is not None:
+        servers = listed([f"S{each.server}" for each in histories] or ["no server"])
+        histories = [each for each in histories if each.server == server]
+        if not histories:
+            raise NoSuchRun(f"{escaped(name)} was not recorded on S{server}, only on {servers}")
+    heading = f"Changes of {name}" + ("" if server is None else f" on S{server}")
+    lines = [heading, "", *_rows(stored, histories), ""]
+    lines += [_last_value(history, stored.cut_ns) for history in histories]
+    if notes := notes_on(stored, histories):
+        lines += ["", *notes]
+    return [escaped(line) for line in lines]
+
+
+def notes_on(stored: FieldChanges, histories: Sequence[FieldHistory]) -> list[str]:
+    """Return a sentence for each limit that may hide changes of these histories."""
+    notes = [
+        f"S{each.server}: {pluralize(each.dropped, 'earlier change')} left out. "
+        f"raftkit stores at most {format_count(MOST_CHANGES)} changes with a failure."
+        for each in histories
+        if each.dropped
+    ]
+    if stored.cut_ns is not None:
+        notes.append(
+            f"The recording reached its size limit at t={seconds(stored.cut_ns)}. Later changes are not known."
+        )
+    if any(each.changes[-1].new == "none" for each in histories):
+        notes.append(_NONE)
+    return notes
+
+
+def change_text(change: FieldChange) -> str:
+    """``2 → 3``, or ``first value 0``."""
+    if change.old is None:
+        return f"{'restarted, ' if change.is_after_restart else ''}first value {change.new}"
+    return f"{change.old} → {change.new}"
+
+
+def place_text(stored: FieldChanges, change: FieldChange) -> str:
+    """``raft.go:838 in commit``."""
+    statement = stored.statement_of(change)
+    return f"{statement.file}:{statement.line} in {statement.function}" if statement else "line not known"
+
+
+def escaped(text: str) -> str:
+    """Spell out what a terminal would obey or hide. To drop it would make two different values look alike."""
+    if text.isprintable():
+        return text
+    return "".join(each if each.isprintable() else ascii(each)[1:-1] for each in text)
+
+
+def _name_meant(stored: FieldChanges, asked: str) -> str:
+    """``rf.commitIndex``, ``commit_index`` and, for ``log.base``, ``base`` will do, if only one field fits."""
+    names = stored.names
+    if asked in names:
+        return asked
+    wanted = _plain(asked.removeprefix("rf.").removeprefix("self."))
+    fitting = [name for name in names if _plain(name) == wanted]
+    fitting = fitting or [name for name in names if _plain(name).endswith(f".{wanted}")]
+    if len(fitting) == 1:
+        return fitting[0]
+    problem = f"several fields are called {asked!r}" if fitting else f"no field {asked!r} was recorded"
+    advice = f"one of {escaped(', '.join(fitting or names))}"
+    if stored.dropped_names:
+        advice += f" (raftkit stores {MOST_FIELD_NAMES} fields, and has left out {stored.dropped_names})"
+    raise NoSuchRun(problem if fitting else f"{problem}. {_WHAT_IS_RECORDED}", advice=advice)
+
+
+def _plain(name: str) -> str:
+    return name.replace("_", "").lower()
+
+
+def _rows(stored: FieldChanges, histories: Sequence[FieldHistory]) -> Iterator[str]:
+    rows = [(history.server, change) for history in histories for change in history.changes]
+    rows.sort(key=lambda row: (row[1].at_ns, row[1].line))
+    texts = [escaped(change_text(change)) for _, change in rows]
+    width = max((len(text) for text in texts if len(text) <= _WIDEST_ALIGNED), default=0)
+    for (server, change), text in zip(rows, texts, strict=True):
+        whole, rest = divmod(change.at_ns, SECOND)
+        yield f"{whole:>3}.{rest // US:06d}s  S{server}  {text:<{width}}  {place_text(stored, change)}"
+
+
+def _last_value(history: FieldHistory, cut_ns: int | None) -> str:
+    last = history.changes[-1]
+    text = f"S{history.server}: {last.new}, unchanged since t={seconds(last.at_ns)}"
+    crashed_ns = history.crashed_ns
+    if crashed_ns is not None and (cut_ns is None or crashed_ns <= cut_ns):
+        return f"{text}, until the server crashed at t={seconds(crashed_ns)}"
+    return text if cut_ns is None else f"{text}, as far as the recording goes"

@@ -1,0 +1,34 @@
+"""Reads the changes of fields that are stored with a failure, or says why there are none."""
+
+from raftkit.errors import NoSuchRun
+from raftkit.explain.watched.field_changes import FieldChanges
+from raftkit.explain.watched.states import read_changes
+from raftkit.runs.past.history import TRACE_FILE, SavedRun
+from raftkit.support.paths import states_file
+
+
+def load_changes(run: SavedRun) -> FieldChanges:
+    """Return the changes of the run's selected test.
+
+    Raises:
+        NoSuchRun: It has none.
+    """
+    trace = run.path / run.selected_test / TRACE_FILE
+    problem = f"{run.selected_test} has no changes of fields"
+    if not states_file(trace).exists():
+        raise NoSuchRun(
+            f"{problem}, because it was not watched. raftkit watches the failures of a Raft in Python or Go, in "
+            "virtual time, if a second run repeats the first. It can do so later only while the code is unchanged "
+            "and the run's folder has not been moved",
+            advice="run the test again; `raftkit docs results#watched-runs` says which failures are watched",
+        )
+    stored = read_changes(trace)
+    if stored is None:
+        raise NoSuchRun(
+            f"{problem}: it was saved by an earlier raftkit, which did not store them, or "
+            f"{states_file(trace).name} is damaged",
+            advice="run the test again with the same seed",
+        )
+    if not stored.histories:
+        raise NoSuchRun(f"{problem}: its second run has recorded no field of any server")
+    return stored
