@@ -59,7 +59,9 @@ def unusable_results(reader: GoReader, package: Path) -> Unusable | None:
     }
     for name, (parameters, results) in wanted.items():
         method = find(files, f"Raft.{name}")
-        if method is not None and len(method.results) != results.count(",") + 1:
+        if method is None or len(method.parameters) != bool(parameters):
+            continue  # `unusable_methods` names it
+        if len(method.results) != results.count(",") + 1:
             found = ", ".join(f"{each.name} {each.type}".strip() for each in method.results)
             return Unusable(
                 f"raftkit cannot use a {name} that returns ({found})", f"{name}({parameters}) ({results})"
