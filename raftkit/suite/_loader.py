@@ -49,7 +49,8 @@ MAX_COST = 1_000.0
 MAX_NAME = 80
 MAX_SNAPSHOT_BYTES = 4_000_000
 """A message holds 16 MiB, also if it has the snapshot as text."""
-SUITES_KEPT = 16
+SUITES_KEPT = 64
+"""More than raftkit has: the search for a test's name reads them all."""
 LISTED_SEED = 1
 """Drawn tests are listed, selected and shown as this seed draws them."""
 FIXED_TIME = ExpressionSpec(doc="A time since the beginning of the test.", want=DURATION)
