@@ -55,7 +55,7 @@ def notes_on(stored: FieldChanges, histories: Sequence[FieldHistory]) -> list[st
         notes.append(
             f"The recording reached its size limit at t={seconds(stored.cut_ns)}. Later changes are not known."
         )
-    if any(each.changes[-1].new == "none" for each in histories):
+    if any(change.new == "none" for each in histories for change in each.changes[-1:]):
         notes.append(_NONE)
     return notes
 

@@ -14,6 +14,7 @@ from raftkit.explain.watched.records import Changed, EntriesChanged, Record, Rec
 from raftkit.explain.watched.states import ServerState, read_changes, read_states, write_states
 from raftkit.model import MS
 from raftkit.report.field_listing import field_lines
+from raftkit.report.timeline._fields import fields_for_page
 from raftkit.runs.past.lookup import find_failure
 from raftkit.runs.past.stored_fields import load_changes
 from raftkit.trace import ServerCrashed
@@ -56,6 +57,12 @@ def test_a_value_does_not_outlive_a_crash() -> None:
         (None, "0", True),
     ]
     assert history.crashed_ns is None
+
+
+def test_the_page_has_the_value_of_a_server_that_restarts_at_once() -> None:
+    (field,) = fields_for_page(stored(sets(4), Turn(0, 2, 0, 9 * MS, 1), sets(0), crashes=True), [CRASH])
+    ((_, marks),) = field["lanes"]
+    assert [mark.value for mark in marks] == ["4", "", "0"]
 
 
 def test_logs_lists_and_maps_are_short_texts() -> None:

@@ -10,8 +10,9 @@ from typing import Any
 
 import msgspec
 
-from raftkit.explain.watched.states import read_states
+from raftkit.explain.watched.states import read_changes, read_states
 from raftkit.report.server_logs import with_crashes
+from raftkit.report.timeline._fields import fields_for_page
 from raftkit.report.timeline._reading import read_for_page
 from raftkit.trace import Event, TestBegan, TraceError, TraceReader, open_lines
 from raftkit.trace.causality import past
@@ -90,6 +91,12 @@ def packed_states(trace: Path, events: Sequence[Event]) -> str:
     """Return the servers' own fields as base64 of gzip of a JSON list; empty if the run was not watched."""
     states = read_states(trace)
     return _pack(msgspec.json.encode(with_crashes(states, events))) if states else ""
+
+
+def packed_fields(trace: Path, events: Sequence[Event]) -> str:
+    """Return the changes of the servers' fields as base64 of gzip of a JSON list; empty if none are stored."""
+    stored = read_changes(trace)
+    return _pack(json.dumps(fields_for_page(stored, events)).encode()) if stored else ""
 
 
 def _pack(data: bytes | bytearray) -> str:

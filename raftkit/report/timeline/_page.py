@@ -28,7 +28,13 @@ from raftkit.report.reported_result import repeat_stored
 from raftkit.report.short_failure import NO_CAUSE, cause_of, code_of, lacks_cause, other_line_in_stack
 from raftkit.report.source_listing import code_place, listing
 from raftkit.report.timeline._bundle_js import one_script
-from raftkit.report.timeline._embedded_data import packed, packed_past, packed_reading, packed_states
+from raftkit.report.timeline._embedded_data import (
+    packed,
+    packed_fields,
+    packed_past,
+    packed_reading,
+    packed_states,
+)
 from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import cut_lines, sanitize_line
 from raftkit.trace import TestBegan, TraceError, read_trace
@@ -64,7 +70,11 @@ def write_report(trace: Path, result: Mapping[str, Any] | Path | None, out: Path
     ):  # the result has the name of the lab's edition
         events[0] = msgspec.structs.replace(events[0], test=shown["id"])
     head, tail = _around_the_trace(
-        shown, packed_past(events, shown), packed_states(trace, events), packed_reading(events)
+        shown,
+        packed_past(events, shown),
+        packed_states(trace, events),
+        packed_reading(events),
+        packed_fields(trace, events),
     )
     temporary = out.with_name(f".{out.name}.{os.getpid()}.tmp")
     try:
@@ -146,7 +156,9 @@ def _answer(known: Failure) -> dict[str, Any]:
     }
 
 
-def _around_the_trace(shown: Mapping[str, Any], past: str, states: str, reading: str) -> tuple[str, str]:
+def _around_the_trace(
+    shown: Mapping[str, Any], past: str, states: str, reading: str, fields: str
+) -> tuple[str, str]:
     """Return the page before the trace and behind it."""
     template, style, script = _sources()
     page = template.replace("{{style_hash}}", policy_hash(style)).replace(
@@ -158,7 +170,7 @@ def _around_the_trace(shown: Mapping[str, Any], past: str, states: str, reading:
     middle, rest = rest.split("{{result}}")
     before, rest = rest.split("{{past}}")
     between, rest = rest.split("{{states}}")
-    behind, tail = rest.replace("{{reading}}", reading).split("{{trace}}")
+    behind, tail = rest.replace("{{reading}}", reading).replace("{{fields}}", fields).split("{{trace}}")
     title = html.escape(sanitize_line(f"{shown.get('id', 'trace')} {shown.get('verdict', '')}"))
     return f"{head}{title}{middle}{_in_script(shown)}{before}{past}{between}{states}{behind}", tail
 

@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 from example_traces import FAILED, HOSTILE, MS, write, write_example
 
+from raftkit.explain.watched.field_changes import ChangingStatement, FieldChange, FieldChanges, FieldHistory
 from raftkit.explain.watched.states import ServerState, write_states
 from raftkit.report.timeline import write_report
 from raftkit.trace import RpcDelivered, RpcDuplicated, RpcReplied, RpcSent, TestBegan, TestEnded
@@ -135,3 +136,36 @@ def test_a_step_with_too_early_a_line_stands_at_its_time(open_page, tmp_path):
     assert row(page, 2).startswith("S1 follower 1 ")
     assert "servers: 4" in page.inner_text("#answer")
     assert page.evaluate("timeline.model.sentence(0)").startswith("TestX3C begins")
+
+
+def test_a_picked_field_has_its_changes_on_the_lanes(open_page, tmp_path):
+    changes = [FieldChange(0, 3, None, "0"), FieldChange(201 * MS, 12, "0", HOSTILE, (0,))]
+    histories = [FieldHistory("commitIndex", 1, changes, dropped=7), FieldHistory(HOSTILE, 0, changes)]
+    write_example(trace := tmp_path / "trace.jsonl")
+    write_states(trace, STATES, FieldChanges(histories, [ChangingStatement("raft.go", 838, "commit")]))
+    write_report(trace, FAILED, tmp_path / "page.html")
+    page = open_page(tmp_path / "page.html")
+    page.click("#zoom-all")
+    page.select_option("#field", "commitIndex")
+    assert "7 earlier changes left out" in page.inner_text("#field-note")
+
+    def on_the_band(ns: str) -> dict[str, float]:
+        page.evaluate("new Promise(requestAnimationFrame)")
+        return page.evaluate(f"""() => {{
+            const {{ layout, model }} = timeline.scene();
+            return {{ x: layout.x({ns}), y: layout.y(1) + Math.min(layout.half(1) - 7, 34) }};
+        }}""")
+
+    page.click("#plot", position=on_the_band("220e6"))
+    said = page.inner_text("#field-note")
+    assert "S1 commitIndex: 0 → </script><img" in said
+    assert "raft.go:838 in commit" in said
+    assert page.evaluate("timeline.selected") == 11
+    page.hover("#plot", position=on_the_band("model.end - 1e6"))
+    assert page.is_hidden("#tip") or "commitIndex" not in page.inner_text("#tip"), "it was lost in the crash"
+    page.select_option("#field", index=0)
+    assert page.is_hidden("#field-note")
+
+
+def test_a_run_without_stored_changes_has_no_menu_of_fields(open_page, tmp_path):
+    assert open_page(watched(tmp_path, STATES)).is_hidden("#field")

@@ -49,14 +49,16 @@ def test_a_result_may_be_a_file_or_missing(example, report, tmp_path):
     assert json.loads(element((tmp_path / "page.html").read_text(), "result")) == {}
 
 
-@pytest.mark.parametrize("mark", ["{{trace}}", "{{reading}}", "{{result}}", "{{script}}", HOSTILE])
+@pytest.mark.parametrize(
+    "mark", ["{{trace}}", "{{reading}}", "{{fields}}", "{{result}}", "{{script}}", HOSTILE]
+)
 def test_nothing_in_a_result_breaks_out_of_its_place(example, tmp_path, mark):
     """Neither marks of our template nor of HTML."""
     page = tmp_path / "page.html"
     write_report(example, FAILED | {"id": mark, "reason": mark}, page)
     text = page.read_text()
     assert json.loads(element(text, "result"))["id"] == mark
-    assert text.count("</script>") == 6
+    assert text.count("</script>") == 7
     assert "<img" not in text
 
 

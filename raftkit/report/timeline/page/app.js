@@ -46,6 +46,8 @@ export class App {
     this.states = [];
     /** @type {import("./logs.js").Logs | null} Only a watched run has them. */
     this.logs = null;
+    /** @type {import("./fields.js").Field | null} The field whose changes are on the lanes. */
+    this.field = null;
     this.scroll = 0;
     this.canvas = /** @type {HTMLCanvasElement} */ (byId("plot"));
     /** @private */
@@ -58,7 +60,9 @@ export class App {
     /** @private */
     this.isFrameDue = false;
     this.scale = 1;
-    new ResizeObserver(() => this.resize()).observe(byId("stage"));
+    const sizes = new ResizeObserver(() => this.resize());
+    sizes.observe(byId("stage"));
+    sizes.observe(byId("field-note")); // it takes its room from the lanes
     matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.retheme());
   }
 
@@ -71,10 +75,10 @@ export class App {
 
   /** What a layer or a hit test needs, now. @returns {import("./draw.js").Scene} */
   scene() {
-    const { ink, theme, model, filter, past, search, flags, selected, states, view } = this;
+    const { ink, theme, model, filter, past, search, flags, selected, states, field, view } = this;
     const layout = new Layout(this.canvas.clientWidth, this.canvas.clientHeight, filter, view, this.scroll);
     this.scroll = layout.scroll;
-    return { ink, layout, theme, model, filter, past, search, flags, selected, states };
+    return { ink, layout, theme, model, filter, past, search, flags, selected, states, field };
   }
 
   /**

@@ -4,6 +4,7 @@
 
 import { drawAxis, drawGrid } from "./draw_axis.js";
 import { drawCalls } from "./draw_calls.js";
+import { drawField } from "./draw_field.js";
 import { drawHeadings } from "./draw_headings.js";
 import { drawLanes, drawLaneTexts } from "./draw_lanes.js";
 import { drawMarks } from "./draw_marks.js";
@@ -25,6 +26,7 @@ import { drawStory } from "./draw_story.js";
  * @property {import("./flags.js").Flag[]} flags
  * @property {number} selected  An event, or -1.
  * @property {import("./states.js").ServerState[]} states  At the selected event.
+ * @property {import("./fields.js").Field | null} field  The one that the user has picked.
  */
 
 /** @param {Scene} scene */
@@ -50,6 +52,7 @@ export function draw(scene) {
     drawFlags(scene);
     drawSelection(scene);
   });
+  clipped(scene, left, lanesY, () => drawField(scene));
   clipped(scene, left, lanesY, () => drawStory(scene)); // over the selected message, which often ends at a number
   drawHeadings(scene);
   ink.fillStyle = theme.colours.line;

@@ -140,7 +140,7 @@ function roleText(scene, span, left, right, y) {
 const ROOM_A_COMMIT = 34;
 
 /**
- * Below the bar: the commit index, where it changes and there is room.
+ * Below the bar: the commit index, where it changes and there is room. A picked field takes its place.
  * @param {Scene} scene
  * @param {number} server
  * @param {number} y
@@ -148,7 +148,7 @@ const ROOM_A_COMMIT = 34;
 function drawCommits(scene, server, y) {
   const { ink, layout, theme, model } = scene;
   const { at, value } = model.spans.commits[server];
-  if (!at.length || layout.laneHeight < 58) return;
+  if (!at.length || layout.laneHeight < 58 || scene.field) return;
   font(scene, 10);
   ink.textAlign = "left";
   ink.fillStyle = theme.colours.muted;

@@ -99,6 +99,11 @@ export async function readStates() {
   return content("states").trim() ? (await unpacked("states")).json() : [];
 }
 
+/** The changes of the servers’ fields, if the run was watched. @returns {Promise<import("./fields.js").Field[]>} */
+export async function readFields() {
+  return content("fields").trim() ? (await unpacked("fields")).json() : [];
+}
+
 /** @param {string} id @returns {Promise<Response>} */
 async function unpacked(id) {
   const text = atob(content(id).trim());

@@ -2,6 +2,8 @@
  * Mouse and touch: wheel zooms, drag pans, a click selects, two fingers pinch.
  */
 
+import { changeAt } from "./draw_field.js";
+import { changeSentence, showChange } from "./fields.js";
 import { eventAt } from "./hit.js";
 import { moment } from "./text.js";
 
@@ -57,8 +59,10 @@ export function listenToPointer(app, tip) {
     fingers.delete(event.pointerId);
     if (!wasAlone || moved > CLICK_PIXELS) return;
     const reach = event.pointerType === "mouse" ? MOUSE_REACH : FINGER_REACH;
+    const change = changeAt(app.scene(), event.offsetX, event.offsetY);
     const found = eventAt(app.scene(), event.offsetX, event.offsetY, reach);
-    if (found >= 0) app.select(found, { reveal: false });
+    if (change) showChange(app, change);
+    else if (found >= 0) app.select(found, { reveal: false });
   });
   canvas.addEventListener("pointercancel", (event) => fingers.delete(event.pointerId));
   canvas.addEventListener("pointerleave", () => hide(tip));
@@ -93,12 +97,13 @@ function pinch(app, fingers, id, now) {
 function hover(app, tip, event) {
   if (event.pointerType !== "mouse") return;
   const found = eventAt(app.scene(), event.offsetX, event.offsetY, MOUSE_REACH);
-  app.canvas.style.cursor = found >= 0 ? "pointer" : "grab";
-  if (found < 0) {
+  const change = changeAt(app.scene(), event.offsetX, event.offsetY);
+  app.canvas.style.cursor = change || found >= 0 ? "pointer" : "grab";
+  if (!change && found < 0) {
     hide(tip);
     return;
   }
-  tip.textContent = `${moment(app.model.at[found])}   ${app.model.sentence(found)}`;
+  tip.textContent = change ? changeSentence(change) : `${moment(app.model.at[found])}   ${app.model.sentence(found)}`;
   tip.hidden = false;
   const left = Math.min(event.offsetX + 14, app.canvas.clientWidth - tip.offsetWidth - 8);
   const top = event.offsetY + 20 + tip.offsetHeight > app.canvas.clientHeight ? event.offsetY - tip.offsetHeight - 10 : event.offsetY + 18;

@@ -1,0 +1,48 @@
+"""The changes of the servers' fields, worded for the page as ``raftkit why --field`` words them."""
+
+from collections.abc import Sequence
+from typing import Any, NamedTuple
+
+from raftkit.explain.watched.field_changes import FieldChanges, FieldHistory
+from raftkit.report.field_listing import change_text, escaped, notes_on, place_text
+from raftkit.trace import Event, ServerCrashed
+
+
+class _Mark(NamedTuple):
+    """A moment on a lane. ``value`` holds from then on; it is empty where the field has none, or none is known."""
+
+    at_ns: int
+    line: int
+    value: str
+    text: str
+
+
+def fields_for_page(stored: FieldChanges, events: Sequence[Event]) -> list[dict[str, Any]]:
+    """Return each field with its marks by server; ``fields.js`` describes the shape."""
+    crashes = [(line, each) for line, each in enumerate(events, 1) if type(each) is ServerCrashed]
+    fields = []
+    for name in stored.names:
+        histories = [each for each in stored.histories if each.name == name]
+        lanes = [(each.server, _marks(stored, each, crashes)) for each in histories]
+        fields.append({"name": escaped(name), "lanes": lanes, "notes": notes_on(stored, histories)})
+    return fields
+
+
+def _marks(
+    stored: FieldChanges, history: FieldHistory, crashes: Sequence[tuple[int, ServerCrashed]]
+) -> list[_Mark]:
+    marks = [
+        _Mark(
+            each.at_ns,
+            each.line,
+            escaped(each.new),
+            escaped(f"{change_text(each)}, {place_text(stored, each)}"),
+        )
+        for each in history.changes
+    ]
+    marks += [_Mark(crash.at_ns, line, "", "") for line, crash in crashes if crash.server == history.server]
+    # A server may restart at the moment of its crash. The crash, which has no value, is then the earlier one.
+    marks.sort(key=lambda mark: (mark.at_ns, mark.line, bool(mark.value)))
+    if stored.cut_ns is None:
+        return marks
+    return [*(mark for mark in marks if mark.at_ns <= stored.cut_ns), _Mark(stored.cut_ns, 0, "", "")]
