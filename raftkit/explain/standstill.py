@@ -81,7 +81,8 @@ def _refusing_followers(calls: list[Call]) -> Iterator[tuple[int, int]]:
 
 def _no_leader_text(calls: list[Call]) -> str:
     """Say whether there were elections, where nobody sent as a leader; nothing if an unreadable request may have."""
-    if any((call.kind is None or call.term is None) and not call.is_probe for call in calls):
+    unreadable = (call for call in calls if call.kind is None or call.term is None)
+    if any(not call.is_probe for call in unreadable):  # a probe only tests a server's link to itself
         return ""
     terms = {call.term for call in calls if call.is_vote_request}
     elections = (
