@@ -23,9 +23,6 @@ from raftkit.trace import (
 )
 from raftkit.trace.calls import Call, Handling
 from raftkit.trace.history import TraceHistory
-from raftkit.trace.messages import MessageKind
-
-VOTE, APPEND, SNAPSHOT = MessageKind.REQUEST_VOTE, MessageKind.APPEND_ENTRIES, MessageKind.INSTALL_SNAPSHOT
 
 _E = TypeVar("_E", bound=Event)
 

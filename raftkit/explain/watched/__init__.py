@@ -12,6 +12,15 @@ A seed repeats a failure, so this costs nothing in tests that pass.
    standstill, and only if such delays add up: sound designs refuse and wait, too.
 4. ``conclusion.py`` chooses the cause, and ``lines/`` follows its value or decision back to a statement.
 
+The rules use a few words of their own:
+
+- A *life* is one incarnation of a server, from a start to a crash.
+- A *place* is a point in the recording, and its *position* orders it. A *mark* is a place at which a server gets or
+  causes an event of the trace, and a *write* is one at which it changes a variable of Figure 2.
+- A *change* is a run of writes that no other thread and no event interrupts.
+- A *site* is a statement in the source, and a *statement* is one execution of a site.
+- The *base* of a log is the last index of its snapshot.
+
 While members change, only the rules about locks and swallowed errors apply. The line is then that of the election,
 commit or change that an oracle has convicted.
 """

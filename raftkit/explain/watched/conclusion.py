@@ -127,6 +127,7 @@ def _with_stub(cause: Cause, history: History, origin: Origin | None) -> Cause:
 
 
 def _inputs(finding: Finding) -> Inputs:
+    """Return what the broken rule decides by: the finding's own list, or else that of its kind."""
     return finding.breach.inputs if finding.inputs is None else finding.inputs
 
 

@@ -115,19 +115,26 @@ class FieldReading:
     def state(self, values: Mapping[str, Any]) -> State:
         """Return the variables, given the values of all fields."""
         found = {variable: values.get(path) for variable, path in self.paths.items()}
-        vote, role = found.get(Field.VOTE), found.get(Field.ROLE)
-        role = role if isinstance(role, int | str) else None  # a field may change its type
-        unnamed = OTHER_ROLE if role is not None and LEADER in self._roles.values() else None
+        vote = found.get(Field.VOTE)
+        if Field.VOTE in found and (vote is None or vote < 0):
+            vote = NOBODY
         return State(
             term=found.get(Field.TERM),
-            vote=None if Field.VOTE not in found else NOBODY if vote is None or vote < 0 else vote,
-            role=role_named(role) or self._roles.get(role, unnamed),
+            vote=vote,
+            role=self._role_of(found.get(Field.ROLE)),
             log=self._numbering.read(values, found.get(Field.BASE_TERM)) if self._numbering else None,
             commit=found.get(Field.COMMIT),
             applied=found.get(Field.APPLIED),
             next=found.get(Field.NEXT),
             match=found.get(Field.MATCH),
         )
+
+    def _role_of(self, value: object) -> str | None:
+        """Return the role that a value stands for. Once the leader's value is known, any unknown one is no leader."""
+        if not isinstance(value, int | str):  # a field may change its type
+            return None
+        unknown = OTHER_ROLE if LEADER in self._roles.values() else None
+        return role_named(value) or self._roles.get(value, unknown)
 
     def _candidates(self, variable: Field, shape: type) -> list[str]:
         """The paths whose name and shape fit, the shortest first."""

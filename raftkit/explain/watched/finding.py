@@ -95,6 +95,7 @@ class Omitted:
 
     @property
     def variables(self) -> tuple[Field, ...]:
+        """The variables that the missing statement writes; none if it is known by its words."""
         return () if isinstance(self.what, str) else self.what
 
 
@@ -120,6 +121,7 @@ class Finding:
 
     @property
     def harm(self) -> Harm:
+        """What this step can break."""
         return self.only or self.breach.harm
 
     @property

@@ -231,5 +231,6 @@ class Life:
 
 
 def _between(messages: list[TraceMark], first_ns: int, last_ns: int) -> list[TraceMark]:
+    """Return the marks from one time to another, both included."""
     key = attrgetter("at_ns")
     return messages[bisect_left(messages, first_ns, key=key) : bisect_right(messages, last_ns, key=key)]

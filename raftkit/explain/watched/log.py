@@ -22,16 +22,21 @@ class Entries:
         return self.runs[-1][0] + 1 if self.runs else 0
 
     def changed(self, change: EntriesChanged) -> "Entries":
-        """Return the sequence after a change."""
-        runs = list(self.runs[: bisect_left(self.runs, (change.kept - 1,)) + 1] if change.kept > 0 else ())
-        if runs:
-            runs[-1] = min(runs[-1][0], change.kept - 1), runs[-1][1]
+        """Return the sequence after a change: its first ``kept`` entries, and then the new ones."""
+        runs = self._runs_of_first(change.kept)
         for term, same in groupby(change.terms):
-            last = (runs[-1][0] if runs else -1) + len(list(same))
-            if runs and runs[-1][1] == term:
+            last_position = (runs[-1][0] if runs else -1) + len(list(same))
+            if runs and runs[-1][1] == term:  # the new entries continue the last stretch
                 runs.pop()
-            runs.append((last, term))
+            runs.append((last_position, term))
         return Entries(tuple(runs), change.first_index)
+
+    def _runs_of_first(self, count: int) -> list[tuple[int, int]]:
+        """Return the stretches of the first so many entries."""
+        if count <= 0 or not self.runs:
+            return []
+        *whole, (last_position, term) = self.runs[: bisect_left(self.runs, (count - 1,)) + 1]
+        return [*whole, (min(last_position, count - 1), term)]
 
 
 @dataclass(frozen=True, slots=True)

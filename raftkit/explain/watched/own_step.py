@@ -153,7 +153,7 @@ def _own_frames(history: History, failure: Failure) -> list[tuple[int, int]]:
     found: list[tuple[int, int]] = []
     for frame in stack_frames(failure.details, failure.thread_lines):
         if frame.thread > 1 or not frame.is_caller:
-            break
+            break  # the first stack has ended
         if (site := history.program.site_at(frame.file, int(frame.line))) is not None:
             found.insert(0 if frame.function else len(found), (site, int(frame.line)))
     return found

@@ -16,10 +16,12 @@ _PRINTS = re.compile(
     r"""\s*[\w.]+\(\s*([\w.]+,\s*){0,2}(fmt\.Sprintf\()?f?["'`]|\s*(log|logger|logging)\.(?!append|extend|pop)\w+\("""
 )
 """A call of a logger, whatever its name: ``DPrintf("...")``, ``Debug(dVote, "...")``, ``log.vote(what)``."""
-_LOOP = re.compile(r"\s*for [\w, ]+(in|:= range) (\w+)\s*[:{]\s*")
+_LOOP = re.compile(r"\s*for [\w, ]+(in|:= range) (?P<over>\w+)\s*[:{]\s*")
 """``for entry in entries:`` or ``for _, entry := range entries {``."""
 _DECLARES = re.compile(r"\s*(?:async def|def|func)\s+(?:\([^)]*\)\s*)?(\w+)\(")
 """``def persist(`` or ``func (rf *Raft) persist(``. A function without statements has no site, but it has this line."""
+LINES_OF_A_HEAD = 10
+"""How many lines of a declaration are searched for parameters."""
 LONGEST_LINE = 200
 """Characters of a line that are kept. A generated file may have megabytes in one."""
 
@@ -90,11 +92,18 @@ class Program:
         return site.kind is SiteKind.PLAIN and bool(_PRINTS.match(self.text(site)))
 
     def is_decided(self, site: Site) -> bool:
-        """Whether a condition comes before a statement in its function. A loop over a parameter decides nothing."""
-        others = (self.sites[number] for number in self.functions[site.function])
-        earlier = (each for each in others if each.file == site.file and each.line < site.line)
-        loops = (_LOOP.fullmatch(self.text(each)) for each in earlier if each.kind is SiteKind.CONDITION)
-        return any(loop is None or loop[2] not in self.parameters(site) for loop in loops)
+        """Whether a condition comes before a statement in its function, so that the function decides something itself.
+
+        A loop over a parameter, such as ``for entry in entries``, decides nothing: the caller has chosen the entries.
+        """
+        for number in self.functions[site.function]:
+            other = self.sites[number]
+            is_earlier = other.file == site.file and other.line < site.line
+            if is_earlier and other.kind is SiteKind.CONDITION:
+                loop = _LOOP.fullmatch(self.text(other))
+                if loop is None or loop["over"] not in self.parameters(site):
+                    return True
+        return False
 
     def site_at(self, path: str, line: int) -> int | None:
         """Return the statement at a line of a file, or the last before it. The path may begin anywhere."""
@@ -106,26 +115,31 @@ class Program:
         return max(here, key=lambda number: self.sites[number].line, default=None)
 
     def parameters(self, site: Site) -> list[str]:
-        """Return the parameters of a statement's function, other than the receiver."""
-        declared = (
+        """Return the names of the parameters of a statement's function, other than the receiver."""
+        declared_at = (
             line for name, file, line in self.declarations if (name, file) == (site.function, site.file)
         )
-        line = max((each for each in declared if each <= site.line), default=0)
-        head = " ".join(each[:LONGEST_LINE] for each in self.sources.get(site.file, [])[line - 1 : line + 9])
-        parts = split_at_commas(head.partition(f"{site.function}(")[2]) if line else []
-        return [word[0] for part in parts if (word := re.search(r"\w+", part)) and word[0] != "self"]
+        first_line = max((line for line in declared_at if line <= site.line), default=0)
+        if not first_line:
+            return []
+        head_lines = self.sources.get(site.file, [])[first_line - 1 :][:LINES_OF_A_HEAD]
+        head = " ".join(line[:LONGEST_LINE] for line in head_lines)
+        _, _, after_bracket = head.partition(f"{site.function}(")
+        names = (re.search(r"\w+", parameter) for parameter in split_at_commas(after_bracket))
+        return [name[0] for name in names if name and name[0] != "self"]
 
     def argument(self, call: Site, inside: Site, parameter: str) -> str:
         """Return the source of what a call passes for a parameter of the function of ``inside``; empty if unknown."""
         parameters = self.parameters(inside)
+        # Both ``send(peer, term)`` and ``Thread(target=send, args=(peer, term))`` are calls.
         found = re.search(rf"\b{re.escape(inside.function)}(?:\(|, args=\()(.*)", self.text(call))
         if found is None or parameter not in parameters:
             return ""
-        arguments = split_at_commas(found[1])
-        named = (
-            each.partition("=")[2] for each in arguments if re.match(rf"{re.escape(parameter)}=[^=]", each)
-        )
-        return next(named, "".join(arguments[parameters.index(parameter) :][:1]))
+        arguments, position = split_at_commas(found[1]), parameters.index(parameter)
+        for argument in arguments:
+            if re.match(rf"{re.escape(parameter)}=[^=]", argument):  # passed by keyword
+                return argument.partition("=")[2]
+        return arguments[position] if position < len(arguments) else ""
 
     def assigning(self, function: str, variable: str) -> set[int]:
         """Return the statements that give a function's variable a value."""
@@ -147,13 +161,13 @@ class Program:
         return cases - {number} if number in cases else set()
 
     def sets_own(self, site: Site, name: str) -> bool:
-        """Whether a statement sets the server's field of this name, and not a field of a message."""
+        """Whether a statement sets the server's field of this name: ``rf.term = 1``, but not ``reply.term = 1``."""
         if not any(part.name == name and not part.is_local for part in site.assigns):
             return False
-        before, found, _ = self.text(site).partition(f".{name}")
-        return (
-            bool(found) and "=" not in before and not mentions("reply|args|resp|req|msg", before.split()[-1:])
-        )
+        before, dotted_name, _ = self.text(site).partition(f".{name}")
+        is_left_of_assignment = bool(dotted_name) and "=" not in before
+        is_of_message = mentions("reply|args|resp|req|msg", before.split()[-1:])
+        return is_left_of_assignment and not is_of_message
 
     def conditions_of(self, number: int) -> Iterator[tuple[int, bool]]:
         """Yield the conditions around a statement from the inside, each with the outcome that it needs."""
@@ -178,23 +192,24 @@ class Program:
         """Whether one of these names in a statement is a function, and not a variable of the same name."""
         if not names:
             return False
-        parts = (part for number in self.functions[site.function] for part in self.sites[number].assigns)
-        variables, text = (
-            {*self.parameters(site), *(part.name for part in parts if part.is_local)},
-            self.text(site),
+        assignments = (
+            part for number in self.functions[site.function] for part in self.sites[number].assigns
         )
+        variables = {*self.parameters(site), *(part.name for part in assignments if part.is_local)}
+        text = self.text(site)
+        # A variable hides the function, except in ``rf.commit`` or ``commit()``.
         return any(name not in variables or f".{name}" in text or f"{name}(" in text for name in names)
 
     def definition(self, name: str, file: str) -> tuple[str, int] | None:
-        """Return file and line that give a constant its value, outside all functions."""
+        """Return file and line that give a constant its value, outside all functions. ``file`` is searched first."""
         defines = re.compile(rf"\s*(const |var )?{re.escape(name)}\b[\w.: ]*=[^=]")
-        inside = {
+        in_functions = {
             (site.file, line)
             for site in self.sites
             for line in range(site.line, site.last_line + 1)[:DEEPEST]
         }
-        for each in sorted(self.sources, key=lambda other: other != file):
-            for line, text in enumerate(self.sources[each], 1):
-                if name in text and defines.match(text) and (each, line) not in inside:
-                    return each, line
+        for source in sorted(self.sources, key=lambda other: other != file):
+            for line, text in enumerate(self.sources[source], 1):
+                if name in text and defines.match(text) and (source, line) not in in_functions:
+                    return source, line
         return None

@@ -23,6 +23,7 @@ def states_of(history: History) -> list[ServerState]:
 
 
 def _shown(moment: ServerState, state: State) -> ServerState:
+    """Fill a server's variables into a record for the log view. Next and match indexes are kept only for a leader."""
     leads = state.role == LEADER
     shown = structs.replace(
         moment,

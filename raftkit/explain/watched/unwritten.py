@@ -70,6 +70,7 @@ def _due_function(
 
 
 def _missing_text(requirement: Requirement, function: str) -> str:
+    """Say what the function that has to meet a requirement lacks."""
     if requirement.statement:
         return "The code for that is missing, or never called"
     return f"{function} {'reads' if _is_getter(function) else 'changes'} no variable of the server"
@@ -125,6 +126,7 @@ def _has_writer_outside(history: History, step: Omitted, born: Place) -> bool:
 
 
 def _called_by(program: Program, function: str) -> set[str]:
+    """Return the names that the statements of a function call or mention."""
     return {name for number in program.functions.get(function, ()) for name in program.sites[number].calls}
 
 
@@ -146,6 +148,7 @@ def _changes(program: Program, site: Site, part: Assignment) -> bool:
 
 
 def _only_returns(program: Program, function: str) -> bool:
+    """Whether a function does nothing but return something that it reads, as a getter or a predicate does."""
     sites = [program.sites[number] for number in program.functions.get(function, ())]
     return bool(sites) and all(site.kind is SiteKind.RETURN and site.reads for site in sites)
 

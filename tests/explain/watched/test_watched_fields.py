@@ -6,8 +6,7 @@ from typing import Any
 import pytest
 from watching import accusations, edited, watch
 
-from raftkit.explain.history import APPEND, VOTE
-from raftkit.explain.watched.history import History
+from raftkit.explain.watched.history import APPEND, VOTE, History
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER, Field
 from raftkit.model import Verdict
 from raftkit.trace import ServerCreated, SnapshotTaken, Started, StateRead

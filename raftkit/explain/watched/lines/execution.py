@@ -46,6 +46,7 @@ class Execution:
         self._records, self._sites, self.life = recording.records, recording.sites, life
 
     def _of_turn(self, start: int, turn: Turn) -> Iterator[Statement]:
+        """Yield the statements of the turn whose record is at ``start``. Any other record begins a new batch."""
         batch = start
         for position in range(start + 1, len(self._records)):
             record = self._records[position]
@@ -60,6 +61,7 @@ class Execution:
                 batch = position
 
     def _turn_at(self, position: int) -> int:
+        """Return the index in ``life.turns`` of the turn that holds a position."""
         return bisect_right(self.life.turns, position, key=lambda each: each[0]) - 1
 
     def after(self, position: int, thread: int | None, until_ns: int) -> Iterator[Statement]:

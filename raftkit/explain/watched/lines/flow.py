@@ -3,7 +3,7 @@
 import re
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
-from itertools import islice
+from itertools import islice, pairwise
 
 from raftkit.explain.watched.life import Place
 from raftkit.explain.watched.lines.execution import Execution, Statement
@@ -41,10 +41,19 @@ class ValueUse:
 
 
 def variables_of(use: ValueUse, written: str) -> list[str]:
-    """Return what an expression takes its value from. ``max(match[peer], index)`` takes it from ``index``."""
-    ignored = {*_NO_VALUES, *re.findall(r"\[(\w+)\]", use.text), *re.findall(r"(?<![.\w])(\w+)\.", use.text)}
-    ignored |= {written, "max"} if written and "max(" in use.text else set()
-    return [name for name in use.reads if name not in ignored and not (name.isupper() and len(name) > 1)]
+    """Return the names that an expression takes its value from; none for a constant.
+
+    ``written`` is the field that gets the value. For ``match``, ``max(rf.match[peer], index)`` gives only ``index``.
+    """
+    subscripts = re.findall(r"\[(\w+)\]", use.text)  # ``peer`` only says whose value it is
+    owners = re.findall(r"(?<![.\w])(\w+)\.", use.text)  # ``rf`` in ``rf.match``
+    ignored = {*_NO_VALUES, *subscripts, *owners}
+    if written and "max(" in use.text:  # the old value only keeps the field from falling
+        ignored |= {written, "max"}
+    constants = {
+        name for name in use.reads if name.isupper() and len(name) > 1
+    }  # ``N`` is the paper's variable
+    return [name for name in use.reads if name not in ignored | constants]
 
 
 class Flow:
@@ -126,15 +135,22 @@ class Flow:
     def caller(self, use: ValueUse) -> ValueUse | None:
         """Return the statement that has called the function of a use, or has started its thread."""
         own = use.statement
-        for inner, outer in zip(self.stack, self.stack[1:], strict=False):
-            if (inner.site.function, inner.statement.depth) == (own.site.function, own.depth) and (
-                own is inner.statement or any(each is own for _, each in self._frame(inner))
-            ):
+        for inner, outer in pairwise(self.stack):
+            if self._is_in_call_of(own, inner):
                 return outer
-        if own.depth > 1:
+        if own.depth > 1:  # its function has returned already, so the call is the next statement that ended
             return next((self.use(each, use.at) for each in self._execution.callers_of(own)), None)
+        # It is in its thread's first function. ``earlier`` goes on with the statement that started the thread.
         rest = enumerate(islice(self.earlier, use.at, None), use.at + 1)
         return next((self.use(each, at) for at, each in rest if each.thread != own.thread), None)
+
+    def _is_in_call_of(self, statement: Statement, under_way: ValueUse) -> bool:
+        """Whether a statement has run in the same call of a function as one that is still under way."""
+        if (statement.site.function, statement.depth) != (under_way.site.function, under_way.statement.depth):
+            return False
+        return statement is under_way.statement or any(
+            each is statement for _, each in self._frame(under_way)
+        )
 
     def source(self, use: ValueUse, name: str) -> ValueUse | None:
         """Return what has given a variable its value, or what a function has returned; None for a field."""

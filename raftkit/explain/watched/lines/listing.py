@@ -222,29 +222,26 @@ class Origin:
 
     def code(self, headline: str, extra: tuple["Origin", ...] = ()) -> Code:
         """Return the excerpt. ``extra`` are the statements, of any server, at which the step has shown."""
-        shown: dict[tuple[str, int], tuple[tuple[int, int], SourceLine]] = {}
-        related = [(self, each) for each in self._related()]
-        related[1:1] = [(other, each) for other in extra for each in (other._path[0], other.use)]
-        for origin, use in related:
-            new = {(line.file, line.line): line for line in origin._lines(use)}
-            if len(shown.keys() | new.keys()) <= MOST_LINES:
-                shown = {key: (origin._order(use, extra), line) for key, line in new.items()} | shown
-        began: dict[str, tuple[int, int]] = {}
-        for order, line in shown.values():
-            began[line.function] = min(order, began.get(line.function, order))
-        lines = sorted(
-            (line for _, line in shown.values()),
-            key=lambda e: (began[e.function], e.function, e.file, e.line),
-        )
         site = self.use.site
         return Code(
             file=site.file,
             line=self._numbers(self.use)[0],
             function=site.function,
-            lines=tuple(lines),
+            lines=_in_reading_order(self._lines_that_fit(extra)),
             basis=self.basis,
             headline=headline,
         )
+
+    def _lines_that_fit(self, extra: tuple["Origin", ...]) -> list[tuple[tuple[int, int], SourceLine]]:
+        """Return the lines of the most telling statements, each with its rank. A statement fits whole or not at all."""
+        blamed, *related = [(self, use) for use in self._related()]
+        effects = [(other, use) for other in extra for use in (other._path[0], other.use)]
+        shown: dict[tuple[str, int], tuple[tuple[int, int], SourceLine]] = {}
+        for origin, use in (blamed, *effects, *related):
+            new = {(line.file, line.line): (origin._order(use, extra), line) for line in origin._lines(use)}
+            if len(shown.keys() | new.keys()) <= MOST_LINES:
+                shown = new | shown  # a line keeps the values with which it was first shown
+        return [*shown.values()]
 
     def _order(self, use: ValueUse, extra: tuple["Origin", ...]) -> tuple[int, int]:
         """Callers come before their callees, and the statements at which the step has shown come last."""
@@ -285,6 +282,17 @@ class Origin:
         else:
             values = _values(place.life, use.statement)
         return re.sub(r"\b(True|False|None)\b", lambda word: _GO[word[0]], values) if is_go else values
+
+
+def _in_reading_order(ranked: list[tuple[tuple[int, int], SourceLine]]) -> tuple[SourceLine, ...]:
+    """Keep the lines of each function together and in source order, and order the functions by their lowest rank."""
+    function_ranks: dict[str, tuple[int, int]] = {}
+    for rank, line in ranked:
+        function_ranks[line.function] = min(rank, function_ranks.get(line.function, rank))
+    lines = (line for _, line in ranked)
+    return tuple(
+        sorted(lines, key=lambda line: (function_ranks[line.function], line.function, line.file, line.line))
+    )
 
 
 def _values(life: Life, statement: Statement) -> str:

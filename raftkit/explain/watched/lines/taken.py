@@ -187,6 +187,7 @@ def _field_of_message(flow: Flow, pattern: str, *, is_request: bool) -> ValueUse
 
 
 def _makes_reply(statement: Statement) -> bool:
+    """Whether a statement fills a variable that is named like a reply: ``reply := AppendEntriesReply{}``."""
     return mentions("reply|resp", [part.name for part in statement.site.assigns if part.is_local])
 
 
@@ -267,6 +268,7 @@ def _wrong_counter(flow: Flow, test: ValueUse, name: str, count: int) -> list[Va
 
 
 def _increments(site: Site, name: str) -> bool:
+    """Whether a statement computes a variable from its own old value, as ``votes++`` does."""
     return any(part.name == name and name in part.reads for part in site.assigns)
 
 

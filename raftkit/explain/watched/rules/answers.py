@@ -146,6 +146,7 @@ def _install_overdue_ns(place: TraceMark, call: PaperCall) -> int:
 
 
 def _snapshot_ignored(reply: Reply, log: Log, delay_ns: int) -> Finding:
+    """Describe a follower that got a snapshot and did not install it."""
     place, call = reply.place, reply.call
     text = (
         f"{place.who} got {place.request_text} {place.when}, and did not install it. The snapshot ends at index "

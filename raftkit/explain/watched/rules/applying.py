@@ -15,6 +15,7 @@ from raftkit.trace import Applied, SnapshotApplied
 
 
 def _given_to_service(life: Life) -> Iterator[tuple[TraceMark, Applied | SnapshotApplied]]:
+    """Yield the entries and the snapshots that a server hands to its service."""
     return ((mark, mark.event) for mark in life.emitted if isinstance(mark.event, Applied | SnapshotApplied))
 
 
@@ -173,6 +174,7 @@ def _lowers_last_applied(change: Writes) -> bool:
 
 
 def _lowered_last_applied(history: History, change: Writes) -> Finding:
+    """Describe a change that has lowered ``lastApplied``."""
     write, name = change.write_of(Field.APPLIED), history.name(Field.APPLIED)
     text = f"{write.who} lowered {name} from {change.before.applied} to {change.after.applied} {write.when}"
     advice = "never lower last_applied: ignore a snapshot that ends at or before it"

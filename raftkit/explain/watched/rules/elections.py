@@ -113,12 +113,14 @@ def _acted_as_leader(act: TraceMark, term: int, role: str, *, has_led: bool) -> 
 
 
 def _changed_term_on_winning(write: Write, term: int) -> Finding:
+    """Describe a winner that has moved on to a term in which nobody voted for it."""
     text = f"{write.who} won term {write.old}, and changed its term to {term} as it became the leader {write.when}"
     advice = "keep current_term as it is when the election is won"
     return Finding(Breach.ELECTED_WITHOUT_MAJORITY, text, Taken(write, flaw=Flaw.EXACT), advice=advice)
 
 
 def _stayed_leader(write: Write, term: int) -> Finding:
+    """Describe a leader that has adopted a later term without stepping down."""
     text = f"{write.who} moved to term {term} {write.when}, and stayed the leader without an election"
     return Finding(Breach.STAYED_LEADER, text, Omitted(write, (Field.ROLE,), "follow|cand"))
 

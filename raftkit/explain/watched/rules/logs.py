@@ -120,6 +120,7 @@ def _leads_throughout(history: History, change: Writes) -> bool:
 
 
 def _start_not_moved(history: History, write: Write, index: int) -> Finding:
+    """Describe a server that has dropped entries for a snapshot, and has not noted that snapshot's index."""
     text = (
         f"{write.who} cut its log for a snapshot up to index {index} {write.when}, "
         f"and did not change {history.name(Field.BASE)}"

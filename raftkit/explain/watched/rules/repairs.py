@@ -97,6 +97,7 @@ def _blame_for_refusals(history: History, streak: list[_Refusal]) -> Finding:
 
 
 def _refusals_text(streak: list[_Refusal], lowest: int, followers_log: Log | None) -> str:
+    """Say how often a follower has refused, how far back the leader went, and what the follower has there."""
     first, peer = streak[0].got, streak[0].call.target
     text = (
         f"S{peer} refused {len(streak)} requests of {first.who} in a row, from t={seconds(first.at_ns)} on. "

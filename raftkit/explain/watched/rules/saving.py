@@ -74,6 +74,7 @@ def _unsaved_variable(place: TraceMark, call: PaperCall, saved: State) -> Field 
 
 
 def _first_unsaved_index(state: State, saved: State) -> int | None:
+    """Return the index of the first entry of the log that the last save lacks; None if there is none."""
     if state.log is None or saved.log is None or state.log == saved.log:
         return None
     return next((index for index, _ in state.log.lacking_in(saved.log)), None)
@@ -183,6 +184,7 @@ def _restoring_writes(history: History, life: Life) -> list[Write]:
 
 
 def _constructor_writes(life: Life) -> list[Write]:
+    """Return the writes that a server made before its constructor returned, in order."""
     end = life.born.position if life.born else 0
     writes = (write for writes in life.writes.values() for write in writes if write.position < end)
     return sorted(writes, key=lambda write: write.position)

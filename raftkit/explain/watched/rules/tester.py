@@ -40,6 +40,7 @@ class _Answer(NamedTuple):
         return Taken(self.place, 1 if self.is_of_start else 0)
 
     def blame_role(self, flaw: Flaw) -> Taken:
+        """Blame the role among the results. It is the last one of both methods."""
         return Taken(self.place, 2 if self.is_of_start else 1, flaw)
 
 
@@ -129,6 +130,7 @@ def indexes_in_snapshots(history: History) -> Iterator[Finding]:
 
 
 def _index_in_snapshot(place: TraceMark, index: int, covered: int) -> Finding:
+    """Describe an index from ``start`` that the server's snapshot covers already."""
     text = (
         f"After its snapshot at index {covered}, {place.who} returned index {index} from start() {place.when}"
     )

@@ -12,7 +12,7 @@ from raftkit.explain.watched.life import END, Life, Place, TraceMark, Write
 from raftkit.explain.watched.variables import CANDIDATE, LEADER, Field
 from raftkit.model import MS, SECOND, seconds
 from raftkit.trace import FaultBegan, RpcAnswered, RpcDelivered, RpcFailed, RpcReplied, RpcSent
-from raftkit.trace.messages import kind_of
+from raftkit.trace.messages import kind_of, names_a_vote
 
 SHORTEST_TIMEOUT_NS = 140 * MS
 """The paper's election timeouts begin at 150 ms."""
@@ -75,7 +75,7 @@ def silent_senders(history: History) -> Iterator[Finding]:
 def _has_unknown_requests(history: History) -> bool:
     """Whether servers send requests that are neither the paper's nor about votes."""
     methods = {mark.event.method for mark in history.emitted if type(mark.event) is RpcSent and not mark.call}
-    return any("vote" not in method.lower() and kind_of(method) is None for method in methods)
+    return any(kind_of(method) is None and not names_a_vote(method) for method in methods)
 
 
 def _first_silence(began: Write, end_ns: int, peer: int, call_ends: dict[int, int]) -> _Silence | None:

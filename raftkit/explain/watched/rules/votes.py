@@ -12,6 +12,7 @@ from raftkit.explain.watched.life import END, TraceMark, Write
 from raftkit.explain.watched.variables import CANDIDATE, FOLLOWER, LEADER, NOBODY, Field
 from raftkit.model import SECOND
 from raftkit.trace import RpcDelivered
+from raftkit.trace.messages import names_a_vote
 
 LEASE_NS = 2 * SECOND
 """For so long after a leader's request, or after a restart, a server may ignore candidates (thesis §4.2.3)."""
@@ -225,6 +226,6 @@ def _may_have_leader(request: TraceMark) -> bool:
     if life.born and life.born.at_ns > max(since_ns, 0):
         return True
     return any(
-        type(got.event) is RpcDelivered and "vote" not in got.event.method.lower()
+        type(got.event) is RpcDelivered and not names_a_vote(got.event.method)
         for got in life.received_between(since_ns, request.at_ns)
     )
