@@ -20,13 +20,12 @@ def next_step(options: Options, implementation: str, *, has_disk_tests: bool = F
 
     ``has_disk_tests`` says whether the run had tests of the suite ``disk``.
     """
-    from raftkit.runs.batch.offered_parts import lacks_power_losses
     from raftkit.runs.options import run_options
 
     if line := _service_left_out(options) or _storms_left_out(options, implementation):
         return line
     same = [*options.names, *options.filter_options, "--impl", implementation]
-    if has_disk_tests and lacks_power_losses(implementation, options.mode):
+    if has_disk_tests and _lacks_power_losses(options, implementation):
         with_power = run_options(options.limits, replace(options.mode, disk=DiskModel.POWER))
         return next_line("power losses", ["test", *same, *with_power])
     if _lacks_races(options, implementation):
@@ -37,6 +36,12 @@ def next_step(options: Options, implementation: str, *, has_disk_tests: bool = F
         return next_line("more runs", ["test", *same, *run_options(options.limits, options.mode), *seeds])
     limits = replace(options.limits, total_ns=Limits().total_ns)  # nor has it a total limit
     return next_line("many seeds", ["stress", *same, *run_options(limits, options.mode), *A_WHILE])
+
+
+def _lacks_power_losses(options: Options, implementation: str) -> bool:
+    from raftkit.runs.batch.offered_parts import lacks_power_losses  # most runs need nothing of batches
+
+    return lacks_power_losses(implementation, options.mode)
 
 
 def _lacks_races(options: Options, implementation: str) -> bool:
