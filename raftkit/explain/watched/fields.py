@@ -66,6 +66,7 @@ class FieldReading:
 
     Attributes:
         paths: The path of each variable that was found.
+        begins_at_zero: Whether the log's first entry has index 0.
         counts_commands: Whether ``start`` and the service use the log's own indexes. Hidden entries make them differ.
     """
 
@@ -86,7 +87,7 @@ class FieldReading:
             snapshots: The indexes at which a log may begin.
             constants: The roles that numbers stand for, as far as the source has names for them.
             hides_entries: Whether the log is known to have entries that the service does not count.
-            begins_at_zero: Whether messages have an entry at index 0. The rules count from 1, so no log is read.
+            begins_at_zero: Whether messages have an entry at index 0. The service still counts from 1.
         """
         self._samples, self._shapes = samples, shapes
         self.snapshots, self.hides_entries = snapshots, hides_entries
@@ -103,10 +104,17 @@ class FieldReading:
         self._choose(Field.NEXT, dict, next_agrees)
         self._choose(Field.MATCH, dict, match_agrees)
         self._choose_role(constants)
-        self._numbering = None if begins_at_zero else self._choose_log(snapshots)
+        self.begins_at_zero = begins_at_zero or self._stays_at_minus_one()
+        self._numbering = self._choose_log(snapshots) if self._can_number_log() else None
+        is_shifted = hides_entries or self.begins_at_zero
         self.counts_commands = (
-            not hides_entries and self._numbering is not None and self._share(self._start_agrees) >= AGREEMENT
+            not is_shifted and self._numbering is not None and self._share(self._start_agrees) >= AGREEMENT
         )
+
+    @property
+    def reads_log(self) -> bool:
+        """Whether a field was found that holds the log."""
+        return Field.LOG in self.paths
 
     def name(self, variable: Field) -> str:
         """Return what the source calls a variable."""
@@ -216,7 +224,7 @@ class FieldReading:
 
     def _choose_log(self, snapshots: Collection[int]) -> LogPositions | None:
         """Find the field of the log and how it is numbered: the reading that agrees best with the trace, if well."""
-        numberings = filter(self._begins_at_zero_or_later, self._possible_numberings(snapshots))
+        numberings = filter(self._fits_new_log, self._possible_numberings(snapshots))
         best = max(numberings, key=self._log_share, default=None)
         if best is None:
             has_entries = any(each.call and each.call.covered_index > 0 for each in self._samples)
@@ -228,6 +236,26 @@ class FieldReading:
         best = replace(best, is_read_later=self._holds_later(best, snapshots))
         self._note_log_fields(best)
         return best
+
+    def _stays_at_minus_one(self) -> bool:
+        """Whether a run without entries shows that the log begins at 0: all requests and the commit index say -1."""
+        named = {(each.call.named_index, each.call.covered_index) for each in self._samples if each.call}
+        first_commit = self._new_values().get(self.paths.get(Field.COMMIT, ""))
+        return named == {(-1, -1)} and first_commit == -1 and not self._has_commands()
+
+    def _can_number_log(self) -> bool:
+        """Whether the log's indexes can be those of the messages and of the commit index.
+
+        For a log that begins at 0, the commit index must begin at -1: one that begins at 0 may count the entries. And
+        there must be no snapshot, because the rules about snapshots compare the log's indexes with the service's.
+        """
+        if not self.begins_at_zero:
+            return True
+        return not self.snapshots and self._new_values().get(self.paths.get(Field.COMMIT, ""), -1) == -1
+
+    def _new_values(self) -> Mapping[str, Any]:
+        """Return the fields of the first server when it was created."""
+        return next((each.values for each in self._samples if type(each.event) is ServerCreated), {})
 
     def _has_commands(self) -> bool:
         return any(type(each.event) is Started and each.event.accepted for each in self._samples)
@@ -251,11 +279,13 @@ class FieldReading:
                 for later in later_ways if snapshots else later_ways[:1]:
                     yield LogPositions(path, source, shift, has_dummy, *later)
 
-    def _begins_at_zero_or_later(self, numbering: LogPositions) -> bool:
-        """Whether a numbering lets a new log end at index 0 or later. If a request suggests -1, that is the bug."""
-        new = next((each for each in self._samples if type(each.event) is ServerCreated), None)
-        log = numbering.read(new.values) if new else None
-        return log is None or log.base >= 0
+    def _fits_new_log(self, numbering: LogPositions) -> bool:
+        """Whether a numbering lets a new log end at index 0 or later. If a request suggests -1, that is the bug.
+
+        Only a log that is known to begin at 0 ends at -1 while it is empty.
+        """
+        log = numbering.read(values) if (values := self._new_values()) else None
+        return log is None or (log.base == -1 if self.begins_at_zero else log.base >= 0)
 
     def _log_share(self, numbering: LogPositions, slack: int = 0) -> float:
         return self._share(lambda each: log_agrees(each, numbering.read(each.values), self.snapshots, slack))

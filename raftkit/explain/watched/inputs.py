@@ -96,6 +96,8 @@ def _entry_without_command(history: History, place: Place) -> Iterator[Finding]:
     log = place.state.log
     if not isinstance(place, TraceMark) or type(place.event) is not Applied or log is None:
         return
+    if history.layout.begins_at_zero:
+        return  # the service's index is that of the next entry
     index, term = place.event.index, log.term_at(place.event.index)
     if term is None or (index, term) in {(start.index, start.term) for start in history.trace.starts}:
         return

@@ -52,6 +52,10 @@ class Log:
         """The index of the last entry, or of the snapshot if no entry follows it."""
         return self.runs[-1][0] if self.runs else self.base
 
+    def is_before_first(self, index: int) -> bool:
+        """Whether an index lies before the first entry of any log. That is 0, or -1 in a Raft that counts from 0."""
+        return index <= min(self.base, 0)
+
     def term_at(self, index: int) -> int | None:
         """Return the term of an entry, or None if the log does not tell it."""
         if index == self.base:
@@ -82,6 +86,6 @@ class Log:
     def text_at(self, index: int) -> str:
         """Say what the log has at an index, to follow "its log"."""
         term = self.term_at(index)
-        if index <= 0:
+        if self.is_before_first(index):
             return "has no entry there"
         return f"ends at index {self.last}" if term is None else f"has term {term} at index {index}"

@@ -7,6 +7,8 @@ from dataclasses import replace
 from functools import cache
 from typing import Any
 
+from msgspec import structs
+
 from raftkit.explain.watched.agreement import FieldSample
 from raftkit.explain.watched.fields import FieldReading, may_be_watched
 from raftkit.explain.watched.life import END, Life, Place, TraceMark, Write, Writes
@@ -108,10 +110,19 @@ def find_layout(
         samples = [each for each in samples if not isinstance(each.event, Started | Applied)]
         snapshots = snapshots and range(sys.maxsize)
     begins_at_zero = any(map(_stores_index_zero, calls.values()))
+    if begins_at_zero:
+        samples = [_with_index_of_log(each) for each in samples]
     roles = _role_constants(recording)
     return FieldReading(
         samples, shapes, snapshots, roles, hides_entries=hides_entries, begins_at_zero=begins_at_zero
     )
+
+
+def _with_index_of_log(sample: FieldSample) -> FieldSample:
+    """Translate the service's index for a log that begins at 0: the command that ``start`` calls 1 is its entry 0."""
+    if not isinstance(event := sample.event, Started | Applied):
+        return sample
+    return replace(sample, event=structs.replace(event, index=event.index - 1))
 
 
 def _stores_index_zero(call: PaperCall) -> bool:

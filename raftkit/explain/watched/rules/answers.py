@@ -85,7 +85,7 @@ def _consistency_outcomes(reply: Reply) -> set[bool | None]:
 
 def _has_previous_entry(log: Log, call: PaperCall) -> bool | None:
     """Whether a log has the entry that a request follows (Raft §5.3); None where a snapshot hides that entry."""
-    if call.named_index <= 0 and log.base <= 0:
+    if log.is_before_first(call.named_index) and log.base <= 0:
         return True
     if call.named_index > log.last:
         return False

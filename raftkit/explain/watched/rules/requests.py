@@ -82,7 +82,7 @@ def _log_end(log: Log) -> tuple[int, int]:
 
 def _logs_agree_at(index: int, leaders: Log, followers: Log) -> bool:
     """Whether the consistency check at an index should succeed. What a snapshot covers is committed, and so agrees."""
-    return index <= max(followers.base, 0) or followers.term_at(index) == leaders.term_at(index)
+    return index <= followers.base or followers.term_at(index) == leaders.term_at(index)
 
 
 def _wrong_field(history: History, place: TraceMark, call: PaperCall) -> _WrongField | None:
@@ -138,7 +138,7 @@ def _wrong_log_end(call: PaperCall, log: Log) -> _WrongField | None:
     if call.named_index != log.last:
         text = f"it names {call.named_index} as its last index, and its log ends at index {log.last}"
         return _WrongField("^last.*index$", text, advice)
-    has_term_for_empty_log = log.last <= 0 and call.named_term > 0
+    has_term_for_empty_log = log.is_before_first(log.last) and call.named_term > 0
     if log.contradicts(log.last, call.named_term) or has_term_for_empty_log:
         return _wrong_entry_term("^last.*term$", call, log, advice)
     return None
@@ -151,7 +151,7 @@ def _wrong_previous_entry(call: PaperCall, log: Log) -> _WrongField | None:
         advice = "send next_index - 1 as prev_log_index, and keep next_index at most one beyond the log"
         return _WrongField(PREV_INDEX, text, advice)
     # Index 0 has no entry. Any term will do for it, unless the follower has compared that term and refused.
-    has_term_for_no_entry = call.named_index <= 0 and call.named_term > 0
+    has_term_for_no_entry = log.is_before_first(call.named_index) and call.named_term > 0
     if log.contradicts(call.named_index, call.named_term) or (
         has_term_for_no_entry and call.is_accepted is False
     ):

@@ -74,7 +74,7 @@ def _own_log_ends(reply: Reply) -> list[tuple[int, int]]:
     ends = []
     for state in reply.states():
         log = state.log
-        if log is None or (term := log.term_at(log.last) if log.last > 0 else 0) is None:
+        if log is None or (term := 0 if log.is_before_first(log.last) else log.term_at(log.last)) is None:
             return []
         ends.append((term, log.last))
     return ends

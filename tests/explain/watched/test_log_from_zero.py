@@ -1,0 +1,39 @@
+"""A log whose first entry has index 0 is read like one that begins at 1."""
+
+from pathlib import Path
+
+import pytest
+from watching import accusations, go_lab, marked, watch
+
+from raftkit.explain.watched.variables import Field
+from raftkit.model import Verdict
+
+pytestmark = pytest.mark.slow
+
+FROM_ZERO = (
+    ("Log{Entries: []Entry{{}}}", "Log{Base: -1, Entries: []Entry{{}}}"),
+    (
+        "rf.nextIndex[peer] = rf.log.last() + 1",
+        "rf.nextIndex[peer], rf.matchIndex[peer] = rf.log.last()+1, -1",
+    ),
+    ("return rf.log.last(), rf.currentTerm, true", "return rf.log.last() + 1, rf.currentTerm, true"),
+    ("CommandIndex: index}", "CommandIndex: index + 1}"),
+    ("max(1, reply.ConflictIndex)", "max(0, reply.ConflictIndex)"),
+)
+ASKS_FOR_BOTH = ("return term > own", "return term > own && index >= last")
+
+
+def test_a_sound_raft_is_accused_of_nothing(tmp_path: Path) -> None:
+    lab = go_lab(tmp_path, *FROM_ZERO)
+    for test in ("2A::TestInitialElection2A", "2B::TestRejoin2B", "2C::TestPersist12C"):
+        run = watch(lab, test, tmp_path)
+        history = run.history()
+        assert run.result.verdict is Verdict.PASSED
+        assert Field.LOG in history.layout.paths
+        assert accusations(history) == []
+
+
+def test_a_wrong_comparison_of_logs_is_marked(tmp_path: Path) -> None:
+    failure = watch(go_lab(tmp_path, *FROM_ZERO, ASKS_FOR_BOTH), "2B::TestRejoin2B", tmp_path).blamed()
+    assert failure.explanation.cause == "vote_refused"
+    assert marked(failure) == ASKS_FOR_BOTH[1]
