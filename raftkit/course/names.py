@@ -80,6 +80,11 @@ def names_of(test: str) -> list[str]:
     return list(dict.fromkeys([test, _rename_service_tests(test)]))
 
 
+def is_lab_test(test: str) -> bool:
+    """Whether one of the course's tests of Raft has this name, in any edition."""
+    return re.sub(r"\d[A-Z]$", "", test) in _PART_OF
+
+
 def name_among(test: str, known: Collection[str]) -> str:
     """Return the name that a test has among ``known``; ``test`` itself if it has none there."""
     return next((name for name in (test, *names_of(test)) if name in known), test)
