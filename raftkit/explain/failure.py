@@ -22,6 +22,7 @@ from raftkit.model.failure_kinds import Trait, has_trait, rule_of
 from raftkit.trace import Event
 
 if TYPE_CHECKING:
+    from raftkit.explain.watched.history import History
     from raftkit.explain.watched.records import Recording
     from raftkit.explain.watched.states import ServerState
 
@@ -72,9 +73,20 @@ def explain(
             states = states_of(watched)
         history = watched.trace if watched else RunHistory(events)
         result = _explained(FailedRun(result, result.failure, history, watched, go_package, variations))
+        if watched and result.failure and not result.failure.code:
+            result = replace(result, failure=replace(result.failure, watch_note=_unseen(watched)))
     if go_package:
         result = result_in_go(result, fork_of(go_package[0].path.parent))
     return result, states
+
+
+def _unseen(watched: "History") -> str:
+    """Say what a watched run that has found no line could not see; nothing if it has seen all."""
+    if not watched.recording.is_complete:
+        return "the recording reached its size limit before the failure, so later statements are unknown"
+    if watched.trace.starts and not watched.layout.reads_log:
+        return "raftkit could not read the log from the servers' fields, which it needs to find most lines"
+    return ""
 
 
 def _explained(run: FailedRun) -> Result:

@@ -43,6 +43,7 @@ class Failure:
         servers: The servers that it is about; the first is the one to look at.
         code: The line that took the wrong step, if a watched run has found it.
         is_watch_deferred: Whether a watched run would have taken too long; ``raftkit why`` makes it.
+        watch_note: Why the watched run has shown less than usual, as a sentence; mostly empty.
         blame: Raft or the service, if the implementation is a key/value service.
     """
 
@@ -64,6 +65,7 @@ class Failure:
     code: Code | None = None
     is_watch_deferred: bool = False
     blame: Blame | None = None
+    watch_note: str = ""
 
     @property
     def title(self) -> str:

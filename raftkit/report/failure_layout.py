@@ -49,6 +49,7 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
     also_seen = failure.explanation.also_seen if failure.explanation else ()
     rows = (
         ("code", deferred_watch(record) if failure.is_watch_deferred else ""),
+        ("note", _prose(failure.watch_note, room)),
         ("where", _places(where_text(failure.where), width)),
         ("drawn", _prose(result.drawn, room)),
         ("expected", _prose(short_server_names(failure.expected), room)),

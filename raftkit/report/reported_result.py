@@ -20,6 +20,7 @@ class ReportedResult:
         files: Other files to look at, each as a label and a path.
         group: Equal for failures of one cause, if the command knows that better than the failure's fields do.
         implementation: Its absolute spec, by which the files of ``failure.code`` are found; may be empty.
+        gotest: The command that runs the course's own tests, if the lab has them and they lack the failed check.
     """
 
     result: Result
@@ -29,6 +30,7 @@ class ReportedResult:
     files: tuple[tuple[str, str], ...] = ()
     group: tuple[str, ...] = ()
     implementation: str = ""
+    gotest: str = ""
 
     @property
     def failure(self) -> Failure:

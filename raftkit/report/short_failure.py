@@ -31,6 +31,7 @@ PLAIN_WIDTH = 100
 NARROWEST = 40
 LABEL_WIDTH = 7
 NO_CAUSE = "no cause found"
+NOT_IN_COURSE = "the course's tester lacks this check, but its tests may fail, too:"
 ASSUMES = "that raftkit guessed right what your fields mean; see `raftkit why`"
 
 
@@ -71,6 +72,7 @@ def short_report(
         *_row("drawn", record.result.drawn, room, detail.prose),
         *_row("assumes", ASSUMES if failure.learned else "", room, LONGEST_HEAD),
         _whole("again" if record.result.clock is Clock.REAL else "repeat", record.repeat),
+        *([_whole("course", NOT_IN_COURSE), _whole("", record.gotest)] if record.gotest else []),
         *(_row("tests", _tests(alike), room, LONGEST_HEAD) if len(alike) > 1 and detail.has_extras else []),
         *(
             _row("likely", f"the same reason in {_tests(likely)}", room, LONGEST_HEAD)
@@ -99,6 +101,7 @@ def in_short(record: ReportedResult, width: int | None, detail: Detail = WHOLE) 
         *_row("cause", NO_CAUSE if lacks_cause(failure) else "", room),
         *_row(*cause_of(failure), room, detail.prose),
         *_place(record, width, detail),
+        *_row("note", failure.watch_note, room, LONGEST_HEAD),
         *_row("try", failure.advice, room, detail.prose),
         *_row("test", _line_of_test(failure), room),
     ]
@@ -156,9 +159,13 @@ def cause_and_code(
     failure: Failure | None, implementation: str, margin: int, width: int | None, detail: Detail = WHOLE
 ) -> list[str]:
     """Return these rows, and a service's blame, after ``margin`` spaces. For a Raft, only if a line is known."""
-    if failure is None or not (failure.code or failure.blame or _line_of_test(failure)):
+    if failure is None or not (failure.code or failure.blame or failure.watch_note or _line_of_test(failure)):
         return []
-    rows = [("blame", failure.blame.text if failure.blame else ""), cause_of(failure)]
+    rows = [
+        ("blame", failure.blame.text if failure.blame else ""),
+        cause_of(failure),
+        ("note", failure.watch_note),
+    ]
     cause = [
         line
         for label, text in rows

@@ -265,3 +265,20 @@ def test_a_file_name_is_whole_or_visibly_cut(file: str, shown: str) -> None:
     (row,) = (row for row in rows if row.startswith("  1  "))
     assert shown in row
     assert len(row) <= 80
+
+
+def test_a_report_says_why_it_has_no_line() -> None:
+    record = failed("A2A", watch_note="the second run was killed")
+    assert "  note    the second run was killed" in printed([record])
+    assert "the second run was killed" in failure_text(record)
+    assert not any(row.startswith("  note") for row in printed([failed("A2A")]))
+
+
+def test_the_command_for_the_courses_test_fits_the_screen_with_a_long_report() -> None:
+    command = "raftkit gotest TestPersist12C --impl src/raft -n 100"
+    record = replace(failed("A2C", code=code(7, text="x" * 60), advice="think " * 60), gotest=command)
+    rows = printed([record])[-22:]
+    assert rows[[row[:9] for row in rows].index("  course ") + 1].strip() == command
+    assert any(row.startswith("1 defect") for row in rows)
+    assert max(map(len, rows)) <= 80
+    assert not any(row.startswith("  course") for row in printed([replace(record, gotest="")]))

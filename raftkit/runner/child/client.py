@@ -44,6 +44,7 @@ from raftkit.runner.watch_limits import (
     can_be_watched,
     expected_seconds,
     has_open_blame,
+    without_line,
 )
 from raftkit.support.processes.stacks import folder_of
 from raftkit.support.processes.stats import ProcessSample
@@ -207,8 +208,8 @@ class RunnerClient:
         """Repeat a failed run watched, and return its result with what was found. Only its ``failure`` can change.
 
         If that takes more than ``seconds`` of processor time, or is cancelled, the failure says that the watch is
-        deferred. If it fails in any other way, the failure stays as it is. For a key/value service, further runs first
-        decide whether its Raft is to blame; only then is it watched.
+        deferred. If it fails in any other way, the failure says why it has no line. For a key/value service, further
+        runs first decide whether its Raft is to blame; only then is it watched.
         """
         about = abnormal_result.RunInfo(part=result.part, title=result.title, servers=result.servers)
         if has_open_blame(result.failure):
@@ -220,24 +221,28 @@ class RunnerClient:
                 )
         if result.failure is None or not can_be_watched(request, result):
             return result
-        deferred = replace(result, failure=replace(result.failure, is_watch_deferred=True))
+        deferred = replace(result, failure=replace(result.failure, is_watch_deferred=True, watch_note=""))
         if expected_seconds(result.cpu_seconds) >= seconds:
             return deferred
-        result = replace(result, failure=replace(result.failure, is_watch_deferred=False))
+        result = replace(result, failure=replace(result.failure, is_watch_deferred=False, watch_note=""))
         limits = harness_limits(request.limits)
         most_seconds = WATCH_FACTOR * limits.cpu_seconds
         limits = replace(limits, cpu_seconds=min(seconds, most_seconds))
         request = replace(request, limits=limits, trace_file="")
         try:
             answer: Result = self._ask(WatchCommand(request, result), request, about, None)
-        except ContractError:
-            return result
+        except ContractError as error:
+            return without_line(result, f"could not begin: {error.message}")
         except RunCancelled:
             return deferred
         if answer.trace_digest == result.trace_digest:
             return replace(result, failure=answer.failure)
         is_late = answer.failure is not None and answer.failure.kind == "CpuLimit"
-        return deferred if is_late and seconds < most_seconds else result
+        if is_late and seconds < most_seconds:
+            return deferred
+        if is_late or not answer.trace_digest:
+            return without_line(result, f"did not finish: {answer.reason}")
+        return without_line(result, "took another course than the first, although it had the same seed")
 
     # --- one conversation ---
 

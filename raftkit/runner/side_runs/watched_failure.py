@@ -7,21 +7,23 @@ from raftkit.runner.explained import explained
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
 from raftkit.runner.side_runs.watched_run import record
+from raftkit.runner.side_runs.watcher import Watcher
+from raftkit.runner.watch_limits import without_line
 
 
 def watch_failure(request: RunRequest, result: Result) -> Result:
     """Return the result with what a watched run has found, and write the servers' states beside its trace.
 
-    If the recording is invalid, the result stays as it is. If the watched run has another trace, its own result is
-    returned, which says how it ended.
+    If the recording is invalid, the failure only gets a note. If the watched run differs in more than the text of its
+    prints, its own result is returned, which says how it ended.
     """
     assert result.failure is not None
+    watcher = Watcher()
     try:
         again, recording = record(
-            replace(request, trace_file="", first_trace_file=result.trace_file, live_logs=False)
+            replace(request, trace_file="", first_trace_file=result.trace_file, live_logs=False), watcher
         )
     except InvalidRecording:
-        return result
-    if again.trace_digest != result.trace_digest:
-        return again
-    return explained(result, request, recording=recording)
+        return without_line(result, "left a recording that cannot be read")
+    is_same_run = again.trace_digest == result.trace_digest or watcher.digest.matches(result.trace_file)
+    return explained(result, request, recording=recording) if is_same_run else again

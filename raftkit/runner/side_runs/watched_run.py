@@ -12,13 +12,13 @@ from raftkit.runner.run_test import run_test
 from raftkit.runner.side_runs.watcher import Watcher
 
 
-def record(request: RunRequest) -> tuple[Result, Recording]:
-    """Run a test as ``run_test`` does, watched. The caller compares the trace's digest with that of the first run.
+def record(request: RunRequest, watcher: Watcher | None = None) -> tuple[Result, Recording]:
+    """Run a test as ``run_test`` does, watched. The caller compares the trace with that of the first run.
 
     Raises:
         InvalidRecording: The world has sent what no recorder sends.
     """
-    watcher = Watcher()
+    watcher = watcher or Watcher()
     result = run_test(replace(request, is_watched=True), watcher=watcher)
     location = locate(request.implementation).raft
     with progress.reported_by(time.monotonic_ns):  # reading a long recording must not look like a hang

@@ -12,6 +12,7 @@ from raftkit.cluster import Simulation
 from raftkit.errors import RunFailed
 from raftkit.runner.side_runs.recording_parts import RecordedPart, RecordingParts
 from raftkit.trace import Event, Trace
+from raftkit.trace.without_prints import DigestWithoutPrints
 from raftkit.worlds import World, messages
 from raftkit.worlds.messages import Idle, Recorded, SourceLoaded, ToWorld
 
@@ -25,11 +26,14 @@ class Watcher:
 
     def __init__(self) -> None:
         self.parts = RecordingParts()
+        self.digest = DigestWithoutPrints()
         self._world: _WatchedWorld | None = None
 
     def attach(self, simulation: Simulation, trace: Trace) -> None:
         """Stand between a new simulation and its world."""
         self.parts = RecordingParts()
+        self.digest = DigestWithoutPrints()
+        trace.on_lines = self.digest.add
         self._world = _WatchedWorld(simulation.world, trace, self.parts)
         simulation.world = self._world
         simulation.on_output(RecordedPart, self._world.take)

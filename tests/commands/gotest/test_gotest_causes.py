@@ -51,11 +51,13 @@ func refuses(args *AppendEntriesArgs) bool {
 	case "exits":
 		log.Fatal("this server gives up")
 	case "varies":
+		fmt.Printf("main.go:%d\\n", os.Getpid())
+	case "prints":
 		fmt.Println(os.Getpid())
 	case "refuses":
 		fmt.Println("no, thanks")
 	}
-	if bug != "refuses" && bug != "varies" {
+	if bug != "refuses" && bug != "varies" && bug != "prints" {
 		return false
 	}
 	time.Sleep(20 * time.Millisecond) // the leader tries again at once
@@ -162,13 +164,19 @@ def test_the_labs_own_log_fatal_is_a_crash(lab, monkeypatch):
     assert (test["verdict"], test["failure"]["kind"]) == ("crashed", "ProcessDied")
 
 
+def test_a_second_run_may_print_other_numbers(lab, monkeypatch):
+    monkeypatch.setenv("BUG", "prints")
+    test = results(lab, TEST, *ONCE)[TEST]
+    assert test["failure"]["code"]
+
+
 def test_a_second_run_that_differs_is_not_used(lab, monkeypatch):
     monkeypatch.setenv("BUG", "varies")
     test = results(lab, TEST, *ONCE)[TEST]
     assert (test["verdict"], test["trace_file"], test["failure"]["explanation"]) == ("failed", "", None)
-    assert "printed something else" in test["warnings"][0]
-    assert "printed something else" in said(lab, "timeline")[1]
-    assert gotest(lab, TEST, *ONCE, "-n", "2").stdout.count("printed something else") == 1
+    assert "printed other lines" in test["warnings"][0]
+    assert "printed other lines" in said(lab, "timeline")[1]
+    assert gotest(lab, TEST, *ONCE, "-n", "2").stdout.count("printed other lines") == 1
 
 
 def test_a_start_that_leaves_the_entry_to_a_goroutine_is_not_blamed(lab, tmp_path, monkeypatch):

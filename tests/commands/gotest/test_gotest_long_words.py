@@ -10,7 +10,7 @@ from raftkit.commands.gotest.tracing import tracer
 from raftkit.commands.grade.execution.evidence import own_paths
 
 PATTERNS = {
-    "comparing two runs": lambda text: tracer._VARYING.sub("", text),
+    "comparing two runs": lambda text: tracer._OUTLINE.findall(text),
     "renaming pages": lambda text: worker._renamed(f"{text} /src/package/", {}),
     "a student's report": lambda text: own_paths(text, Path("/grades/evidence/a/submission")),
 }
@@ -28,4 +28,3 @@ def test_a_long_word_takes_no_time(pattern, unit):
 def test_the_paths_of_pages_are_still_found():
     line = "info: wrote 0x12345678 to (/tmp/raftkit-a/run-b/src/package/1.html)"
     assert worker._renamed(line, {}) == f"info: wrote 0x12345678 to (history.html{worker.NOT_KEPT})"
-    assert tracer._VARYING.sub("", line) == "info: wrote  to )"

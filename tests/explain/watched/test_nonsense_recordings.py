@@ -161,7 +161,15 @@ def test_a_forged_recording_is_judged(run: WatchedRun, seed: int) -> None:
 
 def test_an_empty_recording_blames_nothing(run: WatchedRun) -> None:
     empty = replace(run, recording=structs.replace(run.recording, records=[]))
-    assert empty.blamed() == run.result.failure
+    failure = empty.blamed()
+    assert "could not read the log" in failure.watch_note
+    assert replace(failure, watch_note="") == run.result.failure
+
+
+def test_a_recording_that_is_cut_off_before_the_failure_says_so(run: WatchedRun) -> None:
+    cut = replace(run, recording=structs.replace(run.recording, records=[], is_complete=False))
+    assert "size limit" in cut.blamed().watch_note
+    assert run.blamed().watch_note == ""
 
 
 def test_a_recording_without_constructors_is_judged(run: WatchedRun) -> None:

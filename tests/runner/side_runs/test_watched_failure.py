@@ -73,6 +73,13 @@ def run(child: RunnerClient, request: RunRequest) -> Result:
     return child.run(request, RunInfo(part="2A", title="", servers=3))
 
 
+def only_note(watched: Result, first: Result) -> str:
+    """Return the note of a watched result, which must be all that has changed."""
+    assert watched.failure is not None
+    assert replace(watched, failure=replace(watched.failure, watch_note="")) == first
+    return watched.failure.watch_note
+
+
 @pytest.mark.parametrize("isolate", [False, pytest.param(True, marks=pytest.mark.slow)])
 def test_a_watched_failure_has_its_line_and_its_states(
     child: RunnerClient, tmp_path: Path, isolate: bool
@@ -97,17 +104,31 @@ def test_a_watched_failure_has_its_line_and_its_states(
 
 
 @pytest.mark.parametrize(
-    "statement",
-    ["print('watched')", pytest.param("import ctypes; ctypes.string_at(0)", marks=pytest.mark.slow)],
+    ("statement", "why"),
+    [
+        ("print('watched')", "took another course"),
+        pytest.param("import ctypes; ctypes.string_at(0)", "did not finish", marks=pytest.mark.slow),
+    ],
     ids=["another-trace", "dies"],
 )
-def test_a_watched_run_that_goes_wrong_changes_nothing(
-    child: RunnerClient, tmp_path: Path, statement: str
+def test_a_watched_run_that_goes_wrong_only_says_so(
+    child: RunnerClient, tmp_path: Path, statement: str, why: str
 ) -> None:
     request = request_for(tmp_path, IF_WATCHED.format(statement) + RAISES)
     result = run(child, request)
-    assert child.watch(request, result) == result
+    assert why in only_note(child.watch(request, result), result)
     assert not states_file(request.trace_file).exists()
+
+
+def test_the_text_of_a_print_may_differ_in_the_watched_run(child: RunnerClient, tmp_path: Path) -> None:
+    request = request_for(tmp_path, "        print('locals:', len(locals()))\n" + RAISES)
+    result = run(child, request)
+    assert record(replace(request, trace_file=str(tmp_path / "other")))[0].trace_digest != result.trace_digest
+    watched = child.watch(request, result)
+    assert watched.failure is not None
+    assert watched.failure.code is not None
+    assert watched.failure.watch_note == ""
+    assert replace(watched, failure=result.failure) == result
 
 
 @pytest.mark.slow
@@ -127,7 +148,7 @@ def test_isolated_code_that_forges_a_record_changes_nothing(child: RunnerClient,
     result = run(child, request)
     with pytest.raises(InvalidRecording, match="a statement that does not exist"):
         record(replace(request, trace_file=""))
-    assert child.watch(request, result) == result
+    assert "cannot be read" in only_note(child.watch(request, result), result)
 
 
 def test_a_long_run_is_not_watched_by_itself(tmp_path: Path) -> None:

@@ -289,4 +289,6 @@ def test_a_lab_whose_copy_does_not_compile_keeps_its_failure(tmp_path: Path, chi
     assert result.verdict is Verdict.CRASHED
     with pytest.raises(ContractError, match="does not compile"):
         record(request)
-    assert child.watch(request, result) == result
+    watched = child.watch(request, result)
+    assert "does not compile" in watched.failure.watch_note
+    assert replace(watched, failure=replace(watched.failure, watch_note="")) == result

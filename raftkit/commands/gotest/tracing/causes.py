@@ -43,9 +43,12 @@ def explained_in_raft(
     for check in _checks(failure, written, events):
         own = replace(check.failure, where=failure.where and replace(failure.where, at_ns=check.at_ns))
         seen = [*events[: check.line], TestEnded(check.at_ns, "failed", f"{own.kind}: {own.summary}")]
-        explained, states = explain(
-            replace(result, failure=own), seen, recording_until(check.line), go_package=package
-        )
+        recording = recording_until(check.line)
+        if recording is None:
+            own = replace(
+                own, watch_note="the second run, which looks for the line, left no recording of Raft"
+            )
+        explained, states = explain(replace(result, failure=own), seen, recording, go_package=package)
         assert explained.failure is not None
         tries.append((explained.failure, check, explained, states))
         if explained.failure.code:
@@ -74,6 +77,7 @@ def explained_in_raft(
         observed="" if observed == text else observed,
         advice=found.advice or failure.advice,
         code=found.code,
+        watch_note="" if found.code else found.watch_note,
         servers=found.servers,
         term=found.term,
         index=found.index,

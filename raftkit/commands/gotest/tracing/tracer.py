@@ -36,10 +36,10 @@ from raftkit.worlds.messages import SourceLoaded
 
 COMPARED_BYTES = 1 << 26
 LONGEST_STATEMENT = 100
-_VARYING = re.compile(r"(?<!\S)\S*\.html\b(?: \(not kept with --isolate\))?|0x[0-9a-f]{6,}")
-"""Addresses, and the paths of the tester's pages, differ in two runs of one program.
+_OUTLINE = re.compile(r"\n|\.go:\d+")
+"""What is compared of two outputs: the number of lines, and the places that they name, such as that of ``t.Fatal``.
 
-A path is sought only from the beginning of a word: from each of its characters, a long word would take quadratic time.
+The text itself may differ in two runs of one program: an address, in hexadecimal or decimal, or the path of a page.
 """
 
 
@@ -228,16 +228,16 @@ def _remove_trace(folder: Path) -> None:
 
 
 def _difference(first: Result, output: str, second: ProcessResult) -> str:
-    """How a second run differs from the first; empty if it ends at the same nanosecond, with the same output."""
+    """How a second run differs from the first; empty if it ends at the same nanosecond, with the same lines."""
     if second.strike:
         return f"was stopped at a limit ({second.strike})"
     if second.lab_ns != first.lab_ns or second.note(Note.END).startswith("PASS") != (first.failure is None):
         return "ended at another time"
-    texts = (
-        _VARYING.sub("", without_dump(text))
+    outline, second_outline = (
+        _OUTLINE.findall(without_dump(text))
         for text in (output, readable_output(second.output, COMPARED_BYTES))
     )
-    return "" if next(texts) == next(texts) else "printed something else"
+    return "" if outline == second_outline else "printed other lines"
 
 
 def _objections(written: WrittenTrace) -> list[str]:
