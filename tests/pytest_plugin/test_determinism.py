@@ -58,6 +58,6 @@ def test_what_cannot_be_repeated_is_nobodys_verdict(check) -> None:
         "two runs with seed 1 differ: the first difference is at 0."
     )
     assert "second run:" in result["failure"]["details"]
-    assert "logs 'PRNT" in result["failure"]["observed"]
+    assert " prints (" in result["failure"]["observed"]
     assert result["repeat"].endswith("--check-determinism")
     assert "NotRepeatable: two runs with seed 1 differ" in output
