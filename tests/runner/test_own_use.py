@@ -207,7 +207,9 @@ def test_the_memory_of_a_tests_processes_counts_together(monkeypatch, first, sec
     def sample(pid, grown):
         return None if grown is None else ProcessSample(0, "R", (30 + grown) * MIB, pid)
 
-    monkeypatch.setattr("raftkit.runner.isolation.sample_of", lambda pid: sample(pid, {1: first_now}[pid]))
+    monkeypatch.setattr(
+        "raftkit.runner.child.watchdog.sample_of", lambda pid: sample(pid, {1: first_now}[pid])
+    )
     watch = shared_watch(Limits(memory_bytes=100 * MIB))
     one, other = (watch(0.0, sample(pid, 0)) for pid in (1, 2))
 
