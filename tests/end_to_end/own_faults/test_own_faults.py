@@ -71,6 +71,13 @@ def make_labs(folder, *, is_correct):
     (folder / "rubric.yaml").write_text(RUBRIC)
 
 
+def need_go():
+    try:
+        find_toolchain()
+    except ContractError:
+        pytest.skip("no Go toolchain here")
+
+
 def replaced(text, old, new):
     assert text.count(old) == 1
     return text.replace(old, new)
@@ -166,10 +173,7 @@ def objections(ended, truth, fault, point):
 @pytest.mark.parametrize("command", COMMANDS)
 def test_no_fault_gives_a_wrong_result(command, is_correct, tmp_path):
     if command in ("gotest", "grade"):
-        try:
-            find_toolchain()
-        except ContractError:
-            pytest.skip("no Go toolchain here")
+        need_go()
     make_labs(tmp_path, is_correct=is_correct)
     truth = run(tmp_path, COMMANDS[command])
     assert truth.verdicts == {PASSES: True, FAILS: is_correct}, truth.output
@@ -180,10 +184,7 @@ def test_no_fault_gives_a_wrong_result(command, is_correct, tmp_path):
     faults = [*FAULTS, *(["end of --for"] if "--for" in COMMANDS[command] else [])]
     random.shuffle(faults)
     counts, wrong = Counter(truth.points), []
-    plan = list(zip(sorted(counts), cycle(faults)))
-    if command == "gotest" and not is_correct:
-        plan.append(("run again", "end of --for"))  # this once turned a failure into PASS
-    for point, fault in plan:
+    for point, fault in zip(sorted(counts), cycle(faults)):
         nth = random.randint(1, counts[point])
         shutil.rmtree(tmp_path / "out", ignore_errors=True)
         ended = run(tmp_path, COMMANDS[command], fault, point, nth)
@@ -198,3 +199,13 @@ def test_no_fault_gives_a_wrong_result(command, is_correct, tmp_path):
         )
         wrong += [f"{case}: {'; '.join(found)}\n{ended.output[-1200:]}"] if found else []
     assert not wrong, "\n\n".join(wrong)
+
+
+def test_a_failure_stays_if_the_time_ends_while_a_long_test_is_explained(tmp_path):
+    """The second run of a short test is over before anything can cancel it."""
+    need_go()
+    make_labs(tmp_path, is_correct=False)
+    command = COMMANDS["gotest"].replace(FAILS, "TestFigure8Unreliable2C")
+    ended = run(tmp_path, command, "end of --for", "run again", 1)
+    assert ended.has_struck
+    assert (ended.code, ended.verdicts) == (Exit.FAILED, {PASSES: True, "TestFigure8Unreliable2C": False})
