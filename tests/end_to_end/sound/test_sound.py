@@ -11,6 +11,7 @@ import pytest
 from raftkit.model import Limits, Result, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.run_test import run_test
+from raftkit.runner.side_runs import learn_fields
 from raftkit.suite import load_suite, suites_dir
 
 pytestmark = pytest.mark.slow
@@ -51,6 +52,12 @@ def test_another_way_to_do_it_alarms_nobody(variant: Path) -> None:
     ] == []
     blind = {oracle for result in results for one in result.not_judged for oracle in one.oracles}
     assert blind == UNREADABLE.get(variant.stem, set())
+
+
+def test_what_is_learned_of_one_raft_is_not_used_for_another_in_its_folder(monkeypatch) -> None:
+    monkeypatch.setattr(learn_fields, "_learned", {})
+    run(HERE / "answers_in_its_own_words.py", *LAB[3])
+    assert run(HERE / "replies_with_tuples.py", *LAB[3]).not_judged == ()
 
 
 def test_prevote_without_a_check_of_the_quorum_fails_one_scenario() -> None:
