@@ -6,7 +6,6 @@ from copy import copy
 from dataclasses import replace
 from pathlib import Path
 from typing import ClassVar
-from weakref import WeakValueDictionary, finalize
 
 from raftkit.commands.gotest.build import Package, build_tests, daemons_of
 from raftkit.commands.gotest.process import GoTestProgram
@@ -90,7 +89,10 @@ class _Build:
         self._made: Path | ContractError | MachineFault | None = None
         self._tracers: dict[GoTestProgram, Tracer] = {}
         self._scratch = ScratchFolder()
-        finalize(self, self._scratch.close)
+        self.holders = 0
+
+    def remove(self) -> None:
+        self._scratch.close()
 
     def program(self) -> Path:
         with self._building:
@@ -100,9 +102,9 @@ class _Build:
                         self._package, self._mode, self._scratch.path.resolve(), reuse=False
                     )
                 except (ContractError, MachineFault) as error:
-                    self._made = copy(error)  # without its traceback, which would keep this build alive
+                    self._made = error
         if not isinstance(self._made, Path):
-            raise copy(self._made)
+            raise copy(self._made)  # several threads raise it, and each adds to its traceback
         return self._made
 
     def tracer(self, program: GoTestProgram) -> Tracer:
@@ -111,31 +113,41 @@ class _Build:
         return self._tracers.setdefault(program, tracer)
 
 
+_BuildKey = tuple[Package, RunMode, str]
+
+
 class CourseBuilds:
     """The builds that one worker holds: those of the submission that it works on. Workers share equal builds.
 
     Runs are made student after student, so a build is removed as soon as the last worker has moved on.
     """
 
-    _shared: ClassVar[WeakValueDictionary[tuple[Package, RunMode, str], _Build]] = WeakValueDictionary()
-    _choosing = threading.Lock()
+    _shared: ClassVar[dict[_BuildKey, _Build]] = {}
+    _sharing = threading.Lock()
 
     def __init__(self) -> None:
         self._digest = ""
-        self._held: set[_Build] = set()
+        self._held: dict[_BuildKey, _Build] = {}
 
     def get(self, package: Package, mode: RunMode, digest: str) -> _Build:
         """Return the build of a lab in the graded copy with this digest."""
         if digest != self._digest:
             self.clear()
             self._digest = digest
-        with self._choosing:
-            build = self._shared.get((package, mode, digest))
-            if build is None:
-                build = self._shared[package, mode, digest] = _Build(package, mode)
-        self._held.add(build)
-        return build
+        key = package, mode, digest
+        if key not in self._held:
+            with self._sharing:
+                if key not in self._shared:
+                    self._shared[key] = _Build(package, mode)
+                self._held[key] = self._shared[key]
+                self._held[key].holders += 1
+        return self._held[key]
 
     def clear(self) -> None:
-        """Give up all builds."""
-        self._held.clear()
+        """Give up all builds, and remove those that no other worker holds."""
+        with self._sharing:
+            while self._held:
+                key, build = self._held.popitem()
+                build.holders -= 1
+                if not build.holders:
+                    self._shared.pop(key).remove()
