@@ -22,7 +22,7 @@ var word = regexp.MustCompile(`\w*[A-Za-z]\w*`)
 func (p *program) findQuestionsForCaller() {
 	hasStack := false
 	p.walk(own, func(node ast.Node) {
-		library, name := p.libraryMember(node)
+		library, name := p.importedMember(node)
 		hasStack = hasStack || isAnyOf(library+"."+name, readsStack)
 	})
 	if !hasStack {
@@ -76,7 +76,7 @@ func (p *program) isCompared(text ast.Expr) bool {
 				text = parent
 				continue
 			}
-			library, name := p.libraryMember(parent.Fun)
+			library, name := p.importedMember(parent.Fun)
 			searches := isAnyOf(name, "Contains HasPrefix HasSuffix Index LastIndex Count Cut")
 			return library == "regexp" || searches && isAnyOf(library, "strings bytes")
 		default:

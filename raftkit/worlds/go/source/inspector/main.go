@@ -235,8 +235,8 @@ func (p *program) selectorOf(name *ast.Ident) *ast.SelectorExpr {
 	return nil
 }
 
-// libraryMember returns "math/rand" and "Seed" for rand.Seed. For all that is not a library's, both are empty.
-func (p *program) libraryMember(node ast.Node) (library, name string) {
+// importedMember returns "math/rand" and "Seed" for rand.Seed. For all that is not a library's, both are empty.
+func (p *program) importedMember(node ast.Node) (library, name string) {
 	if selector, ok := node.(*ast.SelectorExpr); ok && p.used(selector.Sel) == nil {
 		if imported, ok := p.named(selector.X).(*types.PkgName); ok {
 			return imported.Imported().Path(), selector.Sel.Name

@@ -161,7 +161,7 @@ func (s *sharing) passOn(value ast.Expr) {
 			s.follow(s.info.Defs[function.Name])
 		}
 	case *ast.CallExpr:
-		if library, name := s.libraryMember(parent.Fun); library == "sync/atomic" {
+		if library, name := s.importedMember(parent.Fun); library == "sync/atomic" {
 			s.callLibrary(name, parent)
 			return
 		}

@@ -121,7 +121,7 @@ func (p *program) findUsesOfTester() {
 			p.checkUse(node, stateful)
 		case *ast.SelectorExpr:
 			// Labs send their debug output elsewhere, and choose the time zone in which it is printed.
-			library, name := p.libraryMember(node)
+			library, name := p.importedMember(node)
 			if libraries[library] && p.mayChange(node) && !isAnyOf(library+"."+name, "os.Stdout os.Stderr time.Local") {
 				p.report(node.Pos(), "a write to the variable %s.%s", library, name)
 			}
@@ -162,7 +162,7 @@ func isSettingForLabs(object types.Object) bool {
 // checkSeed finds rand.Seed(1) in a running server. labrpc draws from the same numbers which messages it loses, so
 // a server that starts them again all the time chooses its network. Labs do seed once, or from the clock.
 func (p *program) checkSeed(call *ast.CallExpr) {
-	library, name := p.libraryMember(call.Fun)
+	library, name := p.importedMember(call.Fun)
 	if library == "math/rand" && name == "Seed" && len(call.Args) == 1 && p.info.Types[call.Args[0]].Value != nil {
 		if !p.isSetup(call) || p.isRepeated(call) {
 			p.report(call.Pos(), "a constant seed for the random numbers of the tester's network")
