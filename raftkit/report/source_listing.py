@@ -22,14 +22,14 @@ MOST_ROWS = 3
 LEAST_ROOM = 24
 GAP = "⋮"
 BASIS_WORDS = {
-    CodeBasis.RULE: "a rule is broken here",
+    CodeBasis.RULE: "the wrong step happened here",
     CodeBasis.UNWRITTEN: "a part is not written yet",
     CodeBasis.CRASH: "it stopped here; the bug may be earlier",
     CodeBasis.WAIT: "it waits here",
     CodeBasis.PATH: "its path; no line is proved",
 }
 _MARKS = {CodeBasis.CRASH: "!", CodeBasis.WAIT: "!", CodeBasis.PATH: " ", CodeBasis.UNWRITTEN: " "}
-"""Only a proved line gets ``>``. No run can prove where missing code belongs."""
+"""Only the line of a proved step gets ``>``. No run can prove where missing code belongs."""
 _RULE = "  │ "
 _HANGING = "  "
 _BLAMED = re.compile(r" +[>!] +\d+  ")
@@ -47,7 +47,7 @@ class ListingRow:
 
 
 def code_place(code: Code) -> str:
-    """Return ``raft.py:212 in on_reply (a rule is broken here)``."""
+    """Return ``raft.py:212 in on_reply (the wrong step happened here)``."""
     function = f" in {shorten(code.function, LONGEST_TEXT)}" if code.function else ""
     basis = f" ({BASIS_WORDS[code.basis]})" if code.basis else ""
     return sanitize_line(f"{code.file}:{code.line}{function}{basis}")

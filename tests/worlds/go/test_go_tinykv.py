@@ -119,5 +119,5 @@ def test_a_failure_in_the_checkout_names_the_students_line(tmp_path: Path) -> No
     done = subprocess.run(command, cwd=checkout, capture_output=True, text=True, timeout=300)
     assert done.returncode == 1, done.stdout + done.stderr
     assert "2D its 2C" in done.stdout
-    assert f"raft/raft.go:{line} in handleRequestVote (a rule is broken here)" in done.stdout
+    assert f"raft/raft.go:{line} in handleRequestVote (the wrong step happened here)" in done.stdout
     assert " → 0\n" in done.stdout
