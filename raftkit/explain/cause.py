@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from raftkit.explain.history import RunHistory
 from raftkit.model import MS, Code, ExplanationStep, Failure, seconds
@@ -11,6 +11,9 @@ from raftkit.support.text import listed
 from raftkit.trace import Event, RpcSent
 from raftkit.trace.calls import Call
 from raftkit.trace.causality import server_of
+
+if TYPE_CHECKING:
+    from raftkit.explain.watched.life import Place
 
 MANY = 3
 """This many equal events are not a coincidence."""
@@ -75,6 +78,7 @@ class Cause:
         thread: The thread that did it, with its stack.
         is_bare: Whether the text names only the server and the moment of the step.
         step_ns: The time of a wrong step that is no event. Then ``step`` is the event before it.
+        place: Where in a recording the lines of ``code`` have run.
         moments: What led to the failure; None keeps what an earlier finder has told. The same holds for ``key_lines``.
         evidence: Lines of the trace by which the failure shows.
         is_final: Whether no later finder is asked.
@@ -93,6 +97,7 @@ class Cause:
     is_bare: bool = False
     step_ns: int | None = None
     code: Code | None = None
+    place: "Place | None" = None
     moments: Sequence[ExplanationStep] | None = None
     key_lines: Collection[int] | None = None
     evidence: Collection[int] = ()

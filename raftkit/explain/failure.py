@@ -91,11 +91,17 @@ def _unseen(watched: "History") -> str:
 
 def _explained(run: FailedRun) -> Result:
     """Ask the finders in their order, until one has a final cause."""
+    place = None
     for finder in FINDERS:
         if run.failure.explanation and run.failure.explanation.is_final:
             break
         if cause := finder(run):
             run = replace(run, failure=_with_cause(run.failure, run.history, cause))
+            place = cause.place
+    if run.watched:
+        from raftkit.explain.watched.facts import field_facts  # as above
+
+        run = replace(run, failure=replace(run.failure, fields=field_facts(run.watched, run.failure, place)))
     result = replace(run.result, failure=run.failure)
     if run.failure.explanation and run.failure.explanation.cause == UNSENT_FIELD:
         # The usual advice for a field that messages lack is to declare its name. That cannot help here.

@@ -132,6 +132,30 @@ class Code:
     headline: str = ""
 
 
+MOST_FIELD_FACTS = 3
+"""Of one failure. In our trials, the fact that helped was always among the first three."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FieldFact:
+    """What a watched run knows of a field that bears on a failure. All its texts are untrusted.
+
+    Attributes:
+        server: None for the field of a request, such as ``AppendEntries.Term``.
+        text: Such as ``2 → 3 at t=1.045s``, or ``0, unchanged since Make``.
+        at_ns: When the field changed; None if it has not.
+        file: Of the statement that changed the field, or built the request; empty if there is none.
+    """
+
+    server: int | None = None
+    name: str
+    text: str
+    at_ns: int | None = None
+    file: str = ""
+    line: int = 0
+    function: str = ""
+
+
 class Layer(StrEnum):
     """Where the bug of a failed key/value service is."""
 

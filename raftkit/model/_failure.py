@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from raftkit.model._explanation import Blame, Code, Explanation
+from raftkit.model._explanation import Blame, Code, Explanation, FieldFact
 from raftkit.model._time import seconds
 from raftkit.model.evidence import NO_EVIDENCE, Evidence
 
@@ -44,6 +44,7 @@ class Failure:
         code: The line that took the wrong step, if a watched run has found it.
         is_watch_deferred: Whether a watched run would have taken too long; ``raftkit why`` makes it.
         watch_note: Why the watched run has shown less than usual, as a sentence; mostly empty.
+        fields: The last changes of the fields that bear on it, if it has been watched.
         blame: Raft or the service, if the implementation is a key/value service.
     """
 
@@ -66,6 +67,7 @@ class Failure:
     is_watch_deferred: bool = False
     blame: Blame | None = None
     watch_note: str = ""
+    fields: tuple[FieldFact, ...] = ()
 
     @property
     def title(self) -> str:

@@ -11,6 +11,7 @@ from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import Clock, Code, ExplanationStep, Failure, FailureLocation, Layer, seconds
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.report.decided import NOT_THE_BUG, Decided, finding, steps
+from raftkit.report.field_facts import fact_lines
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.source_listing import code_place, listing_lines, with_paths
 from raftkit.support.paths import suites_dir
@@ -68,6 +69,7 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
     lines += [_row("blame", _prose(blame_text(record), room))] if failure.blame else []
     lines += [_row("cause", _prose(blamed, room))] if blamed else []
     lines += code_lines(failure.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width)
+    lines += fact_lines(failure.fields, f"  {'fields':<{LABEL_WIDTH}} ", len(_GAP) + room)
     lines += [_row(label, value) for label, value in rows if value]
     if failure.details:
         details = short_server_names(sanitize_lines(cut_lines(failure.details)))

@@ -14,8 +14,8 @@ from raftkit.model import SECOND, US, seconds
 from raftkit.support.text import format_count, listed, pluralize
 
 _WHAT_IS_RECORDED = (
-    "raftkit records integers, flags, strings, short lists and maps of numbers, and the terms of a log; "
-    "not floats, clock times, timers or channels"
+    "raftkit records numbers, flags, strings, times, timers, short lists and maps of numbers, and the terms of a log; "
+    "not commands, locks or channels"
 )
 _NONE = "The value none stands for None or nil, and also for a value that raftkit does not record."
 _WIDEST_ALIGNED = 44

@@ -41,14 +41,14 @@ SHORTEST_HEADLINE = 24
 _STEPS = (
     (WHOLE, 12),
     (Detail(has_extras=False), 12),
-    (Detail(has_extras=False, source=6), 10),
-    (Detail(has_extras=False, source=5), 8),
-    (Detail(has_extras=False, source=4, prose=4), 8),
-    (Detail(has_extras=False, source=3, prose=3), 7),
-    (Detail(has_extras=False, source=2, prose=3), 6),
-    (Detail(has_extras=False, source=1, prose=3), 4),
-    (Detail(has_extras=False, source=1, prose=2), 3),
-    (Detail(has_extras=False, source=1, prose=1), 2),
+    (Detail(has_extras=False, source=6, fields=2), 10),
+    (Detail(has_extras=False, source=5, fields=2), 6),
+    (Detail(has_extras=False, source=4, prose=4, fields=2), 4),
+    (Detail(has_extras=False, source=3, prose=3, fields=2), 3),
+    (Detail(has_extras=False, source=2, prose=3, fields=2), 3),
+    (Detail(has_extras=False, source=1, prose=3, fields=2), 3),
+    (Detail(has_extras=False, source=1, prose=2, fields=1), 3),
+    (Detail(has_extras=False, source=1, prose=1, fields=1), 2),
 )
 """How much of the report is shown, and how many rows the list has. The marked line and the cause shrink last."""
 

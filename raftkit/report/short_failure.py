@@ -7,7 +7,7 @@ from pathlib import Path
 from textwrap import wrap
 
 from raftkit.explain.server_names import short_headline, short_server_names
-from raftkit.model import Clock, CodeBasis, Failure, Verdict, seconds
+from raftkit.model import MOST_FIELD_FACTS, Clock, CodeBasis, Failure, Verdict, seconds
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.stack_text import StackFrame, stack_frames
 from raftkit.report.failure_layout import (
@@ -17,6 +17,7 @@ from raftkit.report.failure_layout import (
     noticed_elsewhere,
     relative_path,
 )
+from raftkit.report.field_facts import fact_lines
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.source_listing import BASIS_WORDS, MOST_LINES, around_marked
 from raftkit.support.paths import is_library_file
@@ -42,11 +43,13 @@ class Detail:
     Attributes:
         prose: Rows for the cause, and for each other text.
         source: Lines of source, those nearest to the marked one.
+        fields: Facts about fields.
         has_extras: Whether to show what does not change the next step: other tests, and other wrong steps.
     """
 
     prose: int = LONGEST_TEXT
     source: int = MOST_LINES
+    fields: int = MOST_FIELD_FACTS
     has_extras: bool = True
 
 
@@ -101,6 +104,7 @@ def in_short(record: ReportedResult, width: int | None, detail: Detail = WHOLE) 
         *_row("cause", NO_CAUSE if lacks_cause(failure) else "", room),
         *_row(*cause_of(failure), room, detail.prose),
         *_place(record, width, detail),
+        *fact_lines(failure.fields[: detail.fields], f"  {'fields':<{LABEL_WIDTH}} ", room),
         *_row("note", failure.watch_note, room, LONGEST_HEAD),
         *_row("try", failure.advice, room, detail.prose),
         *_row("test", _line_of_test(failure), room),
@@ -158,8 +162,10 @@ def lacks_cause(failure: Failure) -> bool:
 def cause_and_code(
     failure: Failure | None, implementation: str, margin: int, width: int | None, detail: Detail = WHOLE
 ) -> list[str]:
-    """Return these rows, and a service's blame, after ``margin`` spaces. For a Raft, only if a line is known."""
-    if failure is None or not (failure.code or failure.blame or failure.watch_note or _line_of_test(failure)):
+    """Return these rows, and a service's blame, after ``margin`` spaces. For a Raft, only if it was watched."""
+    if failure is None or not (
+        failure.code or failure.fields or failure.blame or failure.watch_note or _line_of_test(failure)
+    ):
         return []
     rows = [
         ("blame", failure.blame.text if failure.blame else ""),
@@ -174,7 +180,14 @@ def cause_and_code(
     code = failure.code and around_marked(failure.code, detail.source)
     advice = _cut(f"{'':{margin}}{'try':<9}", sanitize_line(failure.advice), _room(width), detail.prose)
     test = _cut(f"{'':{margin}}{'test':<9}", sanitize_line(_line_of_test(failure)), _room(width), 1)
-    return [*cause, *code_lines(code, implementation, f"{'':{margin}}{'code':<9}", width), *advice, *test]
+    fields = fact_lines(failure.fields[: detail.fields], f"{'':{margin}}{'fields':<9}", _room(width))
+    return [
+        *cause,
+        *code_lines(code, implementation, f"{'':{margin}}{'code':<9}", width),
+        *fields,
+        *advice,
+        *test,
+    ]
 
 
 def _room(width: int | None) -> int:

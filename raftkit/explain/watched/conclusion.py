@@ -48,7 +48,7 @@ def _crash_before_to_do(history: History, shown: Origin | None) -> Cause | None:
     if shown is None or shown.basis is not CodeBasis.CRASH or (to_do := next_to_do(history, shown)) is None:
         return None
     advice = f"write the To do in {to_do.code.function} (line {to_do.code.line}): {to_do.advice}"
-    return Cause("", (), "", advice, code=shown.code(""))
+    return Cause("", (), "", advice, code=shown.code(""), place=shown.step.place)
 
 
 def _best_cause(
@@ -120,7 +120,7 @@ def _excerpt(history: History, finding: Finding, origin: Origin, uses: tuple[Ori
 def _with_stub(cause: Cause, history: History, origin: Origin | None) -> Cause:
     """Point a cause at an empty function or an open To do on its way. A crash is shown where it is, all the same."""
     if (origin and origin.basis is CodeBasis.CRASH) or (stub := find_stub(history, origin)) is None:
-        return cause
+        return replace(cause, place=origin.step.place) if origin else cause
     return replace(
         cause, text=". ".join(filter(None, (cause.text, stub.text))), advice=stub.advice, code=stub.code
     )

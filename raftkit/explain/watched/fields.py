@@ -120,6 +120,20 @@ class FieldReading:
         """Return what the source calls a variable."""
         return self.paths.get(variable, variable.value).rpartition(".")[2].partition("[")[0]
 
+    def likely_path(self, variable: Field) -> str:
+        """Return the path of a variable, or else one with a fitting name; empty if there is none.
+
+        The bug may be the very reason why a field disagrees with the trace. No rule may rest on such a field, but its
+        values can be shown.
+        """
+        if variable in self.paths:
+            return self.paths[variable]
+        if variable is Field.LOG:
+            return next((path for path, had in self._shapes.items() if Entries in had), "")
+        shape = dict if variable in (Field.NEXT, Field.MATCH) else int
+        named = (path for path in self._candidates(variable, shape) if path not in self.paths.values())
+        return next((path for path in named if not _is_setting(path, [self._new_values()], variable)), "")
+
     def state(self, values: Mapping[str, Any]) -> State:
         """Return the variables, given the values of all fields."""
         found = {variable: values.get(path) for variable, path in self.paths.items()}

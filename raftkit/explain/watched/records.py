@@ -25,6 +25,24 @@ class SiteKind(IntEnum):
     """``break`` or ``continue``."""
 
 
+class TimeKind(IntEnum):
+    """What a field that holds a time stands for."""
+
+    DURATION = 0
+    MOMENT = 1
+    RUNNING_TIMER = 2
+    STOPPED_TIMER = 3
+    ZERO_TIME = 4
+    """Go's ``time.Time{}``."""
+
+
+class TimeValue(msgspec.Struct, frozen=True, array_like=True, gc=False):
+    """The value of such a field. For a moment, and for the end of a timer, ``ns`` counts from the write."""
+
+    kind: TimeKind
+    ns: int
+
+
 class Assignment(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """A name that a statement gives a value: a variable, a field, a key, or a field of an object that it builds.
 
@@ -107,13 +125,13 @@ class Changed(_Record, frozen=True, tag=2, gc=False):
     Attributes:
         path: The way from the server's object, such as ``log.base_index``. ``peers[].next`` is the field ``next`` of
             each element of ``peers``.
-        value: A scalar; or, by position or key, the numbers or flags in a short list or map. A set maps its
+        value: A scalar or a time; or, by position or key, the numbers or flags in a short list or map. A set maps its
             numbers to True, an object is the name of its class, and a field that is gone or too large is None.
         stack: The statement that wrote it, then the calls that led there.
     """
 
     path: str
-    value: Scalar | dict[int, int | bool]
+    value: Scalar | float | TimeValue | dict[int, int | bool]
     stack: tuple[int, ...]
 
 

@@ -23,6 +23,8 @@ from raftkit.explain.watched.records import (
     Record,
     Recording,
     Site,
+    TimeKind,
+    TimeValue,
     Turn,
     Waiting,
 )
@@ -153,6 +155,11 @@ def _read(part: RecordedPart, clock_factor: int) -> Iterator[Record]:
             yield from [Received(part.received_line)] if part.received_line else []
         elif type(each) is HeldLock:
             yield structs.replace(each, taken_ns=-(-each.taken_ns // clock_factor))
+        elif type(each) is Changed and type(time := each.value) is TimeValue:
+            factor = (
+                1 if time.kind is TimeKind.DURATION else clock_factor
+            )  # a duration stays as the code has it
+            yield Changed(each.path, TimeValue(time.kind, time.ns // factor), each.stack)
         else:
             _require(type(each) is not Received or 1 <= each.line <= part.line, "a message that has not come")
             yield each

@@ -77,6 +77,7 @@ def explained_in_raft(
         observed="" if observed == text else observed,
         advice=found.advice or failure.advice,
         code=found.code,
+        fields=found.fields,
         watch_note="" if found.code else found.watch_note,
         servers=found.servers,
         term=found.term,

@@ -5,13 +5,15 @@ Objects are read through their dictionaries and slots. No property, comparison o
 
 from collections import deque
 from collections.abc import Callable, Sequence
+from datetime import datetime, timedelta
 from enum import Enum
 from functools import lru_cache
 from operator import attrgetter, itemgetter
 from types import MemberDescriptorType, SimpleNamespace
 from typing import Any
 
-from raftkit.explain.watched.records import Changed, EntriesChanged
+from raftkit.explain.watched.records import Changed, EntriesChanged, TimeKind, TimeValue
+from raftkit.model import SECOND
 from raftkit.worlds.inline._tracebacks import presentable
 
 DEEPEST = 4
@@ -46,6 +48,29 @@ def scalar(value: Any) -> Any:
     return scalar(value.__name__) if kind is type else UNRECORDED
 
 
+def _time(kind: TimeKind, seconds: Any) -> Any:
+    is_in_range = type(seconds) in (int, float) and abs(seconds) * SECOND < LARGEST
+    return TimeValue(kind, round(seconds * SECOND)) if is_in_range else UNRECORDED
+
+
+def _field_value(value: Any, layout: "_Layout") -> Any:
+    """Like ``scalar``, and also for what only fields record: floats, times and timers."""
+    kind = type(value)
+    if kind is float:
+        return value
+    if kind is timedelta:
+        return _time(TimeKind.DURATION, value.total_seconds())
+    if kind is datetime:
+        return value.time().isoformat()  # without its zone, which may be the implementation's code
+    if (
+        layout.name == "Timer"
+    ):  # each server has its own copy of `threading`, so the class is known by its name
+        return _time(TimeKind.RUNNING_TIMER, layout.fields(value).get("interval"))
+    if layout.name == "TimerHandle":  # of `loop.call_later`; it is due at this value of `loop.time()`
+        return when if type(when := layout.fields(value).get("_when")) is float else UNRECORDED
+    return scalar(value)
+
+
 def is_entry_field(name: str) -> bool:
     """Whether this may be the name of an entry's term or index."""
     return name.strip("_").lower() in ("term", "index", "idx")
@@ -70,6 +95,7 @@ class _Layout:
     def __init__(self, kind: type, *, is_own: bool) -> None:
         attributes = {name: each for base in reversed(kind.__mro__) for name, each in vars(base).items()}
         self.has_fields = (is_own or kind is SimpleNamespace) and not issubclass(kind, Enum | type)
+        self.name = kind.__name__
         self._attributes = attributes
         self._names = attributes.get("_fields", ()) if issubclass(kind, tuple) else ()
         self._has_dict = kind.__dictoffset__ != 0
@@ -196,7 +222,7 @@ class FieldScanner:
         layout = self._layouts.get(kind) or self._layout(kind)
         children: dict[Any, Any] = {}
         if not layout.has_fields and layout.container is None:
-            field.settled, shown = value, scalar(value)
+            field.settled, shown = value, _field_value(value, layout)
         elif id(value) in self._open or len(self._open) > DEEPEST:
             field.settled = shown = UNRECORDED
         else:
@@ -222,7 +248,10 @@ class FieldScanner:
             if field.recorded is UNRECORDED:
                 return
             shown = None  # the old value must not seem to last
-        if type(shown) is not type(field.recorded) or shown != field.recorded:
+        is_new_timer = (
+            type(shown) is TimeValue and shown.kind is TimeKind.RUNNING_TIMER
+        )  # even with the same interval
+        if is_new_timer or type(shown) is not type(field.recorded) or shown != field.recorded:
             field.recorded = shown
             self._changes.append((Changed, field.path, shown))
 

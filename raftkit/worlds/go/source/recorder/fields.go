@@ -17,6 +17,8 @@ const (
 const (
 	skipped = iota
 	isScalar
+	isDuration
+	isMoment
 	isStruct
 	isTable   // a short slice, array or map, of scalars or of structs with scalars
 	isEntries // the same, of any length, whose elements have a term
@@ -39,6 +41,8 @@ type part struct {
 	cells   []cell
 	terms   []int64
 	first   value
+
+	timeKind, ns int64
 }
 
 type cell struct {
@@ -61,6 +65,10 @@ func (t *Thread) look() {
 }
 
 func (f *part) look(t *Thread, v reflect.Value) {
+	if v.Kind() == reflect.Ptr && (v.Type() == timerType || v.Type() == tickerType) {
+		f.lookAtTimer(t, v)
+		return
+	}
 	v = content(v)
 	if v.IsValid() && v.Type() != f.typ {
 		f.learn(v.Type())
@@ -77,12 +85,20 @@ func (f *part) look(t *Thread, v reflect.Value) {
 			f.lookAtColumn(t, &f.parts[i], v)
 		}
 	case f.shape == isScalar:
-		if now := scalar(v, f.enumeration); !f.isKnown || now != f.scalar {
-			f.isKnown, f.scalar = true, now
-			p := f.changed(t, changedTag, 3)
-			p.value(now)
-			p.stack(t)
-		}
+		f.noteScalar(t, scalar(v, f.enumeration))
+	case f.shape == isDuration && v.IsValid():
+		f.noteTime(t, duration, v.Int())
+	case f.shape == isMoment && v.IsValid():
+		f.lookAtMoment(t, v)
+	}
+}
+
+func (f *part) noteScalar(t *Thread, now value) {
+	if !f.isKnown || now != f.scalar {
+		f.isKnown, f.scalar = true, now
+		p := f.changed(t, changedTag, 3)
+		p.value(now)
+		p.stack(t)
 	}
 }
 
@@ -144,8 +160,12 @@ func isOwn(t reflect.Type) bool {
 func (f *part) learn(t reflect.Type) {
 	f.typ, f.shape, f.parts = t, skipped, nil
 	switch kind := t.Kind(); {
-	case kind == reflect.Bool || kind == reflect.String || isInteger(t):
+	case kind == reflect.Bool || kind == reflect.String || kind == reflect.Float32 || kind == reflect.Float64 || isInteger(t):
 		f.shape = isScalar
+	case t == durationType:
+		f.shape = isDuration
+	case t == momentType:
+		f.shape = isMoment
 	case isOwn(t) && len(f.outer) < deepest && !slices.Contains(f.outer, t):
 		f.shape, f.parts = isStruct, f.partsOf(t, f.path)
 	case kind == reflect.Map && isInteger(t.Key()):

@@ -1,9 +1,12 @@
 package recorder
 
 import (
+	"encoding/binary"
+	"math"
 	"reflect"
 	"runtime"
 	"strings"
+	"time"
 	"unsafe"
 )
 
@@ -25,6 +28,7 @@ type enumeratedField struct {
 }
 
 // A value is a Scalar of records.py. Its kind is Bool, Int or String; Invalid stands for None.
+// A field may also have a Float64, and an operand an Int64, which stands for a time.Duration.
 type value struct {
 	kind   reflect.Kind
 	number int64
@@ -39,6 +43,10 @@ func flag(is bool) value {
 	return value{kind: reflect.Bool}
 }
 
+func float(number float64) value {
+	return value{kind: reflect.Float64, number: int64(math.Float64bits(number))}
+}
+
 // scalar returns a number, a flag or a string, and None for anything else.
 func scalar(v reflect.Value, enumeration int) value {
 	switch {
@@ -48,6 +56,8 @@ func scalar(v reflect.Value, enumeration int) value {
 		return value{kind: reflect.String, text: v.String()}
 	case v.CanInt():
 		return integer(v.Int(), enumeration)
+	case v.CanFloat():
+		return float(v.Float())
 	case v.CanUint():
 		return integer(int64(v.Uint()), enumeration)
 	}
@@ -83,7 +93,9 @@ func descriptor(t reflect.Type) unsafe.Pointer { return (*[2]unsafe.Pointer)(uns
 func Value[T any](t *Thread, name string, enumeration int, operand T) T {
 	if t.isRecorded() {
 		typ := reflect.TypeOf((*T)(nil)).Elem()
-		if kind := typ.Kind(); kind <= reflect.Uint64 && (kind != reflect.Int64 || typ.PkgPath() != "time") || kind == reflect.String {
+		if kind := typ.Kind(); typ == durationType {
+			t.add(value{kind: reflect.Int64, number: *(*int64)(unsafe.Pointer(&operand)), name: name})
+		} else if kind <= reflect.Uint64 || kind == reflect.String {
 			v := read(kind, unsafe.Pointer(&operand), enumeration)
 			v.name = name
 			t.add(v)
@@ -140,6 +152,10 @@ func (p *packer) value(v value) {
 		p.flag(v.number != 0)
 	case reflect.Int:
 		p.integer(v.number)
+	case reflect.Int64:
+		p.text(time.Duration(v.number).String())
+	case reflect.Float64:
+		*p = binary.BigEndian.AppendUint64(append(*p, 0xcb), uint64(v.number))
 	case reflect.String:
 		p.text(printable(v.text, longestText))
 	default:

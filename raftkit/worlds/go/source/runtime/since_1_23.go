@@ -2,7 +2,10 @@
 
 package runtime
 
-import "internal/runtime/exithook"
+import (
+	"internal/runtime/exithook"
+	"unsafe"
+)
 
 // RaftkitOnExit has f called by os.Exit, in the goroutine that ends the program.
 func RaftkitOnExit(f func()) { exithook.Add(exithook.Hook{F: f, RunOnFailure: true}) }
@@ -14,4 +17,13 @@ func raftkitReadyAt(gp *g, when int64) {
 		gp.timer.init(goroutineReady, gp)
 	}
 	gp.timer.reset(when, 0)
+}
+
+// RaftkitTimer returns when a time.Timer or a time.Ticker fires next, or 0 if it does not run.
+func RaftkitTimer(pointer unsafe.Pointer) (when, period int64, isReadable bool) {
+	t := (*timeTimer)(pointer)
+	if !*(*bool)(add(pointer, unsafe.Sizeof(pointer))) { // the literal &time.Timer{} has no timer behind it
+		return 0, 0, false
+	}
+	return t.when, t.period, true
 }

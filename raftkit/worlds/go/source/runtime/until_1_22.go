@@ -2,6 +2,8 @@
 
 package runtime
 
+import "unsafe"
+
 // RaftkitOnExit has f called by os.Exit, in the goroutine that ends the program.
 func RaftkitOnExit(f func()) { addExitHook(f, true) }
 
@@ -14,3 +16,6 @@ func raftkitReadyAt(gp *g, when int64) {
 	gp.timer.arg = gp
 	resettimer(gp.timer, when)
 }
+
+// RaftkitTimer reads no timers in these releases.
+func RaftkitTimer(unsafe.Pointer) (when, period int64, isReadable bool) { return 0, 0, false }

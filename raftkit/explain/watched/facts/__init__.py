@@ -1,0 +1,13 @@
+"""Chooses the facts for the row ``fields``: what the recording knows of the fields that bear on a failure.
+
+::
+
+    fields  S1 lastApplied  0, unchanged since Make on every server
+            S1 commitIndex  2 → 3 at t=1.045s, raft.go:838 in commit
+
+A fact blames nothing. It helps where the bug is an omission, or lies in another thread than the marked line.
+"""
+
+from raftkit.explain.watched.facts._choice import field_facts
+
+__all__ = ["field_facts"]

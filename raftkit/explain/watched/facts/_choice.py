@@ -1,0 +1,122 @@
+"""Puts the facts in order, the most telling first."""
+
+from collections.abc import Iterator
+from itertools import chain, islice
+
+from raftkit.explain.watched.facts._checked import checked_paths, connected_lives, stalled_fields
+from raftkit.explain.watched.facts._last_change import FieldAt, RecordedFields
+from raftkit.explain.watched.facts._read import read_paths
+from raftkit.explain.watched.facts._timers import is_time, timer_fields
+from raftkit.explain.watched.facts._unset import unset_request_fields
+from raftkit.explain.watched.history import History
+from raftkit.explain.watched.life import END, Life, Place
+from raftkit.explain.watched.program import mentions
+from raftkit.explain.watched.variables import LEADER, Field
+from raftkit.model import MOST_FIELD_FACTS, Code, Failure, FieldFact
+from raftkit.model.failure_kinds import Trait, has_trait, is_overdue
+
+MOST_READ = 2
+"""Fields of the shown lines that come before those of the check."""
+_LATE_TIMER = ("no_election", "timer_restarted_by_old_leader")
+_EARLY_TIMER = ("early_election", "short_timeout")
+_ROUTINE = "dead|kill|stop|shutdown|running"
+"""Each loop of a Raft reads such a flag."""
+
+
+def field_facts(history: History, failure: Failure, step: Place | None) -> tuple[FieldFact, ...]:
+    """Return the facts for a failure that has been explained. ``step`` is where the lines of its excerpt ran."""
+    if step is None and not history.recording.is_complete:
+        return ()  # the fields at the time of the failure are not known
+    fields = RecordedFields(history)
+    facts = [*islice(unset_request_fields(history), 1)]
+    shown: set[tuple[int, str]] = set()
+    for field in _fields_in_order(fields, failure, step):
+        key = field.life.server, field.path
+        if len(facts) < MOST_FIELD_FACTS and key not in shown and (fact := fields.find_fact(field)):
+            shown.add(key)
+            facts.append(fact)
+    return tuple(facts)
+
+
+def _fields_in_order(fields: RecordedFields, failure: Failure, step: Place | None) -> Iterator[FieldAt]:
+    history, cause = fields.history, failure.explanation.cause if failure.explanation else ""
+    life, position = (step.life, _end_of_turn(step)) if step else _moment_of_failure(history, failure)
+    if life is None:
+        return
+    read = read_paths(history.program, failure.code, fields.of(life)) if failure.code and step else []
+    stalled = [*stalled_fields(history)] if has_trait(failure.kind, Trait.PROGRESS) else []
+    lacks_leader = is_overdue(failure.kind) and not stalled
+
+    if life.first.role == LEADER:  # all else follows from a server that starts as the leader
+        yield FieldAt(life, history.layout.likely_path(Field.ROLE), life.born.position if life.born else END)
+    if cause in _EARLY_TIMER:
+        yield from timer_fields(fields, life, position, read)
+    elif cause in _LATE_TIMER or (lacks_leader and step is None):
+        yield from timer_fields(fields, life, END, read)
+    if step is None:
+        yield from stalled
+
+    def at_step(paths: list[str]) -> list[FieldAt]:
+        found = (FieldAt(life, path, position, _slot_at_hand(history, path, step)) for path in paths)
+        return [_before_mark(fields, field, failure.code) for field in found if _is_telling(fields, field)]
+
+    of_lines, of_check = at_step(read), at_step(checked_paths(history, failure))
+    of_lines.sort(key=lambda field: field not in of_check)
+    yield from chain(of_lines[:MOST_READ], of_check, of_lines, stalled)
+
+
+def _end_of_turn(step: Place) -> int:
+    """Return where a step's thread next waits. A ``lastApplied++`` after the marked line still belongs to the step."""
+    later = (
+        at
+        for at, turn in step.life.turns
+        if at > step.position and (turn.thread, turn.at_ns) != (step.thread, step.at_ns)
+    )
+    return next(later, END)
+
+
+def _moment_of_failure(history: History, failure: Failure) -> tuple[Life | None, int]:
+    """Without an excerpt, return the server that the cause or the check names, and the position of the cause."""
+    known = failure.explanation
+    servers = (known and known.servers) or failure.servers
+    if not servers:
+        return next(iter(connected_lives(history)), None), END
+    lives = [life for life in history.lives if life.server == servers[0]]
+    if known and known.cause_line and not is_overdue(failure.kind):
+        for mark in (mark for life in lives for mark in life.emitted if mark.line == known.cause_line):
+            return mark.life, _end_of_turn(mark)
+    return lives[-1] if lives else None, END
+
+
+def _slot_at_hand(history: History, path: str, step: Place | None) -> int | None:
+    """Of ``nextIndex``, only the element of the follower that the step deals with matters."""
+    if step is None or path != history.layout.likely_path(Field.NEXT):
+        return None
+    got = step.message_at_hand()
+    call = getattr(step, "sent", None) or (got and got.answered)
+    return call.target + step.life.first_id if call else None
+
+
+def _is_telling(fields: RecordedFields, field: FieldAt) -> bool:
+    """Whether a field tells of this run. ``me`` and ``dead`` do not, but a ``lastApplied`` that stays 0 does."""
+    history, writes = fields.history, fields.writes_until(field)
+    variable = next((each for each in Field if history.layout.likely_path(each) == field.path), None)
+    if not writes or (variable is None and mentions(_ROUTINE, [field.path])):
+        return False
+    if fields.ever_changes(field.path):
+        return True
+    if variable is None:
+        return is_time(field.path, writes[-1])
+    if variable in (Field.BASE, Field.BASE_TERM):
+        return bool(history.snapshots)
+    return variable in (Field.TERM, Field.VOTE, Field.ROLE) or bool(history.trace.starts)
+
+
+def _before_mark(fields: RecordedFields, field: FieldAt, code: Code | None) -> FieldAt:
+    """The excerpt has the values of the marked line's own write. What it lacks is where the old value came from."""
+    writes = fields.writes_until(field)
+    if code is None or len(writes) < 2 or not writes[-1].stack:
+        return field
+    site = fields.history.program.sites[writes[-1].stack[0]]
+    is_marked = (site.file, site.line) == (code.file, code.line)
+    return field._replace(position=writes[-2].position) if is_marked else field

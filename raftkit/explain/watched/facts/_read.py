@@ -1,0 +1,44 @@
+"""The fields that the lines of an excerpt read."""
+
+import re
+from collections.abc import Iterable, Iterator
+
+from raftkit.explain.watched.field_values import name_in_source
+from raftkit.explain.watched.program import Program
+from raftkit.explain.watched.records import Site, SiteKind
+from raftkit.model import Code
+
+DEEPEST_CALL = 3
+"""As in ``rf.lastTerm()``, which asks ``rf.log.at``, which asks ``rf.log.base``."""
+_OF_MESSAGE = re.compile(r"\b(args?|reply|req|request|resp|response|msg|m)\.\w+")
+"""``args.Term`` is not the server's field ``Term``."""
+
+
+def read_paths(program: Program, code: Code, paths: Iterable[str]) -> list[str]:
+    """Return those of the paths that the shown lines read, also through their callees; the marked line's first."""
+    lines = sorted(code.lines, key=lambda line: (line.function != code.function, abs(line.line - code.line)))
+    names: list[str] = []
+    seen: set[str] = set()
+    for line in lines:
+        number = program.site_at(line.file, line.line)
+        if number is not None and line.line <= program.sites[number].last_line:
+            names += _names_read(program, program.sites[number], line.text, seen, DEEPEST_CALL)
+    ranks = {name: rank for rank, name in enumerate(dict.fromkeys(names))}
+    return sorted(
+        (path for path in paths if name_in_source(path) in ranks),
+        key=lambda path: ranks[name_in_source(path)],
+    )
+
+
+def _names_read(program: Program, site: Site, text: str, seen: set[str], depth: int) -> Iterator[str]:
+    """Yield the fields in a statement's text, and those in the functions whose results it uses."""
+    if program.only_prints(site):
+        return
+    text = _OF_MESSAGE.sub("", text)
+    yield from (name for name in re.findall(r"""[."'](\w+)""", text) if name in site.reads)
+    uses_result = bool(site.assigns) or site.kind is not SiteKind.PLAIN or len(site.calls) > 1
+    for function in site.calls if uses_result and depth else ():
+        if function in text and function not in seen:
+            seen.add(function)
+            for inner in (program.sites[number] for number in program.functions.get(function, ())):
+                yield from _names_read(program, inner, program.text(inner), seen, depth - 1)
