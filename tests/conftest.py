@@ -3,6 +3,7 @@
 import gc
 import os
 import signal
+import sysconfig
 from collections.abc import Generator, Iterator
 
 import pytest
@@ -19,7 +20,10 @@ if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
 UNSET = (
     "PYTHONDONTWRITEBYTECODE",  # tests start hundreds of Pythons, and each would compile all of raftkit again
     "PYTHONUNBUFFERED",
-    *("COLUMNS", "LINES", "NO_COLOR", "FORCE_COLOR", "PY_COLORS", "GITHUB_ACTIONS"),
+    *("COLUMNS", "LINES", "NO_COLOR", "FORCE_COLOR", "PY_COLORS", "UV"),
+    *(
+        name for name in os.environ if name.startswith("GITHUB_")
+    ),  # the failures that tests provoke are not the job's
     *("PAGER", "RAFTKIT_PAGER", "LESS", "VERBOSE"),
 )
 for name in UNSET:
@@ -49,6 +53,15 @@ def pytest_collection() -> Generator[None, object, object]:
         gc.freeze()
         gc.enable()
         gc.set_threshold(YOUNG_OBJECTS)
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _raftkit_on_path(tmp_path_factory: pytest.TempPathFactory) -> None:
+    """Let printed commands begin with plain ``raftkit``, whether or not the shell has activated the environment."""
+    folder = tmp_path_factory.mktemp("bin")
+    for name in ("raftkit", "dask"):
+        (folder / name).symlink_to(os.path.join(sysconfig.get_path("scripts"), name))
+    os.environ["PATH"] = f"{folder}{os.pathsep}{os.environ['PATH']}"
 
 
 @pytest.fixture

@@ -1,10 +1,32 @@
-on: push
+# Runs the course's own tests on a Go lab after each push, with many seeds. A failure appears on its line of code.
+# Copy this file to .github/workflows/test.yml in your lab's repository, and fill in RAFTKIT below.
+name: test
+on: [push, workflow_dispatch]
+permissions:
+  contents: read
 jobs:
   raft:
     runs-on: ubuntu-24.04
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
-      - run: pipx install "raftkit-lab[go] @ git+$RAFTKIT"
-        env: {RAFTKIT: "the address from which you cloned raftkit"}
-      - run: raftkit test --impl .
-      - {if: failure(), run: raftkit why}
+
+      - name: Install raftkit and Go
+        run: pipx install "raftkit-lab[go] @ git+$RAFTKIT"
+        env:
+          RAFTKIT: https://github.com/OWNER/raftkit # the address from which you cloned raftkit
+
+      # Each push gets new seeds. While the lab is unfinished, name the parts that should pass: raftkit gotest 3A 3B ...
+      # For a Raft in Python, use: raftkit stress --impl . -n 100 --for 15m -o raftkit-results
+      - name: Run each test 100 times, or until 15 minutes are over
+        run: raftkit gotest -n 100 --for 15m -o raftkit-results --junit junit.xml
+
+      # To see a timeline, download the artifact and open report.html in the folder of a failed test.
+      - name: Keep the failures and their timelines
+        if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: raftkit-results
+          path: |
+            raftkit-results
+            junit.xml

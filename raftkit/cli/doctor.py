@@ -280,7 +280,7 @@ def _developers() -> list[DoctorLine]:
     missing = [name for name in ("hypothesis", "jsonschema", "mypy", "ruff") if not _is_there(name)]
     if not missing:
         return [DoctorLine("make check", FindingStatus.OK, "hypothesis, jsonschema, mypy, ruff")]
-    cure = "pip install -e '.[dev]'"
+    cure = shlex.join(["pip", "install", "-e", f"{suites_dir().parent}[dev]"])
     return [DoctorLine("make check", FindingStatus.MISSING, f"not installed: {', '.join(missing)}", cure)]
 
 

@@ -12,6 +12,7 @@ import typer
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.options import duration_ns, parse_option
 from raftkit.cli.tracing import trace_if_needed
+from raftkit.support.workflow_commands import escape_commands
 
 if TYPE_CHECKING:
     from raftkit.trace import Event
@@ -73,7 +74,7 @@ def _write(lines: Iterator[str], output: Path | None) -> None:
     """Write to standard output, or to a file that is whole or not there at all."""
     if output is None:
         for line in lines:
-            sys.stdout.write(f"{line}\n")
+            sys.stdout.write(escape_commands(f"{line}\n"))
         return
     is_special = output.exists() and not output.is_file()
     target = output if is_special else output.with_name(f".{output.name}.{os.getpid()}.tmp")

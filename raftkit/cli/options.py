@@ -156,6 +156,12 @@ OutputOption = Annotated[
         help="Folder for the results. Default: a new folder in .raftkit/runs.",
     ),
 ]
+JunitOption = Annotated[
+    Path | None,
+    typer.Option(
+        metavar="FILE", help="Write the results to FILE as JUnit XML, which CI systems can display."
+    ),
+]
 JsonOption = Annotated[
     Path | None,
     typer.Option(

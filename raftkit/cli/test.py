@@ -18,6 +18,7 @@ from raftkit.cli.options import (
     ImplOption,
     IsolateOption,
     JsonOption,
+    JunitOption,
     KeywordOption,
     MemoryLimitOption,
     OraclesOption,
@@ -99,9 +100,7 @@ def run_tests(
         ),
     ] = None,
     json: JsonOption = None,
-    junit: Annotated[
-        Path | None, typer.Option(metavar="FILE", help="Write the results to FILE as a JUnit report.")
-    ] = None,
+    junit: JunitOption = None,
     keyword: KeywordOption = "",
     go_run: GoRunOption = "",
     profile: Annotated[

@@ -8,6 +8,7 @@ from raftkit.course.names import shown_part
 from raftkit.model import MISSING_PARTS, SECOND, Result, Verdict, comes_last
 from raftkit.report.defects import defect_key, find_defects
 from raftkit.report.failure_layout import failure_text
+from raftkit.report.github import publish_run
 from raftkit.report.lab_output import LEGEND, ending, heading
 from raftkit.report.last_screen import closing_lines
 from raftkit.report.remarks import RemarksTold
@@ -246,6 +247,9 @@ class Console:
         last = last_line(
             verdict, results, self._implementation, seeds, wall_seconds, cpu_seconds, self._missing
         )
+        remarks = RemarksTold(result.remarks for result in results).lines()
+        unchecked = UncheckedSummary(result.not_judged for result in results).lines()
+        publish_run(last, [*table(results), *unchecked, *remarks], find_defects(self._failures))
         if self._failures:
             last = _in_one_row(last, self._screen.width)
             self._print_defects(results, [*next_step.splitlines(), last])

@@ -7,6 +7,8 @@ wider than the terminal breaks after a slash.
 import re
 from collections.abc import Iterator
 
+from raftkit.support.installation import SUBCOMMAND, pasteable
+
 NARROWEST = 40
 """The least room that an indented text keeps. A narrower terminal breaks its lines itself."""
 LONGEST_LABEL = 20
@@ -14,8 +16,7 @@ LONGEST_LABEL = 20
 CONTINUED = " \\"
 
 _COMMAND = re.compile(
-    r"(?:^ *|  |: )(?=(?:raftkit (?:test|gotest|stress|chaos|explore|bisect|zoo|grade|why|replay|shrink|logs|timeline)"
-    r"|docker run|\S*python[\d.]* -m|pip install) )"
+    rf"(?:^ *|  |: )(?=(?:(?:'[^']*/|\S*/)?(?:raftkit'? {SUBCOMMAND}|python[\d.]*'? -m)|docker run|uv pip install) )"
 )
 """What stands before a command: the line's indentation, a gap, or a colon."""
 _SHELL_WORD = re.compile(r"""(?:'[^']*'|"[^"]*"|\S)+""")
@@ -27,7 +28,8 @@ _PATH_PART = re.compile(r"[^/]*/+|[^/]+")
 
 
 def fit(text: str, width: int | None) -> str:
-    """Return the text with no line wider than ``width``. None, the width of a pipe, changes nothing."""
+    """Return the text with commands that can be pasted, and no line wider than ``width``, which is None for a pipe."""
+    text = pasteable(text)  # first, because a command may get longer
     if width is None or width < NARROWEST:
         return text
     return "\n".join(row for line in text.split("\n") for row in _fold(line, width))

@@ -10,6 +10,8 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 
+from raftkit.support.workflow_commands import escape_commands
+
 Write = Callable[[str], None]
 _LESS_OPTIONS = "FRX"
 """Leave at once if all fits, let colours through, leave the text on the screen: git's choice."""
@@ -82,7 +84,7 @@ def _wait(pager: subprocess.Popen[bytes]) -> None:
 
 def _write_plainly(row: str) -> None:
     try:
-        sys.stdout.write(row)
+        sys.stdout.write(escape_commands(row))
     except BrokenPipeError:
         _leave()
 

@@ -7,6 +7,7 @@ from typing import Any, Protocol, TextIO
 
 from raftkit.course.names import rename_tests
 from raftkit.report.folding import fit
+from raftkit.support.workflow_commands import escape_commands
 
 
 class Screen(Protocol):
@@ -45,7 +46,7 @@ class PlainScreen:
         if self.is_broken:
             return
         try:
-            self._stream.write(rename_tests(text) + "\n")
+            self._stream.write(escape_commands(fit(rename_tests(text), self.width)) + "\n")
             self._stream.flush()
         except OSError as error:
             self.is_broken = True
@@ -81,7 +82,9 @@ class TerminalScreen:
         if self.is_broken:
             return
         try:
-            self._console.print(fit(rename_tests(text), self.width), style=style, soft_wrap=True)
+            self._console.print(
+                escape_commands(fit(rename_tests(text), self.width)), style=style, soft_wrap=True
+            )
         except OSError:  # the terminal was closed
             self._break()
 
@@ -166,7 +169,7 @@ def print_text(text: str, stream: TextIO | None = None) -> None:
     """Print text for people, on standard output by default. On a terminal, no line is wider than the terminal."""
     stream = stream or sys.stdout
     size = terminal_size(stream)
-    print(fit(text, size.columns if size else None), file=stream, flush=True)
+    print(escape_commands(fit(text, size.columns if size else None)), file=stream, flush=True)
 
 
 def print_error(text: str) -> None:

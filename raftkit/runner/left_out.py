@@ -159,7 +159,7 @@ def refuse_faults(location: Location, mode: RunMode, test: Test) -> None:
             "this test sets which server times out first, but this works only for Python",
             expected="a test without `timeouts`",
             observed="nothing has run; this says nothing about the implementation",
-            advice="use raftkit chaos: its tests work for every language",
+            advice="use `raftkit chaos`: its tests work for every language",
             verdict=Verdict.ERROR,
         )
     if found := sorted(impossible_faults(location, mode) & test.step_names):

@@ -8,6 +8,8 @@ from typing import Any
 
 import typer
 
+from raftkit.support.workflow_commands import escape_commands_in_json
+
 
 def encode_json(value: Any) -> bytes:
     """Return a value as JSON that people can read."""
@@ -63,7 +65,7 @@ class AtomicFile:
             OSError: It could not; the content before is still there.
         """
         if self.is_special:
-            self.path.write_bytes(data)
+            self.path.write_bytes(escape_commands_in_json(data))  # as with `--json -`, it may lead to the log
             return
         temporary = self._temporary
         try:

@@ -8,6 +8,7 @@ import pytest
 
 from raftkit.cli import doctor
 from raftkit.cli.doctor import DoctorLine, FindingStatus
+from raftkit.support.installation import pasteable
 
 
 @pytest.mark.parametrize("look", doctor.LOOKS, ids=lambda look: look.__name__.strip("_"))
@@ -28,7 +29,7 @@ def test_a_missing_package_breaks_raftkit(monkeypatch, capsys):
     assert doctor.doctor() == 3
     shown = capsys.readouterr().out
     assert "BROKEN  greenlet" in shown
-    assert "to fix this: pip install greenlet" in shown
+    assert pasteable("to fix this: pip install greenlet") in shown
     assert shown.endswith("BROKEN: greenlet\n")
 
 

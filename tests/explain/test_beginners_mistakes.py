@@ -1,6 +1,5 @@
 """Mistakes of the first hours: each is told in its own words, at its line."""
 
-import sys
 from pathlib import Path
 
 import pytest
@@ -107,7 +106,7 @@ def test_a_missing_package_comes_with_the_command_that_installs_it_where_it_is_l
     """And not with advice on files."""
     with pytest.raises(ContractError) as missing:
         check_implementation(str(write(tmp_path, "import random", "import no_such_package\nimport random")))
-    assert f"{sys.executable} -m pip install no_such_package" in missing.value.advice
+    assert "\npip install no_such_package" in missing.value.advice
 
 
 def test_what_is_printed_and_where_it_would_stop_is_not_lost_silently(tmp_path: Path) -> None:

@@ -86,7 +86,7 @@ SPECS = {
 def _text(spec: str, folder: Path) -> str:
     with pytest.raises(ContractError) as caught:
         check_implementation(spec, impls=folder / "impls")
-    return str(caught.value).replace(str(folder.resolve()), "/FOLDER").replace(sys.executable, "PYTHON")
+    return str(caught.value).replace(str(folder.resolve()), "/FOLDER")
 
 
 def _lay_out(folder: Path) -> None:

@@ -66,7 +66,7 @@ def run_explore(options: ExploreOptions) -> int:
     if Ability.INLINE not in location.language.can:
         raise RaftkitError(
             "raftkit explore works only for Python, because it must choose which server times out first. "
-            "For a Go lab or another language, use raftkit chaos."
+            "For a Go lab or another language, use `raftkit chaos`."
         )
     check_writable("--output", options.output)
     mode = RunMode(schedule=FIRST_SCHEDULE)  # the search chooses every fault, so no seed may add delays

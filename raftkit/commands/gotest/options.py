@@ -51,6 +51,7 @@ class GoTestOptions:
     output: Path | None = None
     keep: str = ""
     json: Path | None = None
+    junit: Path | None = None
     verbose: bool = False
     other_labs: tuple[str, ...] = ()
     on_result: Callable[[Result], None] = lambda result: None

@@ -1,4 +1,4 @@
-"""Shows the runs of a lab's own tests: one seed in the lab's lines, many in the table of ``stress``; and as JSON."""
+"""Shows the runs of a lab's own tests: one seed in the lab's lines, many in the table of ``stress``; and in files."""
 
 import time
 from contextlib import suppress
@@ -6,10 +6,11 @@ from dataclasses import replace
 from pathlib import Path
 
 from raftkit.commands.gotest.results import GoEntry, repeat_result
-from raftkit.model import Result
+from raftkit.model import Result, Verdict
 from raftkit.report.console import Console, ProgressLine
-from raftkit.report.failure_layout import relative_path
+from raftkit.report.failure_layout import failure_text, relative_path
 from raftkit.report.json_report import encode_test, json_report
+from raftkit.report.junit import JunitCase, JunitOutcome, junit_xml
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.short_failure import has_cause
 from raftkit.report.terminal import Screen, open_screen
@@ -17,7 +18,7 @@ from raftkit.report.totals import RunVerdict
 from raftkit.runs.batch.live_view import open_view
 from raftkit.runs.batch.progress import RunProgress
 from raftkit.runs.batch.session import say
-from raftkit.runs.batch.summary import group_report, left_lines, summary_lines
+from raftkit.runs.batch.summary import group_report, left_lines, publish_batch, summary_lines
 from raftkit.runs.batch.task import StressTask
 from raftkit.runs.past.text import saved_files
 from raftkit.support.files import AtomicFile
@@ -132,6 +133,7 @@ class ManySeedsView:
 
     def summary(self, next_step: str) -> None:
         """Print the table, the groups of failures and the verdict."""
+        publish_batch(self._progress)
         say(summary_lines(self._progress, open_screen().width, next_step))
 
 
@@ -139,6 +141,7 @@ class JsonFile:
     """The file of ``--json``: every run, as ``raftkit test`` reports it."""
 
     def __init__(self, path: Path, progress: RunProgress) -> None:
+        self.path = path
         self._file = AtomicFile(path)
         self._progress = progress
         self._places = {test.name: place for place, test in enumerate(progress.spec.tests)}
@@ -176,6 +179,45 @@ class JsonFile:
             },
         )
         self._file.write(report)
+
+
+class JunitFile:
+    """The file of ``--junit``: a case for each run. With several seeds it is named ``TestBackup2B[7]``."""
+
+    def __init__(self, path: Path, progress: RunProgress) -> None:
+        self.path = path
+        self._progress = progress
+        self._cases: dict[tuple[int, str], JunitCase] = {}
+
+    def add(self, entry: GoEntry) -> None:
+        """Add a run."""
+        self._cases[entry.seed, entry.test] = JunitCase(
+            classname=entry.result.part,
+            name=entry.test if self._progress.spec.seeds.size == 1 else f"{entry.test}[{entry.seed}]",
+            seconds=entry.result.wall_seconds,
+            outcome=self._outcome(entry),
+        )
+
+    replace = add
+
+    def _outcome(self, entry: GoEntry) -> JunitOutcome | None:
+        if entry.verdict is Verdict.PASSED:
+            return None
+        if entry.verdict in (Verdict.NOT_RUN, Verdict.NOT_APPLICABLE):
+            return JunitOutcome("skipped", entry.result.reason)
+        text = failure_text(_record(self._progress, entry))
+        return JunitOutcome(
+            "error" if entry.verdict.is_inconclusive else "failure", entry.result.reason, text
+        )
+
+    def write(self, verdict: RunVerdict) -> None:
+        """Write the file, whole.
+
+        Raises:
+            OSError: It cannot be written.
+        """
+        title = self._progress.spec.versions[0].named
+        AtomicFile(self.path).write(junit_xml(title, list(self._cases.values()), f"verdict: {verdict}"))
 
 
 def _record(progress: RunProgress, entry: GoEntry) -> ReportedResult:

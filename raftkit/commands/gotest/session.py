@@ -17,7 +17,7 @@ from raftkit.commands.gotest.labs import find_package, labs_beside, names_a_lab
 from raftkit.commands.gotest.one_process import sockets_of
 from raftkit.commands.gotest.options import GoTestOptions, first_lines, next_step
 from raftkit.commands.gotest.process import GoTestProgram
-from raftkit.commands.gotest.report import JsonFile, ManySeedsView, OneSeedView
+from raftkit.commands.gotest.report import JsonFile, JunitFile, ManySeedsView, OneSeedView
 from raftkit.commands.gotest.results import GoEntry, GoResultWriter, OrderedPool, read_journal, store_cause
 from raftkit.commands.gotest.select import list_tests, part_of, select_tests
 from raftkit.commands.gotest.worker import GoTestWorker
@@ -184,15 +184,16 @@ def _run(options: GoTestOptions, package: Package, program: GoTestProgram, progr
     view = (
         OneSeedView(progress, is_verbose=options.verbose) if spec.seeds.size == 1 else ManySeedsView(progress)
     )
-    json = JsonFile(options.json, progress) if options.json else None
+    files: list[JsonFile | JunitFile] = [JsonFile(options.json, progress)] if options.json else []
+    files += [JunitFile(options.junit, progress)] if options.junit else []
     explainer = Explainer(package, program, spec, progress.folder)
 
     def report(entry: GoEntry, printed: str = "") -> Result:
         view.add(entry, printed)
         explainer.add(entry)
         options.on_result(entry.result)
-        if json is not None:
-            json.add(entry)
+        for file in files:
+            file.add(entry)
         return entry.result
 
     worker = partial(GoTestWorker, package, program, is_verbose=options.verbose, on_begin=view.begin)
@@ -208,12 +209,12 @@ def _run(options: GoTestOptions, package: Package, program: GoTestProgram, progr
     except KeyboardInterrupt:
         progress.interrupt()
     if explainer.chosen and not (progress.was_interrupted or view.is_broken):
-        _explain(explainer, progress, jobs, [view] if json is None else [view, json])
-    try:
-        if json is not None:
-            json.write(progress.verdict)
-    except OSError as error:
-        progress.troubles.append(f"error: {options.json} could not be written: {error.strerror}")
+        _explain(explainer, progress, jobs, [view, *files])
+    for file in files:
+        try:
+            file.write(progress.verdict)
+        except OSError as error:
+            progress.troubles.append(f"error: {file.path} could not be written: {error.strerror}")
     progress.write_run(progress.verdict)
     view.summary(next_step(options, package, spec))
     return Exit.INTERRUPTED if view.is_broken else loop.exit_code(progress.verdict)
@@ -223,7 +224,7 @@ def _explain(
     explainer: Explainer,
     progress: RunProgress,
     jobs: int,
-    reports: list[OneSeedView | ManySeedsView | JsonFile],
+    reports: list[OneSeedView | ManySeedsView | JsonFile | JunitFile],
 ) -> None:
     """Add causes and timelines to the stored failures, and to their reports."""
     progress.write_run(progress.verdict)

@@ -39,7 +39,7 @@ from raftkit.runs.batch.seeds import Seeds
 from raftkit.runs.batch.session import begin, find_stress_run, lock_run, run_folder, say, write_report
 from raftkit.runs.batch.spec import BatchSpec, PlannedTest, StressError, load_spec
 from raftkit.runs.batch.subjects import load_implementation, name_of_raft, name_tests
-from raftkit.runs.batch.summary import resume_command, summary_lines
+from raftkit.runs.batch.summary import publish_batch, resume_command, summary_lines
 from raftkit.runs.batch.task import StressTask
 from raftkit.runs.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, ChaosOptions
 from raftkit.suite import Test, find_tests, suites_dir
@@ -209,7 +209,7 @@ def _reopen(options: StressOptions, jobs: int, stack: ExitStack) -> RunProgress:
     folder = lock_run(find_stress_run(names[0] if names else ""), stack)
     progress = resume_run(folder, jobs, keep=options.keep or None)
     if options.chaos is not None and not progress.spec.is_chaos:
-        raise StressError(f"{folder.name} is not a chaos run\n  try: raftkit stress --resume {folder.name}")
+        raise StressError(f"{folder.name} is not a chaos run\n  try: {resume_command(folder, progress.spec)}")
     return (
         progress if options.runs is None else resume_run(folder, jobs, seeds=_longer(progress, options.runs))
     )
@@ -255,6 +255,7 @@ def finish(progress: RunProgress, loop: StressLoop, json: Path | None) -> int:
     write_report(progress, lambda: stress_report(progress), json)
     progress.write_run(progress.verdict)
     harder = next_step(progress.spec, progress.done) if progress.verdict is RunVerdict.PASSED else ""
+    publish_batch(progress)
     say(summary_lines(progress, open_screen().width, harder))
     with after_verdict(DRAWING, lambda text: print_error(f"warning: {text}")):
         draw_pictures(progress)

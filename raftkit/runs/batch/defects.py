@@ -34,7 +34,14 @@ class BatchDefects:
                     seed=entry.seed,
                     failure=failure,
                 )
-                self._groups[ReportedResult(result=result, repeat="", folder=entry.folder, group=key)] = group
+                record = ReportedResult(
+                    result=result,
+                    repeat="",
+                    folder=entry.folder,
+                    group=key,
+                    implementation=spec.versions[0].spec,
+                )
+                self._groups[record] = group
         places = {test.name: place for place, test in enumerate(spec.tests)}
         self.defects = find_defects(sorted(self._groups, key=lambda record: places[record.result.id]))
 

@@ -1,6 +1,5 @@
 """The summary of a stress run: the tests, the groups of failures, and the failure rate."""
 
-import shlex
 from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path
@@ -14,6 +13,7 @@ from raftkit.model import Blame
 from raftkit.report.console import verdict_word
 from raftkit.report.defects import Defect
 from raftkit.report.failure_layout import relative_path
+from raftkit.report.github import publish_run
 from raftkit.report.last_screen import COLUMNS, closing_lines
 from raftkit.report.short_failure import Detail
 from raftkit.report.source_listing import line_style
@@ -26,7 +26,7 @@ from raftkit.runs.batch.run_folder import repeat_run
 from raftkit.runs.batch.spec import BatchSpec
 from raftkit.runs.batch.statistics import sentence
 from raftkit.runs.past.text import blame_in, drawn_in, watched_lines
-from raftkit.support.paths import RUNS
+from raftkit.support.paths import run_argument
 from raftkit.support.text import (
     format_count,
     format_duration,
@@ -35,6 +35,7 @@ from raftkit.support.text import (
     sanitize_lines,
     shorten,
 )
+from raftkit.support.workflow_commands import is_github_actions
 
 
 def failure_title(broke: FailureSignature, blame: Blame | None = None) -> str:
@@ -113,13 +114,7 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
     *lines, last = last_lines(progress, word, names, _STYLES.get(word, "bold yellow"))
     lines += [(next_step, "")] if word == "PASS" and next_step else []
     rate = [(text, "bold") for text in _rates(tally.tests, tally.all, width or COLUMNS)]
-    notes = [
-        (text, "yellow")
-        for text in (*_inconclusive(progress), *tally.unjudged.lines(), *tally.remarks.lines())
-    ]
-    if (left_out := len(tally.groups) - GROUPS_IN_SUMMARY) > 0:
-        notes.append((f"{pluralize(left_out, 'rarer kind')} of failure not shown; --json lists all", ""))
-    found = progress.find_defects()
+    notes, found = list(_notes(progress)), progress.find_defects()
     if not found.defects:
         yield from (*rate, *notes, *lines, last)
         return
@@ -129,6 +124,25 @@ def summary_lines(progress: RunProgress, width: int | None = None, next_step: st
     for text in closing_lines(found.defects, [text for text, _ in below], width, report=report):
         yield text, "red" if text[5:8] == " × " else line_style(text)
     yield from below
+
+
+def publish_batch(progress: RunProgress) -> None:
+    """On GitHub Actions, annotate the defects and write the job summary."""
+    if not is_github_actions():
+        return
+    tally, found = progress.tally, progress.find_defects()
+    word = verdict_word(progress.verdict, tally.all.passed)
+    *others, (last, _) = last_lines(progress, word, progress.spec.titles[0], "")
+    overview = [text for text, _ in (*counts_table(tally.tests.items()), *_notes(progress), *others)]
+    publish_run(last, overview, found.defects, partial(_defect_lines, progress, found))
+
+
+def _notes(progress: RunProgress) -> Iterator[Line]:
+    tally = progress.tally
+    for text in (*_inconclusive(progress), *tally.unjudged.lines(), *tally.remarks.lines()):
+        yield text, "yellow"
+    if (left_out := len(tally.groups) - GROUPS_IN_SUMMARY) > 0:
+        yield f"{pluralize(left_out, 'rarer kind')} of failure not shown; --json lists all", ""
 
 
 def _rates(tests: Mapping[str, RunCount], whole: RunCount, width: int) -> list[str]:
@@ -184,17 +198,12 @@ def left_lines(progress: RunProgress) -> Iterator[Line]:
 
 def run_name(progress: RunProgress) -> str:
     """Return the run's name for other commands: its id, or its path if it is outside the usual folder."""
-    return _name_in_shell(progress.folder)
+    return run_argument(progress.folder)
 
 
 def resume_command(folder: Path, spec: BatchSpec) -> str:
     """Return the command that continues a run."""
-    return f"raftkit {spec.command} --resume {_name_in_shell(folder)}"
-
-
-def _name_in_shell(folder: Path) -> str:
-    is_usual = folder.parent == RUNS.resolve()
-    return shlex.quote(folder.name if is_usual else relative_path(str(folder)))
+    return f"raftkit {spec.command} --resume {run_argument(folder)}"
 
 
 def _defect_lines(
@@ -212,7 +221,7 @@ def _defect_lines(
         rows += [("" if number else "drawn", line) for number, line in enumerate(lines)]
     rows += [("repeat", repeat_command(progress, first.test, first.seed))]
     if kept and progress.is_kept and detail.has_extras:
-        folder = f"{run_name(progress)}/{kept.folder}"
+        folder = run_argument(progress.folder, kept.folder)
         rows += [("look", f"raftkit logs {folder}")]
         if progress.spec.is_gotest:
             rows += [("more", f"raftkit why {folder}")]

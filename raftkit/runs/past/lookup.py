@@ -1,5 +1,6 @@
 """Finds the run that a command names: ``last``, a run's id or its beginning, a test in it, or a path."""
 
+import shlex
 from pathlib import Path
 
 from raftkit.course.names import name_among
@@ -30,7 +31,7 @@ def find_run(name: str = LAST, runs: Path = RUNS) -> SavedRun:
     if path.suffix and path.is_file():  # no run's name has a dot
         advice = f"use its folder: {path.parent}"
         if path.suffix in (".yaml", ".yml"):
-            advice = f"`raftkit test {name}` makes a run"
+            advice = f"`raftkit test {shlex.quote(name)}` makes a run"
         elif is_code(name):
             advice = advice_on_code(name)
         raise NoSuchRun(f"{name} is a file, not a run", advice=advice)

@@ -21,6 +21,7 @@ from raftkit.report.short_failure import WHOLE, Detail, cause_and_code, in_short
 from raftkit.runner.recipe import Recipe
 from raftkit.runs.past.history import OUTPUT_FILE, RUN_NAME, RunReport, SavedRun, TestReport
 from raftkit.runs.past.store import is_under_way
+from raftkit.support.paths import run_argument
 from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import sanitize_line
 
@@ -146,7 +147,7 @@ def failure_lines(run: SavedRun, width: int | None = None) -> Iterator[str]:
         yield f"  {'more':<{LABEL_WIDTH}} {sanitize_line(shlex.join(['raftkit', 'replay', folder, '--when-decided']))}"
     order = [defect.folder for defect in run.report.defects if defect.folder] if run.report else []
     if run.case in order[:-1]:
-        command = shlex.join(["raftkit", "why", f"{run.id}/{order[order.index(run.case) + 1]}"])
+        command = f"raftkit why {run_argument(run.path, order[order.index(run.case) + 1])}"
         yield f"  {'next':<{LABEL_WIDTH}} {sanitize_line(command)}"
 
 
@@ -209,7 +210,7 @@ def _record(run: SavedRun, test: TestReport) -> ReportedResult:
     else:
         trace = relative_path(str(path))
         if not path.with_name("report.html").exists():
-            trace += f"   picture: raftkit timeline {run.id}/{test.name}"
+            trace += f"   picture: raftkit timeline {run_argument(run.path, test.name)}"
     recipe = _recipe(test)
     return ReportedResult(
         result=_result(test),

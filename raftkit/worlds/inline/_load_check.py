@@ -1,8 +1,6 @@
 """Load an implementation once, before any test runs, and check its shape."""
 
 import errno
-import shlex
-import sys
 from collections.abc import Callable
 from dataclasses import replace
 from difflib import get_close_matches
@@ -165,7 +163,7 @@ def _how_to_import(location: Location, error: ImportError) -> str:
     if name == location.path.stem:
         return f"here, {name} means this file. If you mean a package, rename the file, and give its new path to --impl"
     if type(error).__name__ == "PackageNotFoundError":
-        return f"a copy has no metadata; install the library: {shlex.quote(sys.executable)} -m pip install ITS_FOLDER"
+        return "a copy has no metadata; install the library: pip install ITS_FOLDER"
     if not isinstance(error, ModuleNotFoundError) or not name.isidentifier():
         return "import modules and packages in the same folder by their names"
     if (location.path.parent / f"{name}.py").is_symlink():
@@ -176,11 +174,10 @@ def _how_to_import(location: Location, error: ImportError) -> str:
     if no_packages := _no_packages_below(location.path, name):
         folders = " and to ".join(f"{folder.name}/" for folder in no_packages)
         return f"add an empty file __init__.py to {folders}, so that Python can find {name}"
-    python = shlex.quote(sys.executable)
     return (
         f"{name} is not in the file's folder, and not in raftkit's own environment. If it is a package, install it in "
         "that environment:\n"
-        f"{python} -m pip install {name}"
+        f"pip install {name}"
     )
 
 

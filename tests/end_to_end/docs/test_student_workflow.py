@@ -1,30 +1,97 @@
-"""The workflow for a student's repository is ten lines, and its commands do what the page says."""
+"""The commands of the workflow for a student's repository do what its comments say."""
 
+import os
+import re
 import shlex
 import shutil
 from pathlib import Path
+from xml.etree import ElementTree
 
+import pytest
 import yaml
 from raftkit_command import run_raftkit
 
+from raftkit.course.go.command import packaged_go
+
 ROOT = Path(__file__).parents[3]
 WORKFLOW = (ROOT / "docs/examples/test.yml").read_text()
-(JOB,) = yaml.safe_load(WORKFLOW)["jobs"].values()
-TEST, WHY = (
-    shlex.split(step["run"])[1:] for step in JOB["steps"] if step.get("run", "").startswith("raftkit")
-)
+*_, TEST, UPLOAD = yaml.safe_load(WORKFLOW)["jobs"]["raft"]["steps"]
+FOR_GO = shlex.split(TEST["run"])[1:]
+FOR_PYTHON = shlex.split(re.findall("use: raftkit (.*)", WORKFLOW)[0])
+RESULTS, JUNIT = UPLOAD["with"]["path"].split()
+
+needs_go = pytest.mark.skipif(not packaged_go(), reason="no Go toolchain here")
 
 
-def test_the_workflow_fails_where_there_is_no_raft(tmp_path):
-    """Without ``--impl``, raftkit would test its reference, and the check would be green."""
+def on_github(workspace: Path) -> dict[str, str]:
+    return os.environ | {"GITHUB_ACTIONS": "true", "GITHUB_WORKSPACE": str(workspace)}
+
+
+def run_step(workspace: Path, *arguments: str):
+    """Run a command with fewer seeds than the workflow has."""
+    return run_raftkit(*arguments, "-n", "2", "-j", "1", cwd=workspace, env=on_github(workspace), timeout=300)
+
+
+def lab_with(folder: Path, old: str, new: str) -> int:
+    """Copy the Go lab with one change in election.go, and return the line of the change."""
+    shutil.copytree(ROOT / "impls/go/2022", folder, dirs_exist_ok=True)
+    text = (file := folder / "src/raft/election.go").read_text()
+    file.write_text(text.replace(old, new, 1))
+    return text[: text.index(old)].count("\n") + 1
+
+
+@pytest.mark.parametrize("command", [FOR_GO, FOR_PYTHON], ids=["go", "python"])
+def test_the_workflow_fails_where_there_is_no_raft(tmp_path, command):
+    """If raftkit tested its reference instead, the check would be green."""
     (tmp_path / "README.md").touch()
-    done = run_raftkit(*TEST, cwd=tmp_path)
+    done = run_step(tmp_path, *command)
     assert (done.returncode, done.stdout) == (4, "")
-    assert "has no raft.py" in done.stderr
+    assert "\n::error title=" in done.stderr
 
 
-def test_the_workflow_fails_a_wrong_raft_and_explains_it(tmp_path):
+def test_the_workflow_fails_a_wrong_python_raft_and_keeps_its_timeline(tmp_path):
     shutil.copy(ROOT / "impls/skeleton/raft.py", tmp_path)
-    assert run_raftkit(*TEST, "-x", "-j", "1", cwd=tmp_path).returncode == 1
-    assert "repeat" in run_raftkit(*WHY, cwd=tmp_path).stdout
-    assert len(WORKFLOW.splitlines()) == 10
+    done = run_step(tmp_path, *FOR_PYTHON, "TestInitialElection2A")
+    assert done.returncode == 1
+    assert done.stderr.startswith("::error file=raft.py,line=")
+    assert list((tmp_path / RESULTS).glob("*/report.html"))
+
+
+@pytest.mark.slow
+@needs_go
+def test_the_workflow_shows_a_go_failure_on_its_line_and_keeps_timeline_and_junit(tmp_path):
+    line = lab_with(
+        tmp_path,
+        "if own := rf.log.term(last); term != own {",
+        'panic("<&> ##[error]x"); if own := rf.log.term(last); term != own {',
+    )
+    done = run_step(tmp_path, *FOR_GO, "TestInitialElection2A", "--seed", "1")
+    assert done.returncode == 1
+    assert done.stderr.startswith(f"::error file=src/raft/election.go,line={line},")
+    assert "## [error]x" in done.stdout
+    assert "##[" not in done.stdout
+    assert list((tmp_path / RESULTS).glob("*/report.html"))
+    (suite,) = ElementTree.parse(tmp_path / JUNIT).getroot()
+    assert [suite.get(count) for count in ("tests", "failures", "errors")] == ["2", "2", "0"]
+    failure = suite.findtext("testcase[@name='TestInitialElection2A[2]']/failure")
+    assert "<&>" in failure
+    assert "--seed 2" in failure
+
+
+@pytest.mark.slow
+@needs_go
+@pytest.mark.parametrize("command", ["gotest", "test"])
+def test_a_compile_error_is_on_its_line(tmp_path, command):
+    line = lab_with(tmp_path, "return term > own", "return trem > own")
+    assert (
+        f"::error file=src/raft/election.go,line={line},"
+        in run_raftkit(command, "2A", cwd=tmp_path, env=on_github(tmp_path), timeout=300).stderr
+    )
+
+
+@pytest.mark.slow
+@needs_go
+def test_the_workflow_passes_a_correct_lab_without_annotations(tmp_path):
+    done = run_step(tmp_path, *FOR_GO, "TestInitialElection2A", "--impl", str(ROOT / "impls/go/2022"))
+    assert (done.returncode, done.stderr) == (0, "")
+    assert [list(case) for case in ElementTree.parse(tmp_path / JUNIT).iter("testcase")] == [[], []]

@@ -227,7 +227,7 @@ def _require_go() -> None:
     except ContractError as error:
         raise ClusterError(
             f"a worker's machine cannot build Go labs: {error.message}\n"
-            "  try        run pip install 'raftkit-lab[go]' there"
+            "  try        run `raftkit doctor` there: it says how to install Go"
         ) from None
 
 

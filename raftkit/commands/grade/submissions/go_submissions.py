@@ -5,10 +5,11 @@ from dataclasses import replace
 
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.contract import locate
+from raftkit.course.go.command import INSTALL_GO
 from raftkit.errors import ContractError
 from raftkit.worlds.go import find_toolchain
 
-NO_GO = "it is a Go lab, and this machine has no working Go: pip install 'raftkit-lab[go]'"
+NO_GO = f"it is a Go lab, and this machine has no working Go: {INSTALL_GO}"
 
 
 def with_go_checked(prepared: UnpackedSubmission, *, trust_go: bool) -> UnpackedSubmission:

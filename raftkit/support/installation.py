@@ -1,0 +1,73 @@
+"""Rewrites the commands in a message, so that they run when the user pastes them into their shell.
+
+Messages spell commands in the usual way, as ``raftkit why`` or ``pip install numpy``, and results store them so: a
+stored result may be read on another machine. But ``raftkit`` may not be on PATH, and after ``uv tool install`` or
+``pipx install``, the shell's ``pip`` belongs to another environment. So a command is rewritten when it is printed::
+
+    raftkit why         →  .venv/bin/raftkit why
+    pip install numpy   →  uv pip install --python /home/me/.local/share/uv/tools/raftkit-lab/bin/python numpy
+
+In a message, a command must begin a line, or follow a backtick, a parenthesis, a colon, a pipe or two spaces. Never
+tell the user to install ``raftkit-lab[extra]``: it is not on PyPI. Name the package that is missing.
+"""
+
+import importlib.util
+import os
+import re
+import shlex
+import shutil
+import site
+import sys
+import sysconfig
+from pathlib import Path
+
+SUBCOMMAND = (
+    "(?:new|test|gotest|docs|doctor|why|logs|timeline|debug|replay|shrink|stress|chaos|explore|grade|zoo|bisect|diff"
+    "|export|linearizable|suites|runs(?=`|$| list| show| prune))"  # "raftkit runs the test again" is a sentence
+)
+_COMMAND = re.compile(
+    rf"(?:^|(?<=[`(])|(?<=[ :|] ))(?:raftkit(?= {SUBCOMMAND}(?![\w:]))|dask(?= worker| scheduler)|pip install(?= ))"
+    r"|(?<=`)raftkit$",  # the line was wrapped inside the command
+    re.MULTILINE,
+)
+
+
+def pasteable(text: str) -> str:
+    """Return the text with each command in the form that reaches this installation of raftkit."""
+    return _COMMAND.sub(lambda found: _installer() if found[0] == "pip install" else program(found[0]), text)
+
+
+def program(name: str) -> str:
+    """Return the words with which the user's shell starts a program of raftkit's environment."""
+    script = _scripts_folder() / name
+    if not script.is_file():
+        return f"{_shell_path(sys.executable)} -m {name}"
+    found = shutil.which(name)
+    # `uv run` and `uvx` set UV, and add the environment to the PATH of this process alone.
+    is_only_on_our_path = "UV" in os.environ and found == str(script)
+    return name if found and script.samefile(found) and not is_only_on_our_path else _shell_path(str(script))
+
+
+def _scripts_folder() -> Path:
+    is_user_install = Path(__file__).is_relative_to(site.getusersitepackages())  # pip install --user
+    scheme = sysconfig.get_preferred_scheme("user") if is_user_install else sysconfig.get_default_scheme()
+    return Path(sysconfig.get_path("scripts", scheme))
+
+
+def _installer() -> str:
+    """Return the command that adds packages to raftkit's environment. Environments made by uv have no pip."""
+    python = _shell_path(sys.executable)
+    if importlib.util.find_spec("pip"):
+        return f"{python} -m pip install"
+    if shutil.which("uv"):
+        return f"uv pip install --python {python}"
+    return f"{python} -m ensurepip && {python} -m pip install"
+
+
+def _shell_path(path: str) -> str:
+    """Quote a program's path, and shorten it if it is in a folder below the current one."""
+    try:
+        relative = Path(path).relative_to(Path.cwd())
+    except (ValueError, OSError):
+        return shlex.quote(path)
+    return shlex.quote(str(relative) if len(relative.parts) > 1 else path)
