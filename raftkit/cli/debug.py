@@ -1,53 +1,170 @@
-"""Options of a debugger that stops time: where to stop, as people type it."""
+"""``raftkit debug``, the options that it shares with ``replay``, and the debugger of ``raftkit test -s``."""
 
 from __future__ import annotations
 
-import re
-from typing import TYPE_CHECKING
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING, Annotated
+
+import typer
 
 from raftkit.cli import restart_like_runner_child
+from raftkit.cli.completion import complete_runs
+from raftkit.cli.naming import answer_about_run
+from raftkit.cli.tracing import find_line_if_needed, trace_if_needed
 from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
-from raftkit.model import MS, SECOND, Limits, RunMode
+from raftkit.model import Limits, RunMode
+from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import print_text
 
 if TYPE_CHECKING:
-    from raftkit.runner.debugger import Breakpoints
-    from raftkit.runner.recipe import SavedFailure
+    from raftkit.commands.debug.searches import DebugOptions
 
-_TIME = re.compile(r"(\d+(?:\.\d+)?)(s|ms)")
-BEFORE_FAILURE_NS = 200 * MS
-"""How long before the failure --break-before-failure stops: a heartbeat or two, what the timeline shows first."""
+DELVE_PORT = 2345
+"""The default of VS Code and GoLand, too."""
+
+FailedRun = Annotated[
+    str,
+    typer.Argument(
+        metavar="RUN",
+        autocompletion=complete_runs,
+        help="A run ('last' or the beginning of its id), a test of a run (<run>/<test>-<seed>), or a "
+        "failure's folder. Default: the first defect of the last run.",
+        show_default=False,
+    ),
+]
+OtherImplementation = Annotated[
+    str | None,
+    typer.Option(
+        metavar="SPEC", help="Test another implementation. Default: the implementation that failed."
+    ),
+]
+WithoutIsolation = Annotated[
+    bool,
+    typer.Option(
+        "--no-isolate",
+        help="Do not isolate the code, even if it was isolated before. Use this option only for code "
+        "that you trust.",
+    ),
+]
+BreakAt = Annotated[
+    str | None,
+    typer.Option(metavar="TIME", help="Stop in the debugger at this virtual time, such as 2.310s."),
+]
+BreakOn = Annotated[
+    list[str] | None,
+    typer.Option(
+        metavar="WHAT",
+        help="Stop in the debugger at each such log line ('VOTE server=2 term=4'), or whenever this handler "
+        "begins ('append_entries server=0').",
+    ),
+]
+BreakBeforeFailure = Annotated[
+    bool,
+    typer.Option(
+        "--break-before-failure", help="Stop in the debugger 200 ms before the failure, in virtual time."
+    ),
+]
+BreakServer = Annotated[
+    int | None,
+    typer.Option(
+        metavar="N",
+        min=0,
+        max=1_000_000,
+        help="When the debugger stops at a time, stop in the code of this server.",
+    ),
+]
 
 
-def breaks(
-    at: str | None, on: list[str], before_failure: bool, server: int | None, kept: SavedFailure
-) -> Breakpoints:
-    """Where to stop.
+def debug(
+    run: FailedRun = "last",
+    impl: OtherImplementation = None,
+    no_isolate: WithoutIsolation = False,
+    break_at: BreakAt = None,
+    break_on: BreakOn = None,
+    break_before_failure: BreakBeforeFailure = False,
+    server: BreakServer = None,
+    listen: Annotated[
+        bool,
+        typer.Option(
+            "--listen",
+            help="Go only. Wait for VS Code or GoLand to connect, instead of opening Delve's prompt.",
+        ),
+    ] = False,
+    port: Annotated[
+        int | None,
+        typer.Option(
+            metavar="N",
+            min=0,
+            max=65535,
+            help=f"With --listen: the port on 127.0.0.1, or 0 for any free one. Default: {DELVE_PORT}.",
+        ),
+    ] = None,
+) -> int:
+    """Open a debugger on a failure, stopped at the line, the server and the moment that its report names.
+
+    It is Delve for Go, and pdb for Python. Virtual time stands still while you look, so no timeout fires. If the report
+    marks no line, the run stops shortly before the failure. The exit code is 1 if the run is not the recorded one.
+    """
+    if port is not None and not listen:
+        raise typer.BadParameter("this option works only with --listen", param_hint="--port")
+    options = debug_options(impl, no_isolate, break_at, break_on, break_before_failure, server)
+    if listen:
+        options = replace(options, port=DELVE_PORT if port is None else port)
+    code = open_debugger(run, options)
+    return Exit.PASSED if code is Exit.INTERRUPTED else code  # most sessions end before their test does
+
+
+def debug_options(
+    impl: str | None,
+    no_isolate: bool,
+    at: str | None,
+    on: list[str] | None,
+    before_failure: bool,
+    server: int | None,
+) -> DebugOptions:
+    """Read the options.
 
     Raises:
         RaftkitError: A moment or a condition is not understood.
     """
-    from raftkit.runner.debugger import Breakpoints, Condition
+    from raftkit.commands.debug.searches import DebugOptions
+    from raftkit.runner.debugger import Condition, parse_time
 
-    at_ns = None if at is None else _moment(at)
-    if before_failure:
-        at_ns = max(0, round(kept.lab_seconds * SECOND) - BEFORE_FAILURE_NS)
-    return Breakpoints(at_ns=at_ns, server=server, on=tuple(Condition.parse(text) for text in on))
+    at_ns = None if at is None else parse_time(at)
+    if at is not None and at_ns is None:
+        raise RaftkitError(f"--break-at {at!r} is not a time: write 2.310s or 850ms")
+    conditions = tuple(map(Condition.parse, on or ()))
+    return DebugOptions(
+        impl=impl,
+        no_isolate=no_isolate,
+        at_ns=at_ns,
+        on=conditions,
+        before_failure=before_failure,
+        server=server,
+    )
 
 
-def _moment(text: str) -> int:
-    found = _TIME.fullmatch(text.strip())
-    if found is None:
-        raise RaftkitError(f"--break-at {text!r} is not a time: write 2.310s or 850ms")
-    return round(float(found.group(1)) * (SECOND if found.group(2) == "s" else MS))
+def open_debugger(run: str, options: DebugOptions) -> Exit:
+    """Debug the failure of this name."""
+    from raftkit.commands.debug.session import debug_failure
+    from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
+    from raftkit.runs.past.lookup import find_failure
+
+    answer_about_run(run)
+    trace_if_needed(run)
+    failure = find_failure(run)
+    if not options.names_a_stop:
+        find_line_if_needed(failure)
+    with interrupt_on_signals():
+        return debug_failure(failure, options, restart_like_runner_child)
 
 
 def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: Limits, mode: RunMode) -> int:
     """Run tests one by one in this process, stopping where the implementation calls ``breakpoint()``."""
 
     from raftkit.contract import default_implementation, title_of
-    from raftkit.model.exit_codes import Exit
     from raftkit.report.failure_layout import failure_text
     from raftkit.report.lab_output import ending, heading
     from raftkit.report.reported_result import ReportedResult, repeat_command
@@ -71,7 +188,9 @@ def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: 
                 suite=test.suite, test=test.id, implementation=spec, seed=seed, limits=limits, mode=mode
             )
             print_text(heading(test.part, test.title))
-            result = run_test(request, debugger=TimeDebugger(Breakpoints()))
+            debugger = TimeDebugger(Breakpoints())
+            if (result := debugger.run(partial(run_test, request, debugger=debugger))) is None:
+                raise KeyboardInterrupt
             print_text(ending(result))
             if result.failure is not None:
                 failed += 1

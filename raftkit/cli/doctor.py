@@ -261,6 +261,7 @@ def _go() -> list[DoctorLine]:
     except MachineFault as fault:
         return [DoctorLine("Go labs", FindingStatus.BROKEN, fault.message, fault.advice)]
     found = [DoctorLine("Go labs", FindingStatus.OK, f"{toolchain.version} ({toolchain.go})")]
+    found += [_delve()]
     if shutil.which("go") is None:
         where = "not on PATH; raftkit does not need that, but your shell does"
         command = f'# For go and gofmt:\nexport PATH="$PATH":{shlex.quote(os.path.dirname(toolchain.go))}'
@@ -269,6 +270,17 @@ def _go() -> list[DoctorLine]:
         return found
     caveat = "Go labs build for macOS, but have never been run on a Mac"
     return [*found, DoctorLine("macOS", FindingStatus.UNTRIED, caveat, command=CONTAINER_COMMAND)]
+
+
+def _delve() -> DoctorLine:
+    from raftkit.worlds.go import find_toolchain
+    from raftkit.worlds.go.delve import NoDelve, find_delve
+
+    try:
+        return DoctorLine("Go debugger", FindingStatus.OK, str(find_delve(find_toolchain())))
+    except NoDelve as error:
+        command = f"# For `raftkit debug` with a Go lab:\n{error.advice}"
+        return DoctorLine("Go debugger", FindingStatus.MISSING, error.message, command=command)
 
 
 def _developers() -> list[DoctorLine]:

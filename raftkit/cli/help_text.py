@@ -17,7 +17,7 @@ from raftkit.cli.plain_values import PassesPlainValues
 
 STUDENTS_COMMANDS = {
     "Start": ("new", "test", "gotest", "docs", "doctor"),
-    "Understand a failure": ("why", "logs", "timeline", "replay", "shrink"),
+    "Understand a failure": ("why", "debug", "logs", "timeline", "replay", "shrink"),
     "Test harder": ("stress", "chaos", "explore"),
 }
 OTHER_COMMANDS = {

@@ -2,77 +2,37 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
 
 from raftkit.cli.completion import complete_runs
+from raftkit.cli.debug import (
+    BreakAt,
+    BreakBeforeFailure,
+    BreakOn,
+    BreakServer,
+    FailedRun,
+    OtherImplementation,
+    WithoutIsolation,
+    debug_options,
+    open_debugger,
+)
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import parse_jobs, parse_option
 from raftkit.cli.tracing import trace_if_needed
 from raftkit.model.exit_codes import Exit
 from raftkit.report.terminal import print_text
 
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from raftkit.runner.debugger import TimeDebugger
-    from raftkit.runner.recipe import SavedFailure
-
 
 def replay(
-    run: Annotated[
-        str,
-        typer.Argument(
-            metavar="RUN",
-            autocompletion=complete_runs,
-            help="A run ('last' or the beginning of its id), a test of a run (<run>/<test>-<seed>), or a "
-            "failure's folder. Default: the first defect of the last run.",
-            show_default=False,
-        ),
-    ] = "last",
-    impl: Annotated[
-        str | None,
-        typer.Option(
-            metavar="SPEC", help="Test another implementation. Default: the implementation that failed."
-        ),
-    ] = None,
-    no_isolate: Annotated[
-        bool,
-        typer.Option(
-            "--no-isolate",
-            help="Do not isolate the code, even if it was isolated before. Use this option only for code "
-            "that you trust.",
-        ),
-    ] = False,
-    break_at: Annotated[
-        str | None,
-        typer.Option(
-            metavar="TIME",
-            help="Python only. Open pdb at this virtual time, such as 2.310s. Virtual time stops while pdb is open.",
-        ),
-    ] = None,
-    break_on: Annotated[
-        list[str] | None,
-        typer.Option(
-            metavar="WHAT",
-            help="Python only. Open pdb at a log line ('VOTE server=2 term=4') or when a handler begins "
-            "('append_entries server=0').",
-        ),
-    ] = None,
-    break_before_failure: Annotated[
-        bool,
-        typer.Option(
-            "--break-before-failure", help="Python only. Open pdb 200 ms before the failure, in virtual time."
-        ),
-    ] = False,
-    server: Annotated[
-        int | None,
-        typer.Option(
-            metavar="N",
-            help="Python only. With --break-at or --break-before-failure: stop in the code of this server.",
-        ),
-    ] = None,
+    run: FailedRun = "last",
+    impl: OtherImplementation = None,
+    no_isolate: WithoutIsolation = False,
+    break_at: BreakAt = None,
+    break_on: BreakOn = None,
+    break_before_failure: BreakBeforeFailure = False,
+    server: BreakServer = None,
     when_decided: Annotated[
         bool,
         typer.Option(
@@ -104,17 +64,18 @@ def replay(
     from raftkit.runs.past.replay_text import replay_lines
     from raftkit.support.paths import impls_dir
 
-    debugger_for = None
+    if jobs and not when_decided:
+        raise typer.BadParameter("this option works only with --when-decided", param_hint="--jobs")
     if break_at is not None or break_on or break_before_failure:
         if when_decided:
             raise typer.BadParameter("this option does not work with a debugger", param_hint="--when-decided")
-        debugger_for = _debugger_maker(break_at, break_on or [], break_before_failure, server)
-    if jobs and not when_decided:
-        raise typer.BadParameter("this option works only with --when-decided", param_hint="--jobs")
+        return open_debugger(
+            run, debug_options(impl, no_isolate, break_at, break_on, break_before_failure, server)
+        )
     workers = parse_option("--jobs", parse_jobs, jobs)
     answer_about_run(run)
     found, plan = find_run(run), None
-    if debugger_for is None and not when_decided and found.is_gotest(found.selected_test):
+    if not when_decided and found.is_gotest(found.selected_test):
         from raftkit.commands.gotest.replay import replay_gotest
 
         with interrupt_on_signals():
@@ -125,13 +86,7 @@ def replay(
 
         plan = plan_search(found, named=impl or "", spec=spec, unlocked=no_isolate)
     with interrupt_on_signals():
-        done = run_again(
-            found,
-            implementation_named=impl or "",
-            spec=spec,
-            unlocked=no_isolate,
-            debugger_for=debugger_for,
-        )
+        done = run_again(found, implementation_named=impl or "", spec=spec, unlocked=no_isolate)
     screen = open_screen()
     for line, style in replay_lines(done, is_brief=done.passes_now and screen.width is not None):
         screen.line(line, style)
@@ -143,17 +98,6 @@ def replay(
         with interrupt_on_signals():
             show_when_decided(found, plan, screen, workers)
     return Exit.PASSED if done.is_repeated else Exit.FAILED
-
-
-def _debugger_maker(
-    at: str | None, on: list[str], before_failure: bool, server: int | None
-) -> Callable[[SavedFailure], TimeDebugger]:
-    from raftkit.cli import restart_like_runner_child
-    from raftkit.cli.debug import breaks
-    from raftkit.runner.debugger import TimeDebugger
-
-    restart_like_runner_child()  # the test runs in this process
-    return lambda kept: TimeDebugger(breaks(at, on, before_failure, server, kept))
 
 
 def diff(

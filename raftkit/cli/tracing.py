@@ -1,8 +1,12 @@
-"""Commands that read a past run first get it a trace, if it is one of a Go lab's own tests and has none yet."""
+"""Commands that read a past run first get it what it still lacks: its trace, or its line."""
 
-from contextlib import suppress
+from contextlib import closing, suppress
+from typing import TYPE_CHECKING
 
 from raftkit.errors import NoSuchRun
+
+if TYPE_CHECKING:
+    from raftkit.runs.past.history import SavedRun
 
 
 def trace_if_needed(name: str | None) -> None:
@@ -21,3 +25,15 @@ def trace_if_needed(name: str | None) -> None:
 
             with interrupt_on_signals():
                 trace_saved(run.path / run.case)
+
+
+def find_line_if_needed(failure: "SavedRun") -> None:
+    """Make the instrumented run of a failure, if there was no time for it when the test ran."""
+    from raftkit.report.terminal import open_screen
+    from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
+    from raftkit.runs.past.watch_saved import find_unwatched
+
+    if watch := find_unwatched(failure):
+        with closing(open_screen()) as screen, interrupt_on_signals():
+            screen.live(lambda: f"running {watch.result.id} again, to find the line")
+            watch.make_with_picture()

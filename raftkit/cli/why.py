@@ -7,7 +7,7 @@ import typer
 
 from raftkit.cli.completion import complete_fields, complete_runs
 from raftkit.cli.naming import answer_about_run
-from raftkit.cli.tracing import trace_if_needed
+from raftkit.cli.tracing import find_line_if_needed, trace_if_needed
 
 
 def why(
@@ -42,23 +42,15 @@ def why(
     from raftkit.report.folding import fit
     from raftkit.report.source_listing import line_style
     from raftkit.report.terminal import open_screen, terminal_size
-    from raftkit.runs.batch.cores_and_signals import interrupt_on_signals
     from raftkit.runs.past.lookup import find_failure
     from raftkit.runs.past.text import failure_in_short, failure_lines
-    from raftkit.runs.past.watch_saved import find_unwatched
 
     if server is not None and field is None:
         raise typer.BadParameter("it needs --field NAME", param_hint="--server")
     answer_about_run(run)
     trace_if_needed(run)
     screen, size, failure = open_screen(), terminal_size(sys.stdout), find_failure(run)
-    if watch := find_unwatched(failure):
-        screen.live(lambda: f"running {watch.result.id} again, to find the line")
-        try:
-            with interrupt_on_signals():
-                watch.make_with_picture()
-        finally:
-            screen.close()
+    find_line_if_needed(failure)
     if field is not None:
         from raftkit.report.field_listing import field_lines
         from raftkit.runs.past.stored_fields import load_changes

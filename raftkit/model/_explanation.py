@@ -113,6 +113,19 @@ class CodeBasis(StrEnum):
     )
 
 
+@dataclass(frozen=True, slots=True)
+class CodeMoment:
+    """Which execution of a line is meant: the last one that a server has begun by a time.
+
+    Attributes:
+        visit: If the server ran the line again at that very time, the number of this execution, from 1. Otherwise 0.
+    """
+
+    server: int
+    at_ns: int
+    visit: int = 0
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Code:
     """The line of the implementation that took the wrong step. All its texts are untrusted.
@@ -122,6 +135,7 @@ class Code:
         lines: At most seven lines, this one among them. They may have gaps, and lie in several functions.
         basis: None in results of older versions.
         headline: The defect in a few words, such as ``persist saves nothing yet``; may be empty.
+        moment: Where ``raftkit debug`` stops. None if no single execution is meant, and in results of older versions.
     """
 
     file: str
@@ -130,6 +144,7 @@ class Code:
     lines: tuple[SourceLine, ...] = ()
     basis: CodeBasis | None = None
     headline: str = ""
+    moment: CodeMoment | None = None
 
 
 MOST_FIELD_FACTS = 3

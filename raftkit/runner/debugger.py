@@ -8,20 +8,34 @@ import pdb
 import re
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from types import FrameType
 from typing import IO, Any
 
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.errors import RaftkitError
-from raftkit.model import SECOND, seconds
+from raftkit.model import MS, SECOND, Result, seconds
+from raftkit.runner.line_visits import LineStop, Visit, line_tracer
 from raftkit.simulator import Task
 from raftkit.support.paths import is_implementation_file
 from raftkit.worlds import StuckThread
 from raftkit.worlds.inline import InlineWorld
 
 _WORD = re.compile(r"[A-Za-z0-9_]+")
+_TIME = re.compile(r"(?:t=)?(\d{1,9}(?:\.\d+)?)(s|ms)")
+_SERVER = re.compile(r"[Ss]?(\d{1,9})")
+
+
+def parse_time(text: str) -> int | None:
+    """Read ``2.310s`` or ``850ms`` as nanoseconds; None for anything else."""
+    found = _TIME.fullmatch(text.strip())
+    return round(float(found[1]) * (SECOND if found[2] == "s" else MS)) if found else None
+
+
+def _parse_server(text: str) -> int | None:
+    found = _SERVER.fullmatch(text.strip())
+    return int(found[1]) if found else None
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,14 +57,16 @@ class Condition:
         Raises:
             RaftkitError: It is not of that form.
         """
-        name, *rest = text.split()
+        name, *rest = text.split() or [""]
         pairs = [part.partition("=") for part in rest]
-        if not _WORD.fullmatch(name) or any(not mark or not key or not value for key, mark, value in pairs):
+        fields = {key: value for key, _, value in pairs}
+        server = _parse_server(fields.get("server", "0"))
+        if not _WORD.fullmatch(name) or not all(map(all, pairs)) or server is None:
             raise RaftkitError(
                 f"--break-on {text!r} is not understood: write a log topic or the name of a handler, then conditions, "
                 "for example 'VOTE server=2 term=4' or 'append_entries server=0'"
             )
-        return Condition(name, {key: value for key, _, value in pairs})
+        return Condition(name, fields | {"server": str(server)} if "server" in fields else fields)
 
     def fits(self, name: str, server: int, values: Mapping[str, Any]) -> bool:
         """Whether something that happens on a server is what is waited for."""
@@ -68,11 +84,13 @@ class Breakpoints:
         at_ns: A moment of virtual time, or None.
         server: At that moment, only in code of this server; None for the first server that runs.
         on: What to stop at, each time that it happens.
+        line: One execution of a line, or None.
     """
 
     at_ns: int | None = None
     server: int | None = None
     on: tuple[Condition, ...] = field(default=())
+    line: LineStop | None = None
 
 
 class DebuggedServers:
@@ -112,10 +130,20 @@ class TimeDebugger:
 
     Args:
         stdin, stdout: The person; the terminal by default.
+        is_dry_run: Never stop, and only note where it could.
+
+    Attributes:
+        visits: Each execution of the line in ``breaks`` so far.
+        steps: In a dry run, each time that a thread went on inside the implementation's code.
     """
 
     def __init__(
-        self, breaks: Breakpoints, *, stdin: IO[str] | None = None, stdout: IO[str] | None = None
+        self,
+        breaks: Breakpoints,
+        *,
+        stdin: IO[str] | None = None,
+        stdout: IO[str] | None = None,
+        is_dry_run: bool = False,
     ) -> None:
         self._at_ns = breaks.at_ns
         self._breaks = breaks
@@ -124,11 +152,35 @@ class TimeDebugger:
         self._world: DebuggedServers | None = None
         self._group: RaftGroup | None = None
         self._every_step = False
-        self._quits = False
+        self._quits = self._starts_again = False
+        self._is_dry_run = is_dry_run
+        self._server, self._running_server = breaks.server, breaks.server
+        self._is_going_back = False
+        self.has_stopped = False
+        self.visits: list[Visit] = []
+        self.steps: list[Visit] = []
+
+    def run(self, run_test: Callable[[], Result]) -> Result | None:
+        """Run the test, and again whenever the user goes back in time. Return None if the user quits."""
+        tracer = sys.gettrace()
+        while True:
+            try:
+                result = run_test()
+            except KeyboardInterrupt:
+                if not self._quits:
+                    raise
+            finally:
+                sys.settrace(tracer)
+            if not self._starts_again:
+                return None if self._quits else result
+            self._quits = self._starts_again = False
+            self._breaks = replace(self._breaks, line=None)
 
     def attach(self, world: DebuggedServers, group: RaftGroup) -> None:
         """Learn what is debugged, once it has been built."""
         self._world, self._group = world, group
+        if self._breaks.line is not None:
+            sys.settrace(line_tracer(self._breaks.line, self._on_visit))
 
     # -- what the world tells ------------------------------------------------
 
@@ -136,17 +188,34 @@ class TimeDebugger:
         """Stop at a moment: in the first thread that goes on inside the implementation's code."""
         if self._quits:
             raise KeyboardInterrupt
-        if self._at_ns is None and not self._every_step:
-            return
-        world = self._world
-        if world is None or (self._at_ns is not None and world.now_ns < self._at_ns):
-            return
-        if self._breaks.server is not None and self._server_of(task) != self._breaks.server:
-            return
-        frame = self._own_frame(task.glet.gr_frame if task.glet is not None else None)
-        if frame is not None:
-            self._at_ns, self._every_step = None, False
-            self._stop(frame, f"thread {task.name!r} continues")
+        self._running_server = self._server_of(task)
+        if self._is_dry_run or self._is_due:
+            frame = self._own_frame(task.glet.gr_frame if task.glet is not None else None)
+            if frame is not None and self._reaches_moment():
+                self._stop(frame, f"thread {task.name!r} of S{self._running_server} continues")
+
+    @property
+    def _is_due(self) -> bool:
+        if self._world is None or self._quits or self._server not in (None, self._running_server):
+            return False
+        return self._every_step if self._at_ns is None else self._world.now_ns >= self._at_ns
+
+    def _reaches_moment(self) -> bool:
+        """Note that the implementation's code is about to run; return whether a stop at a moment happens here."""
+        assert self._world is not None
+        if self._is_dry_run:
+            self.steps.append(Visit(self._world.now_ns, self._running_server))
+        if is_due := self._is_due:
+            self._at_ns, self._every_step, self._is_going_back = None, False, False
+        return is_due
+
+    def _on_visit(self, frame: FrameType) -> None:
+        assert self._world is not None
+        self.visits.append(Visit(self._world.now_ns, self._running_server))
+        if self._breaks.line is not None and len(self.visits) == self._breaks.line.visit and self._may_stop:
+            session = self._session(f"S{self._running_server} is about to run this line")
+            session.set_trace(frame)
+            session.trace_dispatch(frame, "line", None)  # by itself, pdb would wait for the next line
 
     def on_log(self, server: int, topic: str, fields: dict[str, Any]) -> None:
         """Stop at a log line."""
@@ -160,7 +229,8 @@ class TimeDebugger:
     def handle(self, server: int, method: str, args: Any, handler: Callable[[Any], Any]) -> Any:
         """Stop at a handler's first line."""
         values = _fields(args)
-        if any(condition.fits(method, server, values) for condition in self._breaks.on):
+        fits = any(condition.fits(method, server, values) for condition in self._breaks.on)
+        if self._reaches_moment() or (fits and self._may_stop):
             session = self._session(f"S{server} handles {method}")
             return session.runcall(handler, args)
         return handler(args)
@@ -175,12 +245,19 @@ class TimeDebugger:
         """End the run before anything else happens."""
         self._quits = True
 
-    def until(self, at_ns: int) -> None:
-        """Stop again at a later moment."""
-        self._at_ns = at_ns
+    def until(self, at_ns: int, server: int | None = None) -> None:
+        """Stop again at another moment. For an earlier one, the test ends, and :meth:`run` starts it again."""
+        assert self._world is not None
+        self._at_ns, self._server = at_ns, self._breaks.server if server is None else server
+        if at_ns < self._world.now_ns:
+            self._quits = self._starts_again = self._is_going_back = True
+
+    @property
+    def _may_stop(self) -> bool:
+        return not (self._is_dry_run or self._quits or self._is_going_back)
 
     def _stop(self, frame: FrameType | None, why: str) -> None:
-        if frame is not None:
+        if frame is not None and self._may_stop:
             session = self._session(why)
             session.begins_in = frame
             session.set_trace(frame)
@@ -188,6 +265,7 @@ class TimeDebugger:
     def _session(self, why: str) -> "Session":
         assert self._world is not None
         assert self._group is not None
+        self.has_stopped = True
         return Session(self, self._world, self._group, why, self._stdin, self._stdout)
 
     def _server_of(self, task: Task) -> int | None:
@@ -222,7 +300,6 @@ class Session(pdb.Pdb):
         )
         if stdin is not None:
             self.use_rawinput = False
-        self.prompt = f"(raftkit t={seconds(world.now_ns)}) "
         self._debugger = debugger
         self._world = world
         self._group = group
@@ -245,6 +322,7 @@ class Session(pdb.Pdb):
         if self._why is not None:
             self.message(f"-- t={seconds(self._world.now_ns)}: {self._why}; virtual time is stopped")
             self._why = self.begins_in = None
+        self.prompt = f"(raftkit t={seconds(self._world.now_ns)}) "
         super().interaction(frame, traceback)
 
     def precmd(self, line: str) -> str:
@@ -258,7 +336,14 @@ class Session(pdb.Pdb):
         self.set_continue()
         return True
 
-    do_q = do_exit = do_quit
+    do_q = do_exit = do_EOF = do_quit
+
+    def do_time(self, arg: str) -> None:
+        """time: the virtual time."""
+        if arg:  # an expression, such as time.monotonic()
+            self.default(f"time {arg}")
+        else:
+            self.message(f"t={seconds(self._world.now_ns)}")
 
     def do_servers(self, arg: str) -> None:
         """servers: each server, whether it is up and connected, and what it has applied."""
@@ -284,8 +369,9 @@ class Session(pdb.Pdb):
         )
 
     def do_threads(self, arg: str) -> None:
-        """threads: every simulated thread, what it waits for, and its stack."""
-        for thread in self._world.threads():
+        """threads [S1]: each thread of all servers or of one, what it waits for, and its stack."""
+        server = _parse_server(arg)
+        for thread in (each for each in self._world.threads() if server in (None, each.server)):
             self.message(f"S{thread.server}  {thread.name}: waits for {thread.waits_for}")
             for line in thread.stack.splitlines():
                 self.message(f"      {line}")
@@ -297,11 +383,11 @@ class Session(pdb.Pdb):
         return True
 
     def do_until(self, arg: str) -> bool | None:
-        """until 2.4s: continue until this virtual time. Without the s, the command is pdb's own until."""
-        moment = re.fullmatch(r"\s*(\d+(?:\.\d+)?)s\s*", arg)
-        if moment is None:
+        """until 2.4s [S1]: go to this virtual time, later or earlier. Without the s, this is pdb's own until."""
+        time, _, server = arg.strip().partition(" ")
+        if (at_ns := parse_time(time)) is None:
             return super().do_until(arg)
-        self._debugger.until(round(float(moment.group(1)) * SECOND))
+        self._debugger.until(at_ns, _parse_server(server))
         self.set_continue()
         return True
 

@@ -80,13 +80,16 @@ class GoTestProgram:
         self, test: str, seed: int, folder: Path, should_stop: Callable[[], bool] = never_cancel
     ) -> ProcessResult:
         """Run one test; see :meth:`run`."""
-        arguments = [
+        return self.run(self.arguments_for(test), f"{seed}/{test}", folder, should_stop)
+
+    def arguments_for(self, test: str) -> list[str]:
+        """Return the arguments that make the program run one test."""
+        return [
             f"-test.run=^{test}$",
             "-test.v=test2json",
             f"-test.timeout={self.limits.test_ns // SECOND}s",
             "-test.paniconexit0",
         ]
-        return self.run(arguments, f"{seed}/{test}", folder, should_stop)
 
     def run(
         self, arguments: list[str], chance: str, folder: Path, should_stop: Callable[[], bool] = never_cancel

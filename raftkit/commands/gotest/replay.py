@@ -33,7 +33,13 @@ from raftkit.runs.batch.session import say
 from raftkit.runs.batch.task import StressTask
 from raftkit.runs.options import gotest_options, one_test_limits
 from raftkit.runs.past.history import OUTPUT_FILE, TRACE_FILE
-from raftkit.runs.past.replay import Replay, changes_since, first_difference, replay_file, replayable_recipe
+from raftkit.runs.past.replay import (
+    ReplayPlan,
+    changes_since,
+    compared,
+    replay_file,
+    replayable_recipe,
+)
 from raftkit.runs.past.replay_text import replay_lines
 from raftkit.support.paths import impls_dir
 from raftkit.support.processes.scratch_folder import ScratchFolder
@@ -45,6 +51,34 @@ SHOWN_CHARACTERS = 200
 AGAIN = "again"
 
 
+def plan_gotest_replay(folder: Path, impl: str | None) -> tuple[ReplayPlan, Package]:
+    """Look up the run in a folder, and its package: in ``impl``, or else in the lab that ran.
+
+    Raises:
+        RaftkitError: The run cannot be repeated, or the lab is gone.
+    """
+    kept = load_failure(folder)
+    recipe = replayable_recipe(kept, folder)
+    tested = recipe.implementation
+    changes = [f"this is another implementation: {impl}"] if impl else changes_since(tested)
+    name = Path(tested.spec).name
+    package = find_package(
+        impl or tested.spec, impls=impls_dir(), lab=name if impl and names_a_lab(name) else ""
+    )
+    changes += (other_go := use_recorded_go(tested, str(package.folder)))
+    request = RunRequest(
+        suite="",
+        test=kept.id,
+        implementation=str(package.folder),
+        seed=kept.seed,
+        limits=recipe.limits,
+        mode=recipe.mode,
+    )
+    named = os.path.relpath(package.folder)
+    plan = ReplayPlan(kept=kept, named=named, request=request, changes=changes, has_other_go=bool(other_go))
+    return plan, package
+
+
 def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -> int:
     """Run the test of a folder again with its seed, limits and schedule, and return the exit code.
 
@@ -54,41 +88,19 @@ def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -
     Raises:
         RaftkitError: The run cannot be repeated, or the lab is gone or does not compile.
     """
-    kept = load_failure(folder)
+    plan, package = plan_gotest_replay(folder, impl)
+    kept, named, changes = plan.kept, plan.named, plan.changes
     recipe = replayable_recipe(kept, folder)
     if no_isolate:
         recipe = replace(recipe, mode=replace(recipe.mode, isolate=False))
-    tested = recipe.implementation
-    changes = [f"this is another implementation: {impl}"] if impl else changes_since(tested)
-    name = Path(tested.spec).name
-    package = find_package(
-        impl or tested.spec, impls=impls_dir(), lab=name if impl and names_a_lab(name) else ""
-    )
-    named = os.path.relpath(package.folder)
-    changes += (other_go := use_recorded_go(tested, str(package.folder)))
+        plan = replace(plan, request=replace(plan.request, mode=recipe.mode))
     with closing(ScratchFolder()) as scratch:
         result, tracer = _run_again(package, kept, recipe, scratch.path)
         if (folder / TRACE_FILE).is_file() and (result.verdict is Verdict.PASSED or can_be_traced(result)):
             result = tracer.explain(result, scratch.path / AGAIN, never_cancel)
         if result.trace_file:
             result = replace(result, trace_file=str(shutil.copyfile(result.trace_file, replay_file(folder))))
-            done = Replay(
-                kept=kept,
-                named=named,
-                request=RunRequest(
-                    suite="",
-                    test=kept.id,
-                    implementation=str(package.folder),
-                    seed=kept.seed,
-                    limits=recipe.limits,
-                    mode=recipe.mode,
-                ),
-                changes=changes,
-                has_other_go=bool(other_go),
-                result=result,
-                trace=folder / TRACE_FILE,
-                parting=first_difference(folder / TRACE_FILE, kept.trace_digest, result),
-            )
+            done = compared(plan, result, folder / TRACE_FILE)
             say(replay_lines(done, is_brief=done.passes_now and open_screen().width is not None))
             return Exit.PASSED if done.is_repeated else Exit.FAILED
         before, now = _read(folder / OUTPUT_FILE), _read(scratch.path / AGAIN / OUTPUT_FILE)
@@ -109,7 +121,12 @@ def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -
         (folder / REPLAY_FILE).write_text(now, "utf-8")
         difference += [f"more: {shlex.join(['raftkit', 'logs', relative_path(str(folder / REPLAY_FILE))])}"]
     say((sanitize_line(line), "") for line in difference)
-    if changes and not other_go and result.verdict is Verdict.PASSED and kept.verdict != Verdict.PASSED:
+    if (
+        changes
+        and not plan.has_other_go
+        and result.verdict is Verdict.PASSED
+        and kept.verdict != Verdict.PASSED
+    ):
         again = [
             "gotest",
             result.id,

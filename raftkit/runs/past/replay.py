@@ -2,11 +2,9 @@
 
 import shlex
 import tempfile
-from collections.abc import Callable
 from contextlib import closing
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from raftkit.errors import NoSuchRun
 from raftkit.model import TOTAL_LIMIT, Clock, Result, Verdict
@@ -27,9 +25,6 @@ from raftkit.runner.recipe import (
 from raftkit.runner.request import RunRequest
 from raftkit.runs.past.history import TRACE_FILE, SavedRun
 from raftkit.trace import TestEnded
-
-if TYPE_CHECKING:
-    from raftkit.runner.debugger import TimeDebugger
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -201,7 +196,6 @@ def replay(
     implementation_named: str = "",
     spec: str = "",
     unlocked: bool = False,
-    debugger_for: Callable[[SavedFailure], "TimeDebugger"] | None = None,
 ) -> Replay:
     """Run a failure again.
 
@@ -210,10 +204,9 @@ def replay(
         implementation_named: Another implementation to run it with, as the user named it.
         spec: The same, absolute.
         unlocked: Whether a run that was isolated may now run without isolation.
-        debugger_for: Makes a debugger from what is known of the failure; the test then runs in this process.
 
     Raises:
-        NoSuchRun: There is no failure, too little is known of it, or it was isolated and a debugger is asked for.
+        NoSuchRun: There is no failure, or too little is known of it.
         ContractError: The implementation cannot be plugged in any more.
     """
     trace = run.trace
@@ -221,16 +214,15 @@ def replay(
     request = replace(failure.request, trace_file=str(replay_file(run.path / run.selected_test)))
     if unlocked:
         request = replace(request, mode=replace(request.mode, isolate=False))
-    if request.mode.isolate and debugger_for is not None:
-        raise NoSuchRun(
-            f"{request.test} was isolated, but a debugger must run the implementation without isolation",
-            advice="add --no-isolate, if you trust that code",
-        )
-    result = _run(request, failure.about, debugger_for(failure.kept) if debugger_for else None)
+    return compared(replace(failure, request=request), _run(request, failure.about), trace)
+
+
+def compared(failure: ReplayPlan, result: Result, trace: Path) -> Replay:
+    """Compare the result of a plan with the recorded trace."""
     return Replay(
         kept=failure.kept,
         named=failure.named,
-        request=request,
+        request=failure.request,
         result=result,
         trace=trace,
         parting=first_difference(trace, failure.kept.trace_digest, result),
@@ -239,11 +231,7 @@ def replay(
     )
 
 
-def _run(request: RunRequest, about: RunInfo, debugger: "TimeDebugger | None") -> Result:
-    if debugger is not None:
-        from raftkit.runner.run_test import run_test  # everything: only a debugger needs it in this process
-
-        return run_test(request, debugger=debugger)
+def _run(request: RunRequest, about: RunInfo) -> Result:
     with closing(RunnerClient()) as child:
         child.start()
         spec = child.check(request.implementation, isolate=request.mode.isolate)

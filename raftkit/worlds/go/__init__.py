@@ -5,11 +5,11 @@ run; through an overlay, so that nothing is written beside it. It speaks the bou
 watched and checked like any world in a process.
 """
 
-from raftkit.worlds.go._build import build, build_watched, compile_library, run_build, try_build
+from raftkit.worlds.go._build import build, build_probed, build_watched, compile_library, run_build, try_build
 from raftkit.worlds.go._cache import build_notes
 from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
-from raftkit.worlds.go._flags import NOT_OPTIMIZED, program_flags
+from raftkit.worlds.go._flags import FOR_DEBUGGER, NOT_OPTIMIZED, program_flags
 from raftkit.worlds.go._go_command import build_progress, cache, run_go
 from raftkit.worlds.go._inspector import FileRole, inspect_module
 from raftkit.worlds.go._isolated_build import refuse_outside_files
@@ -20,8 +20,10 @@ from raftkit.worlds.go._patched_stdlib import (
     patch_for_races,
     patch_virtual_time,
 )
+from raftkit.worlds.go._probes import ProbeSite, put_probes
 from raftkit.worlds.go._process import GoProcess, limits_for, runtime_settings
 from raftkit.worlds.go._reader import built_edition, go_reader
+from raftkit.worlds.go._recorded_process import RecordedGoProcess, forget_recorded_processes
 from raftkit.worlds.go._refusals import refusal
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._reuse import build_or_reuse
@@ -39,6 +41,7 @@ from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
 from raftkit.worlds.go._world import GoWorld, RaceGoWorld, WatchedGoWorld
 
 __all__ = [
+    "FOR_DEBUGGER",
     "NOT_OPTIMIZED",
     "RESERVED_BYTES",
     "WATCHED_SERVERS",
@@ -47,7 +50,9 @@ __all__ = [
     "GoWorld",
     "Goroutine",
     "IsolatedGoProcess",
+    "ProbeSite",
     "RaceGoWorld",
+    "RecordedGoProcess",
     "Replacements",
     "Survey",
     "Toolchain",
@@ -55,6 +60,7 @@ __all__ = [
     "build",
     "build_notes",
     "build_or_reuse",
+    "build_probed",
     "build_progress",
     "build_watched",
     "built_edition",
@@ -62,6 +68,7 @@ __all__ = [
     "check_toolchain",
     "compile_library",
     "find_toolchain",
+    "forget_recorded_processes",
     "go_line",
     "go_reader",
     "inspect_module",
@@ -71,6 +78,7 @@ __all__ = [
     "patch_for_races",
     "patch_virtual_time",
     "program_flags",
+    "put_probes",
     "put_taps",
     "refusal",
     "refuse_outside_files",

@@ -103,9 +103,9 @@ def build_command(
     mod: Path,
     built: Path,
     package: str,
-    *,
+    *more_flags: str,
     race: bool = False,
 ) -> list[str]:
     """Return the command that builds a package into a program."""
     flags = [*program_flags(toolchain, clock, race=race), "-overlay", str(overlay), "-modfile", str(mod)]
-    return [toolchain.go, "build", *flags, "-o", str(built), f"./{package}"]
+    return [toolchain.go, "build", *flags, *more_flags, "-o", str(built), f"./{package}"]

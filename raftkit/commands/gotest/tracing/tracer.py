@@ -233,11 +233,13 @@ def _difference(first: Result, output: str, second: ProcessResult) -> str:
         return f"was stopped at a limit ({second.strike})"
     if second.lab_ns != first.lab_ns or second.note(Note.END).startswith("PASS") != (first.failure is None):
         return "ended at another time"
-    outline, second_outline = (
-        _OUTLINE.findall(without_dump(text))
-        for text in (output, readable_output(second.output, COMPARED_BYTES))
-    )
-    return "" if outline == second_outline else "printed other lines"
+    is_same = outline(output) == outline(readable_output(second.output, COMPARED_BYTES))
+    return "" if is_same else "printed other lines"
+
+
+def outline(output: str) -> list[str]:
+    """Return what two runs of one seed must have in common of their output."""
+    return _OUTLINE.findall(without_dump(output))
 
 
 def _objections(written: WrittenTrace) -> list[str]:

@@ -1,12 +1,13 @@
 """The statements that a server's threads ran before and after a place."""
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import islice
 
 from raftkit.explain.watched.life import Life, Place
 from raftkit.explain.watched.records import Ran, Recording, Scalar, Site, Turn
+from raftkit.model import CodeMoment
 
 DEEPEST = 20
 """How many calls of a stack are read."""
@@ -91,6 +92,18 @@ class Execution:
         """Return the place just before the end of a statement."""
         stack = tuple(each.number for each in (statement, *self.callers_of(statement)))
         return Place(self.life, statement.thread, statement.position - 1, statement.at_ns, 0, stack)
+
+    def moment_of(self, statement: Statement, place: Place) -> CodeMoment:
+        """Return when a statement ran. One that has never ended, such as a panic, was under way at the place."""
+        if statement.ran is None:
+            return CodeMoment(self.life.server, place.at_ns)
+        turns, at_ns = self.life.turns, statement.at_ns
+        start, _ = turns[bisect_left(turns, at_ns, key=lambda each: each[1].at_ns)]
+        at_once = [
+            each.position for each in self.after(start, None, at_ns) if each.number == statement.number
+        ]
+        visit = bisect_right(at_once, statement.position)
+        return CodeMoment(self.life.server, at_ns, visit if visit < len(at_once) else 0)
 
     def unrecorded(self, number: int, place: Place, depth: int = 1) -> Statement:
         """Return a statement without values."""

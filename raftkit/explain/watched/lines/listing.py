@@ -230,6 +230,7 @@ class Origin:
             lines=_in_reading_order(self._lines_that_fit(extra)),
             basis=self.basis,
             headline=headline,
+            moment=self._execution.moment_of(self.use.statement, self.step.place),
         )
 
     def _lines_that_fit(self, extra: tuple["Origin", ...]) -> list[tuple[tuple[int, int], SourceLine]]:

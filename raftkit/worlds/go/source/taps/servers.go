@@ -15,6 +15,7 @@ import (
 type server struct {
 	number, me int
 	isWatched  bool
+	isStopped  bool // for a debugger
 	peers      []uintptr
 	persister  reflect.Value
 	applyCh    reflect.Value
@@ -151,7 +152,7 @@ func Raft(method string, given ...interface{}) ending {
 
 func (s *server) stop() {
 	if i := slices.Index(running, s); i >= 0 {
-		running = slices.Delete(running, i, i+1)
+		running, s.isStopped = slices.Delete(running, i, i+1), true
 		write("Stopped", s.number)
 		recorder.Cut(unsafe.Pointer(s))
 	}

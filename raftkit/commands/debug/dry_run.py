@@ -1,0 +1,165 @@
+"""Builds a Go lab for the debugger, and runs the failed seed once without Delve."""
+
+import shutil
+from collections.abc import Sequence
+from contextlib import closing
+from dataclasses import dataclass, replace
+from hashlib import sha256
+from pathlib import Path
+
+import msgspec
+
+from raftkit.commands.debug.probe_files import ProbePlan, dry_run_progress
+from raftkit.commands.gotest.build import Package, build_tests
+from raftkit.commands.gotest.go_test_output import readable_output
+from raftkit.commands.gotest.labs import raft_beside
+from raftkit.commands.gotest.notes import SHARED_FILE
+from raftkit.commands.gotest.process import GoTestProgram
+from raftkit.commands.gotest.tracing.layout import RunLayout, title_of
+from raftkit.commands.gotest.tracing.taps import read_taps
+from raftkit.commands.gotest.tracing.tracer import COMPARED_BYTES, outline
+from raftkit.contract import has_make
+from raftkit.course.go.text import read_text
+from raftkit.model import SECOND, US, Clock, Limits, Verdict, seconds
+from raftkit.report.trace_diff import describe_difference
+from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.find_test import find_test
+from raftkit.runs.past.history import OUTPUT_FILE, TRACE_FILE
+from raftkit.runs.past.replay import ReplayPlan, first_difference
+from raftkit.trace import TestBegan, read_trace
+from raftkit.worlds.go import (
+    ProbeSite,
+    Replacements,
+    Survey,
+    build_probed,
+    forget_recorded_processes,
+    put_probes,
+    put_taps,
+    runtime_settings,
+)
+
+SLOWDOWN = 10
+"""Code with probes and without optimization may take so many times as long."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DryRun:
+    """A program with probes that has run once. The input and the arguments of each process lie beside it.
+
+    Attributes:
+        root: The lab's module.
+        folder: The program's working folder.
+        settings: Its environment variables, besides the user's.
+        difference: How this run differs from the recorded one; empty if it does not.
+    """
+
+    program: Path
+    root: Path
+    sites: Sequence[ProbeSite]
+    plan: ProbePlan
+    folder: Path
+    settings: dict[str, str]
+    difference: str
+
+
+def dry_run_of_suite(replay: ReplayPlan, plan: ProbePlan, stored: Path, scratch: Path) -> DryRun:
+    """Run a test of raftkit's, whose failure is in the folder ``stored``."""
+    test = find_test(replay.request)
+    location = replay.request.fitted(has_clerks=test.clerks > 0).location
+    built, sites = build_probed(location)
+    program = Path(shutil.copy(built, scratch / "lab"))
+    plan = replace(plan, first_clerk=test.servers, clock_factor=replay.request.mode.clock_factor)
+    plan.write(program, sites)
+    request = replace(
+        replay.request,
+        limits=_limits(replay),
+        probed_program=str(program),
+        trace_file=str(scratch / TRACE_FILE),
+    )
+    with closing(RunnerClient()) as child:
+        child.start()
+        result = child.run(request, replay.about)
+    difference = ""
+    if parting := first_difference(stored / TRACE_FILE, replay.kept.trace_digest, result):
+        told = describe_difference(parting)
+        difference = f"at {seconds(told.at_ns)} {told.sentence}"
+    return DryRun(
+        program=program,
+        root=location.roots[0],
+        sites=sites,
+        plan=plan,
+        folder=scratch,
+        settings=runtime_settings(Clock.VIRTUAL, request.limits),
+        difference=difference,
+    )
+
+
+def dry_run_of_gotest(
+    replay: ReplayPlan, package: Package, plan: ProbePlan, stored: Path, scratch: Path
+) -> DryRun:
+    """Run one of the lab's own tests, whose failure is in the folder ``stored``."""
+    kept, seed = replay.kept, replay.request.seed
+    path, sites = _build_tests(replay, package, scratch)
+    program = GoTestProgram(path, Clock.VIRTUAL, _limits(replay))
+    if titles := _group_titles(stored / TRACE_FILE):
+        plan.write(path, sites)
+        (tapped := scratch / "tapped").mkdir()
+        replace(program, watched="").run_test(kept.id, seed, tapped)
+        plan = replace(plan, numbers=_server_numbers(RunLayout(read_taps(tapped / SHARED_FILE)), titles))
+        forget_recorded_processes(path)
+    plan.write(path, sites)
+    ended = program.run_test(kept.id, seed, scratch)
+    for each in dry_run_progress(path):
+        Path(f"{path}.{each.process}.input").write_bytes(sha256(f"{seed}/{kept.id}".encode()).digest())
+        Path(f"{path}.{each.process}.arguments").write_bytes(
+            msgspec.json.encode(program.arguments_for(kept.id))
+        )
+    difference, recorded_ns = "", round(kept.lab_seconds * SECOND)
+    if ended.strike:  # a limit of real time ends two runs at different points
+        difference = f"it was stopped at a limit ({ended.strike})" * (kept.verdict == Verdict.FAILED)
+    elif abs(ended.lab_ns - recorded_ns) > US:
+        difference = f"it ends at {seconds(ended.lab_ns)} instead of {seconds(recorded_ns)}"
+    elif outline(readable_output(ended.output, COMPARED_BYTES)) != outline(read_text(stored / OUTPUT_FILE)):
+        difference = "it prints other lines"
+    return DryRun(
+        program=path,
+        root=package.root,
+        sites=sites,
+        plan=plan,
+        folder=scratch / "src" / "package",
+        settings=runtime_settings(Clock.VIRTUAL, program.limits) | {"TZ": "UTC", "TMPDIR": str(scratch)},
+        difference=difference,
+    )
+
+
+def _build_tests(replay: ReplayPlan, package: Package, scratch: Path) -> tuple[Path, list[ProbeSite]]:
+    sites: list[ProbeSite] = []
+
+    def instrument(seen: Replacements, survey: Survey, files: list[Path]) -> None:
+        if (raft := raft_beside(package)) and has_make(raft.path.parent):
+            put_taps(seen, survey, files, raft, records=False)  # they know for which server a goroutine works
+        sites.extend(put_probes(seen, survey, survey.reader.files(files)))
+
+    (folder := scratch / "build").mkdir()
+    return build_tests(package, replay.request.mode, folder, instrument, for_debugger=True), sites
+
+
+def _limits(replay: ReplayPlan) -> Limits:
+    """A run that has hung is ended after the same time again, so that nobody waits ten times as long."""
+    limits = replay.request.limits
+    if replay.kept.verdict in (Verdict.TIMED_OUT, Verdict.BUSY) and not replay.kept.trace_digest:
+        return limits
+    return replace(limits, cpu_seconds=SLOWDOWN * limits.cpu_seconds)
+
+
+def _group_titles(trace: Path) -> list[str]:
+    """The groups that a trace shows, if its test has more than one Raft group."""
+    began = next(iter(read_trace(trace)), None) if trace.is_file() else None
+    return [title for title, _ in began.groups] if isinstance(began, TestBegan) else []
+
+
+def _server_numbers(layout: RunLayout, titles: list[str]) -> list[int]:
+    """Number the servers as the trace does. If it shows only one group, the others follow that."""
+    shown = [name for group in layout.groups if title_of(group) in titles for name in group]
+    names = list(dict.fromkeys([*shown, *layout.servers]))
+    return [names.index(each.name) for each in layout.instances.values()]

@@ -1,0 +1,118 @@
+"""A session with Delve, from the build to the comparison with the recorded run."""
+
+from contextlib import closing
+from dataclasses import replace
+from pathlib import Path
+
+from raftkit.commands.debug.delve_process import run_at_prompt, serve_editor
+from raftkit.commands.debug.dry_run import DryRun, dry_run_of_gotest, dry_run_of_suite
+from raftkit.commands.debug.first_screen import DELVE_COMMANDS, show_failure, show_notes, show_stop
+from raftkit.commands.debug.probe_files import (
+    ANY_SERVER,
+    ProbePlan,
+    ProbeProgress,
+    ProbeStop,
+    debugged_progress,
+    dry_run_progress,
+)
+from raftkit.commands.debug.searches import DebugOptions, searches_for
+from raftkit.commands.gotest.build import Package
+from raftkit.errors import RaftkitError
+from raftkit.model import seconds
+from raftkit.model.exit_codes import Exit
+from raftkit.report.terminal import open_screen
+from raftkit.runs.batch.session import say
+from raftkit.runs.past.history import TRACE_FILE
+from raftkit.runs.past.replay import ReplayPlan
+from raftkit.support.processes.scratch_folder import ScratchFolder
+from raftkit.support.text import sanitize_line
+from raftkit.worlds.go import toolchain_for
+from raftkit.worlds.go.delve import find_delve
+
+
+def debug_go(replay: ReplayPlan, package: Package | None, stored: Path, options: DebugOptions) -> Exit:
+    """Debug the failure in the folder ``stored``. ``package`` is given for one of the lab's own tests."""
+    delve = find_delve(toolchain_for(package.root if package else replay.request.location.roots[0]))
+    plan = ProbePlan(searches=searches_for(replay.kept, stored / TRACE_FILE, options), conditions=options.on)
+    show_failure(replay)
+    with closing(ScratchFolder()) as scratch:
+        with closing(open_screen()) as screen:
+            screen.live(lambda: "building for the debugger, and running the seed to find the stop")
+            if package:
+                run = dry_run_of_gotest(replay, package, plan, stored, scratch.path.resolve())
+            else:
+                run = dry_run_of_suite(replay, plan, stored, scratch.path.resolve())
+        processes = dry_run_progress(run.program)
+        show_notes(*_notes(replay, run, len(processes)))
+        process, stop, reason = _choose_stop(run, processes, options)
+        run = replace(run, plan=replace(run.plan, dry_run=process.process, step=stop.step))
+        run.plan.write(run.program, run.sites)
+        is_reported_run = not (replay.changes or run.difference)
+        if options.port is None:
+            show_stop(reason, DELVE_COMMANDS, is_reported_run=is_reported_run)
+            run_at_prompt(delve, run)
+        else:
+            show_stop(reason, _planned_stop(run, stop), is_reported_run=is_reported_run)
+            serve_editor(delve, run, options.port)
+        return _compare(run, process)
+
+
+def _notes(replay: ReplayPlan, run: DryRun, processes: int) -> list[str]:
+    notes = []
+    if replay.request.mode.race:
+        notes.append("Go's race detector is off under the debugger, so the run goes on after a race")
+    if run.difference:
+        notes.append(f"this run differs from the recorded one: {run.difference}")
+    if processes > 1:
+        notes.append(
+            "in this test, each server is a process of its own, and Delve sees one from its start to its crash. "
+            "Choose another with --server and --break-at"
+        )
+    return notes
+
+
+def _choose_stop(
+    run: DryRun, processes: list[ProbeProgress], options: DebugOptions
+) -> tuple[ProbeProgress, ProbeStop, str]:
+    """Return the process to debug, its statement, and the reason for it."""
+    for number, search in enumerate(run.plan.searches):
+        if found := [(each, each.found[number]) for each in processes if each.found[number].step]:
+            nearest = min(found, key=lambda pair: (abs(pair[1].at_ns - search.at_ns), pair[1].server))
+            return *nearest, search.reason
+    if matches := [(each, each.first_match) for each in processes if each.first_match.step]:
+        return *min(matches, key=lambda pair: (pair[1].at_ns, pair[1].server)), ""
+    if options.on:
+        raise RaftkitError(
+            "nothing in this run matches --break-on\n  try: name one of your functions, as in "
+            "'AppendEntries server=0 term=2', or a word that your code prints"
+        )
+    where = "" if options.server is None else f" on S{options.server}"
+    raise RaftkitError(f"there is nowhere to stop: none of your code runs{where} in this test")
+
+
+def _planned_stop(run: DryRun, stop: ProbeStop) -> str:
+    site, server = run.sites[stop.site], "" if stop.server == ANY_SERVER else f" on S{stop.server}"
+    return sanitize_line(f"The run will stop at {site.file}:{site.line}{server}, at t={seconds(stop.at_ns)}.")
+
+
+def _compare(run: DryRun, expected: ProbeProgress) -> Exit:
+    """Say whether the last run under Delve was the recorded one."""
+    progress, difference = debugged_progress(run.program), run.difference
+    if progress is None:
+        raise RaftkitError(
+            "Delve has ended without running the program\n  try: if it may not trace processes here, start your "
+            "container with --cap-add=SYS_PTRACE"
+        )
+    has_ended = progress.steps >= expected.steps
+    if progress.left_at_ns >= 0:
+        difference = (
+            f"the run under the debugger had left the recorded one by t={seconds(progress.left_at_ns)}"
+        )
+    elif progress.steps == expected.steps and progress.digest != expected.digest:
+        difference = "the run under the debugger ended with other statements than the recorded one"
+    if difference:
+        say([(f"NOT REPEATED  {sanitize_line(difference)}", "bold red")])
+        return Exit.FAILED
+    if has_ended:
+        say([("REPEATED  your code ran the same statements at the same times, to the end", "bold green")])
+    return Exit.PASSED if has_ended else Exit.INTERRUPTED

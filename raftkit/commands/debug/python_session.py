@@ -1,0 +1,72 @@
+"""A session with pdb. The test runs in this process."""
+
+from dataclasses import replace
+from pathlib import Path
+
+from raftkit.commands.debug.first_screen import PDB_COMMANDS, show_failure, show_notes, show_stop
+from raftkit.commands.debug.searches import DebugOptions, StopSearch, searches_for
+from raftkit.errors import RaftkitError
+from raftkit.model.exit_codes import Exit
+from raftkit.runner.debugger import Breakpoints, TimeDebugger
+from raftkit.runner.line_visits import LineStop, Visit
+from raftkit.runner.run_test import run_test
+from raftkit.runs.batch.session import say
+from raftkit.runs.past.history import TRACE_FILE
+from raftkit.runs.past.replay import ReplayPlan, compared, replay_file
+from raftkit.runs.past.replay_text import replay_lines
+
+
+def debug_python(replay: ReplayPlan, stored: Path, options: DebugOptions) -> Exit:
+    """Debug the failure in the folder ``stored``."""
+    show_failure(replay)
+    if options.names_a_stop:
+        breakpoints = options.breakpoints(replay.kept)
+        show_stop("", PDB_COMMANDS, is_reported_run=True)
+    else:
+        breakpoints = _reported_stop(replay, searches_for(replay.kept, stored / TRACE_FILE, options))
+    request, debugger = (
+        replace(replay.request, trace_file=str(replay_file(stored))),
+        TimeDebugger(breakpoints),
+    )
+    result = debugger.run(lambda: run_test(request, debugger=debugger))
+    if result is None:
+        return Exit.INTERRUPTED
+    if not debugger.has_stopped:
+        show_notes("the test has ended without reaching the place to stop at")
+    done = compared(replace(replay, request=request), result, stored / TRACE_FILE)
+    say(replay_lines(done, is_brief=False))
+    return Exit.PASSED if done.is_repeated else Exit.FAILED
+
+
+def _reported_stop(replay: ReplayPlan, searches: list[StopSearch]) -> Breakpoints:
+    """Make the dry run, and say where the next run will stop."""
+    if not replay.kept.trace_digest:  # a watchdog has ended the recorded run, and this process has none
+        show_stop(
+            "This is shortly before the run hung or died.", PDB_COMMANDS, is_reported_run=not replay.changes
+        )
+        return Breakpoints(at_ns=searches[-1].at_ns, server=searches[-1].server)
+    line = LineStop(searches[0].file, searches[0].line) if searches[0].file else None
+    counter = TimeDebugger(Breakpoints(line=line), is_dry_run=True)
+    result = counter.run(lambda: run_test(replay.request, debugger=counter))
+    is_same = result is not None and result.trace_digest == replay.kept.trace_digest
+    if not is_same:
+        show_notes("this run differs from the recorded one; `raftkit replay` shows the first difference")
+    for search in searches:
+        visits = counter.visits if search.file else counter.steps
+        if (index := choose_visit(search, visits)) is not None:
+            show_stop(search.reason, PDB_COMMANDS, is_reported_run=is_same and not replay.changes)
+            if line and search.file:
+                return Breakpoints(line=replace(line, visit=index + 1))
+            return Breakpoints(at_ns=visits[index].at_ns, server=visits[index].server)
+    where = "" if searches[-1].server is None else f" on S{searches[-1].server}"
+    raise RaftkitError(f"there is nowhere to stop: no thread of your code runs{where} in this test")
+
+
+def choose_visit(search: StopSearch, visits: list[Visit]) -> int | None:
+    """Return the index of the visit that a search asks for. For Go, ``source/probes/dry_run.go`` does the same."""
+    times = {index: each.at_ns for index, each in enumerate(visits) if search.server in (None, each.server)}
+    if not search.looks_back:
+        return next((index for index, at_ns in times.items() if at_ns >= search.at_ns), None)
+    earlier = [index for index, at_ns in times.items() if at_ns < search.at_ns]
+    at_once = [index for index, at_ns in times.items() if at_ns == search.at_ns]
+    return max(earlier + at_once[: search.visit or None], default=None)

@@ -1,0 +1,24 @@
+// Added to ../taps in the build for a debugger.
+
+package taps
+
+import (
+	_ "unsafe"
+
+	raftkit "RAFTKIT_PROBES"
+)
+
+// With these names, Delve's `step` passes over the calls in the lab's functions.
+//
+//go:linkname Make runtime.raftkitTapMake
+//go:linkname Raft runtime.raftkitTapRaft
+//go:linkname Clerk runtime.raftkitTapClerk
+
+func init() {
+	raftkit.Owner = func() (int64, *bool) {
+		if s := here().server; s != nil {
+			return raftkit.NumberOf(s.number, s.me), &s.isStopped
+		}
+		return -1, nil
+	}
+}
