@@ -23,6 +23,7 @@ class Ability(Flag):
     INLINE = (
         auto()
     )  # run it on raftkit's own kernel: for a debugger, --preempt, `timeouts` and --when-decided
+    DELVE = auto()  # debug it with Go's debugger
     RACES = auto()
     WATCHING = auto()
     REAL_CLOCK = auto()
@@ -78,7 +79,7 @@ PYTHON = Language(
 GO = Language(
     name="Go",
     title="a Go lab",
-    can=Ability.RACES | Ability.WATCHING | Ability.REAL_CLOCK | Ability.SHARED_PROCESS,
+    can=Ability.DELVE | Ability.RACES | Ability.WATCHING | Ability.REAL_CLOCK | Ability.SHARED_PROCESS,
     sources=go_files,
     suffixes=(*BUILT, "go.mod"),
     is_package=True,

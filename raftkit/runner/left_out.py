@@ -113,7 +113,7 @@ def refuse_mode(location: Location, mode: RunMode, *, debugged: bool = False) ->
     for how, is_asked, ability, who in (
         ("--race", mode.race, Ability.RACES, "Python or Go"),
         ("--preempt", mode.preempt, Ability.INLINE, "Python"),
-        ("a debugger", debugged, Ability.INLINE, "Python"),
+        ("a debugger", debugged, Ability.INLINE, "Python (or Go, with `raftkit debug`)"),
     ):
         if is_asked and ability not in language.can:
             raise refusal(how, f"an implementation in {who}, or a run without {how}", "")

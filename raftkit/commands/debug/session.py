@@ -7,6 +7,7 @@ from raftkit.commands.debug.go_session import debug_go
 from raftkit.commands.debug.searches import DebugOptions
 from raftkit.commands.gotest.replay import plan_gotest_replay
 from raftkit.contract import locate
+from raftkit.contract.languages import Ability
 from raftkit.errors import NoSuchRun, RaftkitError
 from raftkit.model.exit_codes import Exit
 from raftkit.runner.left_out import refuse_mode
@@ -38,7 +39,7 @@ def debug_failure(run: SavedRun, options: DebugOptions, prepare_process: Callabl
             advice="add --no-isolate, if you trust that code",
         )
     replay = replace(replay, request=replace(request, mode=replace(request.mode, isolate=False)))
-    if package or request.location.is_go:
+    if package or Ability.DELVE in request.location.language.can:
         return debug_go(replay, package, stored, options)
     refuse_mode(request.location, request.mode, debugged=True)
     if options.port is not None:
