@@ -53,16 +53,17 @@ WithoutOption = Annotated[
     str,
     typer.Option(
         metavar="NAMES",
-        help="Never choose these faults. For a Go lab, raftkit never chooses the fault clock, and it "
-        "chooses the fault freeze only with --apart.",
+        help="Never choose these faults. For a Go lab, raftkit never chooses `clock`, and it chooses `freeze` "
+        "only with --apart.",
     ),
 ]
 PartsOption = Annotated[
     str,
     typer.Option(
         metavar="NAMES",
-        help=f"The optional parts of the contract that a seed may choose: {', '.join(OPTIONAL_PARTS)}; or {NO_PARTS}. "
-        "By default, raftkit chaos takes all that the Raft has.",
+        help=f"Which optional features of your Raft the scenarios may use: {', '.join(OPTIONAL_PARTS)}, or "
+        f"{NO_PARTS}. The features are reads that bypass the log, membership changes, and leadership "
+        "transfer. Default: all that your Raft supports.",
     ),
 ]
 HARSH = (

@@ -30,7 +30,8 @@ def docs(
 ) -> None:
     """Show a page of the manual.
 
-    In a terminal, the page opens in $RAFTKIT_PAGER, $PAGER or 'less'. A pipe or a file gets its Markdown.
+    In a terminal, the page opens in $RAFTKIT_PAGER, $PAGER or 'less'. If you redirect the output, raftkit writes the
+    page as Markdown.
     """
     from raftkit.report.pager import paged
     from raftkit.support.manual import pages, read_page

@@ -56,7 +56,8 @@ def explore(
         bool,
         typer.Option(
             "--all-timeouts",
-            help="Also add faults to every combination of first election timeouts. With three servers, this "
+            help="Try the faults with every combination of short, middle and long first election timeouts. "
+            "Without this option, these combinations run only without faults. With three servers, this "
             "needs about six times as many runs. Do not use this option with a test.",
         ),
     ] = False,

@@ -24,8 +24,8 @@ def export(
         typer.Argument(
             metavar="RUN|FILE|-",
             autocompletion=complete_runs,
-            help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), a trace, or - for "
-            "standard input. Default: the first defect of the last run.",
+            help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), a trace, or - for standard "
+            "input. Default: the failure that the last run listed first.",
         ),
     ] = None,
     shiviz: Annotated[

@@ -87,8 +87,10 @@ def grade(
         str,
         typer.Option(
             metavar="PERCENT",
-            help="Grade faster: let Python submissions report their own passes, and repeat a secret sample of "
-            "this size, such as 10%. A cheat that is not in the sample gains points.",
+            help="Grade Python submissions faster, by running the checks in the submission's own process. A "
+            "submission could then forge a pass, so raftkit repeats this share of the passed runs, such "
+            "as 10%, in the usual way. A forged pass keeps its points if this random sample finds "
+            "nothing.",
             show_default=False,
         ),
     ] = "",
@@ -99,7 +101,8 @@ def grade(
         bool,
         typer.Option(
             "--dry-run",
-            help="Show the submissions, those that do not build, and an estimate of the time. None is run.",
+            help="List the submissions, say which of them do not build, and estimate how long grading will "
+            "take. No submission is tested.",
         ),
     ] = False,
 ) -> int:

@@ -17,7 +17,7 @@ def logs(
             metavar="RUN|FILE|-",
             autocompletion=complete_runs,
             help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), a trace, a log, or - for "
-            "standard input. Default: the first defect of the last run.",
+            "standard input. Default: the failure that the last run listed first.",
         ),
     ] = None,
     columns: Annotated[
@@ -28,9 +28,9 @@ def logs(
             metavar="N",
             min=0,
             max=1000,
-            help="Show the first N servers, each in a column of its own. With 0, show a list. By "
-            "default, all servers have a column. If the terminal is too narrow for that, the "
-            "default is a list.",
+            help="Show the first N servers, each in a column of its own. With 0, show the lines of all servers "
+            "in a single list. By default, all servers have a column. If the terminal is too narrow for "
+            "that, the default is a list.",
         ),
     ] = None,
     ignore: Annotated[
@@ -92,14 +92,15 @@ def logs(
     """Show a run as text, with one column for each server.
 
     The command reads raftkit's traces. It also reads logs of Go labs with lines such as "008258 VOTE S0 -> S1 ...".
-    For a failure, less opens at the wrong step, or else at the end of the run.
+    For a failed test, the pager opens at the event that caused the failure. If raftkit found no cause, it opens at
+    the end of the run.
 
-    Each line has a topic. Lines from your own code have the topic that your code gives them. Lines from raftkit
-    have the following topics. VOTE means RequestVote, and SNAP means a snapshot. LOG1 means AppendEntries with
-    entries, and BEAT means AppendEntries without entries (a heartbeat). RPCS means any other RPC. LEAD means a new
-    leader, and TERM means any other change of role or term. CLNT means a command from a client, and CMIT means an
-    applied command. PERS means a save, ERRO means an exception, and TEST means a step or a fault. A lost message
-    has two topics: DROP, and the usual topic of the message.
+    Each line has a topic. Lines from your own code have the topic that your code gives them. Lines from raftkit have
+    the following topics. VOTE means RequestVote, and SNAP means a snapshot. LOG1 means AppendEntries with entries,
+    and BEAT means AppendEntries without entries (a heartbeat). RPCS means any other RPC. LEAD means a new leader,
+    and TERM means any other change of role or term. CLNT means a command from a client, and CMIT means an applied
+    command. PERS means a save, ERRO means an exception, and TEST means a step or a fault. A lost message has two
+    topics: DROP, and the usual topic of the message.
     """
     from raftkit.report.log_view import LogFilter
     from raftkit.runs.past.log_session import LogsOptions, show_logs

@@ -23,11 +23,19 @@ def new(
     ] = False,
     adapter: Annotated[
         bool,
-        typer.Option("--adapter", help="Make an adapter for a Raft that you already have. It runs as it is."),
+        typer.Option(
+            "--adapter",
+            help="Make an adapter, which connects a Raft that you already have to raftkit. It comes with a small "
+            "example Raft, so you can run it before you change anything.",
+        ),
     ] = False,
     kv: Annotated[
         bool,
-        typer.Option("--kv", help="Make an unfinished key/value service in Python. DIR may hold your Raft."),
+        typer.Option(
+            "--kv",
+            help="Make an unfinished key/value service in Python. DIR can be the folder that already contains your "
+            "Raft.",
+        ),
     ] = False,
 ) -> None:
     """Make a folder with an unfinished Raft, for you to complete, or with an adapter for your own Raft."""

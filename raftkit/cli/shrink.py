@@ -20,7 +20,7 @@ def shrink(
             metavar="RUN",
             autocompletion=complete_runs,
             help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), or a failure's folder. "
-            "Default: the first defect of the last run.",
+            "Default: the failure that the last run listed first.",
         ),
     ] = None,
     test: Annotated[
@@ -36,8 +36,8 @@ def shrink(
         typer.Option(
             metavar="SPEC",
             help="Test another implementation. Default: the implementation that failed. With --test, the "
-            "default is the Raft in the current folder. If that folder has no Raft, raftkit tests "
-            "its reference.",
+            "default is the Raft in the current folder. If that folder has no Raft, raftkit tests its own "
+            "reference implementation.",
         ),
     ] = None,
     seed: Annotated[

@@ -27,7 +27,7 @@ def stress(
     go_run: GoRunOption = "",
     sequential: SequentialOption = False,
 ) -> int:
-    """Run tests with many seeds on all cores, and show how often each test fails.
+    """Find flaky tests: run tests with many seeds on all cores, and show how often each one fails.
 
     Failures with the same cause are shown as one group. Each group has a command that repeats one of its failures.
     After Ctrl-C or a crash, continue with raftkit stress --resume.

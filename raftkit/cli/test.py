@@ -70,9 +70,9 @@ def run_tests(
         typer.Argument(
             metavar="NAMES",
             autocompletion=complete_tests,
-            help="Parts (2A or 3A, kv), tests (TestFigure82C) or files (my.yaml, my.yaml::TestX). Default: 2A to "
-            "2D, and then the storm tests and some scenarios of chaos, which have many faults, and reads and "
-            "members if the Raft has these parts. In the folder of a "
+            help="Parts (2A or 3A, kv), tests (TestFigure82C) or files (my.yaml, my.yaml::TestX). By default, "
+            "parts 2A to 2D run first. If they pass, raftkit runs chaos tests, which inject many faults. "
+            "It also tests reads and membership changes if your Raft supports them. In the folder of a "
             "key/value service, the default is kv.",
         ),
     ] = None,
@@ -107,9 +107,11 @@ def run_tests(
         Profile,
         typer.Option(
             metavar="WHICH",
-            help="Which tests to run: lab or library. With lab, all tests run. With library, raftkit "
-            "leaves out the tests that limit the number of messages, and the tests that limit the "
-            "time for repairing a log.",
+            help="Which tests to run: lab or library. With lab, all tests run. With library, raftkit leaves "
+            "out four tests that demand optimizations which a library need not have: TestRPCBytes2B, "
+            "TestCount2B, TestBackup2B and TestFigure8Unreliable2C. The other tests keep their time "
+            "limits. So a library that is slow to repair a follower's log can still fail one, such as "
+            "TestReliableChurn2C.",
         ),
     ] = Profile.LAB,
     fail_fast: Annotated[bool, typer.Option("--fail-fast", "-x", help="Stop at the first failure.")] = False,
@@ -118,7 +120,8 @@ def run_tests(
         bool,
         typer.Option(
             "--no-storm",
-            help="Run only the lab's tests. If you give no NAMES, or only kv, the storm tests normally follow.",
+            help="Run only the lab's tests. Leave out the chaos tests that otherwise follow them when you give "
+            "no NAMES, or only kv.",
         ),
     ] = False,
     isolate: IsolateOption = False,

@@ -18,7 +18,7 @@ def timeline(
             metavar="RUN|FILE",
             autocompletion=complete_runs,
             help="A run ('last' or its id), a test of a run (<run>/<test>-<seed>), or a trace. Default: the "
-            "first defect of the last run.",
+            "failure that the last run listed first.",
             show_default=False,
         ),
     ] = "last",

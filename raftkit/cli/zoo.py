@@ -26,9 +26,9 @@ def zoo(
         str,
         typer.Option(
             metavar="LIST",
-            help="What to run: lab (2A to 2D with the lab's checks), oracles (2A to 2D with all checks), "
-            "storm, chaos (random and named scenarios), race (2A to 2D with --race) or library (the suites reads and "
-            "members). Default: lab,oracles,chaos,library.",
+            help="What to run: lab (2A to 2D with the lab's checks), oracles (2A to 2D with all checks), storm "
+            "(short chaos tests), chaos (random and named scenarios), race (2A to 2D with --race) or "
+            "library (the tests of reads and membership changes). Default: lab,oracles,chaos,library.",
         ),
     ] = "",
     mutants: Annotated[

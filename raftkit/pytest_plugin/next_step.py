@@ -97,7 +97,7 @@ def _storms_left_out(options: Options, implementation: str) -> str:
         *("--impl", implementation, "--seeds", seeds_text(storm_seeds(options.seeds))),
         *run_options(options.limits, options.mode),
     ]
-    return next_line("the storm tests", command)
+    return next_line("the chaos tests", command)
 
 
 def _builds_on(test: Test) -> str:

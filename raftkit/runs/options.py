@@ -6,9 +6,9 @@ from raftkit.model import SCHEDULE, SECOND, Clock, DiskModel, Limits, OracleSet,
 from raftkit.support.option_values import duration_text, size_text
 
 RUN_OPTIONS = {
-    "--impl": "The Raft to test: a Python file, FILE:CLASS, a Python module, a folder, a Go lab, a program, "
-    "or a name from raftkit's folder impls/. Default: the Raft in the current folder. If that "
-    "folder has no Raft, raftkit tests its reference.",
+    "--impl": "The Raft to test: a Python file, FILE:CLASS, a Python module, a folder, a Go lab, a program, or a "
+    "name from raftkit's folder impls/. Default: the Raft in the current folder. If that folder has no "
+    "Raft, raftkit tests its own reference implementation.",
     "--seed": "The seed of the run. The same seed repeats a run exactly. Default: random.",
     "--seeds": "Run every test with each of these seeds, such as 1..50 or 1,2,5.",
     "--test-limit": "The longest virtual time that one test may take.",
@@ -16,8 +16,10 @@ RUN_OPTIONS = {
     "--cpu-limit": "The longest processor time that one test may take.",
     "--memory-limit": "How much memory one test may use.",
     "--isolate": "Run the implementation in an isolated process, for code that you do not trust.",
-    "--apart": "Do not let servers share memory. With --isolate, each server has its own process.",
-    "--oracles": "Which checks to use: all, or lab (only the checks that the lab's tests make).",
+    "--apart": "Run each server separately, so that servers cannot share memory, such as global variables. With "
+    "--isolate, each server has its own process.",
+    "--oracles": "Which checks to use. With all, raftkit also checks Raft's rules at every message. With lab, it makes "
+    "only the checks that the course's tests make.",
     "--preempt": "Python only. Let raftkit interrupt threads after any line of code.",
     "--race": "Find data races between threads or goroutines. For Python, this also turns on --preempt.",
     "--fail-on-remarks": "Count a test with remarks as failed. A remark is a warning, for example about behaviour that "
@@ -26,9 +28,13 @@ RUN_OPTIONS = {
     "Runs on the real clock cannot be repeated.",
     "--clock-factor": "Let the servers' clocks run N times as fast, for a Raft whose election timeouts are longer "
     "than about a second.",
-    "--disk": "How crashes treat an adapter's files: kill, power or posix.",
-    "--schedule": "The version of the rules that turn a seed into a run. Use 1 to repeat runs of an older raftkit.",
-    "--check-determinism": "Run every test twice and compare the traces.",
+    "--disk": "What a crash does to the files of a Raft that has its own storage. With kill, only the process dies, "
+    "so every finished write survives. With power, the machine loses power, so writes that were not "
+    "synced can be lost. With posix, it loses power on a file system that guarantees even less: for "
+    "example, a new file can vanish unless its folder was synced.",
+    "--schedule": "The version of raftkit's scheduler. A seed repeats a run only with the same version, so use 1 or 2 "
+    "for a seed that you found with an older raftkit.",
+    "--check-determinism": "Run every test twice with the same seed, and check that all events are the same.",
 }
 
 

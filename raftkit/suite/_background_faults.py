@@ -18,9 +18,11 @@ PAUSE = ExpressionSpec(
 )
 FOLLOWER_EVENT = "rare_follower_event"
 AT = WordSpec(
-    doc="With `rare_event`, the fault waits after each pause for an event of a kind that is rare in this run. It "
-    "begins just before or just after that event. `target` is the server that has the event. With "
-    "`rare_follower_event`, it is a follower. The next pause begins after a commit, or after 1.5 s.",
+    doc="With `rare_event`, the fault waits after each pause for a kind of event that has been rare in this "
+    "run, and begins just before or just after it. In the fault's fields, `target` then means the server "
+    "on which that event happens. With `rare_follower_event`, only events on followers count. After a "
+    "targeted fault, the next pause begins as soon as a command is committed, but at the latest after 1.5 "
+    "s.",
     words=("rare_event", FOLLOWER_EVENT),
 )
 TARGET = "target"

@@ -102,11 +102,14 @@ def _test() -> Schema:
             "source": _described(_TEXT, "The section of the Raft paper that this test checks."),
             "draw": _described(
                 _DRAW,
-                f"Dimensions whose values the seed chooses, each with up to {MAX_VALUES} values: single words in a "
-                "list, or any values under their names. Write `$name` in place of a whole value of the test. In a "
-                "list, a drawn list gives its items. A value may use earlier dimensions of single words. The test "
-                "becomes as many tests as the longest dimension has values, with 1, 2 and so on after its name. The "
-                "seed deals out each dimension's values among them. Reports leave out values with the name `none`.",
+                "Settings that the seed chooses at random, such as `size: [3, 5, 7]`. To use a setting, "
+                "write its name in place of a whole value, as in `servers: $size`. A setting has up to "
+                f"{MAX_VALUES} choices: either a list of single words, or a mapping from names to any "
+                "values. If `$name` is an item of a list and the chosen value is a list, too, its items "
+                "are inserted there. A choice may refer to an earlier setting whose choices are single "
+                "words. raftkit makes numbered copies of the test, as many as the longest setting has "
+                "choices, and the seed distributes the choices among these copies. Reports list the "
+                "chosen settings, except choices that are named `none`.",
             ),
             "servers": _described(
                 {"type": "integer", "minimum": 1, "maximum": MAX_SERVERS},
@@ -133,9 +136,9 @@ def _test() -> Schema:
             ),
             "largest_snapshot": _described(
                 {"type": "integer", "minimum": 1, "maximum": MAX_SNAPSHOT_BYTES},
-                "The service pads each snapshot to a size that the seed draws, up to about this many bytes. Each order "
-                "of magnitude is equally likely, so a snapshot may be much smaller than the one before it. "
-                "Default: no padding.",
+                "The service pads each snapshot to a random size, up to about this many bytes. Each order "
+                "of magnitude is equally likely, so a snapshot may be much smaller than the one before "
+                "it. Default: no padding.",
             ),
             "clerks": _described(
                 {"type": "integer", "minimum": 1, "maximum": MAX_CLERKS},
@@ -150,9 +153,10 @@ def _test() -> Schema:
             ),
             "handlers": _described(
                 {"enum": list(get_args(HandlerPace))},
-                "In a test with `clerks`: with `slow`, every third call of `start()` that a server's Raft accepts "
-                "returns 40 ms late, and its thread takes its next lock as late. So a command can be applied before "
-                "its handler waits for it. Default: usual.",
+                "In a test with `clerks`: with `slow`, every third call of `start()` that a server's Raft "
+                "accepts returns 40 ms late. The calling thread is delayed by another 40 ms before it "
+                "takes its next lock. So a command can be applied before its handler waits for it. "
+                "Default: usual.",
             ),
             "voters": _described(
                 {
@@ -161,14 +165,16 @@ def _test() -> Schema:
                     "uniqueItems": True,
                     "items": {"type": "integer", "minimum": 0},
                 },
-                "The voters of the first configuration, in a test that changes members. The other servers run as "
-                "spare servers. Such a test needs `members`. Its steps count only the present members where they "
-                "wait for a number of servers, so `agree` with `servers: all` waits for all members.",
+                "The voters of the initial configuration, in a test of membership changes. The other "
+                "servers run, but are not members until the test adds them. The Raft must support "
+                "`members` (see `needs`). A step that waits for a number of servers counts only current "
+                "members, so `agree` with `servers: all` waits for all members.",
             ),
             "needs": _described(
                 {"type": "array", "minItems": 1, "items": {"enum": list(NEEDS)}},
-                "Optional parts of the contract. For a Raft that lacks one of them, the test is *not applicable*. "
-                "A step that calls `read_index` or `transfer_leadership` adds its part by itself. "
+                "The optional features that the test needs. For a Raft that lacks one of them, the test "
+                "is *not applicable*. A step that calls `read_index` or `transfer_leadership` needs that "
+                "feature even if it is not listed here. "
                 + " ".join(f"`{name}`: {text}." for name, (text, _) in NEEDS.items()),
             ),
             "cost": _described(
@@ -219,14 +225,15 @@ def _test() -> Schema:
             ),
             "schedule": _described(
                 {"type": "integer", "minimum": 1, "maximum": SCHEDULE},
-                "The version of the rules that turn a seed into a run. In version 1, code takes no "
-                "time. In version 2, threads are sometimes late. Default: the value of the option "
-                "--schedule. If the test has the field `deviations`, the default is 1.",
+                "The version of raftkit's scheduler, which decides when threads run. In version 1, code "
+                "takes no time. In version 2, threads are sometimes late. Default: the value of the "
+                "option --schedule. If the test has the field `deviations`, the default is 1.",
             ),
             "background": _described(
                 {"type": "array", "minItems": 1, "items": {"$ref": "#/$defs/fault"}},
                 "Faults that happen while the steps run, until the step `heal`. Faults with `for:` happen "
-                f"again and again, each after its `pause`. The field `at` aims them. {AT.doc}",
+                "again and again, each after its `pause`. To target a fault at an unusual moment, give "
+                f"it the field `at`. {AT.doc}",
             ),
             "must_bite": _described(
                 {"enum": list(get_args(Share))},

@@ -17,14 +17,15 @@ class Event(msgspec.Struct, frozen=True, tag_field="event", gc=False):
 
 
 class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
-    """The first event, with the settings of the run. If there is no field ``deviations``, the seed always decides
-    which thread runs next. ``schedule`` is the version of the rules that turn a seed into a run. If there is no
-    field ``schedule``, the run used version 1, in which code takes no time. ``clerks`` counts the clerks of a key/value
-    service; their machines have the numbers after those of the servers. Such a test also has the fields
-    ``data_model`` (``append`` or ``versions``) and, if the service is to take snapshots, ``max_raft_state``. Only a
-    test that changes members has the field ``voters``: its first configuration. Only a test with ``draw`` has the field
-    ``drawn``: what the seed has drawn. Only a lab's own test with several Raft groups has ``groups``: the name and the
-    size of each, in the order of their servers."""
+    """The first event, with the settings of the run. ``schedule`` is the version of raftkit's scheduler; a trace
+    without this field used version 1. The following fields appear only in some tests. ``deviations`` limits how many
+    times the seed may choose which thread runs next. ``clerks`` is the number of clients of a key/value service; their
+    machines are numbered after the servers. ``data_model`` says whether that service has an Append (``append``) or keys
+    with versions (``versions``). ``max_raft_state`` is the size of the Raft state at which the service should take a
+    snapshot. ``voters`` is the initial configuration in a test of membership changes. ``drawn`` lists the settings that
+    the seed has chosen for a test with ``draw``. ``groups`` has the name and size of each Raft group in a sharded lab,
+    in the order in which their servers are numbered.
+    """
 
     __test__ = False
     schema_version: int
@@ -59,9 +60,11 @@ class Warned(Event, frozen=True, tag="warned"):
 
 
 class ServerCreated(Event, frozen=True, tag="server_created", omit_defaults=True):
-    """A server has started: its constructor has returned. ``state_bytes`` and ``snapshot_bytes`` are the sizes of
-    the data that the server had saved before. The event has the field ``first_index`` only if the implementation
-    declares where its log begins. With ``has_files``, ``state_bytes`` includes its folder."""
+    """A server has started: its constructor has returned. ``state_bytes`` and ``snapshot_bytes`` are the sizes of the
+    data that the server had saved before. The event has the field ``first_index`` only if the implementation declares
+    where its log begins. If ``has_files`` is true, the server keeps files of its own, and ``state_bytes`` includes
+    their size.
+    """
 
     server: int
     incarnation: int
@@ -72,7 +75,10 @@ class ServerCreated(Event, frozen=True, tag="server_created", omit_defaults=True
 
 
 class PartsDeclared(Event, frozen=True, tag="parts_declared"):
-    """The optional parts of the contract that the Raft has. Only in tests with `needs`, before the first step."""
+    """Lists the optional features that the Raft supports, such as membership changes.
+
+    This event appears before the first step of a test that has the field `needs`.
+    """
 
     parts: OptionalParts
 
@@ -216,9 +222,11 @@ class RpcFailed(Event, frozen=True, tag="rpc_failed"):
 
 
 class Persisted(Event, frozen=True, tag="persisted", omit_defaults=True):
-    """A server saved its Raft state. If ``snapshot_bytes`` is null, the saved snapshot did not change. With an
-    ``operation``, it changed a ``file`` instead: ``bytes`` at ``offset``, the size to ``offset``, or the name from
-    ``old_file``."""
+    """A server saved its Raft state. If ``snapshot_bytes`` is null, the saved snapshot did not change. If the event has
+    an ``operation``, the server changed one of its own files instead, which ``file`` names. A write puts ``bytes``
+    bytes at ``offset``. A truncation sets the file's size to ``offset``. A rename has the previous name in
+    ``old_file``.
+    """
 
     server: int
     state_bytes: int
@@ -238,7 +246,10 @@ class FileSynced(Event, frozen=True, tag="file_synced"):
 
 
 class PowerLost(Event, frozen=True, tag="power_lost"):
-    """A power loss has ``lost`` or ``torn`` changes of ``files``."""
+    """A server lost power before it had synced its ``files``.
+
+    ``lost`` counts the changes that were lost, and ``torn`` those that reached the disk only in part.
+    """
 
     server: int
     lost: int
@@ -253,7 +264,10 @@ class SaveFailed(Event, frozen=True, tag="save_failed"):
 
 
 class TimeoutDrawn(Event, frozen=True, tag="timeout_drawn"):
-    """A server drew a random number, usually for its election timeout. Only in tests with `timeouts`."""
+    """A server asked for a random number, usually for its election timeout.
+
+    This event appears only in tests that have the field `timeouts`.
+    """
 
     server: int
 
@@ -280,7 +294,10 @@ class StateRead(Event, frozen=True, tag="state_read"):
 
 
 class ChangeAsked(Event, frozen=True, tag="change_asked"):
-    """The test asks a server for a change to these ``members``. The server has just said that it is in ``term``."""
+    """The test asks a server to change the membership to ``members``.
+
+    The server has just said that it is in ``term``.
+    """
 
     server: int
     term: int
@@ -288,7 +305,10 @@ class ChangeAsked(Event, frozen=True, tag="change_asked"):
 
 
 class ChangeAnswered(Event, frozen=True, tag="change_answered"):
-    """A server has answered a request for a change. ``accepted`` is true if the server has begun the change."""
+    """A server has answered a request for a membership change.
+
+    ``accepted`` is true if the server has begun the change.
+    """
 
     server: int
     members: Configuration
@@ -314,7 +334,8 @@ class ReadBegan(Event, frozen=True, tag="read_began"):
 
 class ReadEnded(Event, frozen=True, tag="read_ended", omit_defaults=True):
     """``read_index()`` has returned an ``index``, or null for a refusal. ``is_excused`` is true if the Raft has a
-    lease, and a clock has drifted by more than the Raft allows."""
+    lease, and a clock has drifted by more than the lease allows, so that a stale read is not the Raft's fault.
+    """
 
     server: int
     read: int

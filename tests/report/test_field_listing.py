@@ -142,7 +142,7 @@ def test_the_file_keeps_states_and_changes(trace: Path, changes: FieldChanges | 
 @pytest.mark.parametrize(
     ("content", "reason"),
     [
-        (None, "it was not watched"),
+        (None, "it had no instrumented run"),
         ('{"server":0,"line":1,"at_ns":0}\n', "saved by an earlier raftkit"),
         ('{"histories":[{"na', "is damaged"),
         ('{"histories":[]}\n', "has recorded no field"),

@@ -124,5 +124,5 @@ def _sentence(compared: Compared) -> str:
         return f"neither version failed: {rates}"
     chance = "less than 0.01 %" if compared.chance < 1e-4 else percent(compared.chance)
     if compared.change is VersionChange.SAME:
-        return f"failure rate {rates}: no clear difference (probability of this by chance: {chance}); use more seeds"
-    return f"failure rate {rates}: {compared.change} (probability of this by chance: {chance})"
+        return f"failure rate {rates}: no clear difference (p-value: {chance}); use more seeds"
+    return f"failure rate {rates}: {compared.change} (p-value: {chance})"

@@ -86,11 +86,11 @@ def first_lines(options: GoTestOptions, package: Package, progress: RunProgress,
     lines = [(sanitize_line(f"raftkit: {spec.versions[0].named}   {runs}   ({words})"), "bold")]
     if spec.seeds.size is None and options.seconds is None:
         end = "a test fails" if options.until_fail else "Ctrl-C"
-        lines += [(f"seed after seed runs until {end}; -n 100 or --for 5m sets an earlier end", "dim")]
+        lines += [(f"trying new seeds until {end}; to stop earlier, add -n 100 or --for 5m", "dim")]
     if labs := options.other_labs:
         impl = [] if options.implementation == "." else ["--impl", options.implementation]
         example = shlex.join(["raftkit", "gotest", labs[0], *impl])
-        lines += [(sanitize_line(f"Raft runs; the other labs are {', '.join(labs)}: {example}"), "dim")]
+        lines += [(sanitize_line(f"testing Raft; the other labs are {', '.join(labs)}: {example}"), "dim")]
     return lines
 
 

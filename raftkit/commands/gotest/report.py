@@ -27,7 +27,7 @@ from raftkit.worlds.go.race_report import KIND
 
 WRITE_SECONDS = 1.0
 """How often the JSON file is written anew."""
-HOW_TO_READ_ON = "  more    `raftkit why` shows it in full, and `raftkit logs` all output of the test"
+HOW_TO_READ_ON = "  more    `raftkit why` shows it in full, and `raftkit logs` shows its output"
 """For failures without a trace."""
 
 

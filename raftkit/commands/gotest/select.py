@@ -1,6 +1,7 @@
 """Which of a package's tests are meant: ``2A``, ``TestFigure82C``."""
 
 import re
+import shlex
 from collections.abc import Sequence
 from dataclasses import replace
 from difflib import get_close_matches
@@ -86,8 +87,11 @@ def _meant(tests: Sequence[str], name: str, package: Package | None) -> list[str
         if found := _called(tests, meant):
             return found
     beside = labs_beside(package) if package else {}
+    is_elsewhere = package is not None and not Path.cwd().is_relative_to(package.root.parent)
     commands = [
-        f"raftkit gotest {lab} {name}"
+        shlex.join(
+            ["raftkit", "gotest", lab, name, *(["--impl", str(beside[lab].folder)] if is_elsewhere else [])]
+        )
         for lab in beside
         if _called(WITHOUT_GO.tests(beside[lab].folder), name)
     ]

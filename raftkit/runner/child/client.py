@@ -242,7 +242,7 @@ class RunnerClient:
             return deferred
         if is_late or not answer.trace_digest:
             return without_line(result, f"did not finish: {answer.reason}")
-        return without_line(result, "took another course than the first, although it had the same seed")
+        return without_line(result, "behaved differently from the first, although it had the same seed")
 
     # --- one conversation ---
 

@@ -218,7 +218,7 @@ def _defect_lines(
     rows += [("likely", f"the same reason in {', '.join(likely)}")] if likely and detail.has_extras else []
     if kept is first and (drawn := drawn_in(progress.folder / first.folder)):
         lines = wrap(sanitize_line(drawn), max(width - 18, 20), max_lines=detail.prose, placeholder=" …")
-        rows += [("" if number else "drawn", line) for number, line in enumerate(lines)]
+        rows += [("" if number else "setup", line) for number, line in enumerate(lines)]
     rows += [("repeat", repeat_command(progress, first.test, first.seed))]
     if kept and progress.is_kept and detail.has_extras:
         folder = run_argument(progress.folder, kept.folder)

@@ -56,7 +56,7 @@ class Watch:
                     self._run_all()
                 first = "the failed tests run first" if self._first else "the tests run again"
                 self._screen.line(
-                    f"watching: after a save, {first}, with the same seed. Ctrl-C ends.", "cyan"
+                    f"watching: after a save, {first}, with the same seed. Ctrl-C quits.", "cyan"
                 )
             if self._screen.is_broken:
                 return

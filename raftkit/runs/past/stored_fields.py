@@ -17,10 +17,12 @@ def load_changes(run: SavedRun) -> FieldChanges:
     problem = f"{run.selected_test} has no changes of fields"
     if not states_file(trace).exists():
         raise NoSuchRun(
-            f"{problem}, because it was not watched. raftkit watches the failures of a Raft in Python or Go, in "
-            "virtual time, if a second run repeats the first. It can do so later only while the code is unchanged "
-            "and the run's folder has not been moved",
-            advice="run the test again; `raftkit docs results#watched-runs` says which failures are watched",
+            f"{problem}, because it had no instrumented run. To record fields, raftkit runs a failed seed "
+            "again with instrumented code. That works for a Raft in Python or Go, in virtual time, if the "
+            "second run repeats the first. For a stored failure, the code must be unchanged, and the "
+            "run's folder must not have been moved",
+            advice="run the test again; `raftkit docs results#watched-runs` says which failures get an "
+            "instrumented run",
         )
     stored = read_changes(trace)
     if stored is None:

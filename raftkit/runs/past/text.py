@@ -119,7 +119,7 @@ def run_text(run: SavedRun) -> Iterator[str]:
     yield f"time     {report.lab_seconds:.1f} s virtual, {report.wall_seconds:.1f} s real"
     yield f"folder   {relative_path(str(run.path))}"
     if report.count > len(report.tests):
-        yield f"listed   {len(report.tests)} of these runs: those with a folder"
+        yield f"listed   {len(report.tests)} of these runs: those whose files were kept"
     yield ""
     for test in report.tests:
         if run.case in ("", test.name):

@@ -84,8 +84,8 @@ NAMES: dict[str, KnownName] = {
     "n": _constant(ValueKind.NUMBER, "the number of servers", lambda n: n),
     "majority": KnownName(
         ValueKind.NUMBER,
-        "how many servers are a majority: `n / 2 + 1`; in a test with `voters`, a majority of the present voters, "
-        "or of the old voters if they are more",
+        "how many servers are a majority: `n / 2 + 1`; in a test with `voters`, a majority of the present "
+        "voters, or, during a joint change, of the old voters if there are more of those",
         _majority,
         lambda n: Quorum.of_size(n).majority,
     ),

@@ -179,8 +179,9 @@ class CheckMajority(Step):
 
     servers: Expression = value(
         SERVERS,
-        "The servers of the majority. The links between these servers must not be cut. If the test changes "
-        "members, they must be a majority of the last finished configuration, and of each that was begun since.",
+        "The servers of the majority. The links between these servers must not be cut. If the test "
+        "changes members, they must be a majority of the configuration after the last completed change, "
+        "and also of every configuration that has been proposed since.",
     )
     within: Expression = value(
         DURATION,
@@ -268,8 +269,9 @@ class Warn(Step):
 @step("remark")
 @dataclass(frozen=True, kw_only=True)
 class RemarkStep(Step):
-    """If a condition holds, add a remark about behaviour that Raft allows. The test still passes, unless you use
-    `--fail-on-remarks`."""
+    """If a condition holds, add a remark: a warning about behaviour that Raft allows, but that could be better. The
+    test still passes, unless you use `--fail-on-remarks`.
+    """
 
     when: Expression = value(TRUTH, "The condition.")
     text: str = declared(TextSpec(doc="The remark: what the implementation could do better."))

@@ -76,7 +76,7 @@ class ClerkCallStep(ClerkStep):
 @step("start_clerks")
 @dataclass(frozen=True, kw_only=True)
 class StartClerks(ClerkStep):
-    """Let all idle clerks make random calls beside the steps, until `check_service`."""
+    """Let all idle clerks make random calls in the background, until `check_service`."""
 
     keys: Expression = value(NUMBER, "How many keys the clerks share, 1 to 100.", default="3")
     pause: Expression = value(

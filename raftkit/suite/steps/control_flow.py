@@ -44,7 +44,9 @@ class If(Step):
 @step("if_offered", main="part", beside=True)
 @dataclass(frozen=True, kw_only=True)
 class IfOffered(Step):
-    """Run steps if the Raft has an optional part of the contract. The test then also applies to a Raft without it."""
+    """Run steps if the Raft supports an optional feature. For a Raft without it, these steps are skipped, and the rest
+    of the test still runs.
+    """
 
     part: str = declared(WordSpec(doc="The part, as in the test's field `needs`.", words=tuple(NEEDS)))
     steps: tuple[Step, ...] = steps_field("The steps.")

@@ -15,25 +15,32 @@ from raftkit.suite.steps._counts import steps_field
 @step("crash_at_each_operation", main="within", beside=True)
 @dataclass(frozen=True, kw_only=True)
 class EachOperation(Step):
-    """Repeat steps until a round has no new kind of save. A server crashes before each new kind, and restarts at once.
-    For files, the kind is the operation with its lines of code, and the operation before it. If changes are not
-    synced there, `--disk power` and `posix` make several crashes: they lose the bytes, all, none, and a random part."""
+    """Test crash recovery at every point at which the implementation saves something. When a server reaches a point
+    that has not been tried yet, it crashes just before the save, and restarts at once. The steps are repeated until a
+    round reaches no new point. If the Raft keeps its own files, a point is identified by the file operation, the lines
+    of code that call it, and the operation before it. With `--disk power` or `--disk posix`, a point with unsynced
+    changes is tried several times: the crash loses only the written data, all changes, no changes, or a random part of
+    them.
+    """
 
     within: Expression = value(
-        DURATION, "No round begins after this time. A warning then says that kinds may be left."
+        DURATION,
+        "No round begins after this time. A warning then says that some crash points may not have been "
+        "tried.",
     )
     servers: Expression | None = value(
         SERVERS, "Which servers may crash. Without this field, all.", optional=True
     )
     again: Expression = value(
         TRUTH,
-        "With `true`, a server crashes once more after it has repeated the interrupted save, just before the next "
-        "save of that kind. Its restart then reads what the second attempt has made of the remains of the first, "
-        "such as a temporary file.",
+        "With `true`, a server crashes once more after it has repeated the interrupted save, just before "
+        "the next save of that kind. This finds bugs in which the repeated save is damaged by something "
+        "that the first crash left behind, such as a temporary file.",
         default="false",
     )
     steps: tuple[Step, ...] = steps_field(
-        "The workload. It must allow for a crash of any server. A `heal` of all faults ends the crashes."
+        "The steps of each round. They must work even if any server crashes during them. A `heal` of all "
+        "faults ends the crashes."
     )
 
     def check(self, scope: Scope) -> None:

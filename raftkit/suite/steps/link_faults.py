@@ -39,11 +39,11 @@ class Partition(FaultStep):
     shape: str = declared(
         WordSpec(
             doc="How to split the network. With `isolate`, one server is alone. With `minority` or "
-            "`majority`, a minority or a majority of the servers is cut off from the other servers. "
-            "With `halves`, there are two halves. With `bridge`, there are two halves, but one "
-            "server reaches both halves. With `ring`, each server reaches a different majority. "
-            "In a test with `voters`, a minority, a majority and a half are those of the present voters, and "
-            "each other server is on a random side.",
+            "`majority`, a minority or a majority of the servers is cut off from the other servers. With "
+            "`halves`, there are two halves. With `bridge`, there are two halves, but one server reaches "
+            "both halves. With `ring`, each server reaches a different majority. In a test with `voters`, "
+            "only the current voters count towards a minority, a majority or a half. Every other server "
+            "is put on a random side.",
             words=tuple(SHAPES),
             for_lists="to name the servers, write cut: {from: [0, 1], to: [2, 3, 4]}",
         )

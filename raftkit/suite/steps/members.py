@@ -64,10 +64,11 @@ class ConfigurationStep(MembersStep):
 @step("change_members")
 @dataclass(frozen=True, kw_only=True)
 class ChangeMembers(ConfigurationStep):
-    """Change the members, and wait until the change is committed. If the Raft changes one server at a time, the step
-    asks for each change in turn. It asks again after a refusal or an election, and commits a command after each
-    request. If a leader refuses its own removal for all the time of `within`, the step asks it for a transfer of
-    leadership, and waits once more."""
+    """Change the cluster's membership, and wait until the change is committed. If the Raft changes one server at a
+    time, the step asks for each change in turn. It asks again after a refusal or an election, and commits a command
+    after each request. If a leader still refuses to remove itself when the time `within` is over, the step asks it to
+    transfer its leadership, and then tries again.
+    """
 
     within: Expression = value(DURATION, "How long each single change may take.", default="20s")
     command: Expression = value(COMMAND, "The command to commit.", default="random")
@@ -101,8 +102,10 @@ class AskChange(ConfigurationStep):
 @step("ask_random_change", main="server")
 @dataclass(frozen=True, kw_only=True)
 class AskRandomChange(MembersStep):
-    """Ask each server that says that it leads for a random change of its members. Do not wait until the change is
-    committed. The change follows the Raft's declared rule, and removes no voter if only two are left."""
+    """Ask each server that says that it leads for a random membership change. Do not wait until the change is
+    committed. The change is of the kind that the Raft supports: one server at a time, or joint consensus. At least two
+    voters always remain.
+    """
 
     server: Expression = value(MAYBE_SERVERS, "The servers to look at.", default="each_alive")
 
@@ -118,8 +121,9 @@ class AskRandomChange(MembersStep):
 @dataclass(frozen=True, kw_only=True)
 class ReplaceDisk(MembersStep):
     """Remove a server from the members, restart it with an empty disk, and add it again. All faults must have ended,
-    and the last change must have come from `change_members`. The server must not be a first voter: it comes back as a
-    spare server."""
+    and the last change must have come from `change_members`. The server must not be in the test's initial `voters`,
+    because it has to restart as a server that is not yet a member.
+    """
 
     server: Expression = value(SERVER, "Which server.")
     within: Expression = value(DURATION, "How long each single change may take.", default="20s")
@@ -142,7 +146,7 @@ class ReplaceDisk(MembersStep):
 @step("check_members")
 @dataclass(frozen=True, kw_only=True)
 class CheckMembers(ConfigurationStep):
-    """Wait until servers say that they use a configuration."""
+    """Wait until servers report that their configuration has the given voters and learners."""
 
     servers: Expression | None = value(
         SERVERS, "The servers to ask. Default: the voters and the learners.", optional=True

@@ -204,8 +204,9 @@ class DelayMessages(AimedStep):
 @step("duplicate")
 @dataclass(frozen=True, kw_only=True)
 class DuplicateRequests(AimedStep):
-    """Deliver requests twice. The handler runs twice, and the caller gets the first reply. Requests of
-    clerks never arrive twice: with versions, even a correct clerk would then return a wrong error."""
+    """Deliver requests twice. The handler runs twice, and the caller gets the first reply. Requests of clerks never
+    arrive twice: if keys have versions, a duplicated Put could make even a correct clerk return the wrong error.
+    """
 
     reply: Expression | None = value(
         TRUTH, "Leave this field out: only requests can arrive twice.", optional=True

@@ -47,13 +47,16 @@ class Read(ReadStep):
 @step("check_reads", main="within")
 @dataclass(frozen=True, kw_only=True)
 class CheckReads(ReadStep):
-    """Check that the leader serves a read, although the step sends no command: `read_index()` returns an index, and
-    the leader's service applies that index. The leader's earlier reads must end, too. If no fault is left, every other
-    member must also serve or refuse a read, and end its earlier reads."""
+    """Check that the leader serves a read, although the step sends no command: `read_index()` returns an index, and the
+    leader's service applies that index. All earlier calls of `read_index()` on the leader must return, too. If no fault
+    is active, every other member must also answer a read, with an index or a refusal, and its earlier calls must
+    return.
+    """
 
     within: Expression = value(
         DURATION,
-        "How long each of these may take. An RPC to a disconnected server can take 7 s to fail.",
+        "How long the step waits for each of these answers. An RPC to a disconnected server can take 7 s "
+        "to fail.",
         default="15s",
     )
 

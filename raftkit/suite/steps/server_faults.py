@@ -77,8 +77,9 @@ class FreezeStep(OutageStep):
 @step("stall", main="servers")
 @dataclass(frozen=True, kw_only=True)
 class StallStep(OutageStep):
-    """Stop the services of servers, also after a restart: they execute nothing that their Rafts apply. The Rafts go
-    on. The handlers of a key/value service go on, too."""
+    """Pause the state machines of servers, so that they execute no committed commands. Raft itself keeps running, and
+    so do the RPC handlers of a key/value service. A restart does not end the pause.
+    """
 
     def make(self, context: Context) -> Fault | None:
         servers, names = self.struck(context)
@@ -91,9 +92,10 @@ class StallStep(OutageStep):
 @step("unreadable_snapshot", main="servers")
 @dataclass(frozen=True, kw_only=True)
 class UnreadableSnapshotStep(OutageStep):
-    """Make `persister.read_snapshot()` raise OSError if a snapshot is saved, also after a restart. If a server crashes
-    because of this error, it restarts when the fault ends. This has an effect only in Python: the other persisters
-    cannot report an error."""
+    """Make `persister.read_snapshot()` raise OSError on servers that have saved a snapshot. A restart does not end the
+    fault. If a server crashes because of this error, it restarts when the fault ends. This has an effect only in
+    Python: the other persisters cannot report an error.
+    """
 
     def make(self, context: Context) -> Fault | None:
         servers, names = self.struck(context)
@@ -106,9 +108,10 @@ class UnreadableSnapshotStep(OutageStep):
 @step("disk_error")
 @dataclass(frozen=True, kw_only=True)
 class DiskErrorStep(OutageStep):
-    """Make servers fail to save their state: each failed save raises OSError, and nothing is saved. If a server
-    crashes because of this error, it restarts when the fault ends. With files, a write fails or is short,
-    or a sync fails."""
+    """Make servers fail to save their state: each failed save raises OSError, and nothing is saved. If a server crashes
+    because of this error, it restarts when the fault ends. If the Raft keeps its own files, a write fails or writes
+    only a part of its data, or a sync fails.
+    """
 
     nth: Expression | None = value(
         NUMBER,
@@ -123,9 +126,9 @@ class DiskErrorStep(OutageStep):
     )
     partial: Expression = value(
         TRUTH,
-        "With `true`, a failing write to a file first writes a part of its data, as on a disk that fills up: the "
-        "call is short, and the attempt to write the rest raises OSError. A save of the persister is still all or "
-        "nothing.",
+        "With `true`, a failing write to a file first writes a part of its data, as on a disk that fills "
+        "up: the call returns a smaller count of bytes, and the attempt to write the rest raises OSError. "
+        "A save of the persister is still all or nothing.",
         default="false",
     )
 

@@ -146,8 +146,9 @@ class Crash(FaultStep):
 @step("wipe", main="servers")
 @dataclass(frozen=True, kw_only=True)
 class Wipe(Step):
-    """Crash servers, and delete all that they have saved, so that `restart` repeats their first start. Raft allows
-    that only for a server that no message has reached. For other servers, use `replace_disk`."""
+    """Crash servers, and delete all that they have saved, so that `restart` starts them with an empty disk. In Raft,
+    that is safe only for a server that has never received a message. For other servers, use `replace_disk`.
+    """
 
     servers: Expression = value(SERVERS, "Which servers. A server that is down keeps its data.")
 

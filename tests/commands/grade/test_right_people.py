@@ -203,7 +203,7 @@ def test_the_roster_decides_which_number_of_a_canvas_file_is_the_persons(
     assert "fit several" not in capsys.readouterr().out
 
 
-@pytest.mark.parametrize(("roster", "advice"), [("", "--roster"), (TEAMS + "Al One,1,A,\n", "taken wrongly")])
+@pytest.mark.parametrize(("roster", "advice"), [("", "--roster"), (TEAMS + "Al One,1,A,\n", "wrong student")])
 def test_a_canvas_file_that_fits_several_numbers_is_named(
     course: Course, capsys: pytest.CaptureFixture[str], roster: str, advice: str
 ) -> None:

@@ -222,4 +222,4 @@ def test_a_defect_is_shown_with_what_its_seed_has_drawn(progress):
     (progress.folder / "Test0-100").mkdir()
     result = {"id": "Test0", "verdict": "failed", "seed": 100, "drawn": "servers: 4, links: halves"}
     (progress.folder / "Test0-100/result.json").write_text(json.dumps(result))
-    assert "         drawn    servers: 4, links: halves" in [line for line, _ in summary_lines(progress)]
+    assert "         setup    servers: 4, links: halves" in [line for line, _ in summary_lines(progress)]

@@ -67,19 +67,19 @@ def decided(first: int, few: int, last: int, many: int, text: str = "S1 saves") 
 @pytest.mark.parametrize(
     ("result", "begin"),
     [
-        (decided(1, 20, 1, 20), "This test fails whatever chance does: 20 of 20 runs"),
-        (decided(1, 17, 1, 17), "No moment decided it: 17 of 20 runs"),
+        (decided(1, 20, 1, 20), "This failure does not depend on luck: 20 of 20 runs"),
+        (decided(1, 17, 1, 17), "The failure was likely from the start: 17 of 20 runs"),
         (
             decided(50, 1, 51, 19),
-            "Between t=0.050s and t=0.051s. With other random numbers from just before, 1 of",
+            "Between t=0.050s and t=0.051s. If the random choices change just before this moment, 1 of",
         ),
         (
             decided(50, 1, 90, 19),
-            "No single moment decided it. With other random numbers from t=0.050s, 1 of 20",
+            "No single moment decided it. If the random choices change at t=0.050s, 1 of 20",
         ),
         (
             decided(1, 11, 2, 19),
-            "No single moment decided it. With other random numbers from the start, 11 of 20",
+            "No single moment decided it. If the random choices change at the start, 11 of 20",
         ),
         (decided(50, 1, 51, 9), "No single moment decided it."),
     ],

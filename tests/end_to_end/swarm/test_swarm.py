@@ -101,7 +101,7 @@ def test_a_failure_shows_what_was_drawn_and_shrinks(tmp_path):
     test = next(test for test in storms("swarm") if test.servers == 7)
     done = run_raftkit("test", test.id, "--impl", bug, "--seed", "1", "--json", "r.json", cwd=tmp_path)
     assert json.loads((tmp_path / "r.json").read_text())["tests"][0]["drawn"] == test.drawn
-    assert "drawn   servers: 7" in done.stdout
+    assert "setup   servers: 7" in done.stdout
     assert "servers: 7" in run_raftkit("why", cwd=tmp_path).stdout
     assert run_raftkit("shrink", "-o", "small.yaml", "--for", "20s", "-j", "1", cwd=tmp_path).returncode == 0
     (small,) = load_suite(tmp_path / "small.yaml").tests

@@ -654,7 +654,10 @@ def test_the_moment_at_which_it_was_decided_leads_into_the_timeline(example, rep
     write_report(example, tmp_path / "result.json", tmp_path / "report.html")
     page = open_page(tmp_path / "report.html")
 
-    assert "1 of 20 runs fail; from just after, 19 of 20. This shows when" in page.inner_text("#answer")
+    assert (
+        "1 of 20 runs fail. If they change just after it, 19 of 20 fail. This shows when"
+        in page.inner_text("#answer")
+    )
     assert "<img src=x>\nfrom here (line 6), 19 of 20 runs fail" in page.inner_text("#decided")
     page.locator("#decided button").last.click()
     assert selected(page) == 5

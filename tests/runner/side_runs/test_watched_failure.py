@@ -106,7 +106,7 @@ def test_a_watched_failure_has_its_line_and_its_states(
 @pytest.mark.parametrize(
     ("statement", "why"),
     [
-        ("print('watched')", "took another course"),
+        ("print('watched')", "behaved differently"),
         pytest.param("import ctypes; ctypes.string_at(0)", "did not finish", marks=pytest.mark.slow),
     ],
     ids=["another-trace", "dies"],

@@ -24,7 +24,7 @@ from raftkit.support.text import shorten
 from raftkit.worlds.go import go_line, go_reader, requirements
 
 GRADED = "graded"
-NO_GO_LAB = "the course's tests need a Go lab, and the submission is none"
+NO_GO_LAB = "the course's tests need a Go lab, and the submission is not one"
 MOST_SUSPICIONS = 20
 LONGEST_TEXT = 160
 

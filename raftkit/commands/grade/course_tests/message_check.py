@@ -100,7 +100,7 @@ def check_messages(
         program = GoTestProgram(built, Clock.VIRTUAL, task.limits, mode.isolate, hidden, watched="")
         return _repeat(program, runs, should_stop)
     except ContractError:
-        return MessageCheck(obstacle="it does not compile with raftkit's taps")
+        return MessageCheck(obstacle="it does not compile with the code that raftkit adds to record messages")
     except MachineFault as fault:
         return MessageCheck(obstacle=fault.message)
     finally:

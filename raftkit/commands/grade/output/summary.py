@@ -107,8 +107,8 @@ def _open(book: Gradebook) -> Iterator[Line]:
             if any(grade.unjudged for grade in unknown)
             else "solve the problem, and then add --resume to grade them"
             if any(grade.unreadable for grade in unknown)
-            else "some tests never came to the situation that they check, not even with other seeds: decide the "
-            "points by hand"
+            else "some tests never reached the situation that they check, not even with other seeds: decide "
+            "the points by hand"
         )
         yield (
             f"{pluralize(len(unknown), 'student')} without a total yet, because tests were not judged; {advice}:",
@@ -145,7 +145,8 @@ def _audit(book: Gradebook) -> Iterator[Line]:
     if differing:
         who = pluralize(len(differing), "student")
         yield (
-            f"the audit found a difference for {who}; only their runs in the usual way count:",
+            f"the audit found a difference for {who}; only the runs that raftkit has judged itself count "
+            "for them:",
             "bold yellow",
         )
         for grade in differing:
@@ -159,7 +160,7 @@ def _suspects(book: Gradebook) -> Iterator[Line]:
     if suspects:
         who = pluralize(len(suspects), "student")
         yield (
-            f"{who} whose code may pass the course's tests without earning it; no points were taken:",
+            f"{who} whose code may pass the course's tests without earning it; no points were deducted:",
             "bold yellow",
         )
         for grade in suspects:

@@ -24,7 +24,9 @@ def delivery_warnings(
         f"{name} (taken for {one}, not {' or '.join(more)})" for name, one, *more in delivery.unclear
     ]:
         advice = (
-            "add the gradebook with --roster" if roster is None else "rename those that are taken wrongly"
+            "add the gradebook with --roster"
+            if roster is None
+            else "rename the files that were matched to the wrong student"
         )
         yield f"the names of some files fit several people's numbers; {advice}: {_names(unclear)}"
     if delivery.is_anonymous:
