@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
 from raftkit.explain.history import RunHistory
-from raftkit.model import MS, Code, ExplanationStep, Failure, seconds
+from raftkit.model import MS, Code, ExplanationStep, FailedCall, Failure, ThreadPlace, seconds
 from raftkit.model.paper_rules import PaperRule
 from raftkit.support.text import listed
 from raftkit.trace import Event, RpcSent
@@ -101,6 +101,8 @@ class Cause:
     moments: Sequence[ExplanationStep] | None = None
     key_lines: Collection[int] | None = None
     evidence: Collection[int] = ()
+    call: FailedCall | None = None
+    waits: tuple[ThreadPlace, ...] = ()
     also_seen: Sequence[str] = ()
     is_final: bool = False
 

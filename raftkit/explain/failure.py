@@ -163,6 +163,8 @@ def _with_new_cause(
         bare_cause=_bare_cause(failure, cause),
         cause=cause.name,
         servers=cause.servers,
+        call=cause.call or known.call,
+        waits=cause.waits,
         also_seen=tuple(cause.also_seen),
         is_final=cause.is_final,
     )

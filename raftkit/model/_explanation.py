@@ -47,6 +47,59 @@ class BareCause:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class FailedCall:
+    """The call of a clerk at which the test of a service has failed.
+
+    Attributes:
+        text: What it was answered, how often, and since when.
+        operation: Its number in the trace.
+        server: Where its deciding request went: the one that it waits for, or whose answer it has returned.
+        group: The name of that server's group, if there are several.
+        method: The handler of that request.
+        at_ns: When that request arrived.
+    """
+
+    text: str
+    operation: int
+    clerk: int
+    key: str
+    group: str
+    server: int | None
+    method: str
+    called_ns: int
+    at_ns: int
+    has_returned: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ThreadPlace:
+    """The innermost line of the implementation in a thread's stack. All its texts are untrusted.
+
+    Attributes:
+        machine: Its server or clerk, as the trace numbers them. ``owner`` is the name of that.
+        state: What it waits for, such as ``chan send``.
+        text: The source of the line.
+        operation: The clerk's call that it works for; -1 for none, and None if that is not known.
+        is_inside_raft: Whether the line may be Raft's.
+        is_rafts: Whether the whole stack is Raft's.
+        count: How many threads of the machine are at this line.
+    """
+
+    machine: int | None
+    owner: str
+    state: str
+    file: str
+    line: int
+    function: str
+    text: str = ""
+    operation: int | None = None
+    is_handler: bool = False
+    is_inside_raft: bool = False
+    is_rafts: bool = False
+    count: int = 1
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Explanation:
     """Why a test failed, for its author.
 
@@ -65,6 +118,8 @@ class Explanation:
         cause: A short name for the kind of cause, such as ``voted_twice``. Failures are grouped by it. It is empty if
             no cause is known, and in results of older versions.
         servers: The servers that the cause is about, the one to look at first; none if it is about the whole cluster.
+        call: Above Raft, the call that failed.
+        waits: Where the threads that bear on that call were at the end; its handler comes first.
         also_seen: A sentence for each other kind of wrong step in the run. They are not known to lead to this failure.
         is_final: Whether each wrong step that a watched run could find would only follow from this cause.
     """
@@ -82,6 +137,8 @@ class Explanation:
     bare_cause: BareCause | None = None
     cause: str = ""
     servers: tuple[int, ...] = ()
+    call: FailedCall | None = None
+    waits: tuple[ThreadPlace, ...] = ()
     also_seen: tuple[str, ...] = ()
     is_final: bool = False
 

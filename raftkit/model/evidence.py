@@ -2,6 +2,8 @@
 
 from dataclasses import dataclass
 
+from raftkit.model._explanation import ThreadPlace
+
 
 @dataclass(frozen=True, slots=True)
 class GrownEntries:
@@ -71,6 +73,23 @@ class Count:
     voters: tuple[int, ...]
 
 
+@dataclass(frozen=True, slots=True)
+class CallProgress:
+    """How far the calls of clerks had got when a lab's own test reached its time limit.
+
+    Attributes:
+        total_ns: How long the calls that have returned took together.
+        settled_ns: When the last stuck call began, or the tester last changed the network if that was later.
+        stuck_since_ns: When each stuck call began.
+    """
+
+    returned: int
+    total_ns: int
+    last_return_ns: int
+    settled_ns: int
+    stuck_since_ns: tuple[int, ...]
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Evidence:
     """The findings of one failure; most failures have only one of them.
@@ -86,6 +105,8 @@ class Evidence:
         changes: The last configuration in a server's log; then the one before it, or the one that it uses instead.
         is_change_replaced: Whether the one that it uses instead is not in its log any more.
         operations: The numbers of the clerks' calls that it is about; the first is impossible, or has not returned.
+        threads: Where the threads of a service were, when a call had not returned.
+        difference: Where the two values in a tester's complaint differ, if its summary has only their ends.
         traced_as: The kind and summary with which the trace ends, if they differ: a seed's trace never changes.
     """
 
@@ -106,6 +127,9 @@ class Evidence:
     is_change_replaced: bool = False
     count: Count | None = None
     operations: tuple[int, ...] = ()
+    threads: tuple[ThreadPlace, ...] = ()
+    progress: CallProgress | None = None
+    difference: str = ""
     traced_as: str = ""
 
 

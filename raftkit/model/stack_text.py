@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 
 _FRAME = re.compile(r"\s*(?P<file>\S.*?):(?P<line>\d+) in (?P<function>\S+)$")
+_GO_FUNCTION = re.compile(r"(?:[^(]*/)?[^.]*\.(?P<name>.*?)(?:\([^()]*\))?")
 _GO_FRAME = re.compile(r"\s+(?P<file>\S.*\.go):(?P<line>\d+)$")
 
 
@@ -45,3 +46,9 @@ def stack_frames(details: str, thread_lines: Collection[int] = ()) -> Iterator[S
 def outermost_frame(stack: str) -> StackFrame | None:
     """Return the frame in the first line of a Python stack, if there is one."""
     return next(stack_frames(stack.partition("\n")[0]), None)
+
+
+def go_function(line: str) -> str:
+    """Return ``Clerk.Get`` for ``6.824/kvraft.(*Clerk).Get(0xc0001, {0x5, 0x1})``."""
+    found = _GO_FUNCTION.fullmatch(line[:500])
+    return re.sub(r"[(*)]", "", found["name"]) if found else line[:500]

@@ -37,6 +37,7 @@ from raftkit.runner.failures import (
 from raftkit.runner.idle_threads import with_idle_threads
 from raftkit.runner.oracle_runner import OracleRunner
 from raftkit.runner.request import ADDRESS_FACTOR, RunRequest
+from raftkit.runner.service_threads import service_threads
 from raftkit.suite import StepMark, Test
 from raftkit.support.machine_faults import fault_of
 from raftkit.support.option_values import size_text
@@ -150,12 +151,18 @@ class Diagnosis:
         elif is_overdue(failure.kind) and not failure.details:
             failure = self._with_threads(failure)
         elif failure.kind == "CallNeverReturned":
-            failure = with_threads(failure, sorted(self._world.threads(), key=self._handlers_first))
+            failure = self._with_service_threads(failure)
         elif failure.kind == "CommittedWithoutMajority":
             failure = with_grown_list(failure, self._world.grown_lists())
         elif failure.kind == "AppliedOutOfOrder" and not self._is_debugged:
             failure = with_late_index(failure, self._group.fate_of_gap())
         return verdict, failure
+
+    def _with_service_threads(self, failure: Failure) -> Failure:
+        threads = sorted(self._world.threads(), key=self._handlers_first)
+        service = self._request.fitted(has_clerks=True).location.service
+        places = service_threads(threads, service, self._test.servers) if service else ()
+        return replace(with_threads(failure, threads), evidence=replace(failure.findings, threads=places))
 
     def _handlers_first(self, thread: StuckThread) -> tuple[bool, bool, int]:
         """The oldest handler, then the calls of clerks: the first stack names the failure's line."""

@@ -8,7 +8,7 @@ from raftkit.contract import Location, Service, has_own_service
 from raftkit.errors import RaftkitError
 from raftkit.model import Basis, Blame, Failure, Layer, Result, Verdict
 from raftkit.model.failure_kinds import Trait, has_trait
-from raftkit.model.stack_text import stack_frames
+from raftkit.model.stack_text import StackFrame, stack_frames
 from raftkit.runner.request import HELD_OVER_PUT, RunRequest
 
 _ONLY_BY_SERVICES = ("SnapshotAhead", "UnwantedSnapshot")
@@ -64,14 +64,18 @@ def _layers(failure: Failure, service: Service) -> set[Layer]:
     """For each stack in the failure: whose line is the innermost."""
     innermost: dict[int, Layer] = {}
     for frame in stack_frames(failure.details, failure.thread_lines):
-        owners = [
-            layer
-            for layer, location in ((Layer.RAFT, service.raft), (Layer.SERVICE, service.code))
-            if _holds(location, Path(frame.file))
-        ]
-        if owners and frame.is_caller and (frame.function or frame.thread not in innermost):
-            innermost[frame.thread] = owners[0] if len(owners) == 1 else Layer.UNDECIDED
+        layer = layer_of(frame, service)
+        if layer and frame.is_caller and (frame.function or frame.thread not in innermost):
+            innermost[frame.thread] = layer
     return set(innermost.values())
+
+
+def layer_of(frame: StackFrame, service: Service) -> Layer | None:
+    """Return whose line a frame is; None if it is of neither Raft nor the service."""
+    is_rafts, is_services = (_holds(each, Path(frame.file)) for each in (service.raft, service.code))
+    if is_rafts:
+        return Layer.UNDECIDED if is_services else Layer.RAFT
+    return Layer.SERVICE if is_services else None
 
 
 def _holds(location: Location, file: Path) -> bool:

@@ -1,6 +1,7 @@
 """Reads what a test has printed, to describe how it ended. All is untrusted; ``notes.py`` has what decides."""
 
 import mmap
+import os
 import re
 from dataclasses import dataclass
 from pathlib import Path
@@ -34,6 +35,9 @@ _COMPLAINTS = (
     re.compile(rb"\x0f +" + _LOGGED),
     re.compile(rb"\n    +" + _LOGGED),
 )
+_TWO_VALUES = re.compile(rb"(?:expected|wanted):\n *(.*)\n[ ,]*(?:received:|got)\n *(.*)")
+"""How the testers of the services print a wrong value."""
+BEFORE_DIFFERENCE, AFTER_DIFFERENCE = 10, 20
 _HEADING = re.compile(r"^Test(?P<part> \(\w+\))?: (?P<title>.{1,300}?) ?\.\.\.", re.MULTILINE)
 _PART_IN_TITLE = re.compile(r" \(\d[A-Z]\b[^()]*\)")
 _NUMBERS = re.compile(
@@ -66,6 +70,7 @@ class GoTestOutput:
         title: How the lab's tester calls the test; may be empty.
         complaint: Why it failed, as t.Fatal said it first; may be empty.
         place: File and line of that complaint.
+        difference: Where its two values differ, if they are too long to be shown whole.
         lines: The last lines that the test printed itself, before any dump.
         dump: The panic and the stacks with which the process ended, if it did.
         race: The first report of Go's race detector.
@@ -75,6 +80,7 @@ class GoTestOutput:
     title: str = ""
     complaint: str = ""
     place: str = ""
+    difference: str = ""
     lines: str = ""
     dump: str = ""
     race: str = ""
@@ -95,11 +101,13 @@ def read_output(file: Path, *, has_stacks: bool = True, has_races: bool = True) 
         dump = _decode(data[end : end + DUMP_BYTES])
         race = next(race_reports(data), "") if has_races else ""
         search_gave_up, (complaint, place) = data.find(_GAVE_UP) >= 0, _complaint(data)
+        difference = _difference(data)
     numbers = _NUMBERS.search(text)
     return GoTestOutput(
         title=_title(text),
         complaint=complaint,
         place=place,
+        difference=difference,
         lines=_last_lines(without_reports(text) if has_races else text),
         dump=dump,
         race=race,
@@ -159,6 +167,19 @@ def _complaint(data: mmap.mmap) -> tuple[str, str]:
             )
             return " ".join([first[:LONGEST_LINE], *ends]).strip(), _decode(found["place"])
     return "", ""
+
+
+def _difference(data: mmap.mmap) -> str:
+    """Show two long values where they first differ. A lost Append may be anywhere in them."""
+    starts = [at for word in (b"expected:\n", b"wanted:\n") if (at := data.find(word)) >= 0]
+    found = _TWO_VALUES.match(data, min(starts), min(starts) + LAST_BYTES) if starts else None
+    values = [_decode(each).translate(_FRAMES) for each in found.groups()] if found else []
+    if len(set(values)) < 2 or max(map(len, values)) <= BEFORE_DIFFERENCE + AFTER_DIFFERENCE:
+        return ""
+    at = len(os.path.commonprefix(values))
+    start, end = max(at - BEFORE_DIFFERENCE, 0), at + AFTER_DIFFERENCE
+    expected, received = ("…" * (start > 0) + each[start:end] + "…" * (len(each) > end) for each in values)
+    return f"first differ at character {at + 1:,}: expected {expected!r}, received {received!r}"
 
 
 def _title(text: str) -> str:

@@ -1,18 +1,17 @@
 """Where the goroutines of a test stood at its end: the test's own, and those in the student's code, in groups."""
 
-import re
 from dataclasses import dataclass
 from pathlib import Path
 
 from raftkit.course.editions import folders_of
 from raftkit.course.forks import fork_of
 from raftkit.course.go.course_files import is_course_file
+from raftkit.model.stack_text import go_function
 from raftkit.support.text import pluralize
 from raftkit.worlds.go import own_goroutines
 
 MOST_GROUPS = 12
 MOST_FRAMES = 4
-_FUNCTION = re.compile(r"(?:[^(]*/)?[^.]*\.(?P<name>.*?)(?:\([^()]*\))?")
 _LOCKS = ("sync.Mutex", "sync.RWMutex", "semacquire")
 IN_RPC = "in an RPC"
 _RUNNING = ("running", "runnable")
@@ -68,7 +67,7 @@ def read_stacks(dump: str, root: Path) -> list[Stack]:
 
     def frame(function: str, place: str) -> Frame:
         is_courses = place.startswith(f"{network}/") or is_course_file(place.rpartition(":")[0])
-        return Frame(_name(function), place, not is_courses)
+        return Frame(go_function(function), place, not is_courses)
 
     stacks = []
     for each in own_goroutines(dump, root):
@@ -135,9 +134,3 @@ def _groups(stacks: list[Stack]) -> list[list[Stack]]:
 
 def _rank(state: str) -> int:
     return next((rank for rank, start in enumerate(_SUSPECTS) if state.startswith(start)), len(_SUSPECTS))
-
-
-def _name(function: str) -> str:
-    """``Clerk.Get`` for ``6.824/kvraft.(*Clerk).Get(0xc0001, {0x5, 0x1})``."""
-    found = _FUNCTION.fullmatch(function[:500])
-    return re.sub(r"[(*)]", "", found["name"]) if found else function[:500]

@@ -67,6 +67,7 @@ class GoTestProgram:
     Attributes:
         hidden: Folders that an isolated run must not see, even if they lie among Python's or the system's.
         watched: For a program with taps, the servers whose statements it records; see ``WATCHED_SERVERS``.
+        stop_ns: When to end a test, in place of its limit.
     """
 
     path: Path
@@ -75,6 +76,7 @@ class GoTestProgram:
     isolate: bool = False
     hidden: tuple[str, ...] = ()
     watched: str | None = None
+    stop_ns: int | None = None
 
     def run_test(
         self, test: str, seed: int, folder: Path, should_stop: Callable[[], bool] = never_cancel
@@ -84,10 +86,11 @@ class GoTestProgram:
 
     def arguments_for(self, test: str) -> list[str]:
         """Return the arguments that make the program run one test."""
+        timeout = f"{self.stop_ns}ns" if self.stop_ns else f"{self.limits.test_ns // SECOND}s"
         return [
             f"-test.run=^{test}$",
             "-test.v=test2json",
-            f"-test.timeout={self.limits.test_ns // SECOND}s",
+            f"-test.timeout={timeout}",
             "-test.paniconexit0",
         ]
 

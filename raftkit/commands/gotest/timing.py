@@ -14,7 +14,9 @@ Schedule 3 has these gaps, and keeps them so that its seeds keep their runs:
 """
 
 import json
+import re
 from collections.abc import Iterable, Iterator
+from itertools import chain
 from pathlib import Path
 
 from raftkit.commands.gotest.one_process import SOURCE
@@ -37,6 +39,8 @@ FIRST_SCHEDULE = 3
 """Under earlier schedules, only the lab's own sleeps take time."""
 _WRAPPED = ("time.Sleep", "time.Since", "runtime.ReadMemStats")
 """How a tester waits and measures."""
+_OF_CLERK = re.compile(r"Clerk\.[A-Z]\w*|RSM\.Submit|ShardCtrler\.(InitConfig|InitController|ChangeConfigTo)")
+"""The methods by which a tester calls a service."""
 
 
 def add_timing(
@@ -58,7 +62,7 @@ def add_timing(
         elif is_package(folder, "tester", "kvtest") or "testing" in file.imported_paths:
             insertions = _in_tester(file, root)
         else:
-            insertions = in_own_file(file, root)
+            insertions = chain(_in_clerk(file), in_own_file(file, root))
             own_files.append(file.path)
         if found := [*insertions, *_in_persister(file)]:
             seen.put(file.path, with_calls(file, module, found))
@@ -88,7 +92,14 @@ def _in_tester(file: GoFile, root: Path) -> Iterator[Insertion]:
             yield call.end, ")"
 
 
+def _in_clerk(file: GoFile) -> Iterator[Insertion]:
+    for method in _methods(file, *filter(_OF_CLERK.fullmatch, file.declared)):
+        yield method.body, f"defer {TIMING}.CallEnds({TIMING}.CallBegins());"
+
+
 def _in_network(file: GoFile, has_daemons: bool) -> Iterator[Insertion]:
+    for method in _methods(file, "Network.Enable", "Network.AddServer", "Network.Serve"):
+        yield method.body, f"{TIMING}.NetworkChanges();"
     for method in _methods(file, "Network.processReq", "Network.ProcessReq"):
         yield method.body, f"{TIMING}.Travel();"
     for call in _methods(file, "ClientEnd.Call"):

@@ -1,11 +1,14 @@
 """Which failures of a lab's own tests a second, tapped run can explain, and what that costs."""
 
-from raftkit.model import Clock, Result
+from raftkit.model import SECOND, Clock, Result
 
 TRACED_KINDS = ("TestFailed", "Panic", "FatalError", "ProcessDied", "TestLimitExceeded")
 """Other failures name their line themselves, or end at a moment of real time."""
 TRACE_FACTOR = 6
 """A tapped run and its explanation take about this many times the processor time of the first run."""
+AFTER_HANG_NS = (2 * SECOND, 20 * SECOND)
+"""How long the second run of a hang goes on. The longer time is for a clerk whose requests have not arrived by then:
+labrpc takes up to 7 s to fail a request to a server that is down."""
 
 
 def can_be_traced(result: Result) -> bool:
@@ -13,3 +16,17 @@ def can_be_traced(result: Result) -> bool:
     return (
         result.clock is Clock.VIRTUAL and result.failure is not None and result.failure.kind in TRACED_KINDS
     )
+
+
+def early_stops(result: Result) -> list[int]:
+    """Return the times at which the second run of a hang may end, the earliest first. Other failures have none."""
+    progress = result.failure.findings.progress if result.failure else None
+    if progress is None or not progress.stuck_since_ns:
+        return []
+    return [stop for after in AFTER_HANG_NS if (stop := progress.settled_ns + after) < result.lab_ns]
+
+
+def tracing_seconds(result: Result) -> float:
+    """Return about how much processor time the second run and its explanation take."""
+    stops = early_stops(result)
+    return TRACE_FACTOR * result.cpu_seconds * (stops[0] / result.lab_ns if stops else 1)

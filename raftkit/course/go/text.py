@@ -160,3 +160,8 @@ def _outline(path: Path, text: str) -> GoFile:
 def _end_of_declaration(code: str, start: int) -> int:
     found = _NEXT_DECLARATION.search(code, start)
     return found.start() if found else len(code)
+
+
+def statement_at(file: Path, line: int, longest: int = 200) -> str:
+    """Return a line of a source file without its indentation; empty if there is no such line."""
+    return "".join(read_text(file).split("\n")[line - 1 : line]).strip()[:longest]

@@ -8,7 +8,10 @@ from raftkit.explain.cause import Cause, FailureContext, at
 from raftkit.explain.from_trace.threads import misuse
 from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import is_told, step_of
+from raftkit.explain.service._calls import describe_call
 from raftkit.explain.service._operations import KEY_CALLS, ClerkOperation, operations_of, reached
+from raftkit.explain.service._pace import SLOW_CALLS, pace
+from raftkit.explain.service._threads import threads_of_call
 from raftkit.explain.service._waiting import stuck_call
 from raftkit.explain.service._wrong_answers import wrong_answer
 from raftkit.explain.value_text import format_value
@@ -27,7 +30,18 @@ from raftkit.trace import (
     Started,
 )
 
-__all__ = ["BEYOND_RAFT", "KEY_CALLS", "ClerkOperation", "follow", "operations_of"]
+__all__ = [
+    "BEYOND_RAFT",
+    "KEY_CALLS",
+    "SLOW_CALLS",
+    "ClerkOperation",
+    "describe_call",
+    "follow",
+    "operations_of",
+    "pace",
+    "threads_of_call",
+    "wrong_answer",
+]
 
 BEYOND_RAFT = {
     "handler_not_woken": "Raft has given the command to the service, at the index that it had promised",
@@ -39,6 +53,7 @@ BEYOND_RAFT = {
 LAST_STEPS = 6
 LAST_ARRIVALS = 3
 _SERVICE_EVENTS = (Started, Applied, SnapshotApplied, SnapshotTaken, Restored, ServerCreated)
+_SLOW = ("TestLimitExceeded", "TooSlow")
 _TEST_RAFT = "test the Raft alone: `raftkit stress 2A 2B 2C 2D` and `raftkit chaos` look inside it"
 
 
@@ -51,16 +66,34 @@ def follow(context: FailureContext) -> tuple[Cause, list[ExplanationStep]]:
     blocked = next(iter(shown), None)  # the call at which the check has failed, if it is about calls
     cause, followed = NO_CAUSE, [blocked] if blocked else []
     if blocked is None:
-        cause = _of_server(context)
+        cause = pace(history, list(operations.values())) if failure.kind in _SLOW else _of_server(context)
     elif blocked.returned is None:
-        cause = stuck_call(blocked)
+        cause = stuck_call(blocked, failure.findings.threads)
     else:
         cause, followed = wrong_answer(blocked, shown, list(operations.values()))
         followed = list(dict.fromkeys(followed))
     moments = _story(context, cause, followed, list(operations.values()))
     if failure.blame.layer is Layer.RAFT:
         cause = _in_raft(context, cause)
-    return cause, moments
+    failed = followed[-1] if followed else _call_of_clerk(context, list(operations.values()))
+    return (_with_call(context, cause, failed) if failed else cause), moments
+
+
+def _call_of_clerk(context: FailureContext, every: list[ClerkOperation]) -> ClerkOperation | None:
+    """Return the open call of the clerk that a failure is about, such as an exception in the clerk's code."""
+    clerks = [each - context.history.size for each in context.failure.servers[:1]]
+    return next((each for each in every if not each.returned and each.called.client in clerks), None)
+
+
+def _with_call(context: FailureContext, cause: Cause, operation: ClerkOperation) -> Cause:
+    call = describe_call(operation)
+    server = None if cause.name in ("clerk_stopped", "unreachable_server") else call.server
+    clerk = context.history.size + call.clerk
+    return replace(
+        cause,
+        call=call,
+        waits=threads_of_call(context.failure.findings.threads, server, clerk, call.operation),
+    )
 
 
 def _story(

@@ -186,7 +186,7 @@ def _wrong_answer_text(call: ClerkOperation, result: object, allowed: _Allowed) 
     answers = list(dict.fromkeys(map(_text, allowed.results)))
     right = " or ".join(answers[:MOST_TOLD]) + (" or the like" if len(answers) > MOST_TOLD else "")
     return (
-        f"{call} returned {_text(result)}. {call.called.key} {allowed.key_text}, "
+        f"{call} returned {_text(result)}. By the other calls' results, {call.called.key} {allowed.key_text}, "
         f"so this {call.called.kind.title()} must return {right}"
     )
 

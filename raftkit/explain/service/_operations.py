@@ -15,7 +15,7 @@ from raftkit.explain.cause import at
 from raftkit.explain.history import RunHistory
 from raftkit.explain.value_text import format_value
 from raftkit.linearizability import without_padding
-from raftkit.model import ExplanationStep
+from raftkit.model import SECOND, ExplanationStep
 from raftkit.support.text import listed, pluralize, shorten
 from raftkit.trace import (
     Applied,
@@ -28,6 +28,7 @@ from raftkit.trace import (
     RpcFailed,
     RpcReplied,
     RpcSent,
+    ServerCrashed,
     ServerCreated,
     SnapshotApplied,
     Started,
@@ -35,6 +36,8 @@ from raftkit.trace import (
 from raftkit.trace.messages import SERVICE_PREFIX
 
 KEY_CALLS = ("get", "put", "append")
+LONG_NS = SECOND
+"""What has not changed for so long before the end is stuck. The second run of a hang goes on for twice as long."""
 LONGEST_VALUE = 60
 MOST_LISTED = 4
 """Indexes in a sentence, and attempts in a story."""
@@ -52,6 +55,10 @@ class ClerkRequest:
     @property
     def server(self) -> int:
         return self.sent.target
+
+    @property
+    def method(self) -> str:
+        return self.sent.method.removeprefix(SERVICE_PREFIX)
 
     @property
     def answer(self) -> RpcReplied | None:
@@ -106,6 +113,33 @@ class ClerkOperation:
         ]
         return max(got, key=lambda each: self.history.line(each.end or each.sent)).answer if got else None
 
+    @cached_property
+    def current_tries(self) -> list[ClerkRequest]:
+        """What the clerk of an open call was sending at the end. Lookups count only if it sent nothing else."""
+        if self.returned:
+            return []
+        for requests in (self.requests, self.lookups):
+            if recent := [
+                each for each in requests if not each.end or self.history.is_recent(each.end, LONG_NS)
+            ]:
+                return recent
+        return sorted([*self.requests, *self.lookups], key=lambda each: each.sent.call)[-1:]
+
+    @cached_property
+    def waiting_request(self) -> ClerkRequest | None:
+        """The first request whose handler has run for long, on a server that has not crashed since."""
+        for request in self.current_tries:
+            delivery = request.delivery
+            if not delivery or request.reply or request.end or self.history.is_recent(delivery, LONG_NS):
+                continue
+            if not self.history.latest(ServerCrashed, request.server, after=delivery):
+                return request
+        return None
+
+    def is_own(self, request: ClerkRequest) -> bool:
+        """Whether a request is the call itself, and not a lookup or one step of a controller's work."""
+        return self.called.kind in (*KEY_CALLS, request.method) and request not in self.lookups
+
     def add(self, request: ClerkRequest) -> None:
         """Note a request of its clerk. In a sharded service, one without the call's key is a lookup."""
         is_sharded = self.called.kind in KEY_CALLS and bool(self.history.group_of(0))
@@ -156,9 +190,8 @@ class ClerkOperation:
 
     def sent_text(self, requests: Sequence[ClerkRequest]) -> str:
         """What these requests are, and where they went. A controller's call consists of several kinds of them."""
-        titles = dict.fromkeys(each.sent.method.removeprefix(SERVICE_PREFIX) for each in requests)
-        is_own = self.called.kind in (*KEY_CALLS, *titles) and requests[0] not in self.lookups
-        return f"{self.call if is_own else listed(titles)} {targets_text(requests)}"
+        titles = dict.fromkeys(each.method for each in requests)
+        return f"{self.call if self.is_own(requests[0]) else listed(titles)} {targets_text(requests)}"
 
     def ended_before(self, event: Event) -> bool:
         """Whether it had returned before an event."""

@@ -1,84 +1,118 @@
-"""Where a call that never returns is stuck: in the clerk, in a handler, or in attempts that all fail."""
+"""How far a call that never returns has got: to a handler, into a log, or to the service.
+
+There is no advice. The same facts follow from many bugs: a clerk that asks one server for ever may be wrong, or may
+rightly wait there for a shard.
+"""
 
 import re
-from dataclasses import replace
+from collections.abc import Sequence
 
 from raftkit.explain.by_kind import NO_CAUSE
 from raftkit.explain.cause import Cause, at
 from raftkit.explain.history import RunHistory
-from raftkit.explain.service._operations import (
-    ClerkOperation,
-    ClerkRequest,
-    indexes_text,
-    reached,
-    value_text,
-)
-from raftkit.model import SECOND
-from raftkit.trace import Applied, Event, ServerCrashed, Started
-
-LONG_NS = 2 * SECOND
-"""What has not changed for so long before the end is stuck."""
+from raftkit.explain.service._calls import deciding_request
+from raftkit.explain.service._operations import LONG_NS, ClerkOperation, ClerkRequest, reached, value_text
+from raftkit.explain.service._threads import waits_inside_raft
+from raftkit.model import ThreadPlace
+from raftkit.trace import Applied, Event, Started
 
 
-def stuck_call(operation: ClerkOperation) -> Cause:
-    """Return why a call had not returned in the end: its clerk retries, waits for a handler, or has stopped."""
-    since_ns = operation.history.end_ns - LONG_NS
-    for tries in (operation.requests, operation.lookups):
-        if recent := [each for each in tries if each.sent.at_ns >= since_ns]:
-            return _retries(operation, recent)
-    requests = sorted([*operation.requests, *operation.lookups], key=lambda each: each.sent.call)
-    if not requests and operation.called.kind == "Submit":  # the tests of rsm call the server itself
+def stuck_call(operation: ClerkOperation, threads: Sequence[ThreadPlace]) -> Cause:
+    """Return the state of a call at the end: its clerk waits for a handler, retries, or has stopped."""
+    history, tries = operation.history, operation.current_tries
+    if (request := operation.waiting_request) and request.delivery:
+        what = "it" if operation.is_own(request) else f"its {request.method}"
+        return _in_handler(operation, request.server, request.delivery, what, threads)
+    if not tries and operation.called.kind == "Submit":  # the tests of rsm call the server itself
         starts = operation.starts
-        return _in_handler(operation, starts[0].server, operation.called) if starts else NO_CAUSE
-    return _waiting_handler(operation, requests) or _stopped_clerk(operation, requests, since_ns)
-
-
-def _waiting_handler(operation: ClerkOperation, requests: list[ClerkRequest]) -> Cause | None:
-    """Return the cause if a clerk still waits for a request whose handler runs on a server that has not crashed."""
-    for request in reversed(requests):
-        delivery, server = request.delivery, request.server
-        if delivery is None or request.reply or request.end:
-            continue
-        if operation.history.latest(ServerCrashed, server, after=delivery):
-            continue
-        sent = operation.sent_text([request])
-        if sent.startswith(operation.call):  # the request is the call itself, and not a lookup on its way
-            return _in_handler(operation, server, delivery)
-        text = f"{operation} has sent {sent}, whose handler has not returned since {at(delivery)}"
-        return Cause("handler_waits", (server,), text)
-    return None
-
-
-def _stopped_clerk(operation: ClerkOperation, requests: list[ClerkRequest], since_ns: int) -> Cause:
-    """Blame the clerk if all of its requests ended long ago, and it has sent no other. Else there is no cause."""
-    if any(each.end is None or each.end.at_ns >= since_ns for each in requests):
-        return NO_CAUSE
-    last = (requests[-1].end if requests else None) or operation.called
-    text = f"{operation.clerk} has sent no request since {at(last)}, and waits for no reply"
-    return Cause("clerk_stopped", (), text, step=last)
-
-
-def _in_handler(operation: ClerkOperation, server: int, delivery: Event) -> Cause:
-    """Find where a handler that never returns is stuck: before start(), while Raft commits, or after that."""
-    history = operation.history
-    text = f"S{server} got {operation} at {at(delivery)}, and its handler has not returned"
-    since = history.of(server, after=delivery)
-    starts = [each for each in since if type(each) is Started]
-    if not starts:
-        return Cause(
-            "handler_blocked",
-            (server,),
-            f"{text}. No call of start() has succeeded on that server since then",
+        return (
+            _in_handler(operation, starts[0].server, operation.called, "it", threads) if starts else NO_CAUSE
         )
+    if any(each.end is None or history.is_recent(each.end, LONG_NS) for each in tries):
+        return _retries(operation, tries)
+    last = (tries[-1].end if tries else None) or operation.called
+    text = f"{operation.clerk} has sent no request since {at(last)}, and waits for no reply"
+    return Cause("clerk_stopped", (), text, proofs=[last])
+
+
+def _in_handler(
+    operation: ClerkOperation, server: int, delivery: Event, what: str, threads: Sequence[ThreadPlace]
+) -> Cause:
+    """Say where a handler that never returns is stuck: before start(), while Raft commits, or after that."""
+    history = operation.history
+    name = f"S{server} of {group}" if (group := history.group_of(server)) else f"S{server}"
+    text = f"{name} got {what} at {at(delivery)}, and the handler has not returned"
+    starts = [each for each in history.of(server, after=delivery) if type(each) is Started and each.accepted]
+    if not starts and _has_raft(history, server):
+        return Cause("handler_blocked", (server,), f"{text}. Its Raft has accepted no command since then")
     start = next((each for each in starts if _may_be_start_of(operation, each)), None)
     if start is None:
         return Cause("handler_waits", (server,), text)
+    text += f". {_fate_text(operation, start)}"
+    if (applied := _applied_at_leader(history, start)) is None:
+        return Cause("handler_waits", (server,), text, proofs=[start])
+    own = [each for each in threads if each.machine == server]
+    is_above_raft = bool(own) and not any(map(waits_inside_raft, own))
+    if applied.command != start.command:
+        kind = "index_lost"
+    else:
+        kind = "handler_not_woken" if is_above_raft and _is_recognised(operation) else "handler_waits"
+    return Cause(kind, (server,), text, proofs=[start, applied])
+
+
+def _retries(operation: ClerkOperation, tries: list[ClerkRequest]) -> Cause:
+    """Say what the group that a clerk keeps asking has done meanwhile."""
+    history, first, deciding = operation.history, tries[0].sent, deciding_request(operation)
+    assert deciding is not None
+    server, group = deciding.server, history.group_of(deciding.server)
+    if not any(each.delivery for each in tries):
+        # With more tries than there are servers, a clerk that takes them in turn would have asked another one.
+        sticks_to_one = len(tries) > history.size > 1 and len({each.server for each in tries}) == 1
+        text = f"{operation.clerk} has sent {operation.sent_text(tries)} since {at(first)}; none has arrived"
+        return Cause("unreachable_server" if sticks_to_one and not group else "endless_retries", (), text)
+    if not _has_raft(history, server):
+        return Cause("endless_retries", (), f"{operation.clerk} still tries")
+    starts = [each for each in history.starts if history.group_of(each.server) == group]
+    recent = [each for each in starts if each.at_ns >= first.at_ns]
+    start = next((each for each in recent if _may_be_start_of(operation, each)), None)
+    if start is None:
+        kind, what = ("endless_retries", " for this call") if recent else ("nothing_started", "")
+        text = f"{group or 'Raft'} has accepted no command{what} since {at(first)}"
+    else:
+        kind = "endless_retries" if _applied_at_leader(history, start) else "nothing_applied"
+        text = _fate_text(operation, start)
+    return Cause(kind, (server,), text + _own_command_text(history, starts), proofs=[start] if start else [])
+
+
+def _own_command_text(history: RunHistory, starts: Sequence[Started]) -> str:
+    """Name a group's last command that no clerk has asked for. It shows how far a move of shards has got."""
+    own = [each for each in starts if each.operation is None]
+    if not (own and history.names_operations and history.group_of(0)):
+        return ""
+    return f". The last command that the group started by itself, at {at(own[-1])}: {value_text(own[-1].command)}"
+
+
+def _fate_text(operation: ClerkOperation, start: Started) -> str:
+    """Say what has become of a command that a leader has accepted."""
+    history = operation.history
     command = "it" if _is_recognised(operation) else "a command with its key"
-    text += f". S{server} started {command} at index {start.index}"
-    applied = next((each for each in since if type(each) is Applied and each.index == start.index), None)
-    if applied is None:
-        return Cause("handler_waits", (server,), text + _progress_text(history, server), proofs=[start])
-    return _after_commit(operation, start, applied, text)
+    text = f"S{start.server} started {command} at index {start.index}"
+    if (applied := _applied_at_leader(history, start)) is None:
+        return text + _progress_text(history, start.server)
+    if applied.command != start.command:
+        return f"{text}, but its service got another command there"
+    return f"{text}, and its service got that command at {at(applied)}"
+
+
+def _applied_at_leader(history: RunHistory, start: Started) -> Applied | None:
+    """Return when the leader's own service got a command's index. That may be before a slow start() has returned."""
+    applied = (each for each in reversed(history.of(start.server)) if type(each) is Applied)
+    return next((each for each in applied if each.index == start.index), None)
+
+
+def _has_raft(history: RunHistory, server: int) -> bool:
+    """The server of kvsrv has none, whether it is alone or the store of a controller."""
+    return bool(history.group_of(server)) if history.group_of(0) else history.size > 1
 
 
 def _is_recognised(operation: ClerkOperation) -> bool:
@@ -89,76 +123,18 @@ def _is_recognised(operation: ClerkOperation) -> bool:
 def _may_be_start_of(operation: ClerkOperation, start: Started) -> bool:
     """Whether start() was given a call's command. For a Get, which has no value, any command with its key counts."""
     if operation.history.names_operations:
-        return start in operation.starts
+        return start.operation == operation.called.operation
     if operation.called.value:
         return operation.count_in(str(start.command)) > 0
     whole_key = rf"{re.escape(operation.called.key)}(?!\d)"  # k1, and not k100
     return re.search(whole_key, str(start.command)) is not None
 
 
-def _after_commit(operation: ClerkOperation, start: Started, applied: Applied, text: str) -> Cause:
-    """The service has got the index for which a handler waits. Decide why the handler has not noticed that."""
-    server, proofs = start.server, [start, applied]
-    if applied.command != start.command:
-        text += ", but another command was committed there"
-        advice = "let the handler return an error when another command is applied at its index"
-        return Cause("index_lost", (server,), text, advice, proofs=proofs)
-    text += f", and its service got that command at {at(applied)}"
-    if not operation.history.latest(Applied, server, after=applied):
-        # The thread that applies may itself hang at this command.
-        return Cause("handler_waits", (server,), f"{text}. It has taken no command since", proofs=proofs)
-    if not _is_recognised(operation):  # the command may be that of another call
-        return Cause("handler_waits", (server,), text, proofs=proofs)
-    advice = "wake the handler when its command is applied, also if that happens before it begins to wait"
-    return Cause("handler_not_woken", (server,), text, advice, proofs=proofs)
-
-
-def _retries(operation: ClerkOperation, recent: list[ClerkRequest]) -> Cause:
-    """Find why a clerk still tries: it asks only one of several servers, or else Raft takes or applies nothing."""
-    history, first = operation.history, recent[0].sent
-    text = _retries_text(operation, recent)
-    has_groups = bool(history.group_of(0))
-    has_peers = bool(history.group_of(first.target)) if has_groups else history.size > 1
-    # With more tries than there are servers, a clerk that takes them in turn would have asked another one.
-    sticks_to_one = len(recent) > history.size and len({each.server for each in recent}) == 1
-    if has_peers and sticks_to_one:
-        name = "one_server" if any(each.delivery for each in recent) else "unreachable_server"
-        return Cause(name, (), text, "let the clerk try the next server when a request fails or is refused")
-    if has_groups or not has_peers:  # what other groups accept says nothing of this call
-        return Cause("endless_retries", (), text)
-    return _retries_by_raft(operation, first.at_ns, text)
-
-
-def _retries_by_raft(operation: ClerkOperation, since_ns: int, text: str) -> Cause:
-    """Add to a clerk's retries what Raft did meanwhile: it accepted no command, applied none of them, or worked."""
-    history = operation.history
-    accepted = [each for each in history.starts if each.at_ns >= since_ns]
-    if not accepted:
-        return Cause("nothing_started", (), f"{text}. No call of start() was accepted in that time")
-    last = accepted[-1]
-    if (reached(history, last.server) or 0) < accepted[0].index:
-        text += f". S{last.server} started index {last.index}{_progress_text(history, last.server)}"
-        return Cause("nothing_applied", (last.server,), text)
-    if operation.commits:
-        text += f". It was committed at {indexes_text(list(operation.commits))}"
-    return Cause("endless_retries", (), text)
-
-
-def _retries_text(operation: ClerkOperation, recent: list[ClerkRequest]) -> str:
-    """Say what a clerk has sent lately, and the last answer that it got to such requests."""
-    text = (
-        f"{operation.clerk} still tries: since {at(recent[0].sent)} it has sent {operation.sent_text(recent)}"
-    )
-    asking = replace(operation, requests=recent) if recent[0] in operation.lookups else operation
-    if answer := asking.last_answer:
-        text += f". The last answer was S{answer.target}'s {value_text(answer.reply)}"
-    return text
-
-
 def _progress_text(history: RunHistory, server: int) -> str:
-    """Say how far a server's service has got the log, and how far another one has if that is further."""
-    own, most = reached(history, server), max(history.first_applied, default=0)
-    if own is None:
+    """Say how far a server's service has got the log, and how far another one of its group has if that is further."""
+    if (own := reached(history, server)) is None:
         return "; its service has taken nothing from Raft since its restart"
-    others = f", another server's up to index {most}" if most > own and not history.group_of(server) else ""
+    group = history.group_of(server)
+    most = max(history.applied_index(each) for each in range(history.size) if history.group_of(each) == group)
+    others = f", another server's up to index {most}" if most > own else ", and no other has got further"
     return f"; its service has taken the log up to index {own}{others}"

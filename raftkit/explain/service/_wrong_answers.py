@@ -16,9 +16,6 @@ from raftkit.trace import Applied, Event, Restored, RpcReplied, ServerCreated, S
 
 Found = tuple[Cause, ClerkOperation]
 """A cause, and the write that it is about."""
-_MOVE_REQUESTS = (
-    "move the table of executed requests with a shard: a clerk may repeat a request in the new group"
-)
 
 
 def wrong_answer(
@@ -32,6 +29,8 @@ def wrong_answer(
     wrong = first_wrong_answer(on_key)
     call = wrong.call if wrong else blocked
     writes = _recognisable_writes(call, on_key)
+    for cause, write in _denied_writes(call, shown, on_key):
+        return cause, [write]
     if call.history.group_of(0):
         return _across_groups(call, writes, wrong)
     for cause, write in _reasons(call, shown if call in shown else [], writes, every):
@@ -39,7 +38,7 @@ def wrong_answer(
     if wrong:
         answer = call.last_answer
         servers = (answer.target,) if answer else ()
-        return Cause("wrong_answer", servers, wrong.text, step=answer or call.returned), [call]
+        return Cause("wrong_answer", servers, wrong.text), [call]
     return NO_CAUSE, _with_last_write(blocked, shown)
 
 
@@ -114,7 +113,7 @@ def _across_groups(
             return Cause("write_missing", (answer.target,), text, step=answer), [write, call]
     if wrong is None:
         return NO_CAUSE, [call]
-    return Cause("wrong_answer", (answer.target,), f"{wrong.text}. {gave}", step=answer), [call]
+    return Cause("wrong_answer", (answer.target,), wrong.text), [call]
 
 
 def _executed_again_in_groups(write: ClerkOperation, read: ClerkOperation, answer: RpcReplied) -> Cause:
@@ -122,8 +121,7 @@ def _executed_again_in_groups(write: ClerkOperation, read: ClerkOperation, answe
     text = f"{write} took effect more than once: {read} has its value {write.count_in(read.value_read)} times"
     if write.commits:
         text += f". It was committed at {write.commits_text}"
-    groups = {write.history.group_of(each.server) for each in write.deliveries}
-    return Cause("executed_again", (answer.target,), text, _MOVE_REQUESTS if len(groups) > 1 else "", answer)
+    return Cause("executed_again", (answer.target,), text, step=answer)
 
 
 def _reasons(
@@ -136,7 +134,6 @@ def _reasons(
     for write in writes:
         if write.count_in(blocked.value_read) > 1:
             yield _executed_again(write, blocked, every)
-    yield from _denied_writes(shown)
     shown_writes = [each for each in shown if each.called.value]
     for write in shown_writes:
         if _says_done(write) and write.starts and not write.commits:
@@ -146,12 +143,20 @@ def _reasons(
             yield from _missing(write, blocked, writes)
 
 
-def _denied_writes(calls: Sequence[ClerkOperation]) -> Iterator[Found]:
-    """Yield each Put that returned ErrVersion, though another of these calls has read its value."""
-    for write in calls:
-        reader = next((each for each in calls if write.count_in(each.value_read)), None)
-        if reader and write.returned and write.returned.result == "ErrVersion":
-            yield _denied(write, reader)
+def _denied_writes(
+    call: ClerkOperation, shown: Sequence[ClerkOperation], on_key: Sequence[ClerkOperation]
+) -> Iterator[Found]:
+    """Yield each of the failure's Puts that returned ErrVersion, though a Get has read what only it has written."""
+    for write in (call, *shown):
+        if not write.returned or write.returned.result != "ErrVersion":
+            continue
+        written = write.called.value, write.called.expected
+        if sum((each.called.value, each.called.expected) == written for each in on_key) > 1:
+            continue
+        for read in on_key:
+            match read.returned and read.returned.result:
+                case [value, version, "OK"] if (value, str(int(version) - 1)) == written:
+                    yield _denied(write, read)
 
 
 def _executed_again(write: ClerkOperation, read: ClerkOperation, every: Sequence[ClerkOperation]) -> Found:
@@ -190,8 +195,7 @@ def _executed_at_each_index(write: ClerkOperation, every: Sequence[ClerkOperatio
     step = (
         write.commits[indexes[-1]] if len(indexes) == 2 else None
     )  # of more, any may be the one that counted
-    advice = "when a command is applied, skip it if that request of its clerk has been executed before"
-    return Cause("executed_again", (), text, advice, step, between[:1])
+    return Cause("executed_again", (), text, step=step, proofs=between[:1])
 
 
 def _index_of_next_write(write: ClerkOperation, every: Sequence[ClerkOperation]) -> int | None:
@@ -203,14 +207,20 @@ def _index_of_next_write(write: ClerkOperation, every: Sequence[ClerkOperation])
 
 def _denied(write: ClerkOperation, read: ClerkOperation) -> Found:
     """Say that a Put took effect in spite of ErrVersion. Usually its first try did, and its retry got the error."""
-    text = f"{write} returned ErrVersion, which promises that it had no effect. But {read} returned its value"
+    text = f"ErrVersion promises that the Put had no effect, but {read} returned its value"
+    first = next((each for each in write.requests if each.delivery and not each.answer), None)
+    is_in_log = len(write.starts) > 1 and any(each.index in write.commits for each in write.starts[:-1])
+    if first:
+        text += f". S{first.server} had got an earlier try, whose answer did not reach the clerk"
+    elif is_in_log:
+        text += f". An earlier try was committed: it is at {write.commits_text}"
+    # The handout asks for this whatever the servers do, so the advice is sure.
     advice = (
         "let the clerk return ErrMaybe if a Put that it has sent again gets ErrVersion"
-        if len(write.requests) > 1
+        if first or is_in_log
         else ""
     )
-    is_retry = len(write.starts) > 1 and any(each.index in write.commits for each in write.starts[:-1])
-    return Cause("denied_retry" if is_retry else "denied_write", (), text, advice, write.returned), write
+    return Cause("denied_retry" if is_in_log else "denied_write", (), text, advice, write.returned), write
 
 
 def _never_committed(write: ClerkOperation) -> Found:
@@ -219,8 +229,7 @@ def _never_committed(write: ClerkOperation) -> Found:
     text = f"{write} returned as done, but Raft never delivered it. S{start.server} started it at index {start.index}"
     if start.index in write.history.first_applied:
         text += ", and another command was committed there"
-    advice = "answer a call only after its own command has come from apply_ch"
-    return Cause("never_committed", (start.server,), text, advice, write.last_answer), write
+    return Cause("never_committed", (start.server,), text, step=write.last_answer), write
 
 
 def _missing(
@@ -238,8 +247,7 @@ def _missing(
         text += (
             f". S{server} answered at {at(answer)}, when its service had got the log only up to index {last}"
         )
-        advice = "put a Get into the log like a write, and answer it only when it is applied"
-        yield Cause("stale_read", (server,), text, advice, answer), write
+        yield Cause("stale_read", (server,), text, step=answer), write
     elif not is_rightly_replaced:
         text += f". S{server} answered, and its service had got the log up to index {last}"
         # A Put that is in the log both before and after the write may have been executed again.

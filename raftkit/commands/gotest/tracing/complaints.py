@@ -41,4 +41,6 @@ def service_kind_meant(failure: Failure) -> str:
     """The same for the tester of a lab above Raft. Its clerks' wrong answers are found in the trace instead."""
     if re.search(r"(did|does)(n't| not) (return|complete|finish)|no progress", failure.summary, re.I):
         return "CallNeverReturned"
+    if "too slow" in failure.summary:
+        return "TooSlow"
     return "ServiceStateTooLarge" if "not trimmed" in failure.summary else UNKNOWN

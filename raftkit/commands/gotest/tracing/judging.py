@@ -1,6 +1,6 @@
 """Gives the trace of one Raft group to the oracles of safety. Their findings change no verdict."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from dataclasses import dataclass
 
 from raftkit.errors import RunFailed
@@ -8,7 +8,7 @@ from raftkit.model import USUAL_MODE, Failure, NotJudged, Quorum
 from raftkit.oracles.shared.applied_in_order import AppliedInOrder
 from raftkit.runner.oracle_runner import OracleRunner
 from raftkit.suite import Test
-from raftkit.trace import Event, Trace
+from raftkit.trace import Applied, Event, Restored, Trace
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,11 +23,18 @@ class Objection:
 class Judge:
     """Listens to a trace. The oracles of messages stop at their first objection, since they rest on each other.
 
+    Args:
+        commands: Below a service, the ``repr`` of all that Start was given. Anything else on applyCh is a matter
+            between Raft and its service, such as a snapshot of 2020, or a command whose map the service has changed.
+
     Attributes:
         wrong_apply: The first command or snapshot that a service must not get.
+        wrong_indexes: All indexes that a service has missed, got again, or got with another command.
     """
 
-    def __init__(self, trace: Trace, servers: int, *, checks_order: bool) -> None:
+    def __init__(
+        self, trace: Trace, servers: int, *, checks_order: bool, commands: Container[str] | None = None
+    ) -> None:
         self._trace = trace
         self._judged = Trace()  # remarks of the oracles stay out of the run's trace
         # With a clerk in the test, the oracles get only the messages of Raft.
@@ -46,6 +53,9 @@ class Judge:
         self._applies = AppliedInOrder(checks_order=checks_order)
         self._wrong_message: Objection | None = None
         self.wrong_apply: Objection | None = None
+        self.wrong_indexes: set[int] = set()
+        self._commands = commands
+        self._at_unknown_index: set[int] = set()
         trace.subscribe(self._take_message)
         trace.subscribe(self._take_apply, *self._applies.reads)
 
@@ -60,10 +70,28 @@ class Judge:
         return None if self._oracles.has_unreadable_messages else self._wrong_message
 
     def _take_message(self, event: Event) -> None:
-        self._wrong_message = self._wrong_message or self._ask(self._judged.announce, event)
+        if not self._is_private(event):
+            self._wrong_message = self._wrong_message or self._ask(self._judged.announce, event)
 
     def _take_apply(self, event: Event) -> None:
-        self.wrong_apply = self.wrong_apply or self._ask(self._applies, event)
+        if type(event) is Applied and self._is_private(event):
+            self._at_unknown_index.add(event.server)
+            return
+        if type(event) is Applied and event.server in self._at_unknown_index:
+            self._at_unknown_index.remove(event.server)
+            self._applies(Restored(event.at_ns, event.server, event.incarnation, event.index - 1))
+        if objection := self._ask(self._applies, event):
+            self.wrong_apply = self.wrong_apply or objection
+            self.wrong_indexes.add(objection.failure.index or 0)
+            if type(event) is Applied and objection.failure.variant != "again":  # go on from there
+                self._at_unknown_index.add(event.server)
+
+    def _is_private(self, event: Event) -> bool:
+        return (
+            type(event) is Applied
+            and self._commands is not None
+            and repr(event.command) not in self._commands
+        )
 
     def _ask(self, check: Callable[[Event], None], event: Event) -> Objection | None:
         try:

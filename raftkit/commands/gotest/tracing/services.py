@@ -1,18 +1,28 @@
-"""The failure of a lab above Raft: whether a rule of Raft was broken, and else the operation that went wrong."""
+"""The failure of a lab above Raft: which call has failed, and whether Raft has a part in that."""
 
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
+from raftkit.commands.gotest.traceable import early_stops
+from raftkit.commands.gotest.tracing.broken_rules import touched_index, unrelated_rule
 from raftkit.commands.gotest.tracing.causes import CRASHES
 from raftkit.commands.gotest.tracing.complaints import OWN_CHECK, service_kind_meant
-from raftkit.commands.gotest.tracing.layout import title_of
+from raftkit.commands.gotest.tracing.stacks import FinalStacks
 from raftkit.commands.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.explain.failure import from_trace
 from raftkit.explain.go_words import go_text
 from raftkit.explain.history import RunHistory
-from raftkit.explain.server_names import short_headline
-from raftkit.explain.service import BEYOND_RAFT, KEY_CALLS, ClerkOperation, operations_of
+from raftkit.explain.service import (
+    BEYOND_RAFT,
+    KEY_CALLS,
+    ClerkOperation,
+    describe_call,
+    operations_of,
+    pace,
+    threads_of_call,
+    wrong_answer,
+)
 from raftkit.linearizability import (
     Action,
     Kind,
@@ -24,128 +34,220 @@ from raftkit.linearizability import (
     check_versions,
 )
 from raftkit.model import (
+    MS,
     SECOND,
     Basis,
     Blame,
+    Code,
+    CodeBasis,
     Explanation,
     ExplanationStep,
     Failure,
     Layer,
     Result,
+    SourceLine,
+    ThreadPlace,
     Verdict,
-    seconds,
 )
 from raftkit.model.evidence import Evidence
-from raftkit.report.short_failure import own_frames
-from raftkit.trace import Event, Persisted, Restored, SnapshotApplied
+from raftkit.trace import Event, Persisted
 
+Operations = dict[int, ClerkOperation]
+LIMIT_SLACK_NS = 20 * MS
+"""The first run shows its clock only now and then."""
+STILL_GOING_NS = 5 * SECOND
+"""A test in which a call has returned so shortly before its end is still making calls."""
 LAST_CALLS = 3
 """A tester often makes a change, and complains of what the next read returns."""
 
 
-def points_to_raft(result: Result, written: WrittenTrace, events: Sequence[Event]) -> bool:
-    """Whether a broken rule comes first. If all services got the right commands, it can only explain a standstill."""
-    stands_still = result.verdict is Verdict.TIMED_OUT or _is_about(result, "CallNeverReturned")
-    is_possible = written.objection and stands_still and not _wrong_history(RunHistory(events))
-    return bool(written.wrong_apply or is_possible)
-
-
-def with_raft_blamed(result: Result, written: WrittenTrace, events: Sequence[Event]) -> Result:
-    """Say that Raft has failed below the service, and in which group."""
-    failure = result.failure
-    assert failure is not None
-    if failure.kind in CRASHES:
-        blame = Blame(Layer.RAFT, Basis.LINE, "the failure shows in a line of Raft")
-    elif written.wrong_apply:
-        blame = Blame(Layer.RAFT, Basis.RULE, "a rule of Raft is broken")
-    else:
-        blame = Blame(
-            Layer.UNDECIDED, Basis.NONE, "a rule of Raft is broken, perhaps without effect on this test"
-        )
-    group = RunHistory(events).group_of(0)
-    text = f"{blame.text}; the trace shows only its group, {group}" if group else blame.text
-    return replace(result, failure=replace(failure, blame=replace(blame, text=text, is_final=True)))
-
-
 def explained_in_service(
-    result: Result, written: WrittenTrace, events: Sequence[Event], *, has_raft: bool
-) -> Result:
-    """Return a result with the operation that the tester complains of, as far as the trace tells which one that is."""
+    result: Result, written: WrittenTrace, history: RunHistory, stacks: FinalStacks, *, has_raft: bool
+) -> Failure:
+    """Return a failure with the call that the tester complains of, as far as the trace tells which one that is."""
     assert result.failure is not None
-    blame, history = _blame(result.failure, written, has_raft=has_raft), RunHistory(events)
-    failure = replace(result.failure, blame=blame)
-    if failure.kind in CRASHES:
-        return replace(result, failure=failure)
-    own = _wrong_history(history) or _check_meant(result, history)
-    found = from_trace(replace(own, blame=blame), events) if own else None
-    if found is None or (told := found.explanation) is None:
-        return replace(result, failure=replace(failure, explanation=_last_calls(history)))
-    # No Raft can make a service execute a request twice, unless it hands over a wrong snapshot.
-    is_repeated = told.cause == "executed_again" and not [
-        *history.all(SnapshotApplied),
-        *history.all(Restored),
-    ]
-    if not written.objection and (is_repeated or told.cause in BEYOND_RAFT):
-        blame = replace(blame, layer=Layer.SERVICE, basis=Basis.RULE)
-    failure = replace(
-        failure,
-        blame=blame,
-        explanation=replace(told, broken_by=go_text(told.broken_by)),
-        evidence=found.evidence,
-        advice=go_text(found.advice) or ("" if found.kind == "NotLinearizable" else failure.advice),
+    blame, operations = _first_blame(written, has_raft=has_raft), operations_of(history)
+    failure = replace(result.failure, blame=blame, advice="")
+    if failure.kind in CRASHES or (failure.kind == "ProcessDied" and stacks.last):
+        failure = _with_last_line(failure, history, operations, stacks)
+    elif check := _check_meant(result, history, operations, stacks):
+        failure = _with_check(failure, check, history)
+        failure = replace(failure, blame=_blame_for_calls(failure, written, history, operations) or blame)
+    elif _is_overdue(result, history) or _is_about(result, "TooSlow"):
+        failure = replace(failure, explanation=_without_stuck_call(history, operations, stacks))
+    else:
+        failure = replace(failure, explanation=_last_calls(history, operations))
+    told = replace(failure.explanation or OWN_CHECK, also_seen=unrelated_rule(written, history))
+    return replace(failure, explanation=replace(told, broken_by=go_text(told.broken_by)))
+
+
+def with_raft_blamed(result: Result, above: Failure, events: Sequence[Event]) -> Result:
+    """Add to the explanation of a Raft what is known ``above`` it: the call that has failed, and the blame."""
+    failure, blame = result.failure, above.blame
+    assert failure is not None
+    assert blame is not None
+    if group := RunHistory(events).group_of(0):
+        blame = replace(blame, text=f"{blame.text}; the trace shows only its group, {group}")
+    call = above.explanation.call if above.explanation else None
+    if call and group:  # its text names the servers by their numbers in the whole run
+        call = replace(call, text=call.text.rpartition(". ")[0] or call.text, server=None)
+    told = failure.explanation and replace(failure.explanation, call=call)
+    return replace(result, failure=replace(failure, blame=blame, explanation=told))
+
+
+def shows_hang(result: Result, history: RunHistory) -> bool:
+    """Whether a run that was stopped early has the first run's stuck calls, and one of them is not just under way."""
+    assert result.failure is not None
+    stuck = _stuck_calls(result, history, operations_of(history))
+    return any(
+        not each.current_tries or any(one.delivery or one.end for one in each.current_tries[-2:])
+        for each in stuck
     )
-    return replace(result, failure=failure)
 
 
-def _blame(failure: Failure, written: WrittenTrace, *, has_raft: bool) -> Blame:
-    layer, basis, text = Layer.UNDECIDED, Basis.NONE, "no rule of Raft was broken in this run"
+# -- Blame
+
+
+def _first_blame(written: WrittenTrace, *, has_raft: bool) -> Blame:
     if not has_raft:
-        layer, basis, text = Layer.SERVICE, Basis.RULE, "this test has no Raft"
-    elif written.objection:  # it numbers the servers of a group from 0
-        broken, name = written.objection.failure, title_of(written.group) if written.group else ""
-        place = f" in {name}" if name and written.servers > len(written.group or ()) else ""
-        what = broken.kind if place else short_headline(broken.summary)
-        text = f"a rule of Raft was also broken{place}, at t={seconds(written.objection.at_ns)}: {what}"
+        return Blame(Layer.SERVICE, Basis.RULE, "this test has no Raft", is_final=True)
+    if written.objection:
+        text = "Raft broke a rule, but nothing links that to this failure"
     elif written.not_judged:
-        text = "raftkit has seen no broken rule of Raft, but cannot read all its messages"
-    if has_raft and failure.kind in CRASHES and own_frames(failure):
-        text = f"the failure shows in a line above Raft; {text}"
-        layer, basis = (layer, basis) if written.objection else (Layer.SERVICE, Basis.LINE)
-    return Blame(layer, basis, text, is_final=True)
+        text = "raftkit saw no broken rule of Raft, but cannot read all its messages"
+    else:
+        text = "raftkit saw no broken rule of Raft in this run"
+    return Blame(Layer.UNDECIDED, Basis.NONE, text, is_final=True)
+
+
+def _blame_for_calls(
+    failure: Failure, written: WrittenTrace, history: RunHistory, operations: Operations
+) -> Blame | None:
+    """Return the blame that the failed calls prove, if any."""
+    shown = [operations[number] for number in failure.findings.operations]
+    if shown and shown[0].returned:
+        _, shown = wrong_answer(shown[0], shown, list(operations.values()))
+    if (index := touched_index(written, shown)) is not None:
+        text = f"Raft broke a rule at index {index}, which this call depends on"
+        return Blame(Layer.RAFT, Basis.RULE, text, is_final=True)
+    cause = failure.explanation.cause if failure.explanation else ""
+    # No Raft can make a service execute a request twice, unless it hands over a wrong snapshot or wrong commands.
+    has_snapshots = any(each.snapshot_bytes for each in history.all(Persisted))
+    is_repeated = cause == "executed_again" and not (has_snapshots or written.wrong_apply)
+    if failure.blame and (is_repeated or cause in BEYOND_RAFT):
+        return replace(failure.blame, layer=Layer.SERVICE, basis=Basis.RULE)
+    return None
+
+
+# -- The call that failed
+
+
+def _with_last_line(
+    failure: Failure, history: RunHistory, operations: Operations, stacks: FinalStacks
+) -> Failure:
+    """Add the line at which a panic or ``log.Fatal`` has ended the process, and the call that it worked for."""
+    if (last := stacks.last) is None:
+        return failure
+    operation = None if last.operation is None or last.is_rafts else operations.get(last.operation)
+    if operation and not operation.returned:
+        failure = _with_check(failure, _never_returned(operation, ()), history)
+    told, line = failure.explanation or OWN_CHECK, _marked(last)
+    if not (operation and operation.current_tries[1:]):  # only retries say more than the line does
+        told = replace(OWN_CHECK, call=told.call, moments=told.moments, key_lines=told.key_lines)
+    layer, place = (Layer.RAFT, "of") if last.is_inside_raft else (Layer.SERVICE, "above")
+    blame = Blame(
+        layer, Basis.LINE, f"the failure shows in a line {place} Raft, on {last.owner}", is_final=True
+    )
+    return replace(failure, code=line, blame=blame, explanation=told)
+
+
+def _marked(thread: ThreadPlace) -> Code:
+    line = SourceLine(file=thread.file, line=thread.line, function=thread.function, text=thread.text)
+    return Code(file=line.file, line=line.line, function=line.function, lines=(line,), basis=CodeBasis.CRASH)
+
+
+def _with_check(failure: Failure, check: Failure, history: RunHistory) -> Failure:
+    """Explain a complaint like the failure of raftkit's own check."""
+    found = from_trace(replace(check, blame=failure.blame), history.events)
+    evidence = replace(failure.findings, operations=found.findings.operations)
+    return replace(failure, explanation=found.explanation, evidence=evidence, advice=go_text(found.advice))
 
 
 def _is_about(result: Result, kind: str) -> bool:
     return result.failure is not None and service_kind_meant(result.failure) == kind
 
 
-def _check_meant(result: Result, history: RunHistory) -> Failure | None:
-    """The check of ``raftkit test kv`` that a complaint stands for, if that is no wrong answer."""
-    # A trace ends at the first complaint, also if the test then hangs.
-    is_overdue = result.verdict is Verdict.TIMED_OUT and history.end_ns > result.lab_ns - SECOND
-    if is_overdue or _is_about(result, "CallNeverReturned"):
-        # A test may leave earlier calls waiting on purpose, as in a minority.
-        waiting = [
-            number
-            for number, each in operations_of(history).items()
-            if not each.returned and each.called.at_ns <= history.end_ns - SECOND
-        ]
-        if waiting:
-            return Failure(kind="CallNeverReturned", summary="", evidence=Evidence(operations=(waiting[-1],)))
+def _is_overdue(result: Result, history: RunHistory) -> bool:
+    """Whether the trace ends at a time limit. It ends at the first complaint, also if the test then hangs."""
+    limits = (*early_stops(result), result.lab_ns)
+    return result.verdict is Verdict.TIMED_OUT and any(
+        abs(history.end_ns - each) < LIMIT_SLACK_NS for each in limits
+    )
+
+
+def _check_meant(
+    result: Result, history: RunHistory, operations: Operations, stacks: FinalStacks
+) -> Failure | None:
+    """Return the check of ``raftkit test kv`` that a complaint stands for."""
+    waits = _is_overdue(result, history) or _is_about(result, "CallNeverReturned")
+    if waits and (stuck := _stuck_calls(result, history, operations)):
+        return _never_returned(_first_of(stuck, stacks), stacks.threads)
     sizes = {each.server: each.state_bytes for each in history.all(Persisted)}
     if sizes and _is_about(result, "ServiceStateTooLarge"):
         largest = max(sizes, key=sizes.__getitem__)
         return Failure(kind="ServiceStateTooLarge", summary="", servers=(largest,))
-    return None
+    return None if _is_about(result, "TooSlow") else _wrong_history(history, operations)
 
 
-def _wrong_history(history: RunHistory) -> Failure | None:
+def _never_returned(operation: ClerkOperation, threads: Sequence[ThreadPlace]) -> Failure:
+    evidence = Evidence(operations=(operation.called.operation,), threads=tuple(threads))
+    return Failure(kind="CallNeverReturned", summary="", evidence=evidence)
+
+
+def _stuck_calls(result: Result, history: RunHistory, operations: Operations) -> list[ClerkOperation]:
+    """Return the calls that the first run has found stuck; if it has not looked, those that are open for long."""
+    progress = result.failure.findings.progress if result.failure else None
+    waiting = [each for each in operations.values() if not each.returned]
+    if progress:
+        return [each for each in waiting if each.called.at_ns in progress.stuck_since_ns]
+    return [each for each in waiting if each.called.at_ns <= history.end_ns - SECOND]
+
+
+def _first_of(stuck: Sequence[ClerkOperation], stacks: FinalStacks) -> ClerkOperation:
+    """Choose among stuck calls. A test may leave some waiting on purpose, but not one that it makes itself.
+
+    Else a handler that hangs comes before retries, which often wait for it; and a call that reaches a server before one
+    that is cut off.
+    """
+    own = stacks.tests.operation if stacks.tests else None
+    return min(
+        stuck,
+        key=lambda each: (
+            each.called.operation != own,
+            each.waiting_request is None,
+            not any(one.delivery for one in each.current_tries),
+        ),
+    )
+
+
+def _without_stuck_call(history: RunHistory, operations: Operations, stacks: FinalStacks) -> Explanation:
+    """Explain a test that took too long although its calls return: they are slow, or the test waits elsewhere."""
+    told = _last_calls(history, operations)
+    returns = [each.returned for each in operations.values() if each.returned]
+    if any(history.is_recent(each, STILL_GOING_NS) for each in returns):
+        cause = pace(history, list(operations.values()))
+        return replace(told, cause=cause.name, broken_by=f"no call is stuck: {cause.text}")
+    return replace(told, waits=threads_of_call(stacks.threads, None, None, None))
+
+
+def _wrong_history(history: RunHistory, operations: Operations) -> Failure | None:
     """Check the Gets, Puts and Appends as ``raftkit test kv`` does. Lines stand for times, which may be equal.
 
     Beside Raft groups, a server without one is the controller's store. Some of its calls are parts of other calls.
     """
     checked = {
         number: _checked(each)
-        for number, each in operations_of(history).items()
+        for number, each in operations.items()
         if each.called.kind in KEY_CALLS
         and not (history.group_of(0) and each.requests and not history.group_of(each.requests[0].server))
     }
@@ -176,15 +278,15 @@ def _checked(operation: ClerkOperation) -> Operation:
     )
 
 
-def _last_calls(history: RunHistory) -> Explanation | None:
+def _last_calls(history: RunHistory, operations: Operations) -> Explanation:
     """What the clerks did last. A tester checks an answer at once."""
-    ends = {history.line(each.returned): each for each in operations_of(history).values() if each.returned}
+    ends = {history.line(each.returned): each for each in operations.values() if each.returned}
     if not ends:
-        return None
+        return OWN_CHECK
     last, *before = (ends[line] for line in sorted(ends, reverse=True)[:LAST_CALLS])
     moments = (
         ExplanationStep(text=f"the last call that returned: {last.summary().text}"),
         *(ExplanationStep(text=f"before it: {each.summary().text}") for each in before),
         *last.story(),
     )
-    return replace(OWN_CHECK, moments=moments)
+    return replace(OWN_CHECK, moments=moments, call=describe_call(last, "the last call to return"))

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
+from functools import cached_property
 from math import inf
 from pathlib import Path
 
@@ -48,6 +49,7 @@ class WrittenTrace:
     digest: str
     objection: Objection | None
     wrong_apply: Objection | None
+    wrong_indexes: frozenset[int]
     not_judged: tuple[NotJudged, ...]
     parts: list[RecordedPart]
     last_server: int | None
@@ -65,6 +67,18 @@ class TappedRun:
     def place(self) -> taps.Reached | None:
         """Where the test was at the end."""
         return next((tap for tap in reversed(self._run) if type(tap) is taps.Reached), None)
+
+    @property
+    def goroutines(self) -> list[taps.Goroutine]:
+        """The goroutines at the end of a service's test."""
+        return [tap for tap in self._run if type(tap) is taps.Goroutine]
+
+    @cached_property
+    def _commands(self) -> set[str] | None:
+        """What a service has given to Start; see :class:`Judge`."""
+        if not self._setting.has_service:
+            return None
+        return {repr(tap.command) for tap in self._run if type(tap) is taps.StartReturned and tap.accepted}
 
     @property
     def _last_instance(self) -> Instance | None:
@@ -92,6 +106,7 @@ class TappedRun:
             group=group,
             objection=worst.objection,
             wrong_apply=worst.wrong_apply,
+            wrong_indexes=worst.wrong_indexes,
             not_judged=worst.not_judged,
         )
 
@@ -113,7 +128,7 @@ class TappedRun:
         # Old testers, and services with messages of their own, let a server skip indexes. A complaint overrules that.
         is_blamed = result.failure is not None and kind_meant(result.failure) == "AppliedOutOfOrder"
         checks_order = is_blamed or not (setting.is_loose or layout.has_own_messages)
-        judge = Judge(trace, size, checks_order=checks_order) if group else None
+        judge = Judge(trace, size, checks_order=checks_order, commands=self._commands) if group else None
         writer = EventWriter(layout, view, trace)
         try:
             trace.emit(self._began(view, has_groups=group is None or is_alone))
@@ -131,6 +146,7 @@ class TappedRun:
             digest=trace.digest,
             objection=min(objections, key=lambda each: each.line, default=None),
             wrong_apply=judge.wrong_apply if judge else None,
+            wrong_indexes=frozenset(judge.wrong_indexes if judge else ()),
             not_judged=judge.not_judged if judge else (),
             parts=writer.parts,
             last_server=view.servers.index(last.name) if last and last.name in view.servers else None,

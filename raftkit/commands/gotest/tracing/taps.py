@@ -180,6 +180,21 @@ class Records(Tap):
     is_complete: bool
 
 
+class Goroutine(Tap):
+    """A goroutine at the end of a service's test. The first is the one that has ended the test.
+
+    Attributes:
+        request: The call whose handler it is, or 0.
+        is_test: Whether it runs the test's function.
+    """
+
+    server: int
+    operation: int
+    request: int
+    is_test: bool
+    stack: bytes
+
+
 class Ended(Tap):
     """The test has failed, or its process ends, in a goroutine of this server."""
 
@@ -189,7 +204,7 @@ class Ended(Tap):
 _Any = (
     Reached | Configured | Making | Made | Stopped | SaveReturned | StartReturned | GetStateReturned | Snapshotting
     | TookCommand | TookSnapshot | TookOther | Installed | Printed | Sent | Delivered | Replied | Returned | Called
-    | Answered | Records | Ended
+    | Answered | Records | Goroutine | Ended
 )  # fmt: skip
 _decode = msgspec.msgpack.Decoder(list[_Any]).decode
 

@@ -3,7 +3,7 @@
 import re
 import threading
 from collections.abc import Callable
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from pathlib import Path
 from tempfile import TemporaryDirectory, mkdtemp
@@ -13,17 +13,21 @@ from raftkit.commands.gotest.go_test_output import read_output, readable_output,
 from raftkit.commands.gotest.labs import is_service, raft_beside
 from raftkit.commands.gotest.notes import SHARED_FILE, Note
 from raftkit.commands.gotest.process import GoTestProgram, ProcessResult
+from raftkit.commands.gotest.traceable import early_stops
 from raftkit.commands.gotest.tracing import taps
 from raftkit.commands.gotest.tracing.causes import CRASHES, explained_in_raft
+from raftkit.commands.gotest.tracing.layout import Group
 from raftkit.commands.gotest.tracing.names import LabNames
-from raftkit.commands.gotest.tracing.services import explained_in_service, points_to_raft, with_raft_blamed
+from raftkit.commands.gotest.tracing.services import explained_in_service, shows_hang, with_raft_blamed
+from raftkit.commands.gotest.tracing.stacks import final_stacks
 from raftkit.commands.gotest.tracing.tapped_run import Setting, TappedRun, WrittenTrace
 from raftkit.contract import Location, has_make
 from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError, MachineFault, RaftkitError
+from raftkit.explain.history import RunHistory
 from raftkit.explain.watched.records import Recording
-from raftkit.model import Failure, FailureLocation, Result, RunMode
+from raftkit.model import Failure, FailureLocation, Layer, Result, RunMode, seconds
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.recording_parts import InvalidRecording, RecordingParts
@@ -45,6 +49,26 @@ The text itself may differ in two runs of one program: an address, in hexadecima
 
 class NoTrace(RaftkitError):
     """A failure cannot be traced. The message says why."""
+
+
+@dataclass(frozen=True, slots=True)
+class _SecondRun:
+    """A tapped run whose trace is written.
+
+    Attributes:
+        stack: That of its crash, or empty.
+        stop_ns: When it was stopped, if that was before the first run's end.
+    """
+
+    tapped: TappedRun
+    stack: str
+    written: WrittenTrace
+    history: RunHistory
+    stop_ns: int | None
+
+
+_Repeat = Callable[[str, int | None], tuple[TappedRun, str]]
+"""Makes a tapped run that records the statements of some servers, and perhaps stops early."""
 
 
 class Tracer:
@@ -93,47 +117,80 @@ class Tracer:
     def _explain(self, result: Result, output: str, file: Path, should_stop: Callable[[], bool]) -> Result:
         has_service = is_service(self._package)
         repeat = partial(self._repeat, result, output, should_stop)
-        # A service's tests are long, and most of its failures need no line of Raft.
-        run, stack = repeat("" if has_service else "all")
-        is_raft_crash = any(f"{self._raft.path.parent}/" in line for line in stack.split("\n")[:2])
-        written = run.write(file, has_crashed=is_raft_crash)
-        events = list(read_trace(file))
-        is_in_raft = not has_service or (is_raft_crash if stack else points_to_raft(result, written, events))
-        group = written.group if is_in_raft else None
-        if group and (has_service or len(run.layout.groups) > 1):
-            members = [str(number) for number, each in run.layout.instances.items() if each.group == group]
-            run, stack = repeat(f",{','.join(members)},")
-            # A group's name has the address of its network, which may differ between two runs of one seed.
-            written = run.write_group(file, run.layout.instances[int(members[0])].group)
-            events = list(read_trace(file))
-        traced = replace(
-            result,
-            trace_file=str(file),
-            trace_digest=written.digest,
-            events=written.lines,
-            not_judged=tuple(replace(each, language="Go") for each in written.not_judged),
+        run = self._whole_run(result, file, repeat)
+        above = (
+            self._above_raft(result, run)
+            if result.failure and (has_service or not run.written.group)
+            else None
         )
+        is_in_raft = not has_service or bool(above and above.blame and above.blame.layer is Layer.RAFT)
+        group = run.written.group if is_in_raft else None
+        if group and (has_service or len(run.tapped.layout.groups) > 1):
+            run = _group_run(run, group, file, repeat)
+        traced, events = self._with_trace(result, run, file), run.history.events
         if result.failure is None:
-            return replace(traced, warnings=(*result.warnings, *_objections(written)))
-        failure = replace(result.failure, where=self._where(result, run, events[-1].at_ns))
-        traced = replace(traced, failure=replace(failure, details=stack or failure.details))
+            return replace(traced, warnings=(*result.warnings, *_objections(run.written)))
         if group is None:
-            return explained_in_service(traced, written, events, has_raft=bool(run.layout.groups))
+            return replace(traced, failure=above)
         traced = explained_in_raft(
-            traced, written, events, partial(self._recording, written), self._files(self._raft)
+            traced, run.written, events, partial(self._recording, run.written), self._files(self._raft)
         )
-        return with_raft_blamed(traced, written, events) if has_service else traced
+        return with_raft_blamed(traced, above, events) if above else traced
+
+    def _whole_run(self, result: Result, file: Path, repeat: _Repeat) -> _SecondRun:
+        """Trace all machines. A hang is repeated only until it shows."""
+        # A service's tests are long, and most of its failures need no line of Raft.
+        watched = "" if is_service(self._package) else "all"
+        for stop_ns in (*early_stops(result), None):
+            tapped, stack = repeat(watched, stop_ns)
+            written = tapped.write(file, has_crashed=self._is_in_raft(stack))
+            history = RunHistory(list(read_trace(file)))
+            if stop_ns is None or history.end_ns < stop_ns or shows_hang(result, history):
+                break
+        return _SecondRun(tapped, stack, written, history, stop_ns)
+
+    def _is_in_raft(self, stack: str) -> bool:
+        return any(f"{self._raft.path.parent}/" in line for line in stack.split("\n")[:2])
+
+    def _above_raft(self, result: Result, run: _SecondRun) -> Failure:
+        stacks = final_stacks(run.tapped, run.history, self._package.root, self._raft.path.parent)
+        failure = explained_in_service(
+            self._with_place(result, run),
+            run.written,
+            run.history,
+            stacks,
+            has_raft=bool(run.tapped.layout.groups),
+        )
+        if run.stop_ns and run.history.end_ns >= run.stop_ns:
+            note = f"shown up to t={seconds(run.stop_ns)}; the call was still open at the limit"
+            return replace(failure, watch_note=note)
+        return failure
+
+    def _with_trace(self, result: Result, run: _SecondRun, file: Path) -> Result:
+        return replace(
+            self._with_place(result, run),
+            trace_file=str(file),
+            trace_digest=run.written.digest,
+            events=run.written.lines,
+            not_judged=tuple(replace(each, language="Go") for each in run.written.not_judged),
+        )
+
+    def _with_place(self, result: Result, run: _SecondRun) -> Result:
+        if (failure := result.failure) is None:
+            return result
+        where = self._where(result, run.tapped, run.history.end_ns)
+        return replace(result, failure=replace(failure, where=where, details=run.stack or failure.details))
 
     def _repeat(
-        self, result: Result, output: str, should_stop: Callable[[], bool], watched: str
+        self, result: Result, output: str, should_stop: Callable[[], bool], watched: str, stop_ns: int | None
     ) -> tuple[TappedRun, str]:
         """Make a tapped run; return it, and the stack of its crash."""
-        program = replace(self._program, path=self._build(), watched=watched)
+        program = replace(self._program, path=self._build(), watched=watched, stop_ns=stop_ns)
         with TemporaryDirectory(
             prefix="run-", dir=program.path.parent, ignore_cleanup_errors=True
         ) as scratch:
             ended = program.run_test(result.id, result.seed, Path(scratch), should_stop)
-            if difference := _difference(result, output, ended):
+            if difference := _difference(result, output, ended, is_cut=stop_ns is not None):
                 raise NoTrace(f"a second run of its seed, with raftkit's taps, {difference}")
             run = taps.read_taps(Path(scratch, SHARED_FILE))
             has_crashed = result.failure is not None and result.failure.kind in CRASHES
@@ -222,15 +279,26 @@ class Tracer:
         return recording if recording.records else None
 
 
+def _group_run(whole: _SecondRun, group: Group, file: Path, repeat: _Repeat) -> _SecondRun:
+    """Repeat a run, and record the statements of one group's Raft."""
+    members = [number for number, each in whole.tapped.layout.instances.items() if each.group == group]
+    tapped, stack = repeat(f",{','.join(map(str, members))},", whole.stop_ns)
+    # A group's name has the address of its network, which may differ between two runs of one seed.
+    written = tapped.write_group(file, tapped.layout.instances[members[0]].group)
+    return _SecondRun(tapped, stack, written, RunHistory(list(read_trace(file))), whole.stop_ns)
+
+
 def _remove_trace(folder: Path) -> None:
     for file in (folder / TRACE_FILE, states_file(folder / TRACE_FILE)):
         file.unlink(missing_ok=True)
 
 
-def _difference(first: Result, output: str, second: ProcessResult) -> str:
+def _difference(first: Result, output: str, second: ProcessResult, *, is_cut: bool) -> str:
     """How a second run differs from the first; empty if it ends at the same nanosecond, with the same lines."""
     if second.strike:
         return f"was stopped at a limit ({second.strike})"
+    if is_cut:  # then the stuck calls are compared, which must begin at the same nanoseconds
+        return "" if second.note(Note.END) == "TIMEOUT" else "ended at another time"
     if second.lab_ns != first.lab_ns or second.note(Note.END).startswith("PASS") != (first.failure is None):
         return "ended at another time"
     is_same = outline(output) == outline(readable_output(second.output, COMPARED_BYTES))

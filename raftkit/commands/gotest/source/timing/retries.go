@@ -27,7 +27,10 @@ type retryLoop struct {
 
 var longest retryLoop
 
-func init() { onClerkTurn, testing.RaftkitOnTimeout = followLoop, noteRetries }
+func init() {
+	onClerkTurn = followLoop
+	testing.RaftkitOnTimeout = func() { noteRetries(); noteCalls() }
+}
 
 func followLoop(place string, turns int, began time.Duration) {
 	id := runtime.RaftkitGoid()

@@ -39,3 +39,21 @@ func raftkitInherit(child *g, parent *g) {
 		child.raftkitContext = parent.raftkitContext
 	}
 }
+
+// RaftkitStacks reports the caller, and then each goroutine that does not run. Unlike Stack, it does not stop the
+// world, which would change the rest of the run. It need not: only one goroutine runs at a time.
+func RaftkitStacks(each func(goid uint64, context unsafe.Pointer, state string, pcs []uintptr)) {
+	pcs := make([]uintptr, 48)
+	each(getg().goid, getg().raftkitContext, "running", pcs[:callers(1, pcs)])
+	forEachGRace(func(gp *g) {
+		state := "runnable"
+		if status := readgstatus(gp); status == _Gwaiting {
+			state = gp.waitreason.String()
+		} else if status != _Grunnable {
+			return
+		}
+		if !isSystemGoroutine(gp, false) {
+			each(gp.goid, gp.raftkitContext, state, pcs[:gcallers(gp, 0, pcs)])
+		}
+	})
+}

@@ -13,6 +13,7 @@ import (
 type call struct {
 	number  int
 	method  string
+	end     uintptr
 	peer    int     // the position of its end among the caller's peers, or -1
 	channel uintptr // in its request, while that is on the way to the network's goroutine
 }
@@ -20,6 +21,7 @@ type call struct {
 var (
 	calls   int
 	passing []context
+	targets map[uintptr][2]interface{} // by the address of an end: its network, and the name of its server
 )
 
 // Call taps ClientEnd.Call.
@@ -30,7 +32,7 @@ func Call(_ string, given ...interface{}) ending {
 	}
 	calls++
 	c, end := here(), address(given[0])
-	c.call = &call{number: calls, method: method, peer: -1}
+	c.call = &call{number: calls, method: method, end: end, peer: -1}
 	if s := last(func(s *server) bool { return slices.Contains(s.peers, end) }); s != nil {
 		c.server, c.call.peer = s, slices.Index(s.peers, end)
 	}
@@ -85,12 +87,14 @@ func Handler(method string, handle func([]reflect.Value) []reflect.Value) func([
 	return func(given []reflect.Value) []reflect.Value {
 		receiver := address(given[0])
 		s := last(func(s *server) bool {
-			isBound := len(given) == 2 // the handler has its receiver already
-			return isBound && s.me == c.call.peer || !isBound && (s.raft == receiver || slices.Contains(s.services, receiver))
+			if len(given) == 2 { // the handler has its receiver already; each group has a server with this me
+				return s.me == c.call.peer && targets[s.peers[s.me]] == targets[c.call.end]
+			}
+			return s.raft == receiver || slices.Contains(s.services, receiver)
 		})
 		write("Delivered", c.call.number, s.numberOrNone())
 		replied := func(...interface{}) { recorder.Emits(); write("Replied", c.call.number, s.numberOrNone(), given[len(given)-1]) }
-		end := within(context{server: s, operation: c.operation}, nothing)
+		end := within(context{server: s, operation: c.operation, handler: handler{c.call.number, runtime.RaftkitGoid()}}, nothing)
 		if s != nil && (len(given) == 2 || s.raft == receiver) {
 			replied = s.inRaft(replied)
 			recorder.Received(1)
@@ -123,8 +127,20 @@ func Network(method string, given ...interface{}) ending {
 			}
 			values = append(values, each)
 		}
+		if method == "NewEnd" && len(given) == 2 && len(results) == 1 {
+			noteTarget(address(results[0]), given[0], given[1])
+		}
 		write("Configured", method, values)
 	}
+}
+
+func noteTarget(end uintptr, network, name interface{}) {
+	runtime.RaftkitKeepChance(func() {
+		if targets == nil {
+			targets = map[uintptr][2]interface{}{}
+		}
+		targets[end] = [2]interface{}{network, name}
+	})
 }
 
 // -- Clerks --

@@ -1,0 +1,38 @@
+"""Whether a broken rule of Raft has touched the calls that a test of a service has failed at.
+
+Many working Rafts break a rule now and then without any effect. So a rule counts only by the indexes of these calls.
+"""
+
+from collections.abc import Sequence
+
+from raftkit.commands.gotest.tracing.layout import title_of
+from raftkit.commands.gotest.tracing.tapped_run import WrittenTrace
+from raftkit.explain.history import RunHistory
+from raftkit.explain.server_names import short_headline
+from raftkit.explain.service import ClerkOperation
+from raftkit.model import seconds
+
+
+def touched_index(written: WrittenTrace, operations: Sequence[ClerkOperation]) -> int | None:
+    """Return an index of these calls that a service got wrongly, or never got after a rule was broken there."""
+    group = title_of(written.group) if written.group else ""
+    broken_at = written.objection.failure.index if written.objection else None
+    for operation in operations:
+        history = operation.history
+        for start in operation.starts:
+            is_lost = start.index == broken_at and not history.applied_for(start)
+            if history.group_of(start.server) in ("", group) and (
+                is_lost or start.index in written.wrong_indexes
+            ):
+                return start.index
+    return None
+
+
+def unrelated_rule(written: WrittenTrace, history: RunHistory) -> tuple[str, ...]:
+    """Return a sentence about a broken rule, for the row ``also``; nothing if there is none."""
+    if (objection := written.wrong_apply or written.objection) is None:
+        return ()
+    when = f"at t={seconds(objection.at_ns)}"
+    if written.group and history.group_of(0):  # the summary numbers the servers of that group from 0
+        return (f"{title_of(written.group)} broke a rule of Raft {when}: {objection.failure.kind}",)
+    return (f"a rule of Raft was broken {when}: {short_headline(objection.failure.summary)}",)

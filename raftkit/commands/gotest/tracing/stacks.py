@@ -1,0 +1,80 @@
+"""Where the goroutines were at the end of an instrumented run, by the machines and calls of its trace."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+
+from raftkit.commands.gotest.goroutines import read_stacks
+from raftkit.commands.gotest.tracing import taps
+from raftkit.commands.gotest.tracing.tapped_run import TappedRun
+from raftkit.course.go.text import statement_at
+from raftkit.explain.history import RunHistory
+from raftkit.model import ThreadPlace, machine_name
+from raftkit.trace import OperationCalled, RpcSent
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FinalStacks:
+    """The goroutines that are in the student's code.
+
+    Attributes:
+        last: The one that has ended the test, as by a panic.
+        tests: The one that runs the test's function.
+    """
+
+    threads: Sequence[ThreadPlace] = ()
+    last: ThreadPlace | None = None
+    tests: ThreadPlace | None = None
+
+
+def final_stacks(run: TappedRun, history: RunHistory, root: Path, raft: Path) -> FinalStacks:
+    """Read the stacks of a run whose whole trace is ``history``. ``raft`` is the folder of the module's Raft."""
+    reader = _PlaceReader(run, history, root, raft)
+    places = [(tap, reader.place(tap)) for tap in run.goroutines]
+    return FinalStacks(
+        threads=[place for _, place in places if place],
+        last=places[0][1] if places else None,
+        tests=next((place for tap, place in places if tap.is_test), None),
+    )
+
+
+class _PlaceReader:
+    def __init__(self, run: TappedRun, history: RunHistory, root: Path, raft: Path) -> None:
+        self._root, self._raft, self._size = root, raft, history.size
+        names = run.layout.servers
+        self._servers = {number: names.index(each.name) for number, each in run.layout.instances.items()}
+        self._targets = {each.call: each.target for each in history.all(RpcSent)}
+        self._clerks = {
+            each.operation + 1: history.size + each.client for each in history.all(OperationCalled)
+        }
+        # Thousands of goroutines may have the same stack.
+        self._read_stacks, self._statement_at = cache(read_stacks), cache(statement_at)
+
+    def place(self, tap: taps.Goroutine) -> ThreadPlace | None:
+        stacks = self._read_stacks(tap.stack.decode("utf-8", "replace"), self._root)
+        if not stacks or not (frames := stacks[0].students):
+            return None
+        files = [self._root / each.place.rpartition(":")[0] for each in frames]
+        if not files[0].resolve().is_relative_to(self._root.resolve()):  # a lab can forge its stacks
+            return None
+        line, machine = int(frames[0].place.rpartition(":")[2]), self._machine(tap)
+        return ThreadPlace(
+            machine=machine,
+            owner="the test" if machine is None else machine_name(machine, self._size),
+            state=stacks[0].state,
+            file=str(files[0]),
+            line=line,
+            function=frames[0].function,
+            text=self._statement_at(files[0], line),
+            operation=tap.operation - 1,
+            is_handler=tap.request > 0,
+            is_inside_raft=files[0].parent == self._raft,
+            is_rafts=all(each.parent == self._raft for each in files),
+        )
+
+    def _machine(self, tap: taps.Goroutine) -> int | None:
+        """A server without a Raft has no number in the taps, but its handlers are known by their requests."""
+        if tap.request in self._targets:
+            return self._targets[tap.request]
+        return self._servers.get(tap.server, self._clerks.get(tap.operation))

@@ -1,0 +1,48 @@
+"""Where the time of a slow test has gone."""
+
+from bisect import bisect_left
+from collections.abc import Iterator, Sequence
+from statistics import median
+
+from raftkit.explain.by_kind import NO_CAUSE
+from raftkit.explain.cause import Cause, in_ms
+from raftkit.explain.history import RunHistory
+from raftkit.explain.service._operations import ClerkOperation
+from raftkit.support.text import pluralize
+from raftkit.trace import Applied, Started
+
+SLOW_CALLS = "slow_calls"
+
+
+def pace(history: RunHistory, operations: Sequence[ClerkOperation]) -> Cause:
+    """Say how long a call takes, and how much of that Raft takes. Medians leave out the wait for the first leader."""
+    times = [each.returned.at_ns - each.called.at_ns for each in operations if each.returned]
+    if not times:
+        return NO_CAUSE
+    text = f"{pluralize(len(times), 'call')} returned, and the median call took {in_ms(median(times))}"
+    if until_applied := list(_times_until_applied(history)):
+        text += (
+            f". After start(), a command took {in_ms(median(until_applied))} to reach the leader's service"
+        )
+        if until_sent := list(_times_until_sent(history)):
+            text += f", and the leader's next AppendEntries left after {in_ms(median(until_sent))}"
+    return Cause(SLOW_CALLS, (), text)
+
+
+def _times_until_applied(history: RunHistory) -> Iterator[int]:
+    started_ns: dict[tuple[int, int], int] = {}
+    for event in history.events:
+        if type(event) is Started and event.accepted:
+            started_ns[event.server, event.index] = event.at_ns
+        elif type(event) is Applied and (event.server, event.index) in started_ns:
+            yield event.at_ns - started_ns.pop((event.server, event.index))
+
+
+def _times_until_sent(history: RunHistory) -> Iterator[int]:
+    sent_ns: dict[int, list[int]] = {}
+    for call in history.appends:
+        sent_ns.setdefault(call.source, []).append(call.sent.at_ns)
+    for start in history.starts:
+        own = sent_ns.get(start.server, [])
+        if (position := bisect_left(own, start.at_ns)) < len(own):
+            yield own[position] - start.at_ns

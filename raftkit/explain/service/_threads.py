@@ -1,0 +1,56 @@
+"""Chooses the threads that bear on a call that has not returned."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from raftkit.model import ThreadPlace
+
+MOST_PLACES = 8
+_BLOCKED = ("chan send", "sync.Mutex", "sync.RWMutex", "semacquire", "Lock")
+"""States in which a healthy thread does not stay. An idle one receives, selects or sleeps."""
+
+
+def threads_of_call(
+    threads: Sequence[ThreadPlace], server: int | None, clerk: int | None, operation: int | None
+) -> tuple[ThreadPlace, ...]:
+    """Return the call's handler, what is blocked, the rest of its server's service, and the machine of its clerk.
+
+    A blocked thread counts on any server, because a group may wait for another one. Raft's own threads count only
+    while the service waits inside that Raft.
+    """
+    inside_raft = {each.machine for each in threads if waits_inside_raft(each)}
+
+    def rank(thread: ThreadPlace) -> int | None:
+        is_here = thread.machine == server
+        if thread.is_rafts:
+            return 2 if is_here and server in inside_raft and _is_blocked(thread) else None
+        if is_here and thread.is_handler and thread.operation in (operation, None):
+            return 0
+        if _is_blocked(thread):
+            return 1 if is_here else 3
+        if thread.machine == clerk and thread.operation in (operation, None):
+            return 5
+        return 4 if is_here else None
+
+    ranked = [(found, each) for each in threads if (found := rank(each)) is not None]
+    ranked.sort(key=lambda each: (each[0], "send" not in each[1].state, each[1].state == "sleep"))
+    return _one_for_each_line([each for _, each in ranked])[:MOST_PLACES]
+
+
+def waits_inside_raft(thread: ThreadPlace) -> bool:
+    """Whether a thread of the service has called Raft, and is blocked there."""
+    return thread.is_inside_raft and not thread.is_rafts
+
+
+def _is_blocked(thread: ThreadPlace) -> bool:
+    return any(word in thread.state for word in _BLOCKED) or "nil chan" in thread.state
+
+
+def _one_for_each_line(threads: Sequence[ThreadPlace]) -> tuple[ThreadPlace, ...]:
+    """Keep the first thread at each line, and count the others of its machine."""
+    firsts: dict[tuple[str, int], ThreadPlace] = {}
+    for thread in threads:
+        first = firsts.setdefault((thread.file, thread.line), replace(thread, count=0))
+        if first.machine == thread.machine:
+            firsts[thread.file, thread.line] = replace(first, count=first.count + thread.count)
+    return tuple(firsts.values())

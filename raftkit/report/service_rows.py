@@ -1,0 +1,56 @@
+"""The rows of a failure above Raft: the call that failed, and where threads wait.
+
+::
+
+    call    C0's get(k0) has not returned since t=2.354s
+    waits   S4's handler at src/kvraft/server.go:65 in Submit [select]
+            S4 at src/kvraft/server.go:96 in apply [chan send]
+              waiting.reply <- Reply{IsDone: waiting.op == op, Value: value}
+"""
+
+import re
+from collections.abc import Callable
+
+from raftkit.model import Failure, Layer, ThreadPlace
+from raftkit.support.text import sanitize_line, shorten
+
+NO_SOURCE = "no source is shown: raftkit does not record a service's statements"
+LONGEST_STATE = 30
+LONGEST_STATEMENT = 66
+"""So that it fits below its place on 80 columns."""
+
+
+def call_text(failure: Failure) -> str:
+    """Return the facts of the call that failed; empty if none is known."""
+    return failure.explanation.call.text if failure.explanation and failure.explanation.call else ""
+
+
+def wait_lines(failure: Failure, shown: Callable[[str], str], most: int | None = None) -> list[str]:
+    """Return at most so many lines. A statement stands below its place, if the first few places leave room for it."""
+    threads = failure.explanation.waits if failure.explanation else ()
+    if most is not None:
+        threads = threads[: max(2, most - 2)]
+    spare = len(threads) if most is None else most - len(threads)
+    lines = []
+    for thread in threads:
+        lines.append(_place_text(thread, shown))
+        if spare > 0 and thread.text not in ("", "select {"):
+            lines.append(f"  {shorten(sanitize_line(thread.text), LONGEST_STATEMENT)}")
+            spare -= 1
+    return lines
+
+
+def _place_text(thread: ThreadPlace, shown: Callable[[str], str]) -> str:
+    who = thread.owner + ("'s Raft" if thread.is_rafts else "'s handler" if thread.is_handler else "")
+    function = re.sub(r"^\w+\.(?!func\d)", "", thread.function)  # the file says enough of its receiver
+    state = shorten(thread.state.removeprefix("sync."), LONGEST_STATE)
+    count = f" ×{thread.count:,}" if thread.count > 1 else ""
+    return sanitize_line(f"{who} at {shown(thread.file)}:{thread.line} in {function} [{state}]{count}")
+
+
+def source_note(failure: Failure) -> str:
+    """Say why the report of a service has no source; empty if it has some, or is about Raft."""
+    told, blame = failure.explanation, failure.blame
+    if blame is None or blame.layer is Layer.RAFT or failure.code or (told and told.waits):
+        return ""
+    return NO_SOURCE
