@@ -59,7 +59,8 @@ def follows_service(failure: Failure) -> bool:
         return False  # the test has no service
     if failure.blame.layer is Layer.SERVICE or has_trait(failure.kind, Trait.SERVICE):
         return True
-    return _is_about_code(failure) and failure.blame.layer is Layer.UNDECIDED
+    is_of_any_layer = _is_about_code(failure) or failure.kind == "TestLimitExceeded"
+    return is_of_any_layer and failure.blame.layer is Layer.UNDECIDED
 
 
 def _is_about_code(failure: Failure) -> bool:

@@ -147,10 +147,11 @@ class Diagnosis:
         if is_off_course and verdict is Verdict.FAILED and not is_unsafe(verdict, failure.kind):
             return Verdict.NOT_APPLICABLE, followers_fetch(failure)
         if verdict is Verdict.TIMED_OUT:
-            failure = self._with_pending(failure)
+            failure = self._with_service_threads(self._with_pending(failure))
         elif is_overdue(failure.kind) and not failure.details:
             failure = self._with_threads(failure)
         elif failure.kind == "CallNeverReturned":
+            failure = with_threads(failure, sorted(self._world.threads(), key=self._handlers_first))
             failure = self._with_service_threads(failure)
         elif failure.kind == "CommittedWithoutMajority":
             failure = with_grown_list(failure, self._world.grown_lists())
@@ -159,10 +160,13 @@ class Diagnosis:
         return verdict, failure
 
     def _with_service_threads(self, failure: Failure) -> Failure:
+        """In a test with clerks, add the lines at which threads wait. The explanation chooses among them."""
+        service = self._request.fitted(has_clerks=True).location.service if self._test.clerks else None
+        if service is None:
+            return failure
         threads = sorted(self._world.threads(), key=self._handlers_first)
-        service = self._request.fitted(has_clerks=True).location.service
-        places = service_threads(threads, service, self._test.servers) if service else ()
-        return replace(with_threads(failure, threads), evidence=replace(failure.findings, threads=places))
+        places = service_threads(threads, service, self._test.servers)
+        return replace(failure, evidence=replace(failure.findings, threads=places))
 
     def _handlers_first(self, thread: StuckThread) -> tuple[bool, bool, int]:
         """The oldest handler, then the calls of clerks: the first stack names the failure's line."""

@@ -1,9 +1,9 @@
 """Reads what a test has printed, to describe how it ended. All is untrusted; ``notes.py`` has what decides."""
 
 import mmap
-import os
 import re
 from dataclasses import dataclass
+from itertools import zip_longest
 from pathlib import Path
 
 from raftkit.worlds.go import with_virtual_times
@@ -176,7 +176,7 @@ def _difference(data: mmap.mmap) -> str:
     values = [_decode(each).translate(_FRAMES) for each in found.groups()] if found else []
     if len(set(values)) < 2 or max(map(len, values)) <= BEFORE_DIFFERENCE + AFTER_DIFFERENCE:
         return ""
-    at = len(os.path.commonprefix(values))
+    at = next(at for at, (one, other) in enumerate(zip_longest(*values)) if one != other)
     start, end = max(at - BEFORE_DIFFERENCE, 0), at + AFTER_DIFFERENCE
     expected, received = ("…" * (start > 0) + each[start:end] + "…" * (len(each) > end) for each in values)
     return f"first differ at character {at + 1:,}: expected {expected!r}, received {received!r}"

@@ -44,6 +44,7 @@ from raftkit.runs.past.replay_text import replay_lines
 from raftkit.support.paths import impls_dir
 from raftkit.support.processes.scratch_folder import ScratchFolder
 from raftkit.support.text import sanitize_line
+from raftkit.trace import TestBegan, TraceError, read_trace
 
 REPLAY_FILE = "replay.txt"
 """The output of the last replay, beside the one that was recorded."""
@@ -95,7 +96,7 @@ def replay_gotest(folder: Path, impl: str | None, *, no_isolate: bool = False) -
         recipe = replace(recipe, mode=replace(recipe.mode, isolate=False))
         plan = replace(plan, request=replace(plan.request, mode=recipe.mode))
     with closing(ScratchFolder()) as scratch:
-        result, tracer = _run_again(package, kept, recipe, scratch.path)
+        result, tracer = _run_again(package, kept, recipe, scratch.path, _first_event(folder))
         if (folder / TRACE_FILE).is_file() and (result.verdict is Verdict.PASSED or can_be_traced(result)):
             result = tracer.explain(result, scratch.path / AGAIN, never_cancel)
         if result.trace_file:
@@ -177,7 +178,9 @@ def trace_saved(folder: Path) -> None:
             write_timeline(folder)
 
 
-def _run_again(package: Package, kept: SavedFailure, recipe: Recipe, scratch: Path) -> tuple[Result, Tracer]:
+def _run_again(
+    package: Package, kept: SavedFailure, recipe: Recipe, scratch: Path, recorded: TestBegan | None = None
+) -> tuple[Result, Tracer]:
     """Make the run, with its folder in ``scratch``."""
     program = build_program(package, recipe, scratch)
     (test,) = select_tests(list_tests(program), [kept.id], package)
@@ -192,8 +195,20 @@ def _run_again(package: Package, kept: SavedFailure, recipe: Recipe, scratch: Pa
     )
     result = GoTestWorker(package, program, never_cancel).make(task).result
     assert result is not None
+    if recorded and result.failure and not ((kept.failure or {}).get("evidence") or {}).get("progress"):
+        # Earlier versions traced a hang up to the test's limit.
+        evidence = replace(result.failure.findings, progress=None)
+        result = replace(result, failure=replace(result.failure, evidence=evidence))
     where = (kept.failure or {}).get("where")  # the trace of a grading quotes no test
-    return result, Tracer(package, program, recipe.mode, shows_source=not where or bool(where.get("step")))
+    return result, Tracer(
+        package, program, recipe.mode, shows_source=not where or bool(where.get("step")), recorded=recorded
+    )
+
+
+def _first_event(folder: Path) -> TestBegan | None:
+    with suppress(TraceError):
+        return next((each for each in read_trace(folder / TRACE_FILE) if type(each) is TestBegan), None)
+    return None
 
 
 def _read(file: Path) -> str:

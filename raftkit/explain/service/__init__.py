@@ -9,7 +9,7 @@ from raftkit.explain.from_trace.threads import misuse
 from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import is_told, step_of
 from raftkit.explain.service._calls import describe_call
-from raftkit.explain.service._operations import KEY_CALLS, ClerkOperation, operations_of, reached
+from raftkit.explain.service._operations import KEY_CALLS, LONG_NS, ClerkOperation, operations_of, reached
 from raftkit.explain.service._pace import SLOW_CALLS, pace
 from raftkit.explain.service._threads import threads_of_call
 from raftkit.explain.service._waiting import stuck_call
@@ -53,7 +53,6 @@ BEYOND_RAFT = {
 LAST_STEPS = 6
 LAST_ARRIVALS = 3
 _SERVICE_EVENTS = (Started, Applied, SnapshotApplied, SnapshotTaken, Restored, ServerCreated)
-_SLOW = ("TestLimitExceeded", "TooSlow")
 _TEST_RAFT = "test the Raft alone: `raftkit stress 2A 2B 2C 2D` and `raftkit chaos` look inside it"
 
 
@@ -63,10 +62,13 @@ def follow(context: FailureContext) -> tuple[Cause, list[ExplanationStep]]:
     assert failure.blame is not None
     operations = operations_of(history)
     shown = [operations[number] for number in failure.findings.operations if number in operations]
+    if is_at_limit := failure.kind == "TestLimitExceeded":  # it is stuck at its oldest call, or else slow
+        waiting = (each for each in operations.values() if not each.returned)
+        shown = [each for each in waiting if not history.is_recent(each.called, 2 * LONG_NS)]
     blocked = next(iter(shown), None)  # the call at which the check has failed, if it is about calls
     cause, followed = NO_CAUSE, [blocked] if blocked else []
     if blocked is None:
-        cause = pace(history, list(operations.values())) if failure.kind in _SLOW else _of_server(context)
+        cause = pace(history, list(operations.values())) if is_at_limit else _of_server(context)
     elif blocked.returned is None:
         cause = stuck_call(blocked, failure.findings.threads)
     else:

@@ -41,7 +41,7 @@ def _times_until_applied(history: RunHistory) -> Iterator[int]:
 def _times_until_sent(history: RunHistory) -> Iterator[int]:
     sent_ns: dict[int, list[int]] = {}
     for call in history.appends:
-        sent_ns.setdefault(call.source, []).append(call.sent.at_ns)
+        sent_ns.setdefault(call.source, []).append(call.request.at_ns)
     for start in history.starts:
         own = sent_ns.get(start.server, [])
         if (position := bisect_left(own, start.at_ns)) < len(own):

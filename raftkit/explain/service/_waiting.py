@@ -80,7 +80,7 @@ def _retries(operation: ClerkOperation, tries: list[ClerkRequest]) -> Cause:
         text = f"{group or 'Raft'} has accepted no command{what} since {at(first)}"
     else:
         kind = "endless_retries" if _applied_at_leader(history, start) else "nothing_applied"
-        text = _fate_text(operation, start)
+        text = f"for one of the last tries, {_fate_text(operation, start)}"
     return Cause(kind, (server,), text + _own_command_text(history, starts), proofs=[start] if start else [])
 
 

@@ -16,7 +16,7 @@ from raftkit.commands.gotest.process import GoTestProgram, ProcessResult
 from raftkit.commands.gotest.traceable import early_stops
 from raftkit.commands.gotest.tracing import taps
 from raftkit.commands.gotest.tracing.causes import CRASHES, explained_in_raft
-from raftkit.commands.gotest.tracing.layout import Group
+from raftkit.commands.gotest.tracing.layout import Group, title_of
 from raftkit.commands.gotest.tracing.names import LabNames
 from raftkit.commands.gotest.tracing.services import explained_in_service, shows_hang, with_raft_blamed
 from raftkit.commands.gotest.tracing.stacks import final_stacks
@@ -34,7 +34,7 @@ from raftkit.runner.side_runs.recording_parts import InvalidRecording, Recording
 from raftkit.runs.past.history import OUTPUT_FILE, TRACE_FILE
 from raftkit.support.paths import states_file
 from raftkit.support.text import shorten
-from raftkit.trace import read_trace
+from raftkit.trace import TestBegan, read_trace
 from raftkit.worlds.go import Replacements, Survey, built_edition, go_reader, own_goroutines, put_taps
 from raftkit.worlds.messages import SourceLoaded
 
@@ -77,13 +77,21 @@ class Tracer:
     Args:
         program: The program that has failed. The tapped one lies beside it, and has its limits and its isolation.
         shows_source: Whether the trace and the failure may quote lines of the test.
+        recorded: In a replay, the first event of the recorded trace. The new trace shows the same machines: earlier
+            versions kept only one group whenever its Raft had broken a rule.
     """
 
     def __init__(
-        self, package: Package, program: GoTestProgram, mode: RunMode, *, shows_source: bool = True
+        self,
+        package: Package,
+        program: GoTestProgram,
+        mode: RunMode,
+        *,
+        shows_source: bool = True,
+        recorded: TestBegan | None = None,
     ) -> None:
         self._package, self._program, self._mode = package, program, mode
-        self._shows_source = shows_source
+        self._shows_source, self._recorded = shows_source, recorded
         self._building = threading.Lock()
         self._tapped: Path | NoTrace | None = None
         self._sources: list[SourceLoaded] = []
@@ -127,6 +135,8 @@ class Tracer:
         group = run.written.group if is_in_raft else None
         if group and (has_service or len(run.tapped.layout.groups) > 1):
             run = _group_run(run, group, file, repeat)
+        if self._recorded and self._recorded.groups and not group:
+            run = _as_recorded(run, self._recorded, file)
         traced, events = self._with_trace(result, run, file), run.history.events
         if result.failure is None:
             return replace(traced, warnings=(*result.warnings, *_objections(run.written)))
@@ -286,6 +296,14 @@ def _group_run(whole: _SecondRun, group: Group, file: Path, repeat: _Repeat) -> 
     # A group's name has the address of its network, which may differ between two runs of one seed.
     written = tapped.write_group(file, tapped.layout.instances[members[0]].group)
     return _SecondRun(tapped, stack, written, RunHistory(list(read_trace(file))), whole.stop_ns)
+
+
+def _as_recorded(run: _SecondRun, recorded: TestBegan, file: Path) -> _SecondRun:
+    """Write the trace of only one group, if the recorded trace has only that."""
+    for group in () if recorded.clerks else run.tapped.layout.groups:
+        if [title_of(group)] == [name for name, _ in recorded.groups]:
+            return replace(run, written=run.tapped.write_group(file, group))
+    return run
 
 
 def _remove_trace(folder: Path) -> None:

@@ -4,16 +4,25 @@
  */
 
 import { runningMaximum } from "./columns.js";
+import { laneOrder } from "./lane_order.js";
 
 /** @typedef {import("./model.js").Model} Model */
 /** @typedef {import("./messages.js").Arrow} Arrow */
 /** @typedef {"families" | "topics" | "servers" | "methods"} Criterion */
 
 export class Filter {
-  /** @param {Model} model @param {Set<number>} marked  The operations of the failure. */
-  constructor(model, marked) {
+  /**
+   * @param {Model} model
+   * @param {Set<number>} marked  The operations of the failure.
+   * @param {number} asked  The server of the call that failed, or -1.
+   */
+  constructor(model, marked, asked = -1) {
     this.model = model;
     this.marked = marked;
+    /** @private */
+    this.order = laneOrder(model, marked, asked);
+    /** @type {number[]} Servers and clerks that have a lane, from the top. */
+    this.lanes = [];
     /** @type {number[]} Clerks that have a lane, by the numbers of their machines; those of the failure first. */
     this.clerks = [];
     /** @type {Record<Criterion, Set<number>>} What is left out. */
@@ -59,9 +68,9 @@ export class Filter {
   /** @private */
   apply() {
     const { model, hidden } = this;
-    this.servers = Array.from({ length: model.servers }, (_, s) => s).filter((s) => !hidden.servers.has(s));
-    const clerks = model.spans.calls.map((calls, clerk) => ({ lane: model.servers + clerk, rank: calls.some((call) => this.marked.has(call.operation)) ? 0 : 1 }));
-    this.clerks = clerks.sort((a, b) => a.rank - b.rank).map(({ lane }) => lane).filter((lane) => !hidden.servers.has(lane));
+    this.lanes = this.order.filter((lane) => !hidden.servers.has(lane));
+    this.servers = this.lanes.filter((lane) => lane < model.servers);
+    this.clerks = this.lanes.filter((lane) => lane >= model.servers);
     const shown = new Int32Array(model.count);
     /** @type {number[][]} */
     const lanes = Array.from({ length: model.servers + model.clerks }, () => []);

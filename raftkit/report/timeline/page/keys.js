@@ -95,7 +95,7 @@ function toEnd(app, end) {
 /** @param {App} app @param {1 | -1} direction */
 function otherLane(app, direction) {
   const { filter, model, selected } = app;
-  const lanes = [...filter.servers, ...filter.clerks];
+  const { lanes } = filter;
   const row = lanes.indexOf(model.lane[selected]);
   const server = lanes[row < 0 ? (direction > 0 ? 0 : lanes.length - 1) : row + direction];
   if (server === undefined) return;

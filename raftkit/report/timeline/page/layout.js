@@ -55,10 +55,13 @@ export class Layout {
     this.scroll = Math.min(Math.max(scroll, 0), this.scrollable);
     /** @type {Map<number, number>} The middle of each server's lane. */
     this.laneY = new Map();
-    filter.servers.forEach((server, row) => this.laneY.set(server, this.lanesY + (row + 0.5) * this.laneHeight - this.scroll));
     /** @private */
-    this.clerksY = this.lanesY + lanes * this.laneHeight - this.scroll;
-    filter.clerks.forEach((clerk, row) => this.laneY.set(clerk, this.clerksY + (row + 0.7) * CLERK_LANE));
+    this.clerks = filter.clerks;
+    let top = this.lanesY - this.scroll;
+    for (const lane of filter.lanes) {
+      this.laneY.set(lane, top + this.half(lane));
+      top += this.clerks.includes(lane) ? CLERK_LANE : this.laneHeight;
+    }
     /** @private */
     this.scale = this.plotWidth / view.span;
   }
@@ -94,11 +97,12 @@ export class Layout {
 
   /** How far to scroll, so that the first clerks are in view. @param {number} count */
   scrollToClerks(count) {
-    return Math.max(this.clerksY + this.scroll + Math.min(count, CLERKS_IN_VIEW) * CLERK_LANE + 2 - this.height, 0);
+    const last = this.clerks[Math.min(count, CLERKS_IN_VIEW) - 1];
+    return Math.max(this.y(last) - this.half(last) + CLERK_LANE + this.scroll + 2 - this.height, 0);
   }
 
   /** Half the height of a lane. @param {number} machine */
   half(machine) {
-    return this.y(machine) > this.clerksY ? CLERK_LANE * 0.7 : this.laneHeight / 2;
+    return this.clerks.includes(machine) ? CLERK_LANE * 0.7 : this.laneHeight / 2;
   }
 }
