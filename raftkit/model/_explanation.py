@@ -3,6 +3,8 @@
 from dataclasses import dataclass
 from enum import StrEnum
 
+SLOW_CALLS = "slow_calls"
+"""The cause of a test of a service that took too long, although no call is stuck."""
 NEVER_SYNCS = "file_never_synced"
 """One defect, although each line that writes can lose something."""
 

@@ -13,6 +13,7 @@ from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.report.decided import NOT_THE_BUG, Decided, finding, steps
 from raftkit.report.field_facts import fact_lines
 from raftkit.report.reported_result import ReportedResult
+from raftkit.report.service_rows import call_rows, is_symptom, source_note, wait_lines
 from raftkit.report.source_listing import code_place, listing_lines, with_paths
 from raftkit.support.paths import suites_dir
 from raftkit.support.text import cut_lines, sanitize_line, sanitize_lines
@@ -50,7 +51,7 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
     also_seen = failure.explanation.also_seen if failure.explanation else ()
     rows = (
         ("code", deferred_watch(record) if failure.is_watch_deferred else ""),
-        ("note", _prose(failure.watch_note, room)),
+        ("note", _prose(failure.watch_note or source_note(failure), room)),
         ("where", _places(where_text(failure.where), width)),
         ("drawn", _prose(result.drawn, room)),
         ("expected", _prose(short_server_names(failure.expected), room)),
@@ -66,9 +67,11 @@ def failure_text(record: ReportedResult, width: int | None = None) -> str:
     )
     head = f"{sanitize_line(failure.title)}: {sanitize_line(cut_lines(short_headline(failure.summary)))}"
     lines = _hanging(head, width, "    ")
+    lines += [_row(label, _prose(text, room)) for label, text in call_rows(failure)]
     lines += [_row("blame", _prose(blame_text(record), room))] if failure.blame else []
-    lines += [_row("cause", _prose(blamed, room))] if blamed else []
+    lines += [_row("seen" if is_symptom(failure) else "cause", _prose(blamed, room))] if blamed else []
     lines += code_lines(failure.code, record.implementation, f"  {'code':<{LABEL_WIDTH}} ", width)
+    lines += wait_lines(failure, f"  {'waits':<{LABEL_WIDTH}} ")
     lines += fact_lines(failure.fields, f"  {'fields':<{LABEL_WIDTH}} ", len(_GAP) + room)
     lines += [_row(label, value) for label, value in rows if value]
     if failure.details:

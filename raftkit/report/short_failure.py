@@ -19,6 +19,7 @@ from raftkit.report.failure_layout import (
 )
 from raftkit.report.field_facts import fact_lines
 from raftkit.report.reported_result import ReportedResult
+from raftkit.report.service_rows import call_rows, is_symptom, source_note, wait_lines
 from raftkit.report.source_listing import BASIS_WORDS, MOST_LINES, around_marked
 from raftkit.support.paths import is_library_file
 from raftkit.support.text import sanitize_line, shorten
@@ -31,6 +32,7 @@ PLAIN_WIDTH = 100
 """Characters of a line where there is no terminal."""
 NARROWEST = 40
 LABEL_WIDTH = 7
+DEFERRED = "not explained yet, to save time: `raftkit why` runs this seed again"
 NO_CAUSE = "no cause found"
 NOT_IN_COURSE = "the course's tester lacks this check, but its tests may fail, too:"
 ASSUMES = "that raftkit guessed right what your fields mean; see `raftkit why`"
@@ -100,12 +102,14 @@ def in_short(record: ReportedResult, width: int | None, detail: Detail = WHOLE) 
     title = sanitize_line(f"{failure.title}: {_summary(failure)}")
     return [
         *_cut("", title, room, min(LONGEST_HEAD, detail.prose)),
-        *_row("blame", blame_text(record), room, detail.prose),
+        *(line for label, text in call_rows(failure) for line in _row(label, text, room, detail.prose)),
         *_row("cause", NO_CAUSE if lacks_cause(failure) else "", room),
         *_row(*cause_of(failure), room, detail.prose),
         *_place(record, width, detail),
         *fact_lines(failure.fields[: detail.fields], f"  {'fields':<{LABEL_WIDTH}} ", room),
+        *_row("blame", blame_text(record), room, detail.prose),
         *_row("note", failure.watch_note, room, LONGEST_HEAD),
+        *_row("note", source_note(failure), room, LONGEST_HEAD),
         *_row("try", failure.advice, room, detail.prose),
         *_row("test", _line_of_test(failure), room),
     ]
@@ -126,6 +130,8 @@ def _place(record: ReportedResult, width: int | None, detail: Detail) -> list[st
         label = f"  {'code':<{LABEL_WIDTH}} "
         lines = code_lines(around_marked(code, detail.source), record.implementation, label, width)
         return [*lines, _whole("stack", stack)] if (stack := other_line_in_stack(failure)) else lines
+    if waits := wait_lines(failure, f"  {'waits':<{LABEL_WIDTH}} ", detail.source):
+        return waits
     in_stack, has_crashed = code_of(failure), record.result.verdict is Verdict.CRASHED
     if in_stack:
         return [_whole("code", f"{in_stack} ({BASIS_WORDS[CodeBasis.CRASH]})" if has_crashed else in_stack)]
@@ -163,14 +169,17 @@ def cause_and_code(
     failure: Failure | None, implementation: str, margin: int, width: int | None, detail: Detail = WHOLE
 ) -> list[str]:
     """Return these rows, and a service's blame, after ``margin`` spaces. For a Raft, only if it was watched."""
+    if failure and failure.is_watch_deferred and not failure.explanation:
+        return _cut(f"{'':{margin}}{'note':<9}", DEFERRED, _room(width), LONGEST_HEAD)
     if failure is None or not (
         failure.code or failure.fields or failure.blame or failure.watch_note or _line_of_test(failure)
     ):
         return []
     rows = [
-        ("blame", failure.blame.text if failure.blame else ""),
+        *call_rows(failure),
         cause_of(failure),
-        ("note", failure.watch_note),
+        ("blame", failure.blame.text if failure.blame else ""),
+        ("note", failure.watch_note or source_note(failure)),
     ]
     cause = [
         line
@@ -184,6 +193,7 @@ def cause_and_code(
     return [
         *cause,
         *code_lines(code, implementation, f"{'':{margin}}{'code':<9}", width),
+        *wait_lines(failure, f"{'':{margin}}{'waits':<9}", detail.source),
         *fields,
         *advice,
         *test,
@@ -204,7 +214,7 @@ def _cause_of(failure: Failure) -> tuple[str, str]:
     explanation = failure.explanation
     if explanation is not None and (blamed := explanation.broken_by):
         if (bare := explanation.bare_cause) is None:
-            return "cause", blamed + noticed_elsewhere(failure)
+            return "seen" if is_symptom(failure) else "cause", blamed + noticed_elsewhere(failure)
         if has_trait(failure.kind, Trait.NAMES_STEP):
             return "cause", failure.observed
         if failure.kind == "Deadlock":  # what it waits for comes first: there may be no room for the rest

@@ -10,7 +10,7 @@ from raftkit.explain.history import RunHistory
 from raftkit.explain.moments._servers import is_told, step_of
 from raftkit.explain.service._calls import describe_call
 from raftkit.explain.service._operations import KEY_CALLS, LONG_NS, ClerkOperation, operations_of, reached
-from raftkit.explain.service._pace import SLOW_CALLS, pace
+from raftkit.explain.service._pace import pace
 from raftkit.explain.service._threads import threads_of_call
 from raftkit.explain.service._waiting import stuck_call
 from raftkit.explain.service._wrong_answers import wrong_answer
@@ -33,7 +33,6 @@ from raftkit.trace import (
 __all__ = [
     "BEYOND_RAFT",
     "KEY_CALLS",
-    "SLOW_CALLS",
     "ClerkOperation",
     "describe_call",
     "follow",

@@ -8,10 +8,9 @@ from raftkit.explain.by_kind import NO_CAUSE
 from raftkit.explain.cause import Cause, in_ms
 from raftkit.explain.history import RunHistory
 from raftkit.explain.service._operations import ClerkOperation
+from raftkit.model import SLOW_CALLS
 from raftkit.support.text import pluralize
 from raftkit.trace import Applied, Started
-
-SLOW_CALLS = "slow_calls"
 
 
 def pace(history: RunHistory, operations: Sequence[ClerkOperation]) -> Cause:

@@ -25,6 +25,7 @@ from raftkit.model import Failure
 from raftkit.report.decided import NOT_THE_BUG, finding, load_decided, steps
 from raftkit.report.failure_layout import suite_path
 from raftkit.report.reported_result import repeat_stored
+from raftkit.report.service_rows import call_rows, wait_lines
 from raftkit.report.short_failure import NO_CAUSE, cause_of, code_of, lacks_cause, other_line_in_stack
 from raftkit.report.source_listing import code_place, listing
 from raftkit.report.timeline._bundle_js import one_script
@@ -112,7 +113,9 @@ def _shown(result: Mapping[str, Any] | Path | None) -> dict[str, Any]:
         shown["answer"] = _answer(known)
         if known.blame:
             shown["blame"] = {"title": known.title, "text": known.blame.text}
-            shown["operations"] = known.findings.operations
+            call = known.explanation.call if known.explanation else None
+            shown["operations"] = known.findings.operations or ([call.operation] if call else [])
+            shown["service"] = {"rows": call_rows(known), "waits": wait_lines(known, "")}
     if isinstance(failure, dict):
         texts = {name: failure[name] for name in _TEXTS if isinstance(failure.get(name), str)}
         shown["failure"] = failure = failure | {

@@ -101,13 +101,25 @@ def test_a_lost_wake_up_shows_the_line_at_which_the_handler_waits(tmp_path):
     told = failure_of(tmp_path, "kvraft", "TestManyPuts3A")["explanation"]
     handler, applier, *_ = told["waits"]
     assert told["cause"] == "handler_not_woken"
-    assert (handler["is_handler"], handler["function"], handler["text"]) == (True, "KVServer.Submit", "select {")
+    assert (handler["is_handler"], handler["function"], handler["text"]) == (
+        True,
+        "KVServer.Submit",
+        "select {",
+    )
     assert (applier["function"], applier["machine"]) == ("KVServer.applier", told["call"]["server"])
 
 
 def test_raftkit_test_shows_a_blocked_applier_beside_the_handler(tmp_path):
     make_lab(tmp_path, ("kvraft/server.go", "make(chan Reply, 1)", "make(chan Reply)"))
-    arguments = "TestManyPartitionsOneClient3A", "--impl", "src/kvraft", "--seed", "1", "--json", "report.json"
+    arguments = (
+        "TestManyPartitionsOneClient3A",
+        "--impl",
+        "src/kvraft",
+        "--seed",
+        "1",
+        "--json",
+        "report.json",
+    )
     screen = run_raftkit("test", *arguments, cwd=tmp_path, timeout=300).stdout
     waits = json.loads((tmp_path / "report.json").read_text())["tests"][0]["failure"]["explanation"]["waits"]
     assert [(each["function"], each["state"]) for each in waits[:2]] == [

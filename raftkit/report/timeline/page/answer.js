@@ -36,8 +36,10 @@ function reason({ result }) {
   const { answer, failure, repeat } = result;
   const cause = answer?.text || failure?.explanation?.broken_by || failure?.observed;
   return el("div", { class: "reason" },
+    ...(result.service?.rows ?? []).flatMap(([label, text]) => part(label, el("p", {}, visible(text)))),
     ...part("cause", answer?.no_cause && el("p", { class: "cause" }, answer.no_cause)),
     ...part(answer?.label === "seen" ? "what was seen" : "cause", cause && el("p", { class: "cause" }, visible(cause))),
+    ...part("where threads wait", result.service?.waits.length ? el("pre", { class: "code" }, result.service.waits.map((line) => visible(line)).join("\n")) : undefined),
     ...part("Raft or service", result.blame && el("p", {}, visible(result.blame.text))),
     ...part("when it was decided", result.decided && el("p", {}, visible(`${result.decided.finding} ${result.decided.note}`))),
     ...part("in your code", !answer?.source?.length && answer?.code ? el("p", { class: "code" }, visible(answer.code)) : undefined),

@@ -22,6 +22,7 @@
  * @property {number} [cause_line]
  * @property {number | null} [cause_ns]  The time of a wrong step that is no event; ``cause_line`` is the event before it.
  * @property {number[]} [servers]
+ * @property {{server: number | null} | null} [call]  Above Raft, the call that failed.
  * @property {string[]} [also_seen]
  * @property {number[]} [key_lines]
  * @property {CopyReply | null} [copy_reply]  The wrong step, where only a copy took it.
@@ -58,6 +59,7 @@
  * @property {string[]} [warnings]
  * @property {Failure} [failure]
  * @property {{title: string, text: string}} [blame]  Raft or the service: the failure's kind with these words, and why.
+ * @property {{rows: [string, string][], waits: string[]}} [service]  The call that failed, and where threads wait.
  * @property {number[]} [operations]  The calls of clerks that cannot be ordered, or the one that has not returned.
  * @property {{label: string, text: string, code: string, source?: SourceRow[], stack?: string, no_cause?: string}} [answer]  As the console says it.
  * @property {{finding: string, steps: {text: string, at_ns: number | null, line: number}[], note: string}} [decided]  When chance decided it.
