@@ -36,6 +36,7 @@ from raftkit.trace import (
 from raftkit.trace.messages import SERVICE_PREFIX
 
 KEY_CALLS = ("get", "put", "append")
+CONTROLLER_CALLS = ("InitConfig", "InitController", "ChangeConfigTo")
 LONG_NS = SECOND
 """What has not changed for so long before the end is stuck. The second run of a hang goes on for twice as long."""
 LONGEST_VALUE = 60
@@ -138,7 +139,7 @@ class ClerkOperation:
 
     def is_own(self, request: ClerkRequest) -> bool:
         """Whether a request is the call itself, and not a lookup or one step of a controller's work."""
-        return self.called.kind in (*KEY_CALLS, request.method) and request not in self.lookups
+        return self.called.kind not in CONTROLLER_CALLS and request not in self.lookups
 
     def add(self, request: ClerkRequest) -> None:
         """Note a request of its clerk. In a sharded service, one without the call's key is a lookup."""

@@ -20,11 +20,15 @@ def threads_of_call(
     """
     inside_raft = {each.machine for each in threads if waits_inside_raft(each)}
 
+    handlers = (each for each in threads if each.machine == server and each.is_handler and not each.is_rafts)
+    # Where threads do not name their calls, the oldest handler comes first, as the oldest call does.
+    handler = next((each for each in handlers if each.operation in (operation, None)), None)
+
     def rank(thread: ThreadPlace) -> int | None:
         is_here = thread.machine == server
         if thread.is_rafts:
             return 2 if is_here and server in inside_raft and _is_blocked(thread) else None
-        if is_here and thread.is_handler and thread.operation in (operation, None):
+        if thread is handler:
             return 0
         if _is_blocked(thread):
             return 1 if is_here else 3

@@ -11,10 +11,17 @@ from raftkit.explain.by_kind import NO_CAUSE
 from raftkit.explain.cause import Cause, at
 from raftkit.explain.history import RunHistory
 from raftkit.explain.service._calls import deciding_request
-from raftkit.explain.service._operations import LONG_NS, ClerkOperation, ClerkRequest, reached, value_text
+from raftkit.explain.service._operations import (
+    KEY_CALLS,
+    LONG_NS,
+    ClerkOperation,
+    ClerkRequest,
+    reached,
+)
 from raftkit.explain.service._threads import waits_inside_raft
+from raftkit.explain.value_text import format_value
 from raftkit.model import ThreadPlace
-from raftkit.trace import Applied, Event, Started
+from raftkit.trace import Applied, Event, OperationCalled, Started
 
 
 def stuck_call(operation: ClerkOperation, threads: Sequence[ThreadPlace]) -> Cause:
@@ -80,16 +87,28 @@ def _retries(operation: ClerkOperation, tries: list[ClerkRequest]) -> Cause:
         text = f"{group or 'Raft'} has accepted no command{what} since {at(first)}"
     else:
         kind = "endless_retries" if _applied_at_leader(history, start) else "nothing_applied"
-        text = f"for one of the last tries, {_fate_text(operation, start)}"
-    return Cause(kind, (server,), text + _own_command_text(history, starts), proofs=[start] if start else [])
+        text = f"the clerk still tries. At {at(start)}, {_fate_text(operation, start)}"
+    return Cause(
+        kind, (server,), text + _other_command_text(history, starts), proofs=[start] if start else []
+    )
 
 
-def _own_command_text(history: RunHistory, starts: Sequence[Started]) -> str:
-    """Name a group's last command that no clerk has asked for. It shows how far a move of shards has got."""
-    own = [each for each in starts if each.operation is None]
-    if not (own and history.names_operations and history.group_of(0)):
+def _other_command_text(history: RunHistory, starts: Sequence[Started]) -> str:
+    """Name a shard group's last command that is of no Get, Put or Append. It shows how far a move of shards has got."""
+    on_keys = {each.operation for each in history.all(OperationCalled) if each.kind in KEY_CALLS}
+    others = [each for each in starts if each.operation not in on_keys]
+    if not (others and history.names_operations and history.group_of(0)):
         return ""
-    return f". The last command that the group started by itself, at {at(own[-1])}: {value_text(own[-1].command)}"
+    last = others[-1]
+    return f". The group's last other command, at {at(last)}: {format_value(_without_blanks(last.command))}"
+
+
+def _without_blanks(value: object) -> object:
+    """One struct often serves all kinds of commands, and leaves most of its fields empty."""
+    if type(value) is not dict:
+        return value
+    fields = ((name, _without_blanks(part)) for name, part in value.items())
+    return {name: part for name, part in fields if part not in ("", None, [], {})}
 
 
 def _fate_text(operation: ClerkOperation, start: Started) -> str:

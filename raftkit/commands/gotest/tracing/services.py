@@ -8,7 +8,7 @@ from raftkit.commands.gotest.traceable import early_stops
 from raftkit.commands.gotest.tracing.broken_rules import touched_index, unrelated_rule
 from raftkit.commands.gotest.tracing.causes import CRASHES
 from raftkit.commands.gotest.tracing.complaints import OWN_CHECK, service_kind_meant
-from raftkit.commands.gotest.tracing.stacks import FinalStacks
+from raftkit.commands.gotest.tracing.stacks import FinalStacks, source_at
 from raftkit.commands.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.explain.failure import from_trace
 from raftkit.explain.go_words import go_text
@@ -38,14 +38,11 @@ from raftkit.model import (
     SECOND,
     Basis,
     Blame,
-    Code,
-    CodeBasis,
     Explanation,
     ExplanationStep,
     Failure,
     Layer,
     Result,
-    SourceLine,
     ThreadPlace,
     Verdict,
 )
@@ -151,7 +148,7 @@ def _with_last_line(
     operation = None if last.operation is None or last.is_rafts else operations.get(last.operation)
     if operation and not operation.returned:
         failure = _with_check(failure, _never_returned(operation, ()), history)
-    told, line = failure.explanation or OWN_CHECK, _marked(last)
+    told, line = failure.explanation or OWN_CHECK, source_at(last)
     if not (operation and operation.current_tries[1:]):  # only retries say more than the line does
         told = replace(OWN_CHECK, call=told.call, moments=told.moments, key_lines=told.key_lines)
     layer, place = (Layer.RAFT, "of") if last.is_inside_raft else (Layer.SERVICE, "above")
@@ -159,11 +156,6 @@ def _with_last_line(
         layer, Basis.LINE, f"the failure shows in a line {place} Raft, on {last.owner}", is_final=True
     )
     return replace(failure, code=line, blame=blame, explanation=told)
-
-
-def _marked(thread: ThreadPlace) -> Code:
-    line = SourceLine(file=thread.file, line=thread.line, function=thread.function, text=thread.text)
-    return Code(file=line.file, line=line.line, function=line.function, lines=(line,), basis=CodeBasis.CRASH)
 
 
 def _with_check(failure: Failure, check: Failure, history: RunHistory) -> Failure:

@@ -8,10 +8,13 @@ from pathlib import Path
 from raftkit.commands.gotest.goroutines import read_stacks
 from raftkit.commands.gotest.tracing import taps
 from raftkit.commands.gotest.tracing.tapped_run import TappedRun
-from raftkit.course.go.text import statement_at
+from raftkit.course.go.text import read_text, statement_at
 from raftkit.explain.history import RunHistory
-from raftkit.model import ThreadPlace, machine_name
+from raftkit.model import Code, CodeBasis, SourceLine, ThreadPlace, machine_name
+from raftkit.support.text import shorten
 from raftkit.trace import OperationCalled, RpcSent
+
+SHOWN_LINES, LONGEST_LINE = 4, 200
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -36,6 +39,28 @@ def final_stacks(run: TappedRun, history: RunHistory, root: Path, raft: Path) ->
         threads=[place for _, place in places if place],
         last=places[0][1] if places else None,
         tests=next((place for tap, place in places if tap.is_test), None),
+    )
+
+
+def source_at(thread: ThreadPlace) -> Code:
+    """Return the line at which a goroutine has ended the process, below the lines that mostly have the condition."""
+    texts = read_text(Path(thread.file)).split("\n")[: thread.line]
+    lines: list[SourceLine] = []
+    for number, text in reversed([*enumerate(texts, 1)][-SHOWN_LINES:]):
+        lines.insert(
+            0,
+            SourceLine(
+                file=thread.file, line=number, function=thread.function, text=shorten(text, LONGEST_LINE)
+            ),
+        )
+        if text.startswith("func "):
+            break
+    return Code(
+        file=thread.file,
+        line=thread.line,
+        function=thread.function,
+        lines=tuple(lines),
+        basis=CodeBasis.CRASH,
     )
 
 
