@@ -69,7 +69,7 @@ class _PlaceReader:
         self._root, self._raft, self._size = root, raft, history.size
         names = run.layout.servers
         self._servers = {number: names.index(each.name) for number, each in run.layout.instances.items()}
-        self._targets = {each.call: each.target for each in history.all(RpcSent)}
+        self._targets = {each.call: each.target for each in history.events if type(each) is RpcSent}
         self._clerks = {
             each.operation + 1: history.size + each.client for each in history.all(OperationCalled)
         }
