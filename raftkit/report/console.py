@@ -12,7 +12,7 @@ from raftkit.report.github import publish_run
 from raftkit.report.lab_output import LEGEND, ending, heading
 from raftkit.report.last_screen import closing_lines
 from raftkit.report.remarks import RemarksTold
-from raftkit.report.reported_result import ReportedResult
+from raftkit.report.reported_result import ReportedResult, can_be_debugged
 from raftkit.report.short_failure import has_cause
 from raftkit.report.source_listing import line_style
 from raftkit.report.terminal import Screen
@@ -118,6 +118,7 @@ INDENT = "    "
 """Before each line of a failure."""
 _RUN_STYLES = {"PASS": "bold green", "FAIL": "bold red"}
 HOW_TO_READ_ON = "  more    `raftkit why` shows it in full, and `raftkit timeline` draws it"
+HOW_TO_READ_OR_DEBUG = "  more    `raftkit why` (in full), `raftkit timeline`, `raftkit debug`"
 
 
 class Console:
@@ -287,7 +288,9 @@ class Console:
             notes.append(f"the implementation printed {printed:,} lines; -v shows them")
         for line in ["", *notes, ""] if notes else [""]:
             screen.line(line, "yellow")
-        more = [HOW_TO_READ_ON] if defects[0].shown.trace else []
+        shown = defects[0].shown
+        has_debugger = can_be_debugged(shown.implementation, shown.result.clock)
+        more = [HOW_TO_READ_OR_DEBUG if has_debugger else HOW_TO_READ_ON] if shown.trace else []
         for line in [*closing_lines(defects, [*more, *below], screen.width, self._height), *more]:
             screen.line(line, "bold" if line and not line.startswith(" ") else line_style(line))
 

@@ -3,9 +3,10 @@
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
-from raftkit.model import SCHEDULE, Failure, Result
+from raftkit.model import SCHEDULE, Clock, Failure, Result
 from raftkit.support.text import sanitize_line
 
 
@@ -59,3 +60,9 @@ def repeat_stored(repeat: str, recipe: Any) -> str:
     schedule = mode.get("schedule", 1) if isinstance(mode, dict) else SCHEDULE
     is_usual = schedule == SCHEDULE or not repeat or "--schedule" in repeat
     return repeat if is_usual else f"{repeat} --schedule={schedule}"
+
+
+def can_be_debugged(spec: str, clock: Clock) -> bool:
+    """Whether to mention ``raftkit debug``. It needs virtual time, and cannot look into a program."""
+    is_program = Path(spec).is_file() and Path(spec).suffix not in (".py", ".go")
+    return clock is Clock.VIRTUAL and not is_program

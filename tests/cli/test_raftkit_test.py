@@ -49,7 +49,7 @@ def test_a_run_looks_like_the_lab_and_is_the_same_on_one_core_and_on_two(lab, ra
         "Broken: it broke\n"
         "  try     mend it\n"
         "  repeat  raftkit test 2A.yaml::TestSecond2A --impl raft.py --seed 7\n"
-        "  more    `raftkit why` shows it in full, and `raftkit timeline` draws it\n"
+        "  more    `raftkit why` (in full), `raftkit timeline`, `raftkit debug`\n"
         "FAIL  2 passed, 1 failed  raft.py  seed 7  9.0 s virtual, ...\n"
     )
 

@@ -90,7 +90,7 @@ def test_a_run_ends_with_the_defects_the_report_to_start_with_and_the_verdict() 
         "  code    raft.go:131 in f (a part is not written yet)",
         "  repeat  raftkit test C2C --seed 1",
         "  tests   2: C2C, D2C",
-        "  more    `raftkit why` shows it in full, and `raftkit timeline` draws it",
+        "  more    `raftkit why` (in full), `raftkit timeline`, `raftkit debug`",
         "FAIL  0 passed, 4 failed  src/raft1  seed 1",
     ]
     assert rows.index("defect 3") < rows.index("defect 2") < rows.index("3 defects, 4 failed tests")

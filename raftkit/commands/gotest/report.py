@@ -11,7 +11,7 @@ from raftkit.report.console import Console, ProgressLine
 from raftkit.report.failure_layout import failure_text, relative_path
 from raftkit.report.json_report import encode_test, json_report
 from raftkit.report.junit import JunitCase, JunitOutcome, junit_xml
-from raftkit.report.reported_result import ReportedResult
+from raftkit.report.reported_result import ReportedResult, can_be_debugged
 from raftkit.report.short_failure import has_cause
 from raftkit.report.terminal import Screen, open_screen
 from raftkit.report.totals import RunVerdict
@@ -29,6 +29,7 @@ WRITE_SECONDS = 1.0
 """How often the JSON file is written anew."""
 HOW_TO_READ_ON = "  more    `raftkit why` shows it in full, and `raftkit logs` shows its output"
 """For failures without a trace."""
+HOW_TO_READ_OR_DEBUG = "  more    `raftkit why` (in full), `raftkit logs`, `raftkit debug`"
 
 
 class OneSeedView:
@@ -93,9 +94,9 @@ class OneSeedView:
             self._console.explained(record, in_full=not record.trace)
         steps = [text for text, _ in left_lines(progress)]
         has_trace = any(result.trace_file for result in results)
-        steps += (
-            [HOW_TO_READ_ON] if not has_trace and any(group.kept for group in progress.tally.groups) else []
-        )
+        has_debugger = can_be_debugged(progress.spec.versions[0].spec, progress.spec.mode.clock)
+        more = HOW_TO_READ_OR_DEBUG if has_debugger else HOW_TO_READ_ON
+        steps += [more] if not has_trace and any(group.kept for group in progress.tally.groups) else []
         steps += [next_step] if progress.verdict is RunVerdict.PASSED and progress.tally.all.passed else []
         seeds, cpu = progress.spec.seeds_text, progress.session_cpu_seconds
         self._console.summary(progress.verdict, results, seeds, progress.seconds, "\n".join(steps), cpu)

@@ -15,6 +15,7 @@ from raftkit.report.defects import Defect
 from raftkit.report.failure_layout import relative_path
 from raftkit.report.github import publish_run
 from raftkit.report.last_screen import COLUMNS, closing_lines
+from raftkit.report.reported_result import can_be_debugged
 from raftkit.report.short_failure import Detail
 from raftkit.report.source_listing import line_style
 from raftkit.runs.batch.counts import Line, RunCount, counts_table, rate_text
@@ -220,6 +221,7 @@ def _defect_lines(
         lines = wrap(sanitize_line(drawn), max(width - 18, 20), max_lines=detail.prose, placeholder=" …")
         rows += [("" if number else "setup", line) for number, line in enumerate(lines)]
     rows += [("repeat", repeat_command(progress, first.test, first.seed))]
+    has_debugger = can_be_debugged(progress.spec.versions[0].spec, progress.spec.mode.clock)
     if kept and progress.is_kept and detail.has_extras:
         folder = run_argument(progress.folder, kept.folder)
         rows += [("look", f"raftkit logs {folder}")]
@@ -227,8 +229,9 @@ def _defect_lines(
             rows += [("more", f"raftkit why {folder}")]
         elif not group.verdict.is_inconclusive:
             rows += [("smaller", f"raftkit shrink {folder}")]
+        rows += [("debug", f"raftkit debug {folder}")] * has_debugger
     elif kept and progress.is_kept:
-        rows += [("more", "`raftkit why` shows it in full")]
+        rows += [("more", "`raftkit why` shows it in full" + "; `raftkit debug` stops there" * has_debugger)]
     watched = watched_lines(progress.folder / kept.folder, 9, width, detail) if kept else []
     return [
         shorten(title, width * detail.prose),

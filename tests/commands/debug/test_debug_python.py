@@ -1,0 +1,67 @@
+"""``raftkit debug`` with pdb, with its commands in a pipe."""
+
+import json
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from raftkit_command import run_raftkit
+
+from raftkit.model import seconds
+
+WRONG = Path(__file__).parents[3] / "impls/mutants/forgets_its_log.py"
+
+
+@pytest.fixture(scope="module")
+def failure(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    folder = tmp_path_factory.mktemp("user")
+    done = run_raftkit("test", "TestPersist12C", "--impl", WRONG, "--seed", "1", cwd=folder)
+    assert "raftkit debug" in done.stdout
+    return folder / ".raftkit/runs/last/TestPersist12C-1"
+
+
+def session(failure: Path, typed: str, *options: str) -> list[str]:
+    command = [sys.executable, "-m", "raftkit", "debug", str(failure), *options]
+    done = subprocess.run(
+        command, input=typed.replace("; ", "\n"), capture_output=True, text=True, check=True
+    )
+    return [each.strip() for each in re.split(r"\(raftkit t=\S+\) ", done.stdout)]
+
+
+def test_it_stops_before_the_reported_statement_and_goes_back(failure):
+    code = json.loads((failure / "result.json").read_text())["failure"]["code"]
+    first, me, time, _, other, earlier, threads, last = session(
+        failure, "p self._me; time; until 700ms S1; p self._me; time; threads S2; continue"
+    )
+    assert f"{code['file']}({code['line']})" in first
+    assert (int(me), time) == (code["moment"]["server"], f"t={seconds(code['moment']['at_ns'])}")
+    assert other == "1"
+    assert "t=0.700s" <= earlier < time
+    assert set(re.findall(r"^S\d", threads, re.MULTILINE)) == {"S2"}
+    assert "\nREPEATED" in last
+    assert "note:" not in first + last
+
+
+def test_the_end_of_the_input_ends_the_session(failure):
+    assert session(failure, "p self._me", "--server", "2")[1:] == ["2", ""]
+
+
+def test_a_stop_after_the_end_is_reported(failure):
+    assert "without reaching the place" in session(failure, "", "--break-at", "99s")[0]
+
+
+@pytest.mark.parametrize(
+    ("option", "said"),
+    [
+        ("--listen", "only for Go"),
+        ("--port=1", "only with --listen"),
+        ("--break-on=", "is not understood"),
+        ("--break-on=VOTE server=x", "is not understood"),
+    ],
+)
+def test_wrong_options_are_refused(failure, option, said):
+    done = run_raftkit("debug", failure, option)
+    assert done.returncode == 4
+    assert said in done.stderr

@@ -1,0 +1,67 @@
+"""Which statement the debugger looks for, and which of its executions it takes."""
+
+from pathlib import Path
+from random import Random
+
+import msgspec
+import pytest
+
+from raftkit.commands.debug.probe_files import statement_at
+from raftkit.commands.debug.python_session import choose_visit
+from raftkit.commands.debug.searches import DebugOptions, StopSearch, searches_for
+from raftkit.model import MS, SECOND, US, Clock, Code, CodeMoment, Explanation, Failure, seconds
+from raftkit.report.reported_result import can_be_debugged
+from raftkit.runner.debugger import parse_time
+from raftkit.runner.line_visits import Visit
+from raftkit.runner.recipe import SavedFailure
+from raftkit.worlds.go import ProbeSite
+
+CAUSE = Explanation(source="", rule="", servers=(2,), cause_ns=5)
+
+
+def best_search(server: int | None = None, **fields) -> tuple:
+    failure = msgspec.json.decode(msgspec.json.encode(Failure(kind="TestFailed", summary="", **fields)))
+    kept = SavedFailure(id="Test", verdict="failed", seed=1, lab_seconds=1.0, failure=failure)
+    search = searches_for(kept, Path("no trace"), DebugOptions(server=server))[0]
+    return search.function or search.line, search.server, search.at_ns
+
+
+def test_the_moment_of_the_line_counts_and_not_that_of_the_cause():
+    code = Code(file="raft.go", line=7, function="f", moment=CodeMoment(1, 3))
+    assert best_search(code=code, explanation=CAUSE) == (7, 1, 3)
+    assert best_search(0, code=code, explanation=CAUSE) == (0, 0, 3)
+
+
+def test_a_line_of_an_earlier_release_has_the_moment_of_its_cause():
+    assert best_search(code=Code(file="raft.go", line=7, function="f"), explanation=CAUSE) == (7, 2, 5)
+
+
+def test_without_a_line_it_stops_shortly_before_the_failure():
+    assert best_search() == (0, None, 800 * MS)
+
+
+@pytest.mark.parametrize(("at_ns", "visit", "index"), [(5, 0, 3), (5, 1, 2), (4, 1, 0), (0, 0, None)])
+def test_a_statement_may_have_begun_before_its_moment(at_ns, visit, index):
+    visits = [Visit(1, 0), Visit(5, 1), Visit(5, 0), Visit(5, 0), Visit(6, 0)]
+    assert choose_visit(StopSearch(at_ns=at_ns, server=0, looks_back=True, visit=visit), visits) == index
+
+
+def test_a_line_inside_a_statement_means_that_statement():
+    function, literal = sites = [
+        ProbeSite("raft/a.go", 1, 9, "f", True),
+        ProbeSite("raft/a.go", 3, 6, "f", False),
+    ]
+    assert [statement_at("/lab/raft/a.go", line, sites) for line in (2, 4, 10)] == [function, literal, None]
+    assert statement_at("kvraft/a.go", 4, sites) is None
+
+
+def test_each_time_of_a_report_can_be_typed():
+    for at_ns in Random(1).sample(range(0, 1000 * SECOND, US), 500):
+        assert parse_time(f"t={seconds(at_ns)}") == at_ns
+
+
+def test_the_debugger_is_not_offered_for_a_program_or_for_real_time(tmp_path):
+    (tmp_path / "raft").touch()
+    assert can_be_debugged(str(tmp_path), Clock.VIRTUAL)
+    assert not can_be_debugged(str(tmp_path), Clock.REAL)
+    assert not can_be_debugged(str(tmp_path / "raft"), Clock.VIRTUAL)
