@@ -5,8 +5,9 @@ import os
 import signal
 import subprocess
 import sys
+import termios
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import partial
 from pathlib import Path
 
@@ -20,6 +21,7 @@ from raftkit.worlds.go.delve import Delve
 from raftkit.worlds.sandbox import die_with_parent
 
 COMMANDS = Path(__file__).with_name("delve.star")
+END_SECONDS = 2
 LOOPBACK = "127.0.0.1"
 """Delve's client can run any code. Delve checks the client's user only on such an address, and only on Linux."""
 _LISTENING = "API server listening at: "
@@ -40,11 +42,15 @@ def run_at_prompt(delve: Delve, run: DryRun) -> None:
     script.write_text(f"{COMMANDS.read_text('utf-8')}\nown_files = {own_files}\n", "utf-8")
     (init := script.with_name("init")).write_text(f"source {script}\ncontinue\n", "utf-8")
     before = signal.signal(signal.SIGINT, lambda *_: None)  # in Delve, Ctrl-C pauses the program
+    modes = termios.tcgetattr(0) if os.isatty(0) else None
     try:
         with _started(delve, run, [f"--init={init}", "--allow-non-terminal-interactive"]) as process:
             process.wait()
     finally:
         signal.signal(signal.SIGINT, before)
+        if modes is not None:  # a Delve that is killed leaves the terminal without echo
+            with suppress(termios.error):
+                termios.tcsetattr(0, termios.TCSANOW, modes)
 
 
 def serve_editor(delve: Delve, run: DryRun, port: int) -> None:
@@ -97,4 +103,7 @@ def _started(
         try:
             yield process
         finally:
+            process.terminate()  # as a server, Delve then ends its program
+            with suppress(subprocess.TimeoutExpired):
+                process.wait(END_SECONDS)
             process.kill()

@@ -4,7 +4,7 @@ from dataclasses import dataclass, replace
 from itertools import islice
 from pathlib import Path
 
-from raftkit.model import MS, SECOND, CodeBasis, Failure
+from raftkit.model import MS, SECOND, CodeBasis, FailedCall, Failure, ThreadPlace
 from raftkit.model.stack_text import stack_frames
 from raftkit.runner.debugger import Breakpoints, Condition
 from raftkit.runner.recipe import SavedFailure
@@ -66,16 +66,8 @@ def searches_for(kept: SavedFailure, trace: Path, options: DebugOptions) -> list
         return [] if at_ns is None else _around(at_ns, options.server, "")
     failure = read_failure(kept.failure)
     marked = _reported_places(failure, trace) if failure else []
-    if options.server is not None:
-        marked = [
-            replace(each, server=options.server) for each in marked if each.server in (None, options.server)
-        ] or [
-            search
-            for each in marked[:1]
-            for search in _around(
-                each.at_ns, options.server, "This is the server's next statement from the reported moment on."
-            )
-        ]
+    if marked and options.server is not None:
+        marked = _on_server(marked, options.server)
     why = "The reported line has not run" if marked else "The report marks no line"
     reason = (
         f"{why}, so this is shortly before the failure." if failure else "This is shortly before the end."
@@ -83,6 +75,15 @@ def searches_for(kept: SavedFailure, trace: Path, options: DebugOptions) -> list
     suspect = _suspect(failure) if failure and options.server is None else options.server
     servers = dict.fromkeys((suspect, options.server))
     return [*marked, *(each for server in servers for each in _around(_shortly_before(kept), server, reason))]
+
+
+def _on_server(marked: list[StopSearch], server: int) -> list[StopSearch]:
+    """For another server than the report's, --server keeps only the moment."""
+    if marked[0].server in (None, server):
+        return [replace(each, server=server) for each in marked]
+    return _around(
+        marked[0].at_ns, server, "This is that server's first statement from the reported moment on."
+    )
 
 
 def _shortly_before(kept: SavedFailure) -> int:
@@ -107,14 +108,26 @@ def _reported_places(failure: Failure, trace: Path) -> list[StopSearch]:
         if moment := code.moment:
             return [replace(marked, at_ns=moment.at_ns, server=moment.server, visit=moment.visit)]
         if code.basis in (CodeBasis.CRASH, CodeBasis.WAIT):
-            return [marked]
+            return [marked, replace(marked, server=None)]  # a clerk is no server
         at_ns = _time_of_cause(failure, trace)
         return [replace(marked, at_ns=at_ns), replace(marked, at_ns=at_ns, looks_back=False)]
+    if failure.explanation and (call := failure.explanation.call) and call.method:
+        return _places_of_call(call, failure.explanation.waits)
     frames = (each for each in stack_frames(failure.details) if each.file.endswith(".go"))
     reason = "This is the last time that this line of the report's stack runs."
     return [
         replace(last_run, file=each.file, line=int(each.line), reason=reason) for each in islice(frames, 3)
     ]
+
+
+def _places_of_call(call: FailedCall, waits: tuple[ThreadPlace, ...]) -> list[StopSearch]:
+    """Above Raft, a report names a clerk's call, and perhaps the line at which its handler waits."""
+    arrival = StopSearch(at_ns=call.at_ns, server=call.server)
+    reason = "The failed call's handler is about to wait here."
+    handlers = [each for each in waits if each.is_handler and each.operation == call.operation]
+    waiting = [replace(arrival, file=each.file, line=each.line, reason=reason) for each in handlers[:1]]
+    begins = replace(arrival, function=call.method, reason="The request of the failed call has just arrived.")
+    return [*waiting, begins, replace(begins, server=None)]  # a server without a Raft has no number
 
 
 def _suspect(failure: Failure) -> int | None:

@@ -178,8 +178,8 @@ def test_a_client_finds_the_breakpoint_in_place(own_failure):
     """This is Delve's JSON-RPC, which GoLand speaks."""
     process, line = start(own_failure, "--listen", "--port", "0", until="is waiting")
     port = int(re.search(r"127\.0\.0\.1:(\d+)", line)[1])
+    assert "another port" in session(own_failure, "", "--listen", "--port", str(port), code=4)[0]
     with process, socket.create_connection(("127.0.0.1", port)) as client, client.makefile() as answers:
-        assert "another port" in session(own_failure, "", "--listen", "--port", str(port), code=4)[0]
         client.sendall(b'{"method": "RPCServer.Command", "params": [{"name": "continue"}], "id": 1}')
         thread = json.loads(answers.readline())["result"]["State"]["currentThread"]
         assert thread["line"] == reported_code(own_failure)["line"]

@@ -1,5 +1,6 @@
 """Which statement the debugger looks for, and which of its executions it takes."""
 
+from dataclasses import replace
 from pathlib import Path
 from random import Random
 
@@ -9,7 +10,19 @@ import pytest
 from raftkit.commands.debug.probe_files import statement_at
 from raftkit.commands.debug.python_session import choose_visit
 from raftkit.commands.debug.searches import DebugOptions, StopSearch, searches_for
-from raftkit.model import MS, SECOND, US, Clock, Code, CodeMoment, Explanation, Failure, seconds
+from raftkit.model import (
+    MS,
+    SECOND,
+    US,
+    Clock,
+    Code,
+    CodeMoment,
+    Explanation,
+    FailedCall,
+    Failure,
+    ThreadPlace,
+    seconds,
+)
 from raftkit.report.reported_result import can_be_debugged
 from raftkit.runner.debugger import parse_time
 from raftkit.runner.line_visits import Visit
@@ -34,6 +47,33 @@ def test_the_moment_of_the_line_counts_and_not_that_of_the_cause():
 
 def test_a_line_of_an_earlier_release_has_the_moment_of_its_cause():
     assert best_search(code=Code(file="raft.go", line=7, function="f"), explanation=CAUSE) == (7, 2, 5)
+
+
+def test_above_raft_it_stops_in_the_handler_of_the_failed_call():
+    call = FailedCall(
+        text="",
+        operation=4,
+        clerk=0,
+        key="k",
+        group="",
+        server=1,
+        method="Get",
+        called_ns=2,
+        at_ns=3,
+        has_returned=False,
+    )
+    wait = ThreadPlace(
+        machine=1,
+        owner="S1",
+        state="select",
+        file="server.go",
+        line=9,
+        function="Get",
+        operation=4,
+        is_handler=True,
+    )
+    assert best_search(explanation=replace(CAUSE, call=call)) == ("Get", 1, 3)
+    assert best_search(explanation=replace(CAUSE, call=call, waits=(wait,))) == (9, 1, 3)
 
 
 def test_without_a_line_it_stops_shortly_before_the_failure():
