@@ -222,6 +222,8 @@ def _cause_of(failure: Failure) -> tuple[str, str]:
         if (exception := failure.findings.exception) and exception.values:
             return "cause", f"{blamed}, with {exception.values}"
         return "cause", f"{blamed}: {failure.observed}"
+    if explanation and explanation.call:  # its own row says more than the story's summary of it
+        return "seen", "" if failure.code else failure.observed
     if general := _general(failure):
         return "seen", general
     seen, where = failure.observed.strip().replace("\n", "; "), failure.where

@@ -1,5 +1,6 @@
 """The facts with which a report above Raft begins: the call that failed, and what it was answered."""
 
+import re
 from collections.abc import Sequence
 
 from raftkit.explain.cause import at, listed_servers
@@ -13,6 +14,7 @@ from raftkit.explain.service._operations import (
 from raftkit.model import FailedCall
 from raftkit.support.text import pluralize
 
+_NUMBER = re.compile(r"""["']Num["']: ?(\d{1,9})""")
 MOST_ANSWERS = 3
 """Kinds of answers that are named: a refusal by the followers, one by the leader, and the final answer."""
 
@@ -29,7 +31,7 @@ def describe_call(operation: ClerkOperation, role: str = "") -> FailedCall:
     else:
         outcome = f"{subject} has not returned since {at(called)}"
     return FailedCall(
-        text=". ".join(filter(None, [outcome, _answers_text(operation)])),
+        text=". ".join(filter(None, [outcome, _answers_text(operation), _lookup_text(operation)])),
         operation=called.operation,
         clerk=called.client,
         key=called.key if called.kind in KEY_CALLS else "",
@@ -67,7 +69,8 @@ def _answers_text(operation: ClerkOperation) -> str:
     requests = operation.lookups if tries and tries[0] in operation.lookups else operation.requests
     alike: dict[tuple[str, str, str], list[ClerkRequest]] = {}
     for request in requests:
-        if request.end:
+        # A controller's call has many steps. Those that are done say nothing of the one that hangs.
+        if request.end and (operation.is_own(request) or not deciding or request.method == deciding.method):
             group = operation.history.group_of(request.server)
             alike.setdefault((group, request.method, _answer_text(request)), []).append(request)
     kinds = sorted(alike.values(), key=lambda each: (deciding not in each, -each[-1].sent.call))
@@ -75,6 +78,16 @@ def _answers_text(operation: ClerkOperation) -> str:
     if others := sum(map(len, kinds[MOST_ANSWERS:])):
         texts.append(f"it sent {pluralize(others, 'other request')}")
     return "; ".join(texts)
+
+
+def _lookup_text(operation: ClerkOperation) -> str:
+    """Say by which configuration a clerk keeps asking a group. The group may have an older or a newer one."""
+    tries, answers = operation.current_tries, [each.answer for each in operation.lookups if each.answer]
+    if len(tries) < 2 or not operation.is_own(tries[0]):
+        return ""
+    # A refusal has an empty configuration. From 2025 on, the configuration is a text in JSON.
+    numbers = [int(found[1]) for each in answers if (found := _NUMBER.search(str(each.reply)))]
+    return f"The clerk has been given configuration {max(numbers)}" if numbers else ""
 
 
 def _alike_text(operation: ClerkOperation, requests: Sequence[ClerkRequest]) -> str:

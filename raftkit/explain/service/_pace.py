@@ -10,7 +10,7 @@ from raftkit.explain.history import RunHistory
 from raftkit.explain.service._operations import ClerkOperation
 from raftkit.model import SLOW_CALLS
 from raftkit.support.text import pluralize
-from raftkit.trace import Applied, Started
+from raftkit.trace import Applied, RpcSent, Started
 
 
 def pace(history: RunHistory, operations: Sequence[ClerkOperation]) -> Cause:
@@ -38,10 +38,10 @@ def _times_until_applied(history: RunHistory) -> Iterator[int]:
 
 
 def _times_until_sent(history: RunHistory) -> Iterator[int]:
-    sent_ns: dict[int, list[int]] = {}
+    sent: dict[int, list[RpcSent]] = {}
     for call in history.appends:
-        sent_ns.setdefault(call.source, []).append(call.request.at_ns)
+        sent.setdefault(call.source, []).append(call.request)
     for start in history.starts:
-        own = sent_ns.get(start.server, [])
-        if (position := bisect_left(own, start.at_ns)) < len(own):
-            yield own[position] - start.at_ns
+        own = sent.get(start.server, [])
+        if (position := bisect_left(own, history.line(start), key=history.line)) < len(own):
+            yield own[position].at_ns - start.at_ns

@@ -84,7 +84,10 @@ def _retries(operation: ClerkOperation, tries: list[ClerkRequest]) -> Cause:
     start = next((each for each in recent if _may_be_start_of(operation, each)), None)
     if start is None:
         kind, what = ("endless_retries", " for this call") if recent else ("nothing_started", "")
-        text = f"{group or 'Raft'} has accepted no command{what} since {at(first)}"
+        earlier = [each for each in starts if not recent or _may_be_start_of(operation, each)]
+        text = f"{group or 'Raft'} has accepted no command{what}" + (
+            f" since {at(earlier[-1])}" if earlier else ""
+        )
     else:
         kind = "endless_retries" if _applied_at_leader(history, start) else "nothing_applied"
         text = f"the clerk still tries. At {at(start)}, {_fate_text(operation, start)}"

@@ -164,7 +164,7 @@ def _executed_again(write: ClerkOperation, read: ClerkOperation, every: Sequence
     history, indexes, answer = write.history, list(write.commits), read.last_answer
     text = f"{write} took effect more than once: {read} has its value {write.count_in(read.value_read)} times"
     if len(indexes) > 1:
-        return _executed_at_each_index(write, every, text), write
+        return _executed_at_each_index(write, every, text, answer), write
     proofs = []
     if indexes:
         text += f". Only index {indexes[0]} has it"
@@ -175,7 +175,9 @@ def _executed_again(write: ClerkOperation, read: ClerkOperation, every: Sequence
     return Cause("executed_again", (), text, proofs=proofs), write
 
 
-def _executed_at_each_index(write: ClerkOperation, every: Sequence[ClerkOperation], text: str) -> Cause:
+def _executed_at_each_index(
+    write: ClerkOperation, every: Sequence[ClerkOperation], text: str, answer: RpcReplied | None
+) -> Cause:
     """A write is in the log several times, as a retry may be. Add what can have kept the service from noticing that."""
     history, indexes = write.history, list(write.commits)
     text += f". Raft delivered it at {indexes_text(indexes)}, which is legal for a repeated request"
@@ -192,6 +194,8 @@ def _executed_at_each_index(write: ClerkOperation, every: Sequence[ClerkOperatio
     between = [each for each in loads if indexes[0] <= each.index < indexes[-1]]
     if between:
         text += f". S{between[0].server} loaded a snapshot that ends between them"
+    elif answer and (load := _last_load(history, answer.target, write.deliveries[0], answer)):
+        text += f". After the first of them, S{answer.target} loaded a snapshot at {at(load)}"
     step = (
         write.commits[indexes[-1]] if len(indexes) == 2 else None
     )  # of more, any may be the one that counted

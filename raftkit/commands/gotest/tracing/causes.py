@@ -35,12 +35,17 @@ def explained_in_raft(
     events: Sequence[Event],
     recording_until: Callable[[int], Recording | None],
     package: list[GoFile],
+    index: int | None = None,
 ) -> Result:
-    """Return a result with the cause of its failure, and write the servers' states beside its trace."""
+    """Return a result with the cause of its failure, and write the servers' states beside its trace.
+
+    Below a service, only the rule that was broken at the ``index`` of the failed call is explained.
+    """
     failure, tries = result.failure, []
     assert failure is not None
     recording_until = lru_cache(maxsize=1)(recording_until)  # most checks are at the end, as the changes are
-    for check in _checks(failure, written, events):
+    at_index = None if index is None else written.wrong_indexes.get(index, written.objection)
+    for check in [at_index] if at_index else _checks(failure, written, events):
         own = replace(check.failure, where=failure.where and replace(failure.where, at_ns=check.at_ns))
         seen = [*events[: check.line], TestEnded(check.at_ns, "failed", f"{own.kind}: {own.summary}")]
         recording = recording_until(check.line)
@@ -60,7 +65,7 @@ def explained_in_raft(
     assert found.explanation is not None
     label, text = cause_of(found)
     observed, cause, text = failure.observed, found.explanation.cause, text if label == "cause" else ""
-    if check in (written.objection, written.wrong_apply):
+    if check in (at_index, written.objection, written.wrong_apply):
         observed, cause = f"{_told(check)}: {short_server_names(found.observed)}", cause or found.kind
         text = text or observed
     elif is_overdue(found.kind):

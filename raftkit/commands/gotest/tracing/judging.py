@@ -53,7 +53,7 @@ class Judge:
         self._applies = AppliedInOrder(checks_order=checks_order)
         self._wrong_message: Objection | None = None
         self.wrong_apply: Objection | None = None
-        self.wrong_indexes: set[int] = set()
+        self.wrong_indexes: dict[int, Objection] = {}
         self._commands = commands
         self._at_unknown_index: set[int] = set()
         trace.subscribe(self._take_message)
@@ -82,7 +82,7 @@ class Judge:
             self._applies(Restored(event.at_ns, event.server, event.incarnation, event.index - 1))
         if objection := self._ask(self._applies, event):
             self.wrong_apply = self.wrong_apply or objection
-            self.wrong_indexes.add(objection.failure.index or 0)
+            self.wrong_indexes.setdefault(objection.failure.index or 0, objection)
             if type(event) is Applied and objection.failure.variant != "again":  # go on from there
                 self._at_unknown_index.add(event.server)
 

@@ -69,7 +69,7 @@ def explained_in_service(
         failure = _with_last_line(failure, history, operations, stacks)
     elif check := _check_meant(result, history, operations, stacks):
         failure = _with_check(failure, check, history)
-        failure = replace(failure, blame=_blame_for_calls(failure, written, history, operations) or blame)
+        failure = _with_proved_blame(failure, written, history, operations)
     elif _is_overdue(result, history) or _is_about(result, "TooSlow"):
         failure = replace(failure, explanation=_without_stuck_call(history, operations, stacks))
     else:
@@ -117,23 +117,23 @@ def _first_blame(written: WrittenTrace, *, has_raft: bool) -> Blame:
     return Blame(Layer.UNDECIDED, Basis.NONE, text, is_final=True)
 
 
-def _blame_for_calls(
+def _with_proved_blame(
     failure: Failure, written: WrittenTrace, history: RunHistory, operations: Operations
-) -> Blame | None:
-    """Return the blame that the failed calls prove, if any."""
+) -> Failure:
+    """Add the blame that the failed calls prove, if any."""
     shown = [operations[number] for number in failure.findings.operations]
     if shown and shown[0].returned:
         _, shown = wrong_answer(shown[0], shown, list(operations.values()))
     if (index := touched_index(written, shown)) is not None:
         text = f"Raft broke a rule at index {index}, which this call depends on"
-        return Blame(Layer.RAFT, Basis.RULE, text, is_final=True)
+        return replace(failure, index=index, blame=Blame(Layer.RAFT, Basis.RULE, text, is_final=True))
     cause = failure.explanation.cause if failure.explanation else ""
     # No Raft can make a service execute a request twice, unless it hands over a wrong snapshot or wrong commands.
     has_snapshots = any(each.snapshot_bytes for each in history.all(Persisted))
     is_repeated = cause == "executed_again" and not (has_snapshots or written.wrong_apply)
     if failure.blame and (is_repeated or cause in BEYOND_RAFT):
-        return replace(failure.blame, layer=Layer.SERVICE, basis=Basis.RULE)
-    return None
+        return replace(failure, blame=replace(failure.blame, layer=Layer.SERVICE, basis=Basis.RULE))
+    return failure
 
 
 # -- The call that failed
@@ -228,7 +228,11 @@ def _without_stuck_call(history: RunHistory, operations: Operations, stacks: Fin
     returns = [each.returned for each in operations.values() if each.returned]
     if any(history.is_recent(each, STILL_GOING_NS) for each in returns):
         cause = pace(history, list(operations.values()))
-        return replace(told, cause=cause.name, broken_by=f"no call is stuck: {cause.text}")
+        # A loop above the clerk, such as that of a lock, may go on for ever with calls that all return.
+        waits = threads_of_call([each for each in stacks.threads if each.machine is None], None, None, None)
+        return replace(
+            told, waits=waits, cause=cause.name, broken_by=f"no call of a clerk is stuck: {cause.text}"
+        )
     return replace(told, waits=threads_of_call(stacks.threads, None, None, None))
 
 

@@ -49,7 +49,7 @@ class WrittenTrace:
     digest: str
     objection: Objection | None
     wrong_apply: Objection | None
-    wrong_indexes: frozenset[int]
+    wrong_indexes: dict[int, Objection]
     not_judged: tuple[NotJudged, ...]
     parts: list[RecordedPart]
     last_server: int | None
@@ -146,7 +146,7 @@ class TappedRun:
             digest=trace.digest,
             objection=min(objections, key=lambda each: each.line, default=None),
             wrong_apply=judge.wrong_apply if judge else None,
-            wrong_indexes=frozenset(judge.wrong_indexes if judge else ()),
+            wrong_indexes=judge.wrong_indexes if judge else {},
             not_judged=judge.not_judged if judge else (),
             parts=writer.parts,
             last_server=view.servers.index(last.name) if last and last.name in view.servers else None,

@@ -143,7 +143,12 @@ class Tracer:
         if group is None:
             return replace(traced, failure=above)
         traced = explained_in_raft(
-            traced, run.written, events, partial(self._recording, run.written), self._files(self._raft)
+            traced,
+            run.written,
+            events,
+            partial(self._recording, run.written),
+            self._files(self._raft),
+            above.index if above else None,
         )
         return with_raft_blamed(traced, above, events) if above else traced
 
