@@ -29,8 +29,8 @@ FailedRun = Annotated[
     typer.Argument(
         metavar="RUN",
         autocompletion=complete_runs,
-        help="A run ('last' or the beginning of its id), a test of a run (<run>/<test>-<seed>), or a "
-        "failure's folder. Default: the first defect of the last run.",
+        help="A run ('last' or the beginning of its id), a test of a run (<run>/<test>-<seed>), or a failure's "
+        "folder. Default: the failure that the last run listed first.",
         show_default=False,
     ),
 ]

@@ -17,7 +17,7 @@ def why(
             metavar="RUN",
             autocompletion=complete_runs,
             help="A run ('last' or its id), a test of the last run (TestBackup2B), or a test of any run "
-            "(<run>/<test>-<seed>). Default: the first defect of the last run.",
+            "(<run>/<test>-<seed>). Default: the failure that the last run listed first.",
             show_default=False,
         ),
     ] = "last",

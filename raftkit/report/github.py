@@ -69,8 +69,11 @@ def publish_run(
         )
         for defect in defects
     ]
-    verdict, _, counts = verdict_line.partition("  ")
-    head = f"## raftkit: {verdict}\n\n{_markdown(counts.replace('  ', ' · '))}\n\n"
+    verdict, *columns = verdict_line.split("  ")
+    counts = " · ".join(
+        column for column in columns if column != "."
+    )  # the current folder says nothing there
+    head = f"## raftkit: {verdict}\n\n{_markdown(counts)}\n\n"
     _annotate(annotations)
     _append_summary([head, *map(_section, annotations), _code_block("\n".join(overview))])
 

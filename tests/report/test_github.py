@@ -3,6 +3,7 @@
 import json
 import os
 import re
+from dataclasses import replace
 from pathlib import Path
 from unittest.mock import patch
 from urllib.parse import unquote
@@ -13,7 +14,7 @@ from hypothesis import strategies as st
 from markdown_it import MarkdownIt
 from raftkit_command import run_raftkit
 
-from raftkit.model import Code, Failure, Result, Verdict
+from raftkit.model import Code, Failure, FailureLocation, Result, Verdict
 from raftkit.report import github
 from raftkit.report.defects import Defect
 from raftkit.report.reported_result import ReportedResult
@@ -86,6 +87,14 @@ def test_a_path_begins_at_the_root_of_the_repository(summary, tmp_path, capsys, 
     (found,) = annotations(capsys, defect(folder / "raft.go"))
     assert (found["file"], found["line"]) == (path, "7")
     assert f"(https://example.org/me/lab/blob/abc/{path.replace(', ', '%2C%20')}#L7)" in summary.read_text()
+
+
+def test_without_a_line_of_code_the_line_of_the_test_is_annotated(summary, tmp_path, capsys):
+    (file := tmp_path / "raft_test.go").touch()
+    where = FailureLocation(suite=str(file), line=9, test="TestX", step="", at_ns=0)
+    result = replace(defect().shown.result, failure=Failure(kind="TestFailed", summary="no", where=where))
+    (found,) = annotations(capsys, Defect([ReportedResult(result=result, repeat="")]))
+    assert (found["file"], found["line"]) == ("raft_test.go", "9")
 
 
 def test_a_file_outside_the_workspace_is_not_named(summary, capsys):

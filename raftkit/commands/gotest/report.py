@@ -217,7 +217,7 @@ class JunitFile:
         Raises:
             OSError: It cannot be written.
         """
-        title = self._progress.spec.versions[0].named
+        title = Path(self._progress.spec.versions[0].spec).name
         AtomicFile(self.path).write(junit_xml(title, list(self._cases.values()), f"verdict: {verdict}"))
 
 
