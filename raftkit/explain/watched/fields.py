@@ -116,6 +116,10 @@ class FieldReading:
         """Whether a field was found that holds the log."""
         return Field.LOG in self.paths
 
+    def index_in_log(self, index: int) -> int:
+        """Return the log's index for one of the service, which counts from 1 in any case."""
+        return index - 1 if self.begins_at_zero else index
+
     def name(self, variable: Field) -> str:
         """Return what the source calls a variable."""
         return self.paths.get(variable, variable.value).rpartition(".")[2].partition("[")[0]
@@ -260,12 +264,11 @@ class FieldReading:
     def _can_number_log(self) -> bool:
         """Whether the log's indexes can be those of the messages and of the commit index.
 
-        For a log that begins at 0, the commit index must begin at -1: one that begins at 0 may count the entries. And
-        there must be no snapshot, because the rules about snapshots compare the log's indexes with the service's.
+        For a log that begins at 0, the commit index must begin at -1: one that begins at 0 may count the entries.
         """
         if not self.begins_at_zero:
             return True
-        return not self.snapshots and self._new_values().get(self.paths.get(Field.COMMIT, ""), -1) == -1
+        return self._new_values().get(self.paths.get(Field.COMMIT, ""), -1) == -1
 
     def _new_values(self) -> Mapping[str, Any]:
         """Return the fields of the first server when it was created."""

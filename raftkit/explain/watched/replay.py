@@ -112,6 +112,7 @@ def find_layout(
     begins_at_zero = any(map(_stores_index_zero, calls.values()))
     if begins_at_zero:
         samples = [_with_index_of_log(each) for each in samples]
+        snapshots = snapshots if hides_entries else {index - 1 for index in snapshots}
     roles = _role_constants(recording)
     return FieldReading(
         samples, shapes, snapshots, roles, hides_entries=hides_entries, begins_at_zero=begins_at_zero

@@ -19,13 +19,20 @@ FROM_ZERO = (
     ("return rf.log.last(), rf.currentTerm, true", "return rf.log.last() + 1, rf.currentTerm, true"),
     ("CommandIndex: index}", "CommandIndex: index + 1}"),
     ("max(1, reply.ConflictIndex)", "max(0, reply.ConflictIndex)"),
+    ("Snapshot(index int, snapshot []byte) {", "Snapshot(index int, snapshot []byte) {\nindex--"),
+    ("SnapshotIndex: args.LastIncludedIndex", "SnapshotIndex: args.LastIncludedIndex + 1"),
 )
 ASKS_FOR_BOTH = ("return term > own", "return term > own && index >= last")
 
 
 def test_a_sound_raft_is_accused_of_nothing(tmp_path: Path) -> None:
     lab = go_lab(tmp_path, *FROM_ZERO)
-    for test in ("2A::TestInitialElection2A", "2B::TestRejoin2B", "2C::TestPersist12C"):
+    for test in (
+        "2A::TestInitialElection2A",
+        "2B::TestRejoin2B",
+        "2C::TestPersist12C",
+        "2D::TestSnapshotInstallCrash2D",
+    ):
         run = watch(lab, test, tmp_path)
         history = run.history()
         assert run.result.verdict is Verdict.PASSED
@@ -37,3 +44,9 @@ def test_a_wrong_comparison_of_logs_is_marked(tmp_path: Path) -> None:
     failure = watch(go_lab(tmp_path, *FROM_ZERO, ASKS_FOR_BOTH), "2B::TestRejoin2B", tmp_path).blamed()
     assert failure.explanation.cause == "vote_refused"
     assert marked(failure) == ASKS_FOR_BOTH[1]
+
+
+def test_a_wrong_term_of_a_snapshot_is_noticed(tmp_path: Path) -> None:
+    lab = go_lab(tmp_path, *FROM_ZERO, ("compact(index, rf.log.term(index))", "compact(index, 77)"))
+    history = watch(lab, "2D::TestSnapshotBasic2D", tmp_path).history()
+    assert any(text.startswith("WRONG_SNAPSHOT_TERM") for text in accusations(history))

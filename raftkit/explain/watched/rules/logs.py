@@ -63,7 +63,9 @@ def _wrong_or_missing_write(change: Writes, variable: Field, value: str = "") ->
 def due_compactions(history: History) -> Iterator[Finding]:
     """Yield the service's snapshots that never shorten the log, and the shortened logs that are saved without one."""
     for got in history.received:
-        if type(got.event) is SnapshotTaken and _is_never_compacted(got, got.event.index):
+        if type(got.event) is SnapshotTaken and _is_never_compacted(
+            got, history.layout.index_in_log(got.event.index)
+        ):
             text = f"{got.who} got a snapshot up to index {got.event.index} {got.when}, and did not shorten its log"
             yield Finding(Breach.WRONG_COMPACTION, text, Omitted(got, OF_THE_LOG), only=Harm.COMPACTION)
     for change, old, new in _log_changes(history):
