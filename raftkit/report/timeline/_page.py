@@ -24,6 +24,7 @@ from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import Failure
 from raftkit.report.decided import NOT_THE_BUG, finding, load_decided, steps
 from raftkit.report.failure_layout import suite_path
+from raftkit.report.field_facts import fact_lines
 from raftkit.report.reported_result import repeat_stored
 from raftkit.report.service_rows import call_rows, wait_lines
 from raftkit.report.short_failure import NO_CAUSE, cause_of, code_of, lacks_cause, other_line_in_stack
@@ -147,6 +148,7 @@ def _answer(known: Failure) -> dict[str, Any]:
             "label": label,
             "text": text,
             "code": code_of(known),
+            "fields": fact_lines(known.fields),
             "no_cause": NO_CAUSE if lacks_cause(known) else "",
         }
     source = msgspec.to_builtins(listing(known.code))
@@ -155,6 +157,7 @@ def _answer(known: Failure) -> dict[str, Any]:
         "text": text,
         "code": code_place(known.code),
         "source": source,
+        "fields": fact_lines(known.fields),
         "stack": other_line_in_stack(known),
     }
 

@@ -95,7 +95,7 @@ def test_a_failure_without_a_wrong_step_opens_at_its_end(open_page, example, tmp
     write_report(example, result, report := tmp_path / "page.html")
     page = open_page(report)
     assert page.title() == "TestExample2B failed – raftkit timeline"
-    text = page.inner_text("#page-failure")
+    text = page.inner_text("body")
     failure = FAILED["failure"]
     for part in ("kind", "summary", "expected", "advice"):
         assert failure[part] in text
@@ -115,8 +115,9 @@ def test_the_failures_story_leads_through_the_picture(open_page, report):
     page = open_page(report)
     text = page.inner_text("#page-failure")
     explanation = FAILED["failure"]["explanation"]
-    for part in ("rule", "look", "broken_by"):
+    for part in ("rule", "look"):
         assert explanation[part] in text
+    assert page.inner_text("body").count(explanation["broken_by"]) == 1
     assert "before all that" in text
     page.click(".story button >> nth=0")
     assert event_at(page) == "logged"

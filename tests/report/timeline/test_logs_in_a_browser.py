@@ -169,3 +169,21 @@ def test_a_picked_field_has_its_changes_on_the_lanes(open_page, tmp_path):
 
 def test_a_run_without_stored_changes_has_no_menu_of_fields(open_page, tmp_path):
     assert open_page(watched(tmp_path, STATES)).is_hidden("#field")
+
+
+def test_the_lanes_follow_the_answer_on_the_first_screen(open_page, tmp_path):
+    page = open_page(watched(tmp_path, STATES))
+    answer, lanes = (page.locator(each).bounding_box() for each in ("#answer", "#plot"))
+    assert lanes["y"] == pytest.approx(answer["y"] + answer["height"], abs=1)
+    assert lanes["y"] < 450
+
+
+def test_a_fact_about_a_field_leads_to_its_changes(open_page, tmp_path):
+    write_example(trace := tmp_path / "trace.jsonl")
+    write_states(trace, STATES, FieldChanges([FieldHistory("next", 1, [FieldChange(0, 3, None, "[1 1]")])]))
+    facts = [{"server": 1, "name": "next[0]", "text": HOSTILE}]
+    write_report(trace, FAILED | {"failure": FAILED["failure"] | {"fields": facts}}, tmp_path / "page.html")
+    page = open_page(tmp_path / "page.html")
+    assert page.inner_text(".fact").startswith("S1 next[0]  </script><img")
+    page.click(".fact")
+    assert page.input_value("#field") == "next"

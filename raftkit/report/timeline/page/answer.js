@@ -4,6 +4,7 @@
  */
 
 import { byId, el } from "./dom.js";
+import { pickField } from "./fields.js";
 import { nameOf } from "./names.js";
 import { copyable, copyText } from "./panel_failure.js";
 import { duration, micros, moment, visible } from "./text.js";
@@ -43,6 +44,8 @@ function reason({ result }) {
     ...part("Raft or service", result.blame && el("p", {}, visible(result.blame.text))),
     ...part("when it was decided", result.decided && el("p", {}, visible(`${result.decided.finding} ${result.decided.note}`))),
     ...part("in your code", !answer?.source?.length && answer?.code ? el("p", { class: "code" }, visible(answer.code)) : undefined),
+    ...(answer?.source?.length ? [] : fields(result)),
+    ...part("note", failure?.watch_note && el("p", {}, visible(failure.watch_note))),
     ...part("try", failure?.advice && el("p", {}, visible(failure.advice))),
     ...part("drawn", result.drawn && el("p", {}, visible(result.drawn))),
     ...part("also seen", failure?.explanation?.also_seen?.length ? el("p", {}, visible(failure.explanation.also_seen.join(". "))) : undefined),
@@ -50,14 +53,30 @@ function reason({ result }) {
 }
 
 /** The lines around the wrong step with their values, in a column of their own. @param {import("./load.js").Result} result */
-function source({ answer }) {
+function source(result) {
+  const { answer } = result;
   if (!answer?.source?.length) return [];
   const rows = answer.source.map(({ number, text, values, is_blamed: isBlamed }) => (number === null
     ? el("tr", { class: "between" }, el("td"), el("td", { colspan: 2 }, text))
     : el("tr", isBlamed ? { "aria-current": "true" } : {}, el("th", { scope: "row" }, String(number)), el("td", {}, text), el("td", {}, el("div", {}, values)))));
   return [el("div", { class: "reason listing" },
     el("h3", {}, "in your code"), el("p", { class: "code" }, visible(answer.code)), el("table", { class: "source" }, ...rows),
-    ...part("in the stack", answer.stack && el("p", { class: "code" }, visible(answer.stack))))];
+    ...part("in the stack", answer.stack && el("p", { class: "code" }, visible(answer.stack))),
+    ...fields(result))];
+}
+
+/** The facts about fields. One of a server leads to all changes of that field. @param {import("./load.js").Result} result */
+function fields({ answer, failure }) {
+  const facts = (answer?.fields ?? []).map((text, number) => {
+    const { name = "", server = null } = failure?.fields?.[number] ?? {};
+    if (server === null) return el("p", { class: "code fact" }, text);
+    const onclick = () => {
+      pickField(name);
+      byId("stage").scrollIntoView({ block: "nearest" });
+    };
+    return el("button", { type: "button", class: "code fact", title: "Show its changes on the lanes", onclick }, text);
+  });
+  return part("fields", facts.length ? el("div", {}, ...facts) : undefined);
 }
 
 /** @param {string} title @param {HTMLElement | string | undefined} content */

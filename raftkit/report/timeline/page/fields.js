@@ -28,6 +28,14 @@ export function setUpFields(app, fields) {
   });
 }
 
+/** Shows a field on the lanes, as if it had been picked. ``nextIndex[2]`` picks the whole list. @param {string} name */
+export function pickField(name) {
+  const menu = /** @type {HTMLSelectElement} */ (byId("field"));
+  const paths = [name, name.replace(/\[\d+\]$/, ""), name.replace(/\[\d+\]/, "[]")];
+  menu.selectedIndex = Math.max([...menu.options].findIndex(({ text }) => paths.includes(text)), 0);
+  menu.dispatchEvent(new Event("change"));
+}
+
 /** @param {Change} change */
 export function changeSentence({ name, server, mark: [at, , , text] }) {
   return `${moment(at)}   S${server} ${name}: ${text}`;

@@ -1,5 +1,5 @@
 /**
- * The failure, explained as on the console: what, where, expected and observed, how to repeat it, what to try.
+ * What the answer above the timeline leaves out: expected and observed, the place in the test, the story and the rule.
  */
 
 import { decidedSection } from "./decided.js";
@@ -16,32 +16,27 @@ export function failureContent(app) {
   const { result, verdict } = app;
   const failure = result.failure;
   const kind = result.blame?.title ?? failure?.kind ?? verdict.verdict;
-  const summary = failure?.summary ?? verdict.reason;
   const where = failure?.where;
   const explanation = failure?.explanation;
   const seen = [
-    row("cause", result.answer?.text === failure?.observed ? "" : explanation?.broken_by),
-    row("Raft or service", result.blame?.text),
-    row("code", result.answer?.source && result.answer.code),
     row("expected", failure?.expected),
     row("observed", failure?.observed),
     where ? row("seen in the test", `${where.test}${where.step ? `, step ${where.step}` : ""}, t = ${moment(where.at_ns)}\n${where.suite}:${where.line}`) : null,
   ];
   const help = [
-    row("try", failure?.advice),
     row("hint", explanation?.look),
     row(explanation?.source ? visible(explanation.source) : "rule", explanation?.rule),
   ];
   return /** @type {HTMLElement[]} */ ([
     el("h2", { class: "kind" }, visible(kind)),
-    el("p", { class: "summary" }, visible(summary)),
+    failure ? null : el("p", { class: "summary" }, visible(verdict.reason)),
     el("dl", { class: "rows" }, ...seen.flat()),
     failure?.details ? details(failure.details) : null,
     explanation?.moments?.length ? story(app, explanation) : null,
     decidedSection(app),
     pastOnly(app),
     el("dl", { class: "rows" }, ...help.flat()),
-    result.repeat ? copyable(visible(result.repeat)) : null,
+    result.repeat && !failure ? copyable(visible(result.repeat)) : null,
     ...(result.warnings ?? []).map((text) => el("p", { class: "warning" }, `warning: ${visible(text)}`)),
   ].filter((part) => part !== null));
 }
