@@ -6,6 +6,7 @@ same all the same. When and on which server it prints still counts, because a re
 
 import hashlib
 import re
+from pathlib import Path
 
 _PRINT = re.compile(rb'^(\{"event":"logged","at_ns":\d+,"server":-?\d+),.*', re.MULTILINE)
 
@@ -22,11 +23,25 @@ class DigestWithoutPrints:
 
     def matches(self, trace_file: str) -> bool:
         """Whether a file has the lines so far, apart from the text of prints. One that cannot be read has not."""
-        other = DigestWithoutPrints()
-        try:
-            with open(trace_file, "rb") as file:
-                for line in file:
-                    other.add(line)
-        except OSError:
-            return False
-        return other._hash.digest() == self._hash.digest()
+        return _digest_of(trace_file) == self.digest()
+
+    def digest(self) -> bytes:
+        """Return the hash of the lines so far."""
+        return self._hash.digest()
+
+
+def are_same_run(trace_file: Path, other_file: Path) -> bool:
+    """Whether two traces can be read, and differ at most in the text of prints."""
+    digest = _digest_of(trace_file)
+    return digest is not None and digest == _digest_of(other_file)
+
+
+def _digest_of(trace_file: str | Path) -> bytes | None:
+    lines = DigestWithoutPrints()
+    try:
+        with open(trace_file, "rb") as file:
+            for line in file:
+                lines.add(line)
+    except OSError:
+        return None
+    return lines.digest()

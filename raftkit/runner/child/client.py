@@ -44,6 +44,7 @@ from raftkit.runner.watch_limits import (
     can_be_watched,
     expected_seconds,
     has_open_blame,
+    with_reason_for_no_line,
     without_line,
 )
 from raftkit.support.processes.stacks import folder_of
@@ -220,7 +221,7 @@ class RunnerClient:
                     request, result, lambda side_run: self.run(side_run, about), seconds
                 )
         if result.failure is None or not can_be_watched(request, result):
-            return result
+            return with_reason_for_no_line(request, result)
         deferred = replace(result, failure=replace(result.failure, is_watch_deferred=True, watch_note=""))
         if expected_seconds(result.cpu_seconds) >= seconds:
             return deferred

@@ -19,6 +19,7 @@ from raftkit.report.reported_result import ReportedResult, repeat_stored
 from raftkit.report.server_logs import server_logs
 from raftkit.report.short_failure import WHOLE, Detail, cause_and_code, in_short
 from raftkit.runner.recipe import Recipe
+from raftkit.runs.course_tests import gotest_command
 from raftkit.runs.past.history import OUTPUT_FILE, RUN_NAME, RunReport, SavedRun, TestReport
 from raftkit.runs.past.store import is_under_way
 from raftkit.support.paths import run_argument
@@ -212,13 +213,23 @@ def _record(run: SavedRun, test: TestReport) -> ReportedResult:
         if not path.with_name("report.html").exists():
             trace += f"   picture: raftkit timeline {run_argument(run.path, test.name)}"
     recipe = _recipe(test)
+    result = _result(test)
     return ReportedResult(
-        result=_result(test),
+        result=result,
+        gotest=_gotest(result, recipe),
         repeat=repeat_stored(test.repeat, test.recipe),
         trace=trace,
         files=saved_files(run.path / test.name),
         implementation=recipe.implementation.spec if recipe else "",
     )
+
+
+def _gotest(result: Result, recipe: Recipe | None) -> str:
+    """Return the command for the course's own tests, unless it is one of those that has failed."""
+    if result.failure is None or recipe is None or not recipe.suite:
+        return ""
+    spec = recipe.implementation.spec
+    return gotest_command(result.failure.kind, result.id, spec, relative_path(str(Path(spec).parent)))
 
 
 def _recipe(test: TestReport) -> Recipe | None:

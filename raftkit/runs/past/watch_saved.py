@@ -12,7 +12,7 @@ from raftkit.errors import NoSuchRun
 from raftkit.model import Failure, Result, Verdict
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.request import RunRequest
-from raftkit.runner.watch_limits import can_be_watched, has_open_blame
+from raftkit.runner.watch_limits import can_be_watched, has_open_blame, with_reason_for_no_line
 from raftkit.runs.past.failure_folder import replace_failure
 from raftkit.runs.past.history import TRACE_FILE, SavedRun
 from raftkit.runs.past.replay import plan_replay
@@ -79,8 +79,9 @@ def find_unwatched(run: SavedRun) -> SavedWatch | None:
         failure=read_failure(kept.failure),
     )
     request = replace(plan.request, trace_file=str(trace))
+    lacks_reason = with_reason_for_no_line(request, result) != result  # watching it only adds that
     if recipe.implementation.changed_files or not (
-        can_be_watched(request, result) or has_open_blame(result.failure)
+        can_be_watched(request, result) or has_open_blame(result.failure) or lacks_reason
     ):
         return None
     return SavedWatch(folder, request, result)

@@ -13,14 +13,18 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
+from raftkit.commands.grade.execution.watched_failures import keep_watched
 from raftkit.explain.watched.states import read_changes, read_states
 from raftkit.model import USUAL_MODE, Clock, Failure, Limits, Result, Verdict
+from raftkit.report.json_report import encode_test
+from raftkit.report.reported_result import ReportedResult
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.recipe import load_failure
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
 from raftkit.runner.side_runs.watched_run import record
-from raftkit.runner.watch_limits import can_be_watched
+from raftkit.runner.watch_limits import can_be_watched, with_reason_for_no_line
 from raftkit.support.paths import impls_dir, states_file, suites_dir
 
 TEST = "TestInitialElection2A"
@@ -156,6 +160,33 @@ def test_a_long_run_is_not_watched_by_itself(tmp_path: Path) -> None:
     failure = client.watch(request_for(tmp_path), failed(cpu_seconds=3.0)).failure
     assert failure is not None
     assert failure.is_watch_deferred
+
+
+def test_a_failure_that_cannot_be_watched_says_why(tmp_path: Path) -> None:
+    def note(result: Result, **changes: object) -> str:
+        return with_reason_for_no_line(replace(request_for(tmp_path), **changes), result).failure.watch_note
+
+    assert note(failed()) == ""
+    assert "from outside" in note(replace(failed(), trace_digest=""))
+    assert "real time" in note(failed(), mode=replace(USUAL_MODE, clock=Clock.REAL))
+    assert "only for Go and Python" in note(
+        failed(), implementation=str(impls_dir() / "javascript" / "raft.js")
+    )
+
+
+@pytest.mark.parametrize(("at_ns", "is_kept"), [(1, True), (2, False)])
+def test_grade_keeps_a_recording_if_only_the_text_of_a_print_differs(
+    tmp_path: Path, at_ns: int, is_kept: bool
+) -> None:
+    line = '{"event":"logged","at_ns":%d,"server":0,"text":"%s"}\n'
+    (scratch := tmp_path / "watched").mkdir()
+    (tmp_path / "result.json").write_bytes(encode_test(ReportedResult(result=failed(), repeat="")))
+    (tmp_path / "trace.jsonl").write_text(line % (1, "0xc000100"))
+    (scratch / "trace.jsonl").write_text(line % (at_ns, "0xc000200"))
+    (scratch / "trace.states").touch()
+    assert keep_watched(scratch, replace(failed(), trace_digest="1")) is is_kept
+    assert (tmp_path / "trace.states").exists() is is_kept
+    assert load_failure(tmp_path).trace_digest == "0"
 
 
 def test_only_failures_that_repeat_can_be_watched(tmp_path: Path) -> None:

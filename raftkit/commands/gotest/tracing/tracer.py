@@ -120,7 +120,12 @@ class Tracer:
                 f"raftkit could not read its second run ({type(error).__name__}: {shorten(str(error), 100)})"
             )
         _remove_trace(folder)
-        return replace(result, warnings=(*result.warnings, f"{result.id} has no trace and no cause: {why}"))
+        failure = result.failure and replace(result.failure, watch_note=f"no source is shown: {why}")
+        return replace(
+            result,
+            failure=failure,
+            warnings=(*result.warnings, f"{result.id} has no trace and no cause: {why}"),
+        )
 
     def _explain(self, result: Result, output: str, file: Path, should_stop: Callable[[], bool]) -> Result:
         has_service = is_service(self._package)

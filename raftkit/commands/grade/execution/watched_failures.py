@@ -21,6 +21,7 @@ from raftkit.runs.batch.run_folder import remove_run_folder
 from raftkit.runs.past.failure_folder import replace_failure
 from raftkit.runs.past.history import TRACE_FILE
 from raftkit.support.paths import states_file
+from raftkit.trace.without_prints import are_same_run
 
 SCRATCH = "watched"
 """The folder, inside that of a failure, for the run that repeats it."""
@@ -70,21 +71,23 @@ def keep_watched(scratch: Path, result: Result | None) -> bool:
     folder, trace = scratch.parent, scratch / TRACE_FILE
     files = [file for file in (states_file(trace), trace) if file.exists()]
     try:
-        if not (result and result.failure and (result.failure.blame or states_file(trace) in files)):
+        if not (
+            result
+            and result.failure
+            and (result.failure.blame or result.failure.watch_note or states_file(trace) in files)
+        ):
             return False
         kept = load_failure(folder)
         if kept.trace_digest:
-            is_same, files = (
-                result.trace_digest == kept.trace_digest,
-                [each for each in files if each != trace],
-            )
+            is_same = result.trace_digest == kept.trace_digest or are_same_run(trace, folder / TRACE_FILE)
+            files = [each for each in files if each != trace]
         else:
             is_same = trace in files and (result.reason, result.lab_seconds) == (
                 kept.reason,
                 kept.lab_seconds,
             )
         if is_same:
-            replace_failure(folder, result.failure, trace_digest=result.trace_digest)
+            replace_failure(folder, result.failure, trace_digest=kept.trace_digest or result.trace_digest)
             for file in files:
                 file.replace(folder / file.name)
         return is_same

@@ -15,6 +15,7 @@ from raftkit.course.names import rename_tests
 from raftkit.explain.server_names import short_server_names
 from raftkit.model import Failure, seconds
 from raftkit.report.failure_layout import noticed_elsewhere
+from raftkit.report.field_facts import fact_lines
 from raftkit.report.source_listing import code_place, listing
 from raftkit.report.timeline import palette, policy_hash
 from raftkit.support.files import AtomicFile
@@ -35,6 +36,8 @@ def rows(failure: Failure) -> Sequence[tuple[str, str]]:
         ("cause", told.broken_by + noticed_elsewhere(failure) if told else ""),
         ("blame", failure.blame.text if failure.blame else ""),
         ("code", code_place(failure.code) if failure.code else ""),
+        *(("field", line) for line in fact_lines(failure.fields)),
+        ("note", failure.watch_note),
         ("where", str(failure.where) if failure.where else ""),
         ("expected", short_server_names(failure.expected)),
         ("observed", short_server_names(failure.observed)),
