@@ -1,5 +1,6 @@
 """The row ``fields`` of a failure."""
 
+import re
 from collections.abc import Sequence
 from pathlib import PurePosixPath
 
@@ -8,6 +9,9 @@ from raftkit.report.log_view import cells
 from raftkit.support.text import sanitize_line
 
 WIDEST_FACT = 200
+_LONG_PREFIX = re.compile(r"^\w{8,}\.")
+"""``persistentState.Term`` can do without its first part, while ``log.Base`` cannot."""
+_MICROSECONDS = re.compile(r"(?<=\.\d{3})\d{1,3}(?=s$)")
 
 
 def fact_lines(facts: Sequence[FieldFact], label: str = "", width: int = WIDEST_FACT) -> list[str]:
@@ -19,12 +23,20 @@ def fact_lines(facts: Sequence[FieldFact], label: str = "", width: int = WIDEST_
 
 
 def _fact_line(fact: FieldFact, room: int) -> str:
-    """``S1 commitIndex  2 → 3 at t=1.045s, raft.go:838 in commit``. Without room, the function goes, then the time."""
-    name = fact.name if fact.server is None else f"S{fact.server} {fact.name}"
+    """``S1 commitIndex  2 → 3 at t=1.045s, raft.go:838 in commit``, or as much of that as there is room for."""
+    name = short_name = fact.name
+    if fact.server is not None:
+        name, short_name = f"S{fact.server} {name}", f"S{fact.server} {_LONG_PREFIX.sub('', name)}"
     place = f", {PurePosixPath(fact.file).name}:{fact.line}" if fact.file else ""
     function = f" in {fact.function}" if fact.function else ""
-    for text in (fact.text + place + function, fact.text + place, fact.text.partition(" at t=")[0] + place):
-        line = f"{sanitize_line(name)}  {sanitize_line(text)}"
+    for parts in (
+        (name, fact.text + place + function),
+        (short_name, fact.text + place + function),
+        (short_name, _MICROSECONDS.sub("", fact.text) + place + function),
+        (short_name, fact.text + place),
+        (short_name, fact.text.partition(" at t=")[0] + place),
+    ):
+        line = "  ".join(map(sanitize_line, parts))
         if cells.width(line) <= room:
             return line
     return cells.chop(line, room - 1)[0] + "…"

@@ -41,8 +41,9 @@ SHORTEST_HEADLINE = 24
 _STEPS = (
     (WHOLE, 12),
     (Detail(has_extras=False), 12),
-    (Detail(has_extras=False, source=6, fields=2), 10),
-    (Detail(has_extras=False, source=5, fields=2), 6),
+    (Detail(has_extras=False, fields=2), 6),
+    (Detail(has_extras=False, source=6, fields=2), 4),
+    (Detail(has_extras=False, source=5, fields=2), 4),
     (Detail(has_extras=False, source=4, prose=4, fields=2), 4),
     (Detail(has_extras=False, source=3, prose=3, fields=2), 3),
     (Detail(has_extras=False, source=2, prose=3, fields=2), 3),

@@ -21,6 +21,8 @@ from raftkit.explain.watched.records import (
     Site,
     SiteKind,
     Spawned,
+    TimeKind,
+    TimeValue,
     Turn,
 )
 from raftkit.model import Limits, Result
@@ -250,7 +252,14 @@ def test_small_values_are_recorded_and_a_lost_one_is_none(watch: Watch) -> None:
     lines = ["self.x = {'a': [1, 2], 'b': {3}, 'c': 0.5, 'd': threading.Lock(), 'e': b'', 'f': 1 << 70}"]
     seen = watch(in_begin(*lines, "self.x['a'] += range(100)", "del self.x['b']"))
     found = [(each.path, each.value) for each in seen.of(Changed)]
-    assert found == [("x.a", {0: 1, 1: 2}), ("x.b", {3: True}), ("x.a", None), ("x.b", None)]
+    assert found == [("x.a", {0: 1, 1: 2}), ("x.b", {3: True}), ("x.c", 0.5), ("x.a", None), ("x.b", None)]
+
+
+def test_durations_and_each_new_timer_are_recorded(watch: Watch) -> None:
+    timers = [f"self.timer = threading.Timer({seconds}, print)" for seconds in ("0.3", "0.3", "float('nan')")]
+    seen = watch(in_begin("import datetime", "self.pause = datetime.timedelta(microseconds=2)", *timers))
+    assert seen.values("pause") == [TimeValue(TimeKind.DURATION, 2000)]
+    assert seen.values("timer") == [*[TimeValue(TimeKind.RUNNING_TIMER, 300_000_000)] * 2, None]
 
 
 @pytest.mark.parametrize("container", ["list", "collections.deque"])

@@ -31,6 +31,23 @@ _RULES_BY_VARIABLES = {
     (Field.TERM, Field.VOTE, Field.LOG): (paper.PERSISTENCE,),
 }
 _VARIABLES = {rule.text: variables for variables, rules in _RULES_BY_VARIABLES.items() for rule in rules}
+_LAGGING = {
+    "next_not_raised": Field.NEXT,
+    "refusals_repeat": Field.NEXT,
+    "match_not_raised": Field.MATCH,
+    "commit_ignored": Field.COMMIT,
+    "not_applied": Field.APPLIED,
+    "snapshot_not_counted": Field.APPLIED,
+    "vote_not_noted": Field.VOTE,
+    "vote_not_cleared": Field.VOTE,
+    "acted_as_leader": Field.ROLE,
+}
+"""By cause: the variable that a missing statement should have written or tested. No shown line need read it."""
+
+
+def lagging_paths(history: History, cause: str) -> list[str]:
+    """Return the field that a cause misses a write or a test of, if there is one."""
+    return [history.layout.likely_path(_LAGGING[cause])] if cause in _LAGGING else []
 
 
 def checked_paths(history: History, failure: Failure) -> list[str]:
@@ -38,6 +55,12 @@ def checked_paths(history: History, failure: Failure) -> list[str]:
     rules = (failure.explanation.rule if failure.explanation else "", rule_of(failure.kind).text)
     paths = (history.layout.likely_path(variable) for rule in rules for variable in _VARIABLES.get(rule, ()))
     return [*dict.fromkeys(filter(None, paths))]
+
+
+def is_about_elections(failure: Failure) -> bool:
+    """Whether the rule of a failure's cause knows nothing of logs."""
+    variables = _VARIABLES.get(failure.explanation.rule, ()) if failure.explanation else ()
+    return bool(variables) and set(variables) <= {Field.ROLE, Field.TERM, Field.VOTE}
 
 
 def connected_lives(history: History) -> list[Life]:

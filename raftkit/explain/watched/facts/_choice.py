@@ -3,11 +3,17 @@
 from collections.abc import Iterator
 from itertools import chain, islice
 
-from raftkit.explain.watched.facts._checked import checked_paths, connected_lives, stalled_fields
-from raftkit.explain.watched.facts._last_change import FieldAt, RecordedFields
+from raftkit.explain.watched.facts._checked import (
+    checked_paths,
+    connected_lives,
+    is_about_elections,
+    lagging_paths,
+    stalled_fields,
+)
+from raftkit.explain.watched.facts._last_change import FieldAt, RecordedFields, is_of_constructor
 from raftkit.explain.watched.facts._read import read_paths
 from raftkit.explain.watched.facts._timers import is_time, timer_fields
-from raftkit.explain.watched.facts._unset import unset_request_fields
+from raftkit.explain.watched.facts._unset import LOG_WORDS, unset_request_fields
 from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life, Place
 from raftkit.explain.watched.program import mentions
@@ -27,15 +33,22 @@ def field_facts(history: History, failure: Failure, step: Place | None) -> tuple
     """Return the facts for a failure that has been explained. ``step`` is where the lines of its excerpt ran."""
     if step is None and not history.recording.is_complete:
         return ()  # the fields at the time of the failure are not known
-    fields = RecordedFields(history)
-    facts = [*islice(unset_request_fields(history), 1)]
+    changes = _last_changes(RecordedFields(history), failure, step)
+    unset = [*islice(unset_request_fields(history), 1)]
+    # A PrevLogIndex that is never set is a bug, too, but hardly the one that has spoiled an election.
+    is_beside_the_point = is_about_elections(failure) and mentions(LOG_WORDS, [fact.name for fact in unset])
+    return tuple(
+        islice(chain(changes, unset) if is_beside_the_point else chain(unset, changes), MOST_FIELD_FACTS)
+    )
+
+
+def _last_changes(fields: RecordedFields, failure: Failure, step: Place | None) -> Iterator[FieldFact]:
     shown: set[tuple[int, str]] = set()
     for field in _fields_in_order(fields, failure, step):
         key = field.life.server, field.path
-        if len(facts) < MOST_FIELD_FACTS and key not in shown and (fact := fields.find_fact(field)):
+        if key not in shown and (fact := fields.find_fact(field)):
             shown.add(key)
-            facts.append(fact)
-    return tuple(facts)
+            yield fact
 
 
 def _fields_in_order(fields: RecordedFields, failure: Failure, step: Place | None) -> Iterator[FieldAt]:
@@ -62,7 +75,9 @@ def _fields_in_order(fields: RecordedFields, failure: Failure, step: Place | Non
 
     of_lines, of_check = at_step(read), at_step(checked_paths(history, failure))
     of_lines.sort(key=lambda field: field not in of_check)
-    yield from chain(of_lines[:MOST_READ], of_check, of_lines, stalled)
+    yield from chain(
+        at_step(lagging_paths(history, cause)), of_lines[:MOST_READ], of_check, of_lines, stalled
+    )
 
 
 def _end_of_turn(step: Place) -> int:
@@ -72,7 +87,8 @@ def _end_of_turn(step: Place) -> int:
         for at, turn in step.life.turns
         if at > step.position and (turn.thread, turn.at_ns) != (step.thread, step.at_ns)
     )
-    return next(later, END)
+    born = step.life.born  # a constructor is one step, even if it waits
+    return max(next(later, END), born.position if born else 0)
 
 
 def _moment_of_failure(history: History, failure: Failure) -> tuple[Life | None, int]:
@@ -115,7 +131,7 @@ def _is_telling(fields: RecordedFields, field: FieldAt) -> bool:
 def _before_mark(fields: RecordedFields, field: FieldAt, code: Code | None) -> FieldAt:
     """The excerpt has the values of the marked line's own write. What it lacks is where the old value came from."""
     writes = fields.writes_until(field)
-    if code is None or len(writes) < 2 or not writes[-1].stack:
+    if code is None or len(writes) < 2 or not writes[-1].stack or is_of_constructor(field.life, writes[-2]):
         return field
     site = fields.history.program.sites[writes[-1].stack[0]]
     is_marked = (site.file, site.line) == (code.file, code.line)

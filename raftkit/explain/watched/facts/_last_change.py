@@ -9,6 +9,7 @@ from raftkit.explain.watched.history import History
 from raftkit.explain.watched.life import END, Life
 from raftkit.explain.watched.log import Entries
 from raftkit.explain.watched.records import Site, SiteKind
+from raftkit.explain.watched.variables import Field
 from raftkit.model import FieldFact, seconds
 
 LONGEST_SETTER = 3
@@ -23,6 +24,15 @@ class FieldAt(NamedTuple):
     path: str
     position: int = END
     slot: int | None = None
+
+    @property
+    def name(self) -> str:
+        """``commitIndex``, ``nextIndex[2]``, or ``peers[2].next``."""
+        if self.slot is None:
+            return self.path
+        return (
+            self.path.replace("[]", f"[{self.slot}]", 1) if "[]" in self.path else f"{self.path}[{self.slot}]"
+        )
 
 
 class RecordedFields:
@@ -57,46 +67,57 @@ class RecordedFields:
         return writes if field.slot is None else _writes_of_slot(writes, field.slot)
 
     def find_fact(self, field: FieldAt) -> FieldFact | None:
-        """Return the last change of a field by its position; None if it had no value yet."""
+        """Return the last change of a field by its position; None if its value is not known."""
         if not (writes := self.writes_until(field)):
             return None
         last, before = writes[-1], writes[-2] if len(writes) > 1 else None
-        slot = field.slot if before is None or field.slot is not None else _only_changed_slot(before, last)
-        if slot != field.slot:
-            return self.find_fact(field._replace(slot=slot))
-        name, server = _with_slot(field.path, slot), field.life.server
+        if last.value is None and field.path != self.history.layout.likely_path(Field.VOTE):
+            return None  # None also stands for a value that is not recorded, such as a task
         if is_of_constructor(field.life, last):
-            return FieldFact(server=server, name=name, text=self._unchanged_text(field, writes))
-        text = f"{_change_text(before, last)} at t={seconds(last.turn.at_ns)}"
-        if (site := self._deciding_site(last)) is None:
-            return FieldFact(server=server, name=name, text=text, at_ns=last.turn.at_ns)
-        line = line_of_write(site, field.path)
+            return self._first_value(field, writes)
+        is_needed_whole = field.path == self.history.layout.likely_path(Field.MATCH)  # to count a majority
+        if before and not is_needed_whole and (slot := _only_changed_slot(before, last)) is not None:
+            return self.find_fact(field._replace(slot=slot))
+        return self._change(field, last, _change_text(before, last))
+
+    def _change(self, field: FieldAt, write: FieldWrite, text: str) -> FieldFact:
+        site = self._deciding_site(write)
         return FieldFact(
-            server=server,
-            name=name,
-            text=text,
-            at_ns=last.turn.at_ns,
-            file=site.file,
-            line=line,
-            function=site.function,
+            server=field.life.server,
+            name=field.name,
+            text=f"{text} at t={seconds(write.turn.at_ns)}",
+            at_ns=write.turn.at_ns,
+            file=site.file if site else "",
+            line=line_of_write(site, field.path) if site else 0,
+            function=site.function if site else "",
         )
 
-    def _unchanged_text(self, field: FieldAt, writes: list[FieldWrite]) -> str:
-        """``0, unchanged since Make``. The recording has changes, not writes, so it cannot say "never written"."""
-        history, life, value = self.history, field.life, writes[-1].text
-        is_restart = life is not next(each for each in history.lives if each.server == life.server)
-        start = (
-            f"the restart at t={seconds(life.turns[0][1].at_ns)}" if is_restart else self._constructor(life)
+    def _first_value(self, field: FieldAt, writes: list[FieldWrite]) -> FieldFact:
+        """Tell of a value that is the constructor's. After a restart, it may differ from that before the crash."""
+        lives = [life for life in self.history.lives if life.server == field.life.server]
+        earlier_lives = lives[: lives.index(field.life)]
+        lost = self._all_writes(field._replace(life=earlier_lives[-1])) if earlier_lives else []
+        if lost and lost[-1].text != writes[-1].text:
+            return self._change(field, writes[-1], f"{_change_text(lost[-1], writes[-1])} by the restart")
+        start = "the restart" if earlier_lives else self._constructor(field.life)
+        return FieldFact(
+            server=field.life.server, name=field.name, text=self._unchanged_text(field, writes, start)
         )
+
+    def _unchanged_text(self, field: FieldAt, writes: list[FieldWrite], start: str) -> str:
+        """``0, unchanged since Make``. The recording has changes, not writes, so it cannot say "never written"."""
+        value = writes[-1].text
         if later := self._all_writes(field)[len(writes) :]:
             return f"{value} from {start} until t={seconds(later[0].turn.at_ns)}"
-        if not history.recording.is_complete:
+        if not self.history.recording.is_complete:
             return f"{value} since {start}, as far as the recording goes"
-        histories = [self.of(each).get(field.path, []) for each in history.lives]
-        is_everywhere = all(each and each[-1].text == value for each in histories) and not self.ever_changes(
+        of_all = (self.of(life).get(field.path) for life in self.history.lives)
+        is_everywhere = all(each and each[-1].text == value for each in of_all) and not self.ever_changes(
             field.path
         )
-        return f"{value}, unchanged since {start}{' on every server' if is_everywhere and not is_restart else ''}"
+        if is_everywhere:
+            return f"{value}, unchanged since {self._constructor(field.life)} on every server"
+        return f"{value}, unchanged since {start}"
 
     def _constructor(self, life: Life) -> str:
         """Return the function in which a server's first field got its value: ``Make``, or ``__init__``."""
@@ -137,13 +158,6 @@ def _only_changed_slot(before: FieldWrite, write: FieldWrite) -> int | None:
         return None
     changed = [slot for slot in new if old[slot] != new[slot]]
     return changed[0] if len(changed) == 1 else None
-
-
-def _with_slot(path: str, slot: int | None) -> str:
-    """``nextIndex[2]``, or ``peers[2].next``."""
-    if slot is None:
-        return path
-    return path.replace("[]", f"[{slot}]", 1) if "[]" in path else f"{path}[{slot}]"
 
 
 def _change_text(before: FieldWrite | None, write: FieldWrite) -> str:

@@ -38,9 +38,8 @@ def timer_fields(
 
 def is_time(path: str, write: FieldWrite) -> bool:
     """Whether a field is about time, by its type or else by its name."""
-    return isinstance(write.value, TimeValue) or (
-        mentions(_TIMER, [path]) and not isinstance(write.value, dict)
-    )
+    is_number = isinstance(write.value, int | float)
+    return isinstance(write.value, TimeValue) or (is_number and mentions(_TIMER, [path]))
 
 
 def _is_length(path: str, write: FieldWrite) -> bool:

@@ -17,7 +17,7 @@ from raftkit.trace import RpcSent
 
 MOST_SENDERS = 20
 """Statements that send requests. A Raft has about five."""
-_OF_THE_LOG = "log|index|commit|prev|includ"
+LOG_WORDS = "log|index|commit|prev|includ"
 
 
 def unset_request_fields(history: History) -> Iterator[FieldFact]:
@@ -42,9 +42,9 @@ def unset_request_fields(history: History) -> Iterator[FieldFact]:
 
 def _matters(history: History, name: str) -> bool:
     """Whether a wrong 0 can do harm. ``LeaderId`` is seldom used, and without commands, 0 is right for the log."""
-    if not mentions("term|candidate|" + _OF_THE_LOG, [name]):
+    if not mentions("term|candidate|" + LOG_WORDS, [name]):
         return False
-    if mentions(_OF_THE_LOG, [name]) and not history.trace.starts:
+    if mentions(LOG_WORDS, [name]) and not history.trace.starts:
         return False
     return any(name in site.reads and not history.program.only_prints(site) for site in history.program.sites)
 
@@ -71,7 +71,7 @@ def _find_unset(history: History, sent: TraceMark, method: str, zeros: list[str]
     if not unset:
         return None
     return FieldFact(
-        name=f"{method}.{', '.join(unset)}",
+        name=f"{method}.{unset[0]}",
         text="0, never set",
         file=builder.file,
         line=builder.line,

@@ -1,0 +1,58 @@
+"""The row ``fields`` in each form of a report, and the other rows that say how much raftkit knows."""
+
+from dataclasses import replace
+
+import pytest
+
+from raftkit.model import Failure, FieldFact, Result, Verdict
+from raftkit.report.failure_layout import failure_text
+from raftkit.report.field_facts import fact_lines
+from raftkit.report.json_report import json_test
+from raftkit.report.log_view import cells
+from raftkit.report.reported_result import ReportedResult
+from raftkit.report.short_failure import cause_and_code, short_report
+from raftkit.support.stored_texts import read_failure
+
+FACT = FieldFact(
+    server=1,
+    name="volatile.commit",
+    text="2 → 3 at t=1.045678s",
+    file="raft/raft.go",
+    line=838,
+    function="advance",
+)
+FAILURE = Failure(kind="AgreementFailed", summary="no agreement", fields=(FACT,))
+RECORD = ReportedResult(
+    result=Result(id="TestOne", part="2B", title="", verdict=Verdict.FAILED, seed=1, failure=FAILURE),
+    repeat="raftkit test",
+)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "S1 volatile.commit  2 → 3 at t=1.045678s, raft.go:838 in advance",
+        "S1 commit  2 → 3 at t=1.045678s, raft.go:838 in advance",
+        "S1 commit  2 → 3 at t=1.045s, raft.go:838 in advance",
+        "S1 commit  2 → 3 at t=1.045678s, raft.go:838",
+        "S1 commit  2 → 3, raft.go:838",
+    ],
+)
+def test_a_narrow_line_keeps_the_values_and_the_place(line: str) -> None:
+    assert fact_lines([FACT], width=len(line)) == [line]
+
+
+def test_hostile_facts_take_three_printable_lines() -> None:
+    lines = fact_lines([replace(FACT, name="\x1b[2J\n", text="宽\r" * 500)] * 9, "  fields  ", 80)
+    assert len(lines) == 3
+    assert all(line.isprintable() and cells.width(line) <= 80 for line in lines)
+
+
+def test_every_report_has_the_row_even_without_a_cause() -> None:
+    for lines in (
+        short_report(RECORD, 80),
+        failure_text(RECORD).split("\n"),
+        cause_and_code(FAILURE, "", 4, 80),
+    ):
+        assert ["fields", *fact_lines([FACT])] in [line.split(maxsplit=1) for line in lines]
+    assert read_failure(json_test(RECORD)["failure"]) == FAILURE
