@@ -211,7 +211,9 @@ class Tracer:
         ) as scratch:
             ended = program.run_test(result.id, result.seed, Path(scratch), should_stop)
             if difference := _difference(result, output, ended, is_cut=stop_ns is not None):
-                raise NoTrace(f"a second run of its seed, with raftkit's taps, {difference}")
+                raise NoTrace(
+                    f"a second run of its seed, in which raftkit records the messages, {difference}"
+                )
             run = taps.read_taps(Path(scratch, SHARED_FILE))
             has_crashed = result.failure is not None and result.failure.kind in CRASHES
             dump = read_output(ended.output).dump if has_crashed else ""
@@ -227,7 +229,7 @@ class Tracer:
         )
         tapped = TappedRun(run, setting)
         if not tapped.layout.servers:
-            raise NoTrace("raftkit has seen no server of Make or labrpc in it")
+            raise NoTrace("raftkit saw no server start, neither through Make nor through labrpc")
         return tapped, next((each.stack for each in own_goroutines(dump, self._package.root)), "")
 
     def _build(self) -> Path:
@@ -243,7 +245,9 @@ class Tracer:
                     )
                 except ContractError as error:
                     said = shorten(" ".join(error.found.split()), 200)
-                    self._tapped = NoTrace(f"the lab does not compile with raftkit's taps: {said}")
+                    self._tapped = NoTrace(
+                        f"the lab does not compile with the code that raftkit adds to record messages: {said}"
+                    )
         if isinstance(self._tapped, NoTrace):
             raise self._tapped
         return self._tapped

@@ -47,7 +47,7 @@ function reason({ result }) {
     ...(answer?.source?.length ? [] : fields(result)),
     ...part("note", failure?.watch_note && el("p", {}, visible(failure.watch_note))),
     ...part("try", failure?.advice && el("p", {}, visible(failure.advice))),
-    ...part("drawn", result.drawn && el("p", {}, visible(result.drawn))),
+    ...part("setup", result.drawn && el("p", {}, visible(result.drawn))),
     ...part("also seen", failure?.explanation?.also_seen?.length ? el("p", {}, visible(failure.explanation.also_seen.join(". "))) : undefined),
     repeat ? copyable(visible(repeat)) : null);
 }
